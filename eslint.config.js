@@ -6,7 +6,7 @@ const noOpSpread = {
   message: 'Spreading a literal has no effect: write its members in place.',
 };
 
-const fromWorld = 'A simulated world has its own: take it from src/world, or as an argument.';
+const fromWorld = 'A simulated world has its own: take it from src/platform, or as an argument.';
 const worldModules = ['child_process', 'dgram', 'http', 'https', 'net', 'timers', 'tls'];
 
 /** Bans direct use of time, randomness, the network and processes, so a seed reproduces a run. */
@@ -50,7 +50,7 @@ const worldly = (modules) => ({
 const outsideOfWorld = [
   'src/services/local/**',
   'src/services/gameday/{endpointCalls,machines,ownDisks}.ts',
-  'src/services/region/{fetchPage,httpServer,portsFree,regionKeys}.ts',
+  'src/services/region/{fetchPage,httpServer,portCheck,regionKeys}.ts',
   'src/api/http/endpoint.ts',
   'src/services/availability/{reportAvailability,signedHttp}.ts',
 ];
@@ -105,7 +105,7 @@ export default tseslint.config(
       ...outsideOfWorld,
       // Operator commands, which work on directories that the operator names.
       'src/services/backup/{backup,filledNode,parts,restore}.ts',
-      'src/services/{deployment/survey,gameday/ground,region/regionConfig}.ts',
+      'src/services/{deployment/survey,gameday/preflight,region/regionConfig}.ts',
       // The on-disk implementations of stores that the simulator keeps in memory.
       'src/storage/{archive/directoryStore,buckets/directoryBuckets,items/scratchEngine}.ts',
     ],

@@ -76,7 +76,7 @@ const simulated = testFiles.filter(
 /** Tests that reload modules or replace their exports, which only Vitest's own loader allows. */
 const mocking = [
   'test/services/local/freePorts.test.ts',
-  'test/simulation/transactionStep/holdTransactions.test.ts',
+  'test/simulation/transactionStep/checkTransactions.test.ts',
   'test/storage/log/plantedBugs.test.ts',
   'test/toolkit/validate/tlcValidator.test.ts',
 ];
@@ -164,7 +164,7 @@ const quick: TestProjectConfiguration = {
     ...common,
     name: 'quick',
     include: [
-      'test/{item,protocol,world}/**/*.test.ts',
+      'test/{item,protocol,platform}/**/*.test.ts',
       'test/storage/{formats,identity,placement,items/itemStore,log/recovery}.test.ts',
       'test/services/{control,metadata,transactions}/*.test.ts',
       'test/api/cases.test.ts',
@@ -172,7 +172,7 @@ const quick: TestProjectConfiguration = {
       'test/toolkit/graph/{dot,tour}.test.ts',
       'test/toolkit/history/{history,files,transactions}.test.ts',
       'test/toolkit/replay/{replay,running,pairs,shrink}.test.ts',
-      'test/toolkit/tlc/{frames,reading}.test.ts',
+      'test/toolkit/tlc/{frames,outputParser}.test.ts',
     ],
     exclude: [...ownTime, 'test/protocol/**/{*schedules,invariants}.test.ts'],
     isolate: false,

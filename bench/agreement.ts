@@ -9,8 +9,8 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
-import { safetyOf, type Found } from '../conformance/check/safety.ts';
-import { refuseEmpty } from '../conformance/check/warnings.ts';
+import { checkSafety, type SafetyFinding } from '../conformance/check/safety.ts';
+import { rejectEmptySearch } from '../conformance/check/warnings.ts';
 import { readCfg } from '../conformance/spec/cfg.ts';
 import { specFiles, type SpecFiles } from '../conformance/model/specFiles.ts';
 import { Cache, cacheKey } from '../conformance/sources/cache.ts';
@@ -29,13 +29,13 @@ const cache = new Cache();
 
 type Counts = Pick<TlcResult, 'distinct' | 'depth'>;
 
-interface Agreement {
+interface Comparison {
   readonly kind: 'same' | 'different' | 'left';
   /** The shared result, the two different results, or the reason why the model was skipped. */
-  readonly why: string;
+  readonly detail: string;
 }
 
-function moduleOf(cfg: string): string | undefined {
+function findModule(cfg: string): string | undefined {
   const stem = basename(cfg, '.cfg');
   const [longest] = readdirSync(dirname(cfg))
     .filter((name) => name.endsWith('.tla') && stem.startsWith(basename(name, '.tla')))
@@ -44,28 +44,31 @@ function moduleOf(cfg: string): string | undefined {
 }
 
 /** Omits the step count: TLC counts a step once for each way in which a guard under `\A` holds. */
-const countsText = ({ distinct, depth }: Counts): string =>
+const formatCounts = ({ distinct, depth }: Counts): string =>
   `ok, ${distinct} distinct, depth ${depth}`;
 
-const engineText = (found: Found): string =>
-  found.verdict === 'ok' ? countsText(found) : `${found.kind} ${found.property ?? ''}`.trim();
+const formatEngineResult = (found: SafetyFinding): string =>
+  found.verdict === 'ok' ? formatCounts(found) : `${found.kind} ${found.property ?? ''}`.trim();
 
-interface Said {
+interface TlcSummary {
   readonly text: string;
   /** Whether TLC reached a verdict on safety, which can be compared with the engine's. */
   readonly isSafety: boolean;
 }
 
-function saidBy(tlc: TlcResult): Said {
+function summarizeTlc(tlc: TlcResult): TlcSummary {
   const { verdict, kind, property = '', message } = tlc;
   // Only TLC checks temporal properties, and it stops searching when one is violated.
   const isSafety = verdict !== 'unknown' && kind !== 'liveness';
-  if (verdict === 'ok') return { text: countsText(tlc), isSafety };
-  const what = `${kind} ${property}`.trim();
-  return { text: verdict === 'violation' ? what : `${verdict}, ${what}: ${message}`, isSafety };
+  if (verdict === 'ok') return { text: formatCounts(tlc), isSafety };
+  const violation = `${kind} ${property}`.trim();
+  return {
+    text: verdict === 'violation' ? violation : `${verdict}, ${violation}: ${message}`,
+    isSafety,
+  };
 }
 
-async function byTlc({ module, cfg, libraryPaths }: SpecFiles): Promise<Said> {
+async function checkWithTlc({ module, cfg, libraryPaths }: SpecFiles): Promise<TlcSummary> {
   const closure = specClosure(module, libraryPaths).files;
   const texts = [...closure, cfg].map((path) => readFileSync(path));
   const key = cacheKey([
@@ -74,35 +77,41 @@ async function byTlc({ module, cfg, libraryPaths }: SpecFiles): Promise<Said> {
     basename(module),
     ...texts,
   ]);
-  const known = await cache.get(key);
-  if (known !== undefined) return JSON.parse(known.toString()) as Said;
+  const cached = await cache.get(key);
+  if (cached !== undefined) return JSON.parse(cached.toString()) as TlcSummary;
   const limits = { timeoutMs: secondsMax * 1_000, memoryMb, tiny: true };
   const tlc = await runTlc({ module, cfg, libraryPaths, ...limits });
-  const said = saidBy(refuseEmpty(tlc, { closure, cfg: readCfg(cfg) }));
-  if (said.isSafety) await cache.put(key, Buffer.from(JSON.stringify(said)));
-  return said;
+  const summary = summarizeTlc(rejectEmptySearch(tlc, { closure, cfg: readCfg(cfg) }));
+  if (summary.isSafety) await cache.put(key, Buffer.from(JSON.stringify(summary)));
+  return summary;
 }
 
-async function agreement(module: string, cfg: string): Promise<Agreement> {
+async function compareModel(module: string, cfg: string): Promise<Comparison> {
   const files = await specFiles({ spec: module, cfg, from: dirname(module) });
   const limits = { timeoutMs: secondsMax * 1_000, memoryMb, signal };
-  const { found, left } = await safetyOf({ ...limits, files, deadlock: undefined, jar: undefined });
-  const { text, isSafety } = await byTlc(files);
-  if (found === undefined) return { kind: 'left', why: `${left}; TLC: ${text}` };
-  if (!isSafety) return { kind: 'left', why: `TLC: ${text}` };
-  const ours = engineText(found);
-  if (ours === text) return { kind: 'same', why: text };
-  return { kind: 'different', why: `engine: ${ours}; TLC: ${text}` };
+  const { found, left } = await checkSafety({
+    ...limits,
+    files,
+    deadlock: undefined,
+    jar: undefined,
+  });
+  const { text, isSafety } = await checkWithTlc(files);
+  if (found === undefined) return { kind: 'left', detail: `${left}; TLC: ${text}` };
+  if (!isSafety) return { kind: 'left', detail: `TLC: ${text}` };
+  const ours = formatEngineResult(found);
+  if (ours === text) return { kind: 'same', detail: text };
+  return { kind: 'different', detail: `engine: ${ours}; TLC: ${text}` };
 }
 
-async function compare(cfg: string): Promise<Agreement> {
-  const module = moduleOf(cfg);
-  if (module === undefined) return { kind: 'left', why: 'no matching module in the same directory' };
+async function compare(cfg: string): Promise<Comparison> {
+  const module = findModule(cfg);
+  if (module === undefined)
+    return { kind: 'left', detail: 'no matching module in the same directory' };
   try {
-    return await agreement(module, cfg);
+    return await compareModel(module, cfg);
   } catch (error) {
     if (!(error instanceof UsageError || error instanceof SpecError)) throw error;
-    return { kind: 'left', why: error.message };
+    return { kind: 'left', detail: error.message };
   }
 }
 
@@ -111,9 +120,9 @@ const cfgs = readdirSync(folder, { recursive: true, encoding: 'utf8' })
   .filter((path) => path.endsWith('.cfg') && path.includes(only))
   .sort();
 for (const path of cfgs) {
-  const { kind, why } = await compare(resolve(folder, path));
+  const { kind, detail } = await compare(resolve(folder, path));
   counts[kind]++;
-  process.stdout.write(`${kind.padEnd(9)}  ${path}  ${why}\n`);
+  process.stdout.write(`${kind.padEnd(9)}  ${path}  ${detail}\n`);
 }
 const { same, different, left } = counts;
 process.stdout.write(

@@ -17,14 +17,14 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { cpus, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import type { Asked, Load } from './endpoint/load.ts';
+import type { LoadCommand, LoadOptions } from './endpoint/load.ts';
 import { operations } from './endpoint/operations.ts';
 import type { OperationName } from './endpoint/operations.ts';
 import { startDynalite, startTriad } from './endpoint/targets.ts';
 import type { Target } from './endpoint/targets.ts';
 import { cpuOf } from './store/cpuOf.ts';
-import type { Loaded } from './store/loads.ts';
-import { diskKind, machineRate } from './store/machine.ts';
+import type { LoadResult } from './store/loads.ts';
+import { fileSystemOf, measureDisk } from './store/machine.ts';
 
 const { values } = parseArgs({
   options: {
@@ -47,22 +47,22 @@ for (const name of names) {
 }
 
 const cwd = resolve(import.meta.dirname, '..');
-const load = fork(join(import.meta.dirname, 'endpoint/load.ts'), {
+const loadGenerator = fork(join(import.meta.dirname, 'endpoint/load.ts'), {
   execArgv: ['--import', 'jiti/register'],
   cwd,
 });
-const ask = <T>(asked: Asked): Promise<T> =>
-  new Promise((done, failed) => {
-    const ended = (): void => failed(new Error('the load generator exited'));
-    load.once('exit', ended);
-    load.once('message', (answer) => {
-      load.off('exit', ended);
-      done(answer as T);
+const callLoadGenerator = <T>(command: LoadCommand): Promise<T> =>
+  new Promise((onResult, reject) => {
+    const onExit = (): void => reject(new Error('the load generator exited'));
+    loadGenerator.once('exit', onExit);
+    loadGenerator.once('message', (result) => {
+      loadGenerator.off('exit', onExit);
+      onResult(result as T);
     });
-    load.send(asked);
+    loadGenerator.send(command);
   });
 
-interface Measured extends Loaded {
+interface Measurement extends LoadResult {
   readonly perSecond: number;
   /** CPU microseconds per operation in each server process. The client is not counted. */
   readonly cost: ReadonlyMap<string, number>;
@@ -73,12 +73,15 @@ const sum = (numbers: Iterable<number>): number =>
 const median = (numbers: readonly number[]): number =>
   [...numbers].sort((a, b) => a - b)[Math.floor(numbers.length / 2)] ?? NaN;
 
-async function measured({ at, pids }: Target, asked: Omit<Load, 'to'>): Promise<Measured> {
-  const used = (): Map<string, number> =>
+async function measure(
+  { endpoint, pids }: Target,
+  options: Omit<LoadOptions, 'to'>,
+): Promise<Measurement> {
+  const cpuByProcess = (): Map<string, number> =>
     new Map([...pids].map(([name, pid]) => [name, cpuOf(pid)]));
-  const before = used();
-  const result = await ask<Loaded>({ load: { to: at, ...asked } });
-  const cost = [...used()].map(([name, cpu]): [string, number] => [
+  const before = cpuByProcess();
+  const result = await callLoadGenerator<LoadResult>({ load: { to: endpoint, ...options } });
+  const cost = [...cpuByProcess()].map(([name, cpu]): [string, number] => [
     name,
     (1e6 * (cpu - before.get(name)!)) / result.done,
   ]);
@@ -86,48 +89,48 @@ async function measured({ at, pids }: Target, asked: Omit<Load, 'to'>): Promise<
   return { ...result, perSecond: result.done / result.seconds, cost: new Map(cost) };
 }
 
-function show(name: string, op: string, runs: readonly Measured[]): void {
-  const of = (value: (run: Measured) => number): number => median(runs.map(value));
-  const each = [...runs[0]!.cost.keys()].map(
-    (role) => `${role} ${of(({ cost }) => cost.get(role)!).toFixed(0)}`,
+function printRuns(name: string, op: string, runs: readonly Measurement[]): void {
+  const medianOf = (value: (run: Measurement) => number): number => median(runs.map(value));
+  const costs = [...runs[0]!.cost.keys()].map(
+    (role) => `${role} ${medianOf(({ cost }) => cost.get(role)!).toFixed(0)}`,
   );
   const failed = sum(runs.map((run) => run.failed));
   console.log(
-    `  ${name.padEnd(8)} ${op}: ${of(({ perSecond }) => perSecond).toFixed(0)}/s, ` +
-      `${of(({ cost }) => sum(cost.values())).toFixed(0)} CPU µs (${each.join(', ')}); ` +
-      `p50 ${of(({ p50Ms }) => p50Ms).toFixed(1)} ms, p99 ${of(({ p99Ms }) => p99Ms).toFixed(1)} ms` +
+    `  ${name.padEnd(8)} ${op}: ${medianOf(({ perSecond }) => perSecond).toFixed(0)}/s, ` +
+      `${medianOf(({ cost }) => sum(cost.values())).toFixed(0)} CPU µs (${costs.join(', ')}); ` +
+      `p50 ${medianOf(({ p50Ms }) => p50Ms).toFixed(1)} ms, p99 ${medianOf(({ p99Ms }) => p99Ms).toFixed(1)} ms` +
       (failed === 0 ? '' : `; ${failed} FAILED`),
   );
 }
 
 async function compare(op: OperationName, targets: readonly Target[], folder: string) {
   const connections = Number(values.connections);
-  const full = targets.map((): Measured[] => []);
-  const half = targets.map((): Measured[] => []);
-  const machineMs: number[] = [];
+  const fullRateRuns = targets.map((): Measurement[] => []);
+  const halfRateRuns = targets.map((): Measurement[] => []);
+  const rawSyncMs: number[] = [];
   // Warms up first, so that JIT compilation is not measured.
   for (const target of targets)
-    await measured(target, { op, connections, seconds: Number(values.warm) });
+    await measure(target, { op, connections, seconds: Number(values.warm) });
   for (let round = 0; round < Number(values.rounds); round += 1) {
     for (const [i, target] of targets.entries()) {
-      const run = await measured(target, { op, connections, seconds });
-      full[i]!.push(run);
+      const run = await measure(target, { op, connections, seconds });
+      fullRateRuns[i]!.push(run);
       const perSecond = run.perSecond / 2;
-      half[i]!.push(await measured(target, { op, connections, seconds, perSecond }));
+      halfRateRuns[i]!.push(await measure(target, { op, connections, seconds, perSecond }));
     }
-    machineMs.push(machineRate(folder, 1, 1).p99Ms);
+    rawSyncMs.push(measureDisk(folder, 1, 1).p99Ms);
   }
   for (const [i, { name }] of targets.entries()) {
-    show(name, op, full[i]!);
-    show(name, `${op}, half the rate`, half[i]!);
+    printRuns(name, op, fullRateRuns[i]!);
+    printRuns(name, `${op}, half the rate`, halfRateRuns[i]!);
   }
-  const [ours, theirs] = full.map((runs) => median(runs.map(({ perSecond }) => perSecond)));
+  const [ours, theirs] = fullRateRuns.map((runs) => median(runs.map(({ perSecond }) => perSecond)));
   const ratio =
     theirs === undefined ? '' : `${(ours! / theirs).toFixed(2)} times ${targets[1]!.name}; `;
-  const p99Ms = median(half[0]!.map((run) => run.p99Ms));
+  const p99Ms = median(halfRateRuns[0]!.map((run) => run.p99Ms));
   console.log(
     `${op}: ${ratio}p99 at half the rate ${p99Ms.toFixed(1)} ms, p99 of a raw write and ` +
-      `fdatasync ${median(machineMs).toFixed(1)} ms; load ${loadavg()[0]!.toFixed(1)}`,
+      `fdatasync ${median(rawSyncMs).toFixed(1)} ms; load ${loadavg()[0]!.toFixed(1)}`,
   );
 }
 
@@ -136,32 +139,32 @@ async function run(): Promise<void> {
   const folder = mkdtempSync(join(tmpdir(), 'triad-bench-'));
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
   const targets: Target[] = [];
-  const end = async (): Promise<void> => {
-    load.kill();
+  const stopAll = async (): Promise<void> => {
+    loadGenerator.kill();
     await Promise.all(targets.map((target) => target.close()));
   };
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
-    process.once(signal, () => void end().then(() => process.exit(130)));
+    process.once(signal, () => void stopAll().then(() => process.exit(130)));
   }
   try {
     const { groups, profile, alone, bare } = values;
     const region = { groups: Number(groups), profile };
     const ours = { ...region, folder: join(folder, 'triad'), hasMetadata: true };
     targets.push(await startTriad(ours));
-    const other = { ...region, folder: join(folder, 'bare'), hasMetadata: false };
-    if (bare) targets.push(await startTriad(other));
+    const bareRegion = { ...region, folder: join(folder, 'bare'), hasMetadata: false };
+    if (bare) targets.push(await startTriad(bareRegion));
     const peer = alone || bare ? undefined : await startDynalite();
     if (peer !== undefined && 'missing' in peer) {
       console.log(`dynalite is skipped because it could not be installed: ${peer.missing}`);
     } else if (peer !== undefined) targets.push(peer);
     console.log(
-      `${cpus().length} × ${cpus()[0]?.model}, node ${process.version}; ${diskKind(folder)}; ` +
+      `${cpus().length} × ${cpus()[0]?.model}, node ${process.version}; ${fileSystemOf(folder)}; ` +
         `${groups} groups, ${values.connections} connections`,
     );
-    for (const { at } of targets) await ask({ fill: at });
+    for (const { endpoint } of targets) await callLoadGenerator({ fill: endpoint });
     for (const op of names) await compare(op, targets, folder);
   } finally {
-    await end();
+    await stopAll();
   }
 }
 

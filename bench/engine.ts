@@ -11,14 +11,14 @@ import { fileURLToPath } from 'node:url';
 import { findConfig, loadConfig } from '../conformance/config.ts';
 import { loadProgram } from '../conformance/engine/loadProgram.ts';
 import { loadProject, type Model } from '../conformance/model/project.ts';
-import { columns } from '../conformance/report/columns.ts';
+import { formatColumns } from '../conformance/report/columns.ts';
 import { runTlc } from '../conformance/tlc/run.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
 const [only = '', runs = '1'] = process.argv.slice(2);
 const built = new URL('../dist/conformance/engine/', import.meta.url);
 
-const engineRun = `
+const engineScript = `
   const { loadProgram } = await import(process.argv[1] + 'loadProgram.js');
   const { explore } = await import(process.argv[1] + 'explore.js');
   const { checkDeadlock, ...source } = JSON.parse(process.argv[2]);
@@ -27,22 +27,22 @@ const engineRun = `
   process.stdout.write(String(distinct));
 `;
 
-function byEngine(source: object, how: 'load' | 'search' = 'search'): number {
+function runEngine(source: object, mode: 'load' | 'search' = 'search'): number {
   // The same V8 flag that `bisim check --watch` uses.
   const flags = ['--interrupt-budget=1000000'];
   const args = [
     ...flags,
     '--input-type=module',
     '-e',
-    engineRun,
+    engineScript,
     built.href,
     JSON.stringify(source),
-    how,
+    mode,
   ];
   return Number(execFileSync(process.execPath, args, { encoding: 'utf8' }));
 }
 
-async function byTlc(
+async function countWithTlc(
   { module, cfg, row }: Model,
   libraryPaths: readonly string[],
 ): Promise<number> {
@@ -54,7 +54,7 @@ async function byTlc(
 const root = fileURLToPath(new URL('..', import.meta.url));
 const { models, libraries } = await loadProject(await loadConfig(findConfig(root)));
 const rows: string[][] = [];
-const sums = { ours: 0, tlc: 0 };
+const totals = { ours: 0, tlc: 0 };
 
 for (const model of models) {
   const { name, row, module, cfg } = model;
@@ -64,28 +64,28 @@ for (const model of models) {
   if (behaviour.temporal.length > 0) continue;
   const checkDeadlock = !/CHECK_DEADLOCK\s+FALSE/.test(cfgText);
   const source = { module, libraryPaths: libraries, cfgText, checkDeadlock };
-  byEngine(source, 'load');
+  runEngine(source, 'load');
   const spent = { ours: 0, tlc: 0 };
   for (let run = 0; run < Number(runs); run++) {
-    const begun = childrenSeconds();
-    const ours = byEngine(source);
-    const between = childrenSeconds();
-    const tlc = await byTlc(model, libraries);
+    const cpuBefore = childrenSeconds();
+    const ours = runEngine(source);
+    const cpuAfterEngine = childrenSeconds();
+    const tlc = await countWithTlc(model, libraries);
     if (ours !== tlc) throw new Error(`${name}: ${ours} distinct states, ${tlc} by TLC`);
-    spent.ours += between - begun;
-    spent.tlc += childrenSeconds() - between;
+    spent.ours += cpuAfterEngine - cpuBefore;
+    spent.tlc += childrenSeconds() - cpuAfterEngine;
   }
-  sums.ours += spent.ours;
-  sums.tlc += spent.tlc;
-  rows.push(rowOf(name, spent));
-  process.stderr.write(`${rowOf(name, spent).join('  ')}\n`);
+  totals.ours += spent.ours;
+  totals.tlc += spent.tlc;
+  rows.push(formatRow(name, spent));
+  process.stderr.write(`${formatRow(name, spent).join('  ')}\n`);
 }
 
-function rowOf(name: string, { ours, tlc }: typeof sums): string[] {
-  const each = (seconds: number): string => (seconds / Number(runs)).toFixed(2);
-  return [name, each(ours), each(tlc), (tlc / ours).toFixed(1)];
+function formatRow(name: string, { ours, tlc }: typeof totals): string[] {
+  const perRun = (seconds: number): string => (seconds / Number(runs)).toFixed(2);
+  return [name, perRun(ours), perRun(tlc), (tlc / ours).toFixed(1)];
 }
 
 const head = ['model', 'ours, CPU s', 'TLC', 'ratio'];
-const table = columns([head, ...rows, rowOf('all', sums)], { right: [1, 2, 3] });
+const table = formatColumns([head, ...rows, formatRow('all', totals)], { right: [1, 2, 3] });
 process.stdout.write(`${table.join('\n')}\n`);

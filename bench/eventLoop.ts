@@ -25,7 +25,7 @@ for (const kind of ['unique', 'cas', 'mixed'] as const) {
     const set = { ...sizes, kind, info: 1, bug: 'stale', seed: Number(values.seed) } as const;
     const lines = generate(set).map((line) => JSON.parse(line) as History.Operation);
     const columns = toColumns(lines);
-    for (const way of ['cold', 'warm']) await measure(`${setName(set)}, ${way}`, columns);
+    for (const phase of ['cold', 'warm']) await measure(`${setName(set)}, ${phase}`, columns);
   }
 }
 
@@ -43,10 +43,10 @@ async function measure(name: string, columns: History.Columns): Promise<void> {
   const { verdict } = await checkLinearizableAsync(columns, model, { limitMs: 5000 });
   running = false;
   turns.sort((a, b) => a - b);
-  const shown = (share: number): string =>
-    (turns[Math.floor(share * (turns.length - 1))] ?? 0).toFixed(1);
+  const formatQuantile = (fraction: number): string =>
+    (turns[Math.floor(fraction * (turns.length - 1))] ?? 0).toFixed(1);
   console.log(
     `${name.padEnd(40)} ${verdict.padEnd(9)} ${turns.length} turns, CPU ms per turn: ` +
-      `median ${shown(0.5)}, 99 % ${shown(0.99)}, longest ${shown(1)}`,
+      `median ${formatQuantile(0.5)}, 99 % ${formatQuantile(0.99)}, longest ${formatQuantile(1)}`,
   );
 }

@@ -70,8 +70,8 @@ async function measure(page: Page, title: string, gesture: string): Promise<void
   for (let i = 0; i < Number(flags.steps); i += 1)
     times.push(await page.evaluate(`gestures.${gesture}()`));
   times.sort((a, b) => a - b);
-  const figures = Object.entries({ median: 0.5, p95: 0.95, max: 1 }).map(([name, share]) => {
-    const ms = times[Math.ceil(share * times.length) - 1]!;
+  const figures = Object.entries({ median: 0.5, p95: 0.95, max: 1 }).map(([name, fraction]) => {
+    const ms = times[Math.ceil(fraction * times.length) - 1]!;
     return `${name} ${(ms / frameMs).toFixed(1)} frames (${ms.toFixed(0)} ms)`;
   });
   const { metrics } = await devtools.send('Performance.getMetrics');
@@ -92,7 +92,7 @@ async function open(page: Page, title: string, url: string, step = 1): Promise<v
   await page.evaluate(gestures);
 }
 
-async function served(
+async function withServer(
   args: readonly string[],
   cwd: string,
   use: (url: string) => Promise<void>,
@@ -144,12 +144,12 @@ try {
     pathToFileURL(file).href,
   );
   await measure(page, 'take a step', 'step');
-  await served(replication, root, async (url) => {
+  await withServer(replication, root, async (url) => {
     await open(page, 'Replication served', url);
     await measure(page, 'take a step', 'step');
   });
   const length = Number(flags.length);
-  await served([writeRing(length)], folder, async (url) => {
+  await withServer([writeRing(length)], folder, async (url) => {
     await open(page, `A ring's trace of ${length} steps, served`, url, length);
     await measure(page, 'take a step', 'step');
     await measure(page, 'go back', 'back');

@@ -32,19 +32,19 @@ const { values } = parseArgs({
 const rounds = Number(values.rounds);
 const writers = 8;
 const pollMs = 20;
-const withinMs = 60_000;
+const timeoutMs = 60_000;
 /** The longest gap in a fault-free window of this length shows the machine's own noise. */
-const calmMs = 1_000;
+const windowMs = 1_000;
 /** For one lease period after it starts, a process must assume that it has granted a lease. */
-const restedMs = Number(values.lease) + 500;
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
-const rest = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
+const leaseWaitMs = Number(values.lease) + 500;
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 
 /** Writes continuously, and tracks the longest gap between acknowledgements. */
-class Writes {
+class WriteGapMeter {
   #lastMs = performance.now();
   #longestMs = 0;
-  #ended = false;
+  #isStopped = false;
   readonly #running: Promise<unknown>;
 
   constructor(client: Client) {
@@ -53,16 +53,16 @@ class Writes {
     this.#running.catch(() => undefined);
   }
 
-  async #run(client: Client, own: number): Promise<void> {
-    for (let n = 0; !this.#ended; n += 1) {
-      await client.put(`k${own}-${n % 64}`, `v${n}`);
+  async #run(client: Client, writer: number): Promise<void> {
+    for (let n = 0; !this.#isStopped; n += 1) {
+      await client.put(`k${writer}-${n % 64}`, `v${n}`);
       const nowMs = performance.now();
       this.#longestMs = Math.max(this.#longestMs, nowMs - this.#lastMs);
       this.#lastMs = nowMs;
     }
   }
 
-  begin(): void {
+  reset(): void {
     this.#longestMs = 0;
   }
 
@@ -71,46 +71,49 @@ class Writes {
     return Math.max(this.#longestMs, performance.now() - this.#lastMs);
   }
 
-  async end(): Promise<void> {
-    this.#ended = true;
+  async stop(): Promise<void> {
+    this.#isStopped = true;
     await this.#running;
   }
 }
 
-async function until(dev: DevRegion, right: (status: RegionStatus) => boolean): Promise<string> {
-  const endMs = performance.now() + withinMs;
+async function waitForLeader(
+  dev: DevRegion,
+  condition: (status: RegionStatus) => boolean,
+): Promise<string> {
+  const endMs = performance.now() + timeoutMs;
   let status: RegionStatus | undefined;
   while (performance.now() < endMs) {
     const page = await fetchPage(dev.region.control, '/status').catch(() => undefined);
     status = page as RegionStatus | undefined;
-    if (status !== undefined && right(status)) return status.groups[0]!.leader;
-    await rest(pollMs);
+    if (status !== undefined && condition(status)) return status.groups[0]!.leader;
+    await sleep(pollMs);
   }
   throw new Error(`the region did not recover: ${JSON.stringify(status)}`);
 }
 
 /** Whether every node and storage replica is up and caught up, and every group has a leader. */
-const isWhole = ({ nodes, groups }: RegionStatus): boolean =>
+const isHealthy = ({ nodes, groups }: RegionStatus): boolean =>
   nodes.every(({ up }) => up) &&
   groups.every(({ leader, members }) => {
-    const stands = members.every(({ role, phase, lag }) => {
+    const areMembersReady = members.every(({ role, phase, lag }) => {
       return role === 'storage' && phase !== 'down' && lag < 1_000;
     });
-    return leader !== '' && stands;
+    return leader !== '' && areMembersReady;
   });
 
 /** Injects a fault into the leader, and returns a function that removes the fault. */
-type Disturb = (dev: DevRegion, leader: string) => () => Promise<void>;
-const nothing = (): Promise<void> => Promise.resolve();
+type InjectFault = (dev: DevRegion, leader: string) => () => Promise<void>;
+const noCleanup = (): Promise<void> => Promise.resolve();
 
-const disturbances: Readonly<Record<string, Disturb>> = {
+const faults: Readonly<Record<string, InjectFault>> = {
   killed: (dev, leader) => {
     dev.process(leader)?.kill('SIGKILL');
-    return nothing;
+    return noCleanup;
   },
   ended: (dev, leader) => {
     dev.process(leader)?.kill('SIGTERM');
-    return nothing;
+    return noCleanup;
   },
   ...(values.slow && {
     moved: (dev: DevRegion, leader: string) => {
@@ -128,37 +131,40 @@ const disturbances: Readonly<Record<string, Disturb>> = {
   }),
 };
 
-function shown(name: string, gaps: readonly number[]): string {
+function formatGaps(name: string, gaps: readonly number[]): string {
   const sorted = [...gaps].sort((a, b) => a - b);
-  const at = (share: number): string =>
-    `${sorted[Math.min(sorted.length - 1, Math.ceil(share * sorted.length) - 1)]!.toFixed(0)} ms`;
-  return `${name.padEnd(8)} p50 ${at(0.5)}, p99 ${at(0.99)}, longest ${at(1)} (${gaps.length} rounds)`;
+  const formatQuantile = (fraction: number): string =>
+    `${sorted[Math.min(sorted.length - 1, Math.ceil(fraction * sorted.length) - 1)]!.toFixed(0)} ms`;
+  return `${name.padEnd(8)} p50 ${formatQuantile(0.5)}, p99 ${formatQuantile(0.99)}, longest ${formatQuantile(1)} (${gaps.length} rounds)`;
 }
 
 async function measure(dev: DevRegion, client: Client): Promise<void> {
-  const writes = new Writes(client);
-  const calm: number[] = [];
-  for (const [name, disturb] of Object.entries(disturbances)) {
+  const writes = new WriteGapMeter(client);
+  const baselineGaps: number[] = [];
+  for (const [name, injectFault] of Object.entries(faults)) {
     if (values.only !== undefined && values.only !== name) continue;
     const gaps: number[] = [];
     for (let round = 0; round < rounds; round += 1) {
-      await until(dev, isWhole);
-      await rest(restedMs);
-      writes.begin();
-      await rest(calmMs);
-      calm.push(writes.longestMs);
-      const leader = await until(dev, isWhole);
-      writes.begin();
-      const end = disturb(dev, leader);
-      await until(dev, ({ groups }) => groups[0]!.leader !== '' && groups[0]!.leader !== leader);
-      await rest(calmMs);
+      await waitForLeader(dev, isHealthy);
+      await sleep(leaseWaitMs);
+      writes.reset();
+      await sleep(windowMs);
+      baselineGaps.push(writes.longestMs);
+      const leader = await waitForLeader(dev, isHealthy);
+      writes.reset();
+      const removeFault = injectFault(dev, leader);
+      await waitForLeader(
+        dev,
+        ({ groups }) => groups[0]!.leader !== '' && groups[0]!.leader !== leader,
+      );
+      await sleep(windowMs);
       gaps.push(writes.longestMs);
-      await end();
+      await removeFault();
     }
-    say(shown(name, gaps));
+    print(formatGaps(name, gaps));
   }
-  say(shown('calm', calm));
-  await writes.end();
+  print(formatGaps('calm', baselineGaps));
+  await writes.stop();
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-failover-'));
@@ -173,10 +179,10 @@ const dev = await startDevRegion({
   program: [process.execPath, main],
   environment: { TRIAD_LOG: process.env['TRIAD_LOG'] ?? 'silent' },
 });
-const client = connect(dev.region.nodes, 1, { timeoutMs: withinMs });
+const client = connect(dev.region.nodes, 1, { timeoutMs });
 try {
   await measure(dev, client);
-  say(
+  print(
     `lease ${values.lease} ms; load average ${loadavg()[0]?.toFixed(1) ?? ''} on ${cpus().length} cores`,
   );
 } finally {

@@ -62,8 +62,8 @@ async function measure(cwd: string, events: number, isMapped: boolean): Promise<
   const usage = JSON.parse(stderr.trim().split('\n').at(-1)!) as NodeJS.ResourceUsage;
   const seconds = (usage.userCPUTime + usage.systemCPUTime) / 1e6;
   const megabytes = usage.maxRSS / 1024;
-  const what = `${matched} events${isMapped ? ' with --map' : ''}`;
-  process.stdout.write(`${what}: ${seconds.toFixed(1)} CPU s, ${megabytes.toFixed(0)} MB\n`);
+  const label = `${matched} events${isMapped ? ' with --map' : ''}`;
+  process.stdout.write(`${label}: ${seconds.toFixed(1)} CPU s, ${megabytes.toFixed(0)} MB\n`);
   if (megabytes > megabytesMax) process.exitCode = 1;
 }
 

@@ -26,9 +26,9 @@ Next == \\E i \\in 1..5 : Up(i)
 `;
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-graph-'));
-const say = (text: string): boolean => process.stdout.write(`${text}\n`);
+const print = (text: string): boolean => process.stdout.write(`${text}\n`);
 
-async function ownDump(): Promise<string> {
+async function generateDump(): Promise<string> {
   const [module, dot] = [join(folder, 'Counters.tla'), join(folder, 'Counters.dot')];
   writeFileSync(module, spec);
   const { distinct, generated, seconds } = await runTlc({
@@ -38,13 +38,13 @@ async function ownDump(): Promise<string> {
     memoryMb: 1_024,
     dump: (stream) => pipeline(stream, createWriteStream(dot)),
   });
-  say(`TLC with its dump: ${distinct} states, ${generated - 1} edges, ${seconds.toFixed(1)} s`);
+  print(`TLC with its dump: ${distinct} states, ${generated - 1} edges, ${seconds.toFixed(1)} s`);
   return dot;
 }
 
 try {
-  const [given = '-', times = '5'] = process.argv.slice(2);
-  const path = given === '-' ? await ownDump() : given;
+  const [dumpArgument = '-', times = '5'] = process.argv.slice(2);
+  const path = dumpArgument === '-' ? await generateDump() : dumpArgument;
   const megabytes = statSync(path).size / 1e6;
   for (let i = 0; i < Number(times); i += 1) {
     const start = performance.now();
@@ -57,7 +57,7 @@ try {
     const cpuSeconds = (used.user + used.system) / 1e6;
     const rss = process.memoryUsage().rss / 1e6;
     const { nodeCount, edgeCount, rawEdgeCount, values } = graph;
-    say(
+    print(
       `${megabytes.toFixed(1)} MB, ${nodeCount} states, ${edgeCount} edges (${rawEdgeCount} lines), ` +
         `${values.size} values: ${seconds.toFixed(3)} s, CPU ${cpuSeconds.toFixed(3)} s, ` +
         `${(megabytes / cpuSeconds).toFixed(0)} MB per CPU s, rss ${rss.toFixed(0)} MB`,

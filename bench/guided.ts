@@ -16,9 +16,9 @@ import { findConfig, loadConfig } from '../conformance/config.ts';
 import { loadProject, type Model, type Mutant } from '../conformance/model/project.ts';
 import { patchedFile } from '../conformance/mutate/seeded.ts';
 import { withStagedCode } from '../conformance/sources/stageCode.ts';
-import { columns, grouped } from '../conformance/report/columns.ts';
+import { formatColumns, formatInteger } from '../conformance/report/columns.ts';
 import { cacheFolder } from '../conformance/sources/cacheFolder.ts';
-import { type Kill, type Race, raceOn, strategies } from './guided/race.ts';
+import { type Kill, type Race, prepareRace, strategies } from './guided/race.ts';
 
 const { values: flags } = parseArgs({
   options: {
@@ -49,18 +49,18 @@ async function measure(mutant: Mutant, binding: AnyBinding, race: Race): Promise
       kills[strategy].push(
         await race(binding, { strategy, seed, cpuMs: 1000 * Number(flags.seconds) }),
       );
-  const typical = (all: readonly Kill[]): Kill => ({
+  const medianKill = (all: readonly Kill[]): Kill => ({
     steps: median(all.map(({ steps }) => steps)),
     cpuMs: median(all.map(({ cpuMs }) => cpuMs)),
   });
-  return { mutant, guided: typical(kills.guided), uniform: typical(kills.uniform) };
+  return { mutant, guided: medianKill(kills.guided), uniform: medianKill(kills.uniform) };
 }
 
-const shown = (value: number): string =>
-  Number.isFinite(value) ? grouped(Math.round(value)) : 'over';
+const formatCount = (value: number): string =>
+  Number.isFinite(value) ? formatInteger(Math.round(value)) : 'over';
 
 function row(title: string, results: readonly Result[]): string[] {
-  const both = (cell: (kills: readonly Kill[]) => string): string[] =>
+  const perStrategy = (cell: (kills: readonly Kill[]) => string): string[] =>
     strategies.map((strategy) => cell(results.map((each) => each[strategy])));
   // A mutant that neither kills, or that fails in the initial state, is a tie.
   const ratios = results.map(({ guided, uniform }) =>
@@ -69,9 +69,9 @@ function row(title: string, results: readonly Result[]): string[] {
   return [
     title,
     String(results.length),
-    ...both((kills) => String(kills.filter(({ steps }) => Number.isFinite(steps)).length)),
-    ...both((kills) => shown(median(kills.map(({ steps }) => steps)))),
-    ...both((kills) => shown(median(kills.map(({ cpuMs }) => cpuMs)))),
+    ...perStrategy((kills) => String(kills.filter(({ steps }) => Number.isFinite(steps)).length)),
+    ...perStrategy((kills) => formatCount(median(kills.map(({ steps }) => steps)))),
+    ...perStrategy((kills) => formatCount(median(kills.map(({ cpuMs }) => cpuMs)))),
     median(ratios).toFixed(2),
   ];
 }
@@ -99,7 +99,7 @@ try {
     const model = chosen ?? mutant.model;
     const { closure, path } = model.binding!;
     if (!races.has(model))
-      races.set(model, await raceOn(model, libraries, await loadBinding(path, transpiled)));
+      races.set(model, await prepareRace(model, libraries, await loadBinding(path, transpiled)));
     const { file, mutated } = patchedFile(mutant.row, root);
     const staging = { replaced: new Map([[file, mutated]]), root, closure, temporary };
     const binding = await withStagedCode(staging, ({ entry }) =>
@@ -114,14 +114,14 @@ try {
   rmSync(temporary, { recursive: true, force: true });
 }
 
-const rooms = [...new Set(mutants.map(({ model }) => model.room))];
+const specDirectories = [...new Set(mutants.map(({ model }) => model.room))];
 const table = [
   ['', 'mutants', 'killed', '', 'median steps', '', 'median CPU ms', '', 'median ratio'],
   ['', '', ...strategies, ...strategies, ...strategies, 'of steps'],
-  ...rooms.map((room) =>
+  ...specDirectories.map((specDirectory) =>
     row(
-      room,
-      results.filter(({ mutant }) => mutant.model.room === room),
+      specDirectory,
+      results.filter(({ mutant }) => mutant.model.room === specDirectory),
     ),
   ),
   row(
@@ -135,5 +135,5 @@ const table = [
   row('all', results),
 ];
 process.stdout.write(
-  `${columns(table, { indent: '', right: [1, 2, 3, 4, 5, 6, 7, 8] }).join('\n')}\n`,
+  `${formatColumns(table, { indent: '', right: [1, 2, 3, 4, 5, 6, 7, 8] }).join('\n')}\n`,
 );

@@ -30,55 +30,59 @@ const megabytes = Number(values.mb);
 const valueBytes = Number(values.value);
 const writers = 64;
 const pollMs = 50;
-const withinMs = 600_000;
-const say = (line: string): void => void process.stdout.write(`${line}\n`);
-const seconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
+const timeoutMs = 600_000;
+const print = (line: string): void => void process.stdout.write(`${line}\n`);
+const formatSeconds = (ms: number): string => `${(ms / 1000).toFixed(2)} s`;
 
 async function fill(client: Client): Promise<number> {
   const count = Math.ceil((megabytes << 20) / valueBytes);
   const value = 'v'.repeat(valueBytes);
-  const beganMs = performance.now();
+  const startMs = performance.now();
   let next = 0;
   const writer = async (): Promise<void> => {
     while (next < count) await client.put(`key-${(next += 1)}`, value);
   };
   await Promise.all(Array.from({ length: writers }, writer));
-  return performance.now() - beganMs;
+  return performance.now() - startMs;
 }
 
 type Group = RegionStatus['groups'][number];
 
-async function until(dev: DevRegion, holds: (group: Group) => boolean): Promise<number> {
-  const beganMs = performance.now();
-  while (performance.now() - beganMs < withinMs) {
+async function waitUntil(dev: DevRegion, condition: (group: Group) => boolean): Promise<number> {
+  const startMs = performance.now();
+  while (performance.now() - startMs < timeoutMs) {
     const page = await fetchPage(dev.region.control, '/status').catch(() => undefined);
     const group = (page as RegionStatus | undefined)?.groups[0];
-    if (group !== undefined && holds(group)) return performance.now() - beganMs;
+    if (group !== undefined && condition(group)) return performance.now() - startMs;
     await new Promise((done) => setTimeout(done, pollMs));
   }
-  throw new Error(`timed out after ${withinMs} ms`);
+  throw new Error(`timed out after ${timeoutMs} ms`);
 }
 
-const has = ({ members }: Group, node: string, role: string): boolean =>
+const hasLiveReplica = ({ members }: Group, node: string, role: string): boolean =>
   members.some((each) => each.node === node && each.role === role && each.phase !== 'down');
 
 async function measure(dev: DevRegion, client: Client, folder: string): Promise<void> {
-  say(`filled with ${megabytes} MB of ${valueBytes} B values in ${seconds(await fill(client))}`);
+  print(
+    `filled with ${megabytes} MB of ${valueBytes} B values in ${formatSeconds(await fill(client))}`,
+  );
   const node = 'n2';
   await dev.halt(node);
-  const logMs = await until(dev, (group) => has(group, 'l1', 'log'));
-  say(`a log replica: ${seconds(logMs)} after the kill, detection included`);
+  const logMs = await waitUntil(dev, (group) => hasLiveReplica(group, 'l1', 'log'));
+  print(`a log replica: ${formatSeconds(logMs)} after the kill, detection included`);
   rmSync(join(folder, node), { recursive: true });
-  const returnedMs = performance.now();
+  const restartedMs = performance.now();
   dev.resume(node);
-  await until(dev, (group) => has(group, node, 'storage'));
-  const copyMs = performance.now() - returnedMs;
-  say(`a storage replica: ${seconds(copyMs)} after the node's return`);
+  await waitUntil(dev, (group) => hasLiveReplica(group, node, 'storage'));
+  const copyMs = performance.now() - restartedMs;
+  print(`a storage replica: ${formatSeconds(copyMs)} after the node's return`);
   const detectionMs = failedAfterMs(Number(values.lease));
   const builtMs = logMs - detectionMs;
-  say(`a full copy takes ${(copyMs / logMs).toFixed(1)} times as long as a log replica`);
-  say(`without the ${seconds(detectionMs)} of detection: ${(copyMs / builtMs).toFixed(1)} times`);
-  say(`load average ${loadavg()[0]?.toFixed(1) ?? ''} on ${cpus().length} cores`);
+  print(`a full copy takes ${(copyMs / logMs).toFixed(1)} times as long as a log replica`);
+  print(
+    `without the ${formatSeconds(detectionMs)} of detection: ${(copyMs / builtMs).toFixed(1)} times`,
+  );
+  print(`load average ${loadavg()[0]?.toFixed(1) ?? ''} on ${cpus().length} cores`);
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-heal-'));

@@ -26,10 +26,10 @@ import { cpus, tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ablationTable } from './history/ablation.ts';
-import { buildPorcupine, ourRun, porcupineRun } from './history/checkers.ts';
+import { buildPorcupine, runBisim, runPorcupine } from './history/checkers.ts';
 import { generate, setName } from './history/generate.ts';
 import { etcdHistories, kvHistories } from './history/recorded.ts';
-import { ablationSets, bigSets, gridSets, someSets } from './history/sets.ts';
+import { ablationSets, bigSets, gridSets, quickSets } from './history/sets.ts';
 import { summaryTable } from './history/summary.ts';
 import type { Pair } from './history/summary.ts';
 
@@ -65,31 +65,31 @@ if (values.summary === undefined) {
   else compareAll(porcupine);
 } else report(readTable(values.summary));
 
-function ablate(porcupine: Porcupined): void {
+function ablate(porcupine: OptionalPorcupine): void {
   const etcd = porcupine === undefined ? [] : etcdHistories(porcupine.module);
   const columns = [
-    { name: 'etcd', files: etcd.map(({ name, lines }) => write(name, lines)) },
+    { name: 'etcd', files: etcd.map(({ name, lines }) => writeHistory(name, lines)) },
     ...ablationSets(seed).map((set) => {
-      return { name: setName(set), files: [write(setName(set), generate(set))] };
+      return { name: setName(set), files: [writeHistory(setName(set), generate(set))] };
     }),
   ].filter(({ files }) => files.length > 0);
   for (const line of ablationTable(columns, limits)) console.log(line);
 }
 
-type Porcupined = Parameters<typeof porcupineRun>[0] | undefined;
+type OptionalPorcupine = Parameters<typeof runPorcupine>[0] | undefined;
 
-function compareAll(porcupine: Porcupined): void {
+function compareAll(porcupine: OptionalPorcupine): void {
   const sets = values.sets ?? `etcd,kv,big,${values.full ? 'grid' : 'some'}`;
   for (const set of sets.split(',')) {
-    if (set === 'etcd' || set === 'kv') recorded(set, porcupine);
-    else generated(set, porcupine);
+    if (set === 'etcd' || set === 'kv') compareRecorded(set, porcupine);
+    else compareGenerated(set, porcupine);
   }
   report(pairs);
   console.log(`${differences} verdicts differ`);
   if (differences > 0) process.exitCode = 1;
 }
 
-function recorded(set: 'etcd' | 'kv', porcupine: Porcupined): void {
+function compareRecorded(set: 'etcd' | 'kv', porcupine: OptionalPorcupine): void {
   if (porcupine === undefined) {
     console.log(`${set}: skipped, the histories come with Porcupine's Go module`);
     return;
@@ -97,7 +97,7 @@ function recorded(set: 'etcd' | 'kv', porcupine: Porcupined): void {
   const all = set === 'etcd' ? etcdHistories(porcupine.module) : kvHistories(porcupine.module);
   const files = all.map(({ name, lines, expected: verdict }) => {
     if (verdict !== undefined) expected.set(name, verdict);
-    return write(name, lines);
+    return writeHistory(name, lines);
   });
   compare(set, files, set === 'etcd' ? 'null' : '""', porcupine);
 }
@@ -105,57 +105,59 @@ function recorded(set: 'etcd' | 'kv', porcupine: Porcupined): void {
 /**
  * Each batch of files is checked by one process. A batch of the grid differs only in its faults.
  */
-function generated(name: string, porcupine: Porcupined): void {
-  const batches = { big: bigSets, some: someSets, grid: gridSets }[name];
+function compareGenerated(name: string, porcupine: OptionalPorcupine): void {
+  const batches = { big: bigSets, some: quickSets, grid: gridSets }[name];
   if (batches === undefined) throw new RangeError(`no set ${name}: etcd, kv, big, some, grid`);
-  const there = new Set(pairs.map((pair) => pair.name));
+  const finished = new Set(pairs.map((pair) => pair.name));
   for (const batch of batches(seed)) {
-    const wanted = batch.filter((set) => {
-      return setName(set).includes(values.only) && !there.has(setName(set));
+    const remaining = batch.filter((set) => {
+      return setName(set).includes(values.only) && !finished.has(setName(set));
     });
-    if (wanted.length === 0) continue;
-    const files = wanted.map((each) => write(setName(each), generate(each)));
-    const [first = ''] = wanted.map(setName);
+    if (remaining.length === 0) continue;
+    const files = remaining.map((each) => writeHistory(setName(each), generate(each)));
+    const [first = ''] = remaining.map(setName);
     const title = files.length === 1 ? first : first.replace(/-i\d+-\w+$/, '');
     compare(title, files, 'null', porcupine);
     for (const file of files) rmSync(file);
   }
 }
 
-function write(name: string, lines: readonly string[]): string {
+function writeHistory(name: string, lines: readonly string[]): string {
   const file = join(folder, `${name}.jsonl`);
   writeFileSync(file, `${lines.join('\n')}\n`);
   return file;
 }
 
-function compare(title: string, files: string[], init: string, porcupine: Porcupined): void {
-  const ours = ourRun(files, init, limits);
-  const theirs = porcupine === undefined ? [] : porcupineRun(porcupine, files, init, limits);
-  const recordedSet = init === '""' || title === 'etcd';
-  ours.forEach((mine, at) => {
-    const other = theirs[at];
+function compare(title: string, files: string[], init: string, porcupine: OptionalPorcupine): void {
+  const ours = runBisim(files, init, limits);
+  const theirs = porcupine === undefined ? [] : runPorcupine(porcupine, files, init, limits);
+  const isRecordedSet = init === '""' || title === 'etcd';
+  ours.forEach((mine, index) => {
+    const other = theirs[index];
     const name = basename(mine.file, '.jsonl');
     const pair = { name, ours: mine, ...(other === undefined ? {} : { theirs: other }) };
-    judge(pair);
-    pairs.push(recordedSet ? { ...pair, name: title } : pair);
-    if (values.table !== undefined && !recordedSet) keep(pair, values.table);
+    checkVerdicts(pair);
+    pairs.push(isRecordedSet ? { ...pair, name: title } : pair);
+    if (values.table !== undefined && !isRecordedSet) appendToTable(pair, values.table);
   });
-  const spent = (all: readonly { cpuMs: number }[]): string =>
+  const formatTotalMs = (all: readonly { cpuMs: number }[]): string =>
     all.reduce((sum, { cpuMs }) => sum + cpuMs, 0).toFixed(1);
-  console.log(`${title.padEnd(30)} ours ${spent(ours)} ms, Porcupine ${spent(theirs)} ms`);
+  console.log(
+    `${title.padEnd(30)} ours ${formatTotalMs(ours)} ms, Porcupine ${formatTotalMs(theirs)} ms`,
+  );
 }
 
 /** A definite verdict must match Porcupine's, and the one that Porcupine's tests expect. */
-function judge({ name, ours, theirs }: Pair): void {
-  const told = [expected.get(name), theirs?.verdict].filter((v) => v !== undefined);
-  for (const verdict of told) {
+function checkVerdicts({ name, ours, theirs }: Pair): void {
+  const otherVerdicts = [expected.get(name), theirs?.verdict].filter((v) => v !== undefined);
+  for (const verdict of otherVerdicts) {
     if ([verdict, ours.verdict].includes('unknown') || verdict === ours.verdict) continue;
     differences += 1;
     console.log(`DIFFERENCE on ${name}: ours ${ours.verdict}, expected ${verdict}`);
   }
 }
 
-function keep(pair: Pair, table: string): void {
+function appendToTable(pair: Pair, table: string): void {
   appendFileSync(table, `${JSON.stringify(pair)}\n`);
 }
 
@@ -175,6 +177,6 @@ function report(all: readonly Pair[]): void {
   for (const { name, ours, theirs } of slow) {
     console.log(`below 0.8 x: ${name}, ours ${ours.cpuMs} ms, Porcupine ${theirs?.cpuMs} ms`);
   }
-  const open = all.filter(({ ours }) => ours.verdict === 'unknown').map(({ name }) => name);
-  console.log(`undecided by us: ${open.length === 0 ? 'none' : open.join(' ')}`);
+  const undecided = all.filter(({ ours }) => ours.verdict === 'unknown').map(({ name }) => name);
+  console.log(`undecided by us: ${undecided.length === 0 ? 'none' : undecided.join(' ')}`);
 }

@@ -30,10 +30,10 @@ const groups = Number(values.groups);
 const seconds = Number(values.seconds);
 
 execFileSync(process.execPath, [join(repository, 'node_modules/typescript7/bin/tsc'), '-b', 'src']);
-const built = (name: string): Promise<unknown> =>
+const importBuilt = (name: string): Promise<unknown> =>
   import(join(repository, 'dist/src/services', `${name}.js`));
-const { startDevRegion } = (await built('local/devRegion')) as typeof DevRegionModule;
-const { connect } = (await built('requests/client')) as typeof ClientModule;
+const { startDevRegion } = (await importBuilt('local/devRegion')) as typeof DevRegionModule;
+const { connect } = (await importBuilt('requests/client')) as typeof ClientModule;
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-bench-'));
 process.once('exit', () => rmSync(folder, { recursive: true, force: true }));
@@ -49,7 +49,7 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const) {
 }
 
 async function start(name: string): Promise<DevRegion> {
-  const beganMs = performance.now();
+  const startMs = performance.now();
   const region = await startDevRegion({
     folder,
     groups,
@@ -59,16 +59,16 @@ async function start(name: string): Promise<DevRegion> {
     program: [process.execPath, join(repository, 'dist/src/main.js')],
   });
   running = region;
-  const upMs = performance.now() - beganMs;
+  const upMs = performance.now() - startMs;
   const client = connect(region.region.nodes, groups, { timeoutMs: 60_000 });
   await client.put('a', '1');
-  const firstMs = performance.now() - beganMs;
+  const firstMs = performance.now() - startMs;
   for (let key = 0; key < groups; key += 100) {
     await Promise.all(
       Array.from({ length: Math.min(100, groups) }, (_, i) => client.get(`k${key + i}`)),
     );
   }
-  const allMs = performance.now() - beganMs;
+  const allMs = performance.now() - startMs;
   client.close();
   const cpu = pidsOf(region).reduce((sum, [, pid]) => sum + cpuOf(pid), 0);
   console.log(
@@ -79,37 +79,37 @@ async function start(name: string): Promise<DevRegion> {
   return region;
 }
 
-async function end(region: DevRegion): Promise<void> {
+async function stop(region: DevRegion): Promise<void> {
   if (values.crash) for (const [, pid] of pidsOf(region)) process.kill(pid, 'SIGKILL');
   await region.close();
   running = undefined;
 }
 
-async function idle(region: DevRegion): Promise<void> {
+async function measureIdle(region: DevRegion): Promise<void> {
   // Lets the background work of startup finish.
   await new Promise((done) => setTimeout(done, 3_000));
   const pids = pidsOf(region);
   const before = pids.map(([, pid]) => cpuOf(pid));
-  const beganMs = performance.now();
+  const startMs = performance.now();
   await new Promise((done) => setTimeout(done, 1_000 * seconds));
-  const tookMs = performance.now() - beganMs;
-  let [share, rss, pss] = [0, 0, 0];
-  const each = pids.map(([role, pid], i) => {
-    const used = (100_000 * (cpuOf(pid) - before[i]!)) / tookMs;
+  const elapsedMs = performance.now() - startMs;
+  let [cpuPercent, rss, pss] = [0, 0, 0];
+  const perProcess = pids.map(([role, pid], i) => {
+    const used = (100_000 * (cpuOf(pid) - before[i]!)) / elapsedMs;
     const { rssMb, pssMb } = memoryOf(pid);
-    share += used;
+    cpuPercent += used;
     rss += rssMb;
     pss += pssMb;
     return `${role} ${used.toFixed(1)} % ${rssMb.toFixed(0)} MB`;
   });
   console.log(
-    `idle for ${(tookMs / 1_000).toFixed(0)} s, ${groups} groups: ${share.toFixed(1)} % of a core, ` +
+    `idle for ${(elapsedMs / 1_000).toFixed(0)} s, ${groups} groups: ${cpuPercent.toFixed(1)} % of a core, ` +
       `${rss.toFixed(0)} MB resident (${pss.toFixed(0)} MB with shared memory counted once): ` +
-      each.join(', '),
+      perProcess.join(', '),
   );
 }
 
-await end(await start('fresh folder'));
-const again = await start(values.crash ? 'old folder, after kill -9 of all' : 'old folder');
-await idle(again);
-await end(again);
+await stop(await start('fresh folder'));
+const restarted = await start(values.crash ? 'old folder, after kill -9 of all' : 'old folder');
+await measureIdle(restarted);
+await stop(restarted);

@@ -12,7 +12,7 @@ const table = new ValueTable();
 const replicas = ['r1', 'r2', 'r3'] as const;
 type PerReplica = Record<string, TlaValue>;
 
-function fresh(i: number): Record<string, TlaValue> {
+function freshView(i: number): Record<string, TlaValue> {
   const view: Record<string, TlaValue> = {};
   for (let v = 0; v < 15; v++) {
     const field: PerReplica = {
@@ -31,11 +31,11 @@ function fresh(i: number): Record<string, TlaValue> {
 }
 
 function measure(name: string, next: (i: number) => Record<string, TlaValue>): void {
-  const made = Array.from({ length: 2000 }, (_, i) => next(i));
-  for (const view of made) for (const key in view) table.intern(view[key]!);
+  const samples = Array.from({ length: 2000 }, (_, i) => next(i));
+  for (const view of samples) for (const key in view) table.intern(view[key]!);
   const cpu = process.cpuUsage();
   for (let i = 0; i < views; i++) {
-    const view = made[i % made.length]!;
+    const view = samples[i % samples.length]!;
     for (const key in view) table.intern(view[key]!);
   }
   const used = process.cpuUsage(cpu);
@@ -46,17 +46,17 @@ function measure(name: string, next: (i: number) => Record<string, TlaValue>): v
   );
 }
 
-measure('all parts new objects', fresh);
-const known = (i: number): Record<string, TlaValue> => {
-  const view = fresh(i);
+measure('all parts new objects', freshView);
+const internedView = (i: number): Record<string, TlaValue> => {
+  const view = freshView(i);
   for (const key in view) view[key] = table.value(table.intern(view[key]!));
   return view;
 };
-measure('all parts from the table', known);
+measure('all parts from the table', internedView);
 measure('one part in six new', (i) => {
-  const [view, made] = [known(i), fresh(i)];
+  const [view, made] = [internedView(i), freshView(i)];
   for (const key of ['variable1', 'variable7', 'msgs']) view[key] = made[key]!;
   return view;
 });
-const wrapped = memo((state: { i: number }) => fresh(state.i));
-measure('results of memo, part by part', (i) => wrapped({ i: i % 100 }));
+const memoizedView = memo((state: { i: number }) => freshView(state.i));
+measure('results of memo, part by part', (i) => memoizedView({ i: i % 100 }));

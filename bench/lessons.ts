@@ -6,7 +6,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { svgOf } from './lessons/chart.ts';
+import { renderSvg } from './lessons/chart.ts';
 import { figures } from './lessons/figures.ts';
 
 const { values } = parseArgs({
@@ -19,8 +19,8 @@ for (const name of names) {
   const draw = figures[name];
   if (draw === undefined)
     throw new Error(`--only ${name}: expected one of ${Object.keys(figures).join(', ')}`);
-  const beganAt = performance.now();
+  const startMs = performance.now();
   const { chart, facts } = await draw();
-  writeFileSync(join(folder, `${name}.svg`), svgOf(chart));
-  console.log(`${name}.svg, ${Math.round(performance.now() - beganAt)} ms: ${facts.join('; ')}`);
+  writeFileSync(join(folder, `${name}.svg`), renderSvg(chart));
+  console.log(`${name}.svg, ${Math.round(performance.now() - startMs)} ms: ${facts.join('; ')}`);
 }

@@ -49,8 +49,8 @@ export function graphOf(model: JavaScriptModel): StateGraph {
   for (let node = 0; node < numbers.size; node += 1) {
     const state: Record<string, TlaValue> = {};
     variables.forEach((name, i) => (state[name] = values.value(rows[node * width + i] as number)));
-    const full = numbers.size >= (model.nodesMax ?? Infinity);
-    if (!full && (model.within?.(state) ?? true)) {
+    const isFull = numbers.size >= (model.nodesMax ?? Infinity);
+    if (!isFull && (model.within?.(state) ?? true)) {
       model.labels.forEach((label, i) => {
         const next = model.next(state, label).map(numberOf);
         rawEdgeCount += next.length;

@@ -11,12 +11,12 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Connections } from './endpoint/connections.ts';
+import { ConnectionPool } from './endpoint/connections.ts';
 import { table } from './endpoint/operations.ts';
-import { signed } from './endpoint/signed.ts';
+import { signRequest } from './endpoint/signed.ts';
 import { startTriad } from './endpoint/targets.ts';
-import { closedLoad, openLoad, quantile, randomOf } from './store/loads.ts';
-import type { Loaded } from './store/loads.ts';
+import { closedLoad, openLoad, quantile, seededRandom } from './store/loads.ts';
+import type { LoadResult } from './store/loads.ts';
 
 const { values } = parseArgs({
   options: {
@@ -26,9 +26,9 @@ const { values } = parseArgs({
   },
 });
 const [seconds, rate] = [Number(values.seconds), Number(values.rate)];
-const burstTimes = 5;
+const burstFactor = 5;
 const warmSeconds = 30;
-const random = randomOf(1);
+const random = seededRandom(1);
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-bench-'));
 const target = await startTriad({
@@ -39,70 +39,77 @@ const target = await startTriad({
   throttle: true,
 });
 /** The steady table has its own connections, which the warm-up also uses. */
-const [steadyConnections, others] = [new Connections(target.at, 16), new Connections(target.at, 64)];
+const [steadyConnections, otherConnections] = [
+  new ConnectionPool(target.endpoint, 16),
+  new ConnectionPool(target.endpoint, 64),
+];
 
-async function ask(operation: string, request: { readonly TableName: string }): Promise<void> {
-  const connections = ['steady', 'warming'].includes(request.TableName) ? steadyConnections : others;
-  const { status, body } = await connections.ask(signed(target.at, operation, request));
+async function call(operation: string, request: { readonly TableName: string }): Promise<void> {
+  const connections = ['steady', 'warming'].includes(request.TableName)
+    ? steadyConnections
+    : otherConnections;
+  const { status, body } = await connections.request(
+    signRequest(target.endpoint, operation, request),
+  );
   if (status !== 200) throw new Error(`${operation}: ${body.toString()}`);
 }
 
 function put(TableName: string, text = ''): Promise<void> {
   const Item = { owner: { S: String(random()) }, place: { N: '0' }, text: { S: text } };
   const request = { TableName, Item };
-  return ask('PutItem', request);
+  return call('PutItem', request);
 }
 
-const load = (name: string, perSecond: number): Promise<Loaded> =>
+const load = (name: string, perSecond: number): Promise<LoadResult> =>
   openLoad({ connections: 1, seconds, perSecond, random, run: () => put(name) });
 
 /** Each table's write capacity. `saving` never runs out of burst capacity, while `spent` does. */
 const units = { steady: rate, saving: 2 * rate, spent: Math.ceil(rate / 3), warming: 1_000 };
-const turns = {
+const phases = {
   calm: ['saving', rate],
-  admitted: ['saving', burstTimes * rate],
-  throttled: ['spent', burstTimes * rate],
+  admitted: ['saving', burstFactor * rate],
+  throttled: ['spent', burstFactor * rate],
 } as const;
-type Kind = keyof typeof turns;
+type Phase = keyof typeof phases;
 
-interface Turn {
-  readonly own: Loaded;
-  readonly other: Loaded;
+interface PhaseResult {
+  readonly steady: LoadResult;
+  readonly other: LoadResult;
 }
-type Round = Readonly<Record<Kind, Turn>>;
+type Round = Readonly<Record<Phase, PhaseResult>>;
 
-async function turn(kind: Kind): Promise<Turn> {
-  const [name, perSecond] = turns[kind];
-  const [own, other] = await Promise.all([load('steady', rate), load(name, perSecond)]);
-  if (own.failed > 0) throw new Error(`${own.failed} puts of the steady table have failed`);
-  return { own, other };
+async function runPhase(phase: Phase): Promise<PhaseResult> {
+  const [name, perSecond] = phases[phase];
+  const [steady, other] = await Promise.all([load('steady', rate), load(name, perSecond)]);
+  if (steady.failed > 0) throw new Error(`${steady.failed} puts of the steady table have failed`);
+  return { steady, other };
 }
 
-const round = async (): Promise<Round> => ({
-  calm: await turn('calm'),
-  admitted: await turn('admitted'),
-  throttled: await turn('throttled'),
+const runRound = async (): Promise<Round> => ({
+  calm: await runPhase('calm'),
+  admitted: await runPhase('admitted'),
+  throttled: await runPhase('throttled'),
 });
 
-const pooled = (rounds: readonly Round[], kind: Kind): Float64Array =>
-  Float64Array.from(rounds.flatMap((each) => [...each[kind].own.latenciesMs])).sort();
+const pooledLatencies = (rounds: readonly Round[], phase: Phase): Float64Array =>
+  Float64Array.from(rounds.flatMap((each) => [...each[phase].steady.latenciesMs])).sort();
 
-const ratioOf = (rounds: readonly Round[], kind: Kind): number =>
-  quantile(pooled(rounds, kind), 0.99) / quantile(pooled(rounds, 'calm'), 0.99);
+const p99Ratio = (rounds: readonly Round[], phase: Phase): number =>
+  quantile(pooledLatencies(rounds, phase), 0.99) / quantile(pooledLatencies(rounds, 'calm'), 0.99);
 
-function report(rounds: readonly Round[], kind: Kind): void {
-  const all = pooled(rounds, kind);
-  const [p50, p90, p99] = [0.5, 0.9, 0.99].map((share) => quantile(all, share).toFixed(1));
-  const sum = (of: 'done' | 'failed'): number =>
-    rounds.reduce((count, each) => count + each[kind].other[of], 0);
+function report(rounds: readonly Round[], phase: Phase): void {
+  const all = pooledLatencies(rounds, phase);
+  const [p50, p90, p99] = [0.5, 0.9, 0.99].map((fraction) => quantile(all, fraction).toFixed(1));
+  const sum = (field: 'done' | 'failed'): number =>
+    rounds.reduce((count, each) => count + each[phase].other[field], 0);
   const other = `the other table: ${sum('done')} done, ${sum('failed')} throttled`;
-  console.log(`${kind}: ${all.length} puts, p50 ${p50}, p90 ${p90}, p99 ${p99} ms; ${other}`);
-  if (kind === 'calm') return;
+  console.log(`${phase}: ${all.length} puts, p50 ${p50}, p90 ${p90}, p99 ${p99} ms; ${other}`);
+  if (phase === 'calm') return;
   // The bootstrap resamples whole rounds, because slow puts come in clusters.
-  const drawn = (): Round[] => rounds.map(() => rounds[Math.floor(random() * rounds.length)]!);
-  const ratios = Float64Array.from({ length: 500 }, () => ratioOf(drawn(), kind)).sort();
-  const [low, high] = [0.05, 0.95].map((share) => quantile(ratios, share).toFixed(2));
-  const ratio = ratioOf(rounds, kind).toFixed(2);
+  const resample = (): Round[] => rounds.map(() => rounds[Math.floor(random() * rounds.length)]!);
+  const ratios = Float64Array.from({ length: 500 }, () => p99Ratio(resample(), phase)).sort();
+  const [low, high] = [0.05, 0.95].map((fraction) => quantile(ratios, fraction).toFixed(2));
+  const ratio = p99Ratio(rounds, phase).toFixed(2);
   console.log(`  ratio of the p99: ${ratio}; 90% confidence interval ${low} to ${high}`);
 }
 
@@ -110,7 +117,7 @@ try {
   for (const [TableName, WriteCapacityUnits] of Object.entries(units)) {
     const ProvisionedThroughput = { ReadCapacityUnits: 1, WriteCapacityUnits };
     const request = { ...table, TableName, BillingMode: 'PROVISIONED', ProvisionedThroughput };
-    await ask('CreateTable', request);
+    await call('CreateTable', request);
   }
   // Warms up at full speed. At 50 puts per second, V8 would keep compiling for minutes.
   await Promise.all([
@@ -118,11 +125,11 @@ try {
     closedLoad(1, warmSeconds, () => put('spent', 'x'.repeat(20_000))),
   ]);
   const rounds: Round[] = [];
-  while (rounds.length < Number(values.rounds)) rounds.push(await round());
-  for (const kind of Object.keys(turns) as Kind[]) report(rounds, kind);
+  while (rounds.length < Number(values.rounds)) rounds.push(await runRound());
+  for (const phase of Object.keys(phases) as Phase[]) report(rounds, phase);
 } finally {
   steadyConnections.close();
-  others.close();
+  otherConnections.close();
   await target.close();
   rmSync(folder, { recursive: true });
 }

@@ -15,7 +15,7 @@ import type { toTla as ToTla } from '../conformance/engine/tlaValues.ts';
 import type { createOracle as CreateOracle } from '../conformance/validate/createOracle.ts';
 import type { Program } from '../conformance/engine/program.ts';
 import type { Fcn, Value } from '../conformance/engine/value/value.ts';
-import { columns } from '../conformance/report/columns.ts';
+import { formatColumns } from '../conformance/report/columns.ts';
 import type { TlaValue } from '../conformance/value/value.ts';
 
 /**
@@ -32,7 +32,7 @@ type State = readonly Value[];
 type Step = readonly [State, State];
 
 const seconds = Number(process.argv[2] ?? 3);
-const room = fileURLToPath(new URL('../specs/replication/', import.meta.url));
+const specDirectory = fileURLToPath(new URL('../specs/replication/', import.meta.url));
 const library = fileURLToPath(new URL('../specs/library/', import.meta.url));
 const stepsMax = 20_000;
 /** Walks are short, because a walk may get stuck in an uninteresting part of the state space. */
@@ -42,25 +42,29 @@ let seed = 1;
 const random = (): number => (seed = (seed * 48_271) % 0x7fffffff) / 0x7fffffff;
 
 /** Returns all steps from each state of a walk that favours successors with a high score. */
-function walked(
+function collectSteps(
   program: Program,
   from: State,
-  prefers: (state: State) => number,
+  score: (state: State) => number,
   max = statesMax,
 ): Step[] {
   const steps: Step[] = [];
-  for (let now: State | undefined = from, left = max; now !== undefined && left > 0; left--) {
-    const before: State = now;
-    const found: State[] = [];
-    program.step(before, () => found.push([...program.next]));
-    for (const after of found) steps.push([before, after]);
-    const rated = found.map((each) => [prefers(each) + random(), each] as const);
-    now = rated.sort(([a], [b]) => b - a)[0]?.[1];
+  for (
+    let current: State | undefined = from, remaining = max;
+    current !== undefined && remaining > 0;
+    remaining--
+  ) {
+    const before: State = current;
+    const successors: State[] = [];
+    program.step(before, () => successors.push([...program.next]));
+    for (const after of successors) steps.push([before, after]);
+    const scored = successors.map((each) => [score(each) + random(), each] as const);
+    current = scored.sort(([a], [b]) => b - a)[0]?.[1];
   }
   return steps;
 }
 
-function initialOf(program: Program): State {
+function initialState(program: Program): State {
   let first: State = [];
   program.init(() => (first = [...program.next]));
   return first;
@@ -70,28 +74,28 @@ function initialOf(program: Program): State {
 const warmSeconds = 2;
 
 /** Uses CPU time, because the machine may be busy with other work. */
-function rateOf(steps: number, judgeAll: () => void): number {
-  for (const begun = process.cpuUsage(); process.cpuUsage(begun).user < warmSeconds * 1e6;)
-    judgeAll();
-  const begun = process.cpuUsage();
-  for (let judged = steps; ; judged += steps) {
-    judgeAll();
-    const { user, system } = process.cpuUsage(begun);
-    if (user + system > seconds * 1e6) return judged / ((user + system) / 1e6);
+function measureRate(steps: number, checkAll: () => void): number {
+  for (const cpuBefore = process.cpuUsage(); process.cpuUsage(cpuBefore).user < warmSeconds * 1e6;)
+    checkAll();
+  const cpuBefore = process.cpuUsage();
+  for (let checked = steps; ; checked += steps) {
+    checkAll();
+    const { user, system } = process.cpuUsage(cpuBefore);
+    if (user + system > seconds * 1e6) return checked / ((user + system) / 1e6);
   }
 }
 
 const rows: string[][] = [];
-const row = (what: string, rate: number): number =>
-  rows.push([what, String(Math.round(rate / 100) * 100)]);
+const addRow = (label: string, rate: number): number =>
+  rows.push([label, String(Math.round(rate / 100) * 100)]);
 
 async function measure(
-  what: string,
+  label: string,
   source: { readonly module: string; readonly cfg: string },
   stepsOf: (program: Program) => readonly Step[],
 ): Promise<void> {
   const { module, cfg } = source;
-  const libraryPaths = [room, library];
+  const libraryPaths = [specDirectory, library];
   const cfgText = readFileSync(cfg, 'utf8');
   const program = await loadProgram({ module, libraryPaths, cfgText, isOracle: true });
   const steps = stepsOf(program);
@@ -100,25 +104,26 @@ async function measure(
     for (const [before, after] of steps)
       if (oracle.allows(before, after) === undefined) throw new Error('the oracle rejected a step');
   };
-  row(what, rateOf(steps.length, all));
+  addRow(label, measureRate(steps.length, all));
   const view = (state: Readonly<Record<string, TlaValue>>): typeof state => state;
   const binding = { spec: module, model: cfg, libraries: libraryPaths, view };
-  const judge = await createOracle(binding, { from: room });
+  const publicOracle = await createOracle(binding, { from: specDirectory });
   const objectOf = (state: State): Readonly<Record<string, TlaValue>> =>
     Object.fromEntries(program.variables.map((name, i) => [name, toTla(state[i]!)]));
   const plain = steps.map(([before, after]) => [objectOf(before), objectOf(after)] as const);
-  const allPlain = (): void => plain.forEach(([before, after]) => void judge.step(before, after));
-  row(`${what}, plain objects`, rateOf(plain.length, allPlain));
+  const checkPlainSteps = (): void =>
+    plain.forEach(([before, after]) => void publicOracle.step(before, after));
+  addRow(`${label}, plain objects`, measureRate(plain.length, checkPlainSteps));
 }
 
 const crash = {
-  module: join(room, 'MCReplication.tla'),
-  cfg: join(room, 'MCReplication-Crash.cfg'),
+  module: join(specDirectory, 'MCReplication.tla'),
+  cfg: join(specDirectory, 'MCReplication-Crash.cfg'),
 };
 await measure('model states', crash, (program) => {
   const steps: Step[] = [];
-  const first = initialOf(program);
-  while (steps.length < stepsMax) steps.push(...walked(program, first, () => 0));
+  const first = initialState(program);
+  while (steps.length < stepsMax) steps.push(...collectSteps(program, first, () => 0));
   return steps;
 });
 
@@ -130,23 +135,23 @@ try {
   const text = `EXTENDS MCReplication\nPuts == [c \\in Call |-> [kind |-> "put", key |-> "k", expected |-> None]]`;
   writeFileSync(module, `---- MODULE LongLogs ----\n${text}\n====\n`);
   const cfg = join(folder, 'LongLogs.cfg');
-  const asked = readFileSync(crash.cfg, 'utf8')
+  const longLogsCfg = readFileSync(crash.cfg, 'utf8')
     .replace('Call <- OnePut', `Call = {${calls}}`)
     .replace('Op <- PutsAndReads', 'Op <- Puts')
     .replace('Ballot <- TwoBallots', 'Ballot <- OneBallot')
     .replace('CrashLimit = 1', 'CrashLimit = 0');
-  writeFileSync(cfg, asked);
+  writeFileSync(cfg, longLogsCfg);
   await measure(`logs of ${entries}`, { module, cfg }, (program) => {
     const log = program.variables.indexOf('log');
     const lengths = (state: State): number[] =>
       (state[log] as Fcn).values.map((each) => (each as Fcn).values.length);
     const sum = (state: State): number => lengths(state).reduce((all, each) => all + each, 0);
-    const steps = walked(program, initialOf(program), (state) => sum(state) * 2, 1_000);
+    const steps = collectSteps(program, initialState(program), (state) => sum(state) * 2, 1_000);
     return steps.filter(([before]) => Math.max(...lengths(before)) >= entries);
   });
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
 process.stdout.write(
-  `${columns([['steps', 'per CPU second'], ...rows], { right: [1] }).join('\n')}\n`,
+  `${formatColumns([['steps', 'per CPU second'], ...rows], { right: [1] }).join('\n')}\n`,
 );

@@ -31,7 +31,7 @@ const recordsMax = 200_000;
 /** A trie keyed by a slice's values. They are interned, so equal values are the same object. */
 type Node<R> = Map<TlaValue | undefined, Node<R> | R>;
 
-export function processRecords<R extends object>(o: {
+export function processRecords<R extends object>(options: {
   /** Variables of the spec that are functions over the processes. */
   readonly variables: readonly string[];
   /** Converts one process's slice to the code's record. */
@@ -39,24 +39,24 @@ export function processRecords<R extends object>(o: {
   /** The inverse of `decode`. */
   view(record: R): ModelState;
 }): ProcessRecords<R> {
-  const records = new RecordsOfSlices<R>(o.variables, o.decode);
-  const assembled = new Assembly<R>(o.variables, o.view);
+  const records = new RecordCache<R>(options.variables, options.decode);
+  const viewBuilder = new ViewBuilder<R>(options.variables, options.view);
   return {
     decode: (model, processes) => {
-      const made: Record<string, R> = {};
+      const result: Record<string, R> = {};
       for (const process of processes) {
-        const record = records.of(model, process);
-        assembled.keep(record);
-        made[process] = record;
+        const record = records.get(model, process);
+        viewBuilder.markCached(record);
+        result[process] = record;
       }
-      assembled.decoded(model);
-      return made;
+      viewBuilder.setSourceState(model);
+      return result;
     },
-    view: (all) => assembled.view(all),
+    view: (all) => viewBuilder.view(all),
   };
 }
 
-class RecordsOfSlices<R extends object> {
+class RecordCache<R extends object> {
   private readonly roots = new Map<string, Node<R>>();
   private size = 0;
 
@@ -65,7 +65,7 @@ class RecordsOfSlices<R extends object> {
     private readonly make: (slice: ModelState, process: string) => R,
   ) {}
 
-  of(model: ModelState, process: string): R {
+  get(model: ModelState, process: string): R {
     if (this.size > recordsMax) {
       this.roots.clear();
       this.size = 0;
@@ -75,15 +75,15 @@ class RecordsOfSlices<R extends object> {
     let node = this.roots.get(process);
     if (node === undefined) this.roots.set(process, (node = new Map()));
     for (let i = 0; i < last; i += 1) {
-      const value = partOf(model[variables[i]!], process);
+      const value = valueAt(model[variables[i]!], process);
       let next = node.get(value) as Node<R> | undefined;
       if (next === undefined) node.set(value, (next = new Map()));
       node = next;
     }
-    const value = partOf(model[variables[last]!], process);
+    const value = valueAt(model[variables[last]!], process);
     let record = node.get(value) as R | undefined;
     if (record === undefined) {
-      const parts = variables.map((name) => [name, partOf(model[name], process)]);
+      const parts = variables.map((name) => [name, valueAt(model[name], process)]);
       record = this.make(Object.fromEntries(parts) as ModelState, process);
       node.set(value, record);
       this.size += 1;
@@ -92,82 +92,82 @@ class RecordsOfSlices<R extends object> {
   }
 }
 
-class Assembly<R extends object> {
+class ViewBuilder<R extends object> {
   /** The slices of cached records. An entry is null until its slice is first needed. */
   private readonly slices = new WeakMap<R, Slice | null>();
   /**
    * The last view made only of cached records, which is the source state's, and the latest view.
    */
-  private base: Assembled<R> | undefined;
-  private last: Assembled<R> | undefined;
+  private base: BuiltView<R> | undefined;
+  private last: BuiltView<R> | undefined;
   /** The last decoded state. A view reuses its functions if their values are unchanged. */
   private model: ModelState | undefined;
   private names: readonly string[] = [];
   /** An object with every variable as a property, which V8 can copy quickly. */
-  private readonly blank: Record<string, TlaValue>;
+  private readonly template: Record<string, TlaValue>;
 
   constructor(
     private readonly variables: readonly string[],
     private readonly viewOf: (record: R) => ModelState,
   ) {
     const fields = variables.map((name) => `${JSON.stringify(name)}:0`);
-    this.blank = JSON.parse(`{${fields.join()}}`) as Record<string, TlaValue>;
+    this.template = JSON.parse(`{${fields.join()}}`) as Record<string, TlaValue>;
   }
 
   /** Marks a record as cached, so that its slice is cached too. */
-  keep(record: R): void {
+  markCached(record: R): void {
     if (!this.slices.has(record)) this.slices.set(record, null);
   }
 
-  decoded(model: ModelState): void {
+  setSourceState(model: ModelState): void {
     this.model = model;
     this.base = undefined;
   }
 
   view(records: Readonly<Record<string, R>>): Record<string, TlaValue> {
     const names = this.namesOf(records);
-    const near = this.base?.names === names ? this.base : undefined;
+    const sourceView = this.base?.names === names ? this.base : undefined;
     const list: R[] = [];
     const slices: Slice[] = [];
-    let kept = true;
+    let areAllCached = true;
     for (let p = 0; p < names.length; p += 1) {
       const record = records[names[p]!]!;
       list.push(record);
-      if (near !== undefined && near.records[p] === record) {
-        slices.push(near.slices[p]!);
+      if (sourceView !== undefined && sourceView.records[p] === record) {
+        slices.push(sourceView.slices[p]!);
         continue;
       }
-      const known = this.slices.get(record);
-      kept &&= known !== undefined;
-      slices.push(known ?? this.slice(record, known === null));
+      const cachedSlice = this.slices.get(record);
+      areAllCached &&= cachedSlice !== undefined;
+      slices.push(cachedSlice ?? this.slice(record, cachedSlice === null));
     }
-    const functions: Record<string, TlaValue> = { ...this.blank };
+    const functions: Record<string, TlaValue> = { ...this.template };
     for (let v = 0; v < this.variables.length; v += 1)
       functions[this.variables[v]!] = this.functionOf(v, names, slices);
     this.last = { names, records: list, slices, functions };
-    if (kept) this.base = this.last;
+    if (areAllCached) this.base = this.last;
     return functions;
   }
 
   private functionOf(v: number, names: readonly string[], slices: readonly Slice[]): TlaValue {
     const name = this.variables[v]!;
     const { base, last, model } = this;
-    if (base !== undefined && sameParts(base, v, names, slices)) return base.functions[name]!;
-    if (last !== undefined && sameParts(last, v, names, slices)) return last.functions[name]!;
+    if (base !== undefined && hasSameValues(base, v, names, slices)) return base.functions[name]!;
+    if (last !== undefined && hasSameValues(last, v, names, slices)) return last.functions[name]!;
     if (base === undefined && model !== undefined) {
-      const own = model[name];
-      if (isFunctionOf(own, v, names, slices)) return own;
+      const sourceFunction = model[name];
+      if (isFunctionOf(sourceFunction, v, names, slices)) return sourceFunction;
     }
-    const made: Record<string, TlaValue> = {};
-    for (let p = 0; p < names.length; p += 1) made[names[p]!] = slices[p]![v]!;
-    return made;
+    const result: Record<string, TlaValue> = {};
+    for (let p = 0; p < names.length; p += 1) result[names[p]!] = slices[p]![v]!;
+    return result;
   }
 
-  private slice(record: R, isKept: boolean): Slice {
+  private slice(record: R, shouldCache: boolean): Slice {
     const view = this.viewOf(record);
     const slice: (TlaValue | undefined)[] = [];
     for (let v = 0; v < this.variables.length; v += 1) slice.push(view[this.variables[v]!]);
-    if (isKept) this.slices.set(record, slice);
+    if (shouldCache) this.slices.set(record, slice);
     return slice;
   }
 
@@ -184,8 +184,8 @@ class Assembly<R extends object> {
   }
 }
 
-function sameParts<R>(
-  old: Assembled<R>,
+function hasSameValues<R>(
+  old: BuiltView<R>,
   v: number,
   names: readonly string[],
   slices: readonly Slice[],
@@ -213,14 +213,14 @@ function isFunctionOf(
   return true;
 }
 
-interface Assembled<R> {
+interface BuiltView<R> {
   readonly names: readonly string[];
   readonly records: readonly R[];
   readonly slices: readonly Slice[];
   readonly functions: Readonly<Record<string, TlaValue>>;
 }
 
-function partOf(value: TlaValue | undefined, process: string): TlaValue | undefined {
+function valueAt(value: TlaValue | undefined, process: string): TlaValue | undefined {
   if (typeof value !== 'object' || Array.isArray(value) || value instanceof Map) {
     throw new TypeError(
       `a variable of processRecords is not a function over strings such as ${process}`,

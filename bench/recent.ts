@@ -3,7 +3,7 @@
  * latest step. Use it for parts of a view that change with every step, where `memo` would retain
  * and freeze values that never recur. `f` must depend only on its argument.
  */
-export function recent<A extends object, R>(f: (argument: A) => R): (argument: A) => R {
+export function memoLastTwo<A extends object, R>(f: (argument: A) => R): (argument: A) => R {
   let older: { readonly argument: A; readonly result: R } | undefined;
   let newer: typeof older;
   return (argument) => {

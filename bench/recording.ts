@@ -17,7 +17,7 @@ import { loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Replica } from '../src/services/replica/replica.ts';
-import { Group, load, turnsOf } from './recording/group.ts';
+import { Group, loadBuild, waitTurns } from './recording/group.ts';
 import type { Build } from './recording/group.ts';
 
 const { values } = parseArgs({
@@ -33,43 +33,43 @@ const [slices, puts, valueBytes] = [values.slices, values.puts, values.value].ma
   number,
 ];
 const costMax = 0.02;
-const underWay = 64;
+const putsInFlight = 64;
 const warmUps = 20;
 const recordedEvery = 10;
-const loopActs = 20_000;
+const actionsPerLoop = 20_000;
 const loops = 10;
 const dist = resolve(import.meta.dirname, '../dist');
 
 /** Copies the build into `folder`, with or without its trace point. */
-function copied(folder: string, withPoint: boolean): string {
+function copyBuild(folder: string, hasTracePoint: boolean): string {
   cpSync(join(dist, 'src'), folder, { recursive: true });
-  const path = join(folder, 'world/drive.js');
+  const path = join(folder, 'platform/stateMachineRunner.js');
   const text = readFileSync(path, 'utf8');
   const point = /^ *this\.#trace\?\.\(.*\n/gm;
   if (text.match(point)?.length !== 1) throw new Error(`${path} must have exactly one trace point`);
-  if (!withPoint) writeFileSync(path, text.replace(point, ''));
+  if (!hasTracePoint) writeFileSync(path, text.replace(point, ''));
   return folder;
 }
 
 const value = 'v'.repeat(valueBytes);
 
 function put(leader: Replica, number: number): Promise<void> {
-  return new Promise((done, failed) => {
+  return new Promise((resolvePut, reject) => {
     leader.calls.put({ token: `t${number}`, key: `k${number % 1_000}`, value }, ({ status }) => {
-      if (status === 'ok') done();
-      else failed(new Error(`a put was ${status}`));
+      if (status === 'ok') resolvePut();
+      else reject(new Error(`a put was ${status}`));
     });
   });
 }
 
 /** The 10th percentile, which represents a measurement with little interference. */
-function low(all: readonly number[]): number {
+function tenthPercentile(all: readonly number[]): number {
   const sorted = [...all].sort((a, b) => a - b);
   return sorted[Math.floor(0.1 * (sorted.length - 1))] ?? NaN;
 }
 
 /** One build and its measurements. */
-class Subject {
+class Variant {
   readonly name: string;
   readonly #build: Build;
   readonly #group = new Group();
@@ -85,43 +85,44 @@ class Subject {
 
   async open(record?: string): Promise<void> {
     await this.#group.open(this.#build, record);
-    this.#leader = await this.#group.lead();
+    this.#leader = await this.#group.electLeader();
   }
 
   /** Times trivial actions, each of which increments a number and has one output. */
-  loop(counts: boolean): void {
-    let seen = 0;
-    const { Drive } = this.#build.drive;
-    const drive = new Drive({ n: 0 }, { reply: () => (seen += 1) });
+  measureActions(isMeasured: boolean): void {
+    let replies = 0;
+    const { StateMachineRunner } = this.#build.drive;
+    const drive = new StateMachineRunner({ n: 0 }, { reply: () => (replies += 1) });
     const action = ({ n }: { n: number }, { by }: { by: number }) => {
       return { state: { n: n + by }, outputs: [{ kind: 'reply' }] as const };
     };
     const args = { by: 1 };
-    const began = process.hrtime.bigint();
-    for (let i = 0; i < loopActs; i += 1) drive.act('Put', action, args);
-    const ns = Number(process.hrtime.bigint() - began) / loopActs;
-    if (seen !== loopActs || drive.state.n !== loopActs) throw new Error('an action was lost');
-    if (counts) this.#actNs.push(ns);
+    const startNs = process.hrtime.bigint();
+    for (let i = 0; i < actionsPerLoop; i += 1) drive.act('Put', action, args);
+    const ns = Number(process.hrtime.bigint() - startNs) / actionsPerLoop;
+    if (replies !== actionsPerLoop || drive.state.n !== actionsPerLoop)
+      throw new Error('an action was lost');
+    if (isMeasured) this.#actNs.push(ns);
   }
 
-  async slice(counts: boolean): Promise<void> {
+  async measurePuts(isMeasured: boolean): Promise<void> {
     const end = this.#next + puts;
     const before = process.cpuUsage();
     const writer = async (): Promise<void> => {
       while (this.#next < end) await put(this.#leader!, (this.#next += 1));
     };
-    await Promise.all(Array.from({ length: underWay }, writer));
-    await turnsOf(10);
+    await Promise.all(Array.from({ length: putsInFlight }, writer));
+    await waitTurns(10);
     const { user, system } = process.cpuUsage(before);
-    if (counts) this.#cpuUs.push((user + system) / puts);
+    if (isMeasured) this.#cpuUs.push((user + system) / puts);
   }
 
   get actNs(): number {
-    return low(this.#actNs);
+    return tenthPercentile(this.#actNs);
   }
 
   get putUs(): number {
-    return low(this.#cpuUs);
+    return tenthPercentile(this.#cpuUs);
   }
 
   get puts(): number {
@@ -134,10 +135,10 @@ class Subject {
 }
 
 /** Rotates the order, so that no build always runs first. */
-const inTurn = <T>(all: readonly T[], turn: number): readonly T[] =>
+const rotate = <T>(all: readonly T[], turn: number): readonly T[] =>
   all.map((_, i) => all[(i + turn) % all.length]!);
 
-function linesIn(folder: string): number {
+function countRecordedEvents(folder: string): number {
   const files = readdirSync(folder).map((name) => readFileSync(join(folder, name)));
   return files.reduce((sum, file) => sum + file.filter((byte) => byte === 10).length - 1, 0);
 }
@@ -148,36 +149,37 @@ execFileSync(process.execPath, [
 const folder = mkdtempSync(join(dist, 'recording-'));
 const records = mkdtempSync(join(tmpdir(), 'triad-recording-'));
 try {
-  const made = async (name: string, withPoint: boolean): Promise<Subject> => {
-    const own = copied(mkdtempSync(join(folder, 'build-')), withPoint);
-    return new Subject(name, await load(own, join(dist, 'conformance')));
+  const createVariant = async (name: string, hasTracePoint: boolean): Promise<Variant> => {
+    const buildFolder = copyBuild(mkdtempSync(join(folder, 'build-')), hasTracePoint);
+    return new Variant(name, await loadBuild(buildFolder, join(dist, 'conformance')));
   };
-  const bare = await made('no trace point', false);
-  const again = await made('no trace point, again', false);
-  const off = await made('trace point, nothing recorded', true);
-  const on = await made('recording', true);
-  const quiet = [bare, again, off];
+  const bare = await createVariant('no trace point', false);
+  const bareControl = await createVariant('no trace point, again', false);
+  const recordingOff = await createVariant('trace point, nothing recorded', true);
+  const recordingOn = await createVariant('recording', true);
+  const nonRecording = [bare, bareControl, recordingOff];
   for (let turn = 0; turn < warmUps + slices; turn += 1) {
     for (let loop = 0; loop < loops; loop += 1) {
-      for (const subject of inTurn(quiet, turn + loop)) subject.loop(turn >= warmUps);
+      for (const variant of rotate(nonRecording, turn + loop))
+        variant.measureActions(turn >= warmUps);
     }
   }
-  for (const subject of quiet) await subject.open();
-  await on.open(records);
+  for (const variant of nonRecording) await variant.open();
+  await recordingOn.open(records);
   for (let turn = 0; turn < warmUps + slices; turn += 1) {
     // Records only some slices, to limit disk use.
-    const subjects = turn % recordedEvery === 0 ? [...quiet, on] : quiet;
-    for (const subject of inTurn(subjects, turn)) await subject.slice(turn >= warmUps);
+    const variants = turn % recordedEvery === 0 ? [...nonRecording, recordingOn] : nonRecording;
+    for (const variant of rotate(variants, turn)) await variant.measurePuts(turn >= warmUps);
   }
-  for (const subject of [...quiet, on]) await subject.close();
-  const actions = linesIn(records) / on.puts;
-  const share = (actions * (off.actNs - bare.actNs)) / (1_000 * bare.putUs);
+  for (const variant of [...nonRecording, recordingOn]) await variant.close();
+  const actions = countRecordedEvents(records) / recordingOn.puts;
+  const share = (actions * (recordingOff.actNs - bare.actNs)) / (1_000 * bare.putUs);
   const load1 = loadavg()[0]!.toFixed(1);
   console.log(`${slices} slices of ${puts} puts of ${valueBytes} bytes; load ${load1}`);
-  for (const { name, actNs, putUs } of [...quiet, on]) {
+  for (const { name, actNs, putUs } of [...nonRecording, recordingOn]) {
     const loop = Number.isNaN(actNs) ? '' : `${actNs.toFixed(2)} ns per action alone; `;
-    const more = (100 * (putUs / bare.putUs - 1)).toFixed(1);
-    console.log(`${name}: ${loop}${putUs.toFixed(1)} CPU µs per put, ${more} % more`);
+    const overheadPercent = (100 * (putUs / bare.putUs - 1)).toFixed(1);
+    console.log(`${name}: ${loop}${putUs.toFixed(1)} CPU µs per put, ${overheadPercent} % more`);
   }
   console.log(
     `a put is ${actions.toFixed(1)} actions: the trace point takes ${(100 * share).toFixed(3)} % of it`,

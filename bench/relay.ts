@@ -13,11 +13,11 @@ import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Queue } from '../src/world/queue.ts';
-import { eachUnit, valueBytes } from './relay/units.ts';
+import { Queue } from '../src/platform/queue.ts';
+import { readUnits, valueBytes } from './relay/units.ts';
 import type { Ports } from './relay/units.ts';
-import { closedLoad, openLoad, randomOf } from './store/loads.ts';
-import type { Loaded, Run } from './store/loads.ts';
+import { closedLoad, openLoad, seededRandom } from './store/loads.ts';
+import type { LoadResult, RunOperation } from './store/loads.ts';
 
 const { values } = parseArgs({
   options: { seconds: { type: 'string', default: '5' }, rate: { type: 'string' } },
@@ -25,7 +25,7 @@ const { values } = parseArgs({
 const seconds = Number(values.seconds);
 const connections = 64;
 const warmSeconds = 3;
-const random = randomOf(1);
+const random = seededRandom(1);
 
 /** The nodes exit when this process does. */
 async function startNodes(folder: string): Promise<readonly Ports[]> {
@@ -34,43 +34,43 @@ async function startNodes(folder: string): Promise<readonly Ports[]> {
     fork(path, [join(folder, name)], { execArgv: ['--import', 'jiti/register'] }),
   );
   for (const node of nodes) node.once('exit', () => process.exit(1));
-  const told = () =>
+  const nextMessages = () =>
     Promise.all(nodes.map(async (node) => (await once(node, 'message'))[0] as unknown));
-  const ports = (await told()) as Ports[];
+  const ports = (await nextMessages()) as Ports[];
   nodes.forEach((node, i) => node.send(ports.toSpliced(i, 1)));
-  await told();
+  await nextMessages();
   return ports;
 }
 
-function asker(port: number, op: 'put' | 'get'): () => Promise<void> {
+function createClient(port: number, op: 'put' | 'get'): () => Promise<void> {
   const socket = connect({ host: '127.0.0.1', port, noDelay: true });
-  const question = Buffer.alloc(op === 'put' ? valueBytes : 1);
+  const request = Buffer.alloc(op === 'put' ? valueBytes : 1);
   const waiting = new Queue<() => void>();
-  eachUnit(socket, op === 'put' ? 1 : valueBytes, (count) => {
+  readUnits(socket, op === 'put' ? 1 : valueBytes, (count) => {
     for (let i = 0; i < count; i += 1) waiting.shift()!();
   });
   return () => {
-    socket.write(question);
-    return new Promise((answered) => waiting.add(answered));
+    socket.write(request);
+    return new Promise((resolve) => waiting.add(resolve));
   };
 }
 
-function show(name: string, { done, seconds: took, p50Ms, p99Ms }: Loaded): void {
+function printResult(name: string, { done, seconds: elapsed, p50Ms, p99Ms }: LoadResult): void {
   const times = `p50 ${p50Ms.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`;
-  console.log(`${name}: ${Math.round(done / took)}/s; ${times}`);
+  console.log(`${name}: ${Math.round(done / elapsed)}/s; ${times}`);
 }
 
 async function measure(nodes: readonly Ports[], op: 'put' | 'get'): Promise<void> {
   const clients = Array.from({ length: connections }, () =>
-    nodes.map((ports) => asker(ports[op], op)),
+    nodes.map((ports) => createClient(ports[op], op)),
   );
-  const run: Run = (client) => clients[client]![Math.floor(random() * nodes.length)]!();
+  const run: RunOperation = (client) => clients[client]![Math.floor(random() * nodes.length)]!();
   await closedLoad(connections, warmSeconds, run);
-  const most = await closedLoad(connections, seconds, run);
-  show(op, most);
-  const perSecond = Number(values.rate ?? most.done / most.seconds / 2);
-  const asked = await openLoad({ connections, seconds, perSecond, random, run });
-  show(`${op} at ${Math.round(perSecond)}/s`, asked);
+  const saturated = await closedLoad(connections, seconds, run);
+  printResult(op, saturated);
+  const perSecond = Number(values.rate ?? saturated.done / saturated.seconds / 2);
+  const paced = await openLoad({ connections, seconds, perSecond, random, run });
+  printResult(`${op} at ${Math.round(perSecond)}/s`, paced);
 }
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-relay-'));

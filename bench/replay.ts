@@ -19,36 +19,40 @@ import { replayGraph } from '../conformance/replay/library.ts';
 import { ValueTable } from '../conformance/value/table.ts';
 import type { TlaValue } from '../conformance/value/value.ts';
 import { graphOf } from './modelGraph.ts';
-import { labels, parameterNames, paxos, type World } from './replayPaxos.ts';
+import { labels, parameterNames, paxos, type SystemState } from './replayPaxos.ts';
 
-interface Stored extends Omit<StateGraph, 'values' | 'labels'> {
+interface StoredGraph extends Omit<StateGraph, 'values' | 'labels'> {
   readonly texts: readonly string[];
 }
 
-const viewOf = (state: World): ModelState => paxos.view(state) as ModelState;
+const viewOf = (state: SystemState): ModelState => paxos.view(state) as ModelState;
 
-function explored(nodesMax: number): StateGraph {
+function buildGraph(nodesMax: number): StateGraph {
   const binding = paxos;
   const constants = {};
   return graphOf({
-    initial: [viewOf(binding.init(constants) as World)],
+    initial: [viewOf(binding.init(constants) as SystemState)],
     labels,
     nodesMax,
     next: (model, { action, args }) => {
       const state = binding.decode!(model, constants);
-      const named = Object.fromEntries(
+      const namedArgs = Object.fromEntries(
         parameterNames[action]!.map((name, i) => [name, args[i] as TlaValue]),
       );
-      const choices = [...(binding.choices?.[action]?.(state, named, constants) ?? [undefined])];
+      const choices = [
+        ...(binding.choices?.[action]?.(state, namedArgs, constants) ?? [undefined]),
+      ];
       const results = choices.map((choice) =>
-        binding.actions[action]!(state, named, choice, constants),
+        binding.actions[action]!(state, namedArgs, choice, constants),
       );
-      return results.flatMap((result) => (result === undefined ? [] : [viewOf(result as World)]));
+      return results.flatMap((result) =>
+        result === undefined ? [] : [viewOf(result as SystemState)],
+      );
     },
   });
 }
 
-function write(graph: StateGraph, path: string): void {
+function writeGraph(graph: StateGraph, path: string): void {
   const numbers = new Map<number, number>();
   const texts: string[] = [];
   const states = graph.states.map((id) => {
@@ -60,18 +64,18 @@ function write(graph: StateGraph, path: string): void {
     return number;
   });
   const { values: _, labels: __, ...rest } = graph;
-  writeFileSync(path, serialize({ ...rest, states, texts } satisfies Stored));
+  writeFileSync(path, serialize({ ...rest, states, texts } satisfies StoredGraph));
 }
 
-function read(path: string): StateGraph {
-  const { texts, ...stored } = deserialize(readFileSync(path)) as Stored;
+function readGraph(path: string): StateGraph {
+  const { texts, ...stored } = deserialize(readFileSync(path)) as StoredGraph;
   const values = new ValueTable();
   const ids = texts.map((text) => values.parse(text));
   return { ...stored, states: stored.states.map((text) => ids[text]!), values, labels };
 }
 
 function measure(path: string, times: number): void {
-  const graph = read(path);
+  const graph = readGraph(path);
   const sizes = `${graph.nodeCount} states, ${graph.edgeCount} edges, ${graph.values.size} values`;
   const messages = graph.variables.indexOf('msgs');
   let sent = 0;
@@ -109,7 +113,7 @@ if (process.argv[2] === '--graph') {
   const folder = mkdtempSync(join(tmpdir(), 'bisim-replay-'));
   try {
     const path = join(folder, 'graph');
-    write(explored(Number(process.argv[2] ?? 300_000)), path);
+    writeGraph(buildGraph(Number(process.argv[2] ?? 300_000)), path);
     const require = createRequire(import.meta.url);
     const jiti = join(dirname(require.resolve('jiti/package.json')), 'lib', 'jiti-cli.mjs');
     const child = [jiti, fileURLToPath(import.meta.url), '--graph', path, process.argv[3] ?? '3'];

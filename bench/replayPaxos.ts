@@ -6,7 +6,7 @@
  */
 import { defineBinding } from '../conformance/binding/binding.ts';
 import { processRecords } from './processRecords.ts';
-import { recent } from './recent.ts';
+import { memoLastTwo } from './recent.ts';
 
 export const names = ['r1', 'r2', 'r3'] as const;
 type Name = (typeof names)[number];
@@ -39,7 +39,7 @@ interface Replica {
 
 type Call = { readonly status: string; readonly value: string };
 
-export interface World {
+export interface SystemState {
   readonly replicas: Readonly<Record<Name, Replica>>;
   readonly msgs: readonly Message[];
   readonly calls: Readonly<Record<string, Call>>;
@@ -49,7 +49,7 @@ export interface World {
   readonly epoch: number;
 }
 
-const empty: Replica = {
+const initialReplica: Replica = {
   role: 'follower',
   ballot: 0,
   promised: 0,
@@ -65,31 +65,31 @@ const empty: Replica = {
 };
 
 /** Caches the result for each value of the model, by identity. */
-function kept<A extends object, R>(make: (value: A) => R): (value: A) => R {
-  const known = new WeakMap<A, R>();
+function memoize<A extends object, R>(make: (value: A) => R): (value: A) => R {
+  const cache = new WeakMap<A, R>();
   return (value) => {
-    const result = known.get(value) ?? make(value);
-    known.set(value, result);
+    const result = cache.get(value) ?? make(value);
+    cache.set(value, result);
     return result;
   };
 }
 
-const replicaVariables = Object.keys(empty) as readonly (keyof Replica)[];
+const replicaVariables = Object.keys(initialReplica) as readonly (keyof Replica)[];
 
 type Step = { readonly replica: Replica; readonly send?: Message };
 
-function withStep(w: World, r: Name, step: Step | undefined): World | undefined {
+function withStep(system: SystemState, r: Name, step: Step | undefined): SystemState | undefined {
   if (step === undefined) return undefined;
   const { send } = step;
-  const known = send === undefined || w.msgs.some((m) => same(m, send));
+  const isAlreadySent = send === undefined || system.msgs.some((m) => isSameMessage(m, send));
   return {
-    ...w,
-    replicas: { ...w.replicas, [r]: step.replica },
-    msgs: known ? w.msgs : [...w.msgs, send],
+    ...system,
+    replicas: { ...system.replicas, [r]: step.replica },
+    msgs: isAlreadySent ? system.msgs : [...system.msgs, send],
   };
 }
 
-function same(a: Message, b: Message): boolean {
+function isSameMessage(a: Message, b: Message): boolean {
   return (
     a.type === b.type &&
     a.bal === b.bal &&
@@ -103,10 +103,10 @@ function same(a: Message, b: Message): boolean {
 function receive(
   type: Message['type'],
   act: (s: Replica, m: Message, r: Name) => Step | undefined,
-): (w: World, args: { r: Name }, m: Message) => World | undefined {
-  return (w, { r }, m) =>
-    m.type === type && m.from !== r && w.replicas[r].up
-      ? withStep(w, r, act(w.replicas[r], m, r))
+): (system: SystemState, args: { r: Name }, m: Message) => SystemState | undefined {
+  return (system, { r }, m) =>
+    m.type === type && m.from !== r && system.replicas[r].up
+      ? withStep(system, r, act(system.replicas[r], m, r))
       : undefined;
 }
 
@@ -118,8 +118,8 @@ const replicas = processRecords<Replica>({
   }),
   view: (s) => ({ ...s, promises: new Set(s.promises) }),
 });
-const messagesOf = kept((msgs: ReadonlySet<Message>): readonly Message[] => [...msgs]);
-const viewOfMessages = recent((msgs: readonly Message[]) => new Set(msgs));
+const messagesOf = memoize((msgs: ReadonlySet<Message>): readonly Message[] => [...msgs]);
+const viewOfMessages = memoLastTwo((msgs: readonly Message[]) => new Set(msgs));
 
 export const labels = [
   ...names.flatMap((r) => ballots.map((b) => ({ action: 'StartElection', args: [r, b] }))),
@@ -146,13 +146,13 @@ export const parameterNames: Record<string, string[]> = {
 };
 for (const { action } of labels) parameterNames[action] ??= ['r'];
 
-const everything = (w: World) => w.msgs;
+const allMessages = (system: SystemState) => system.msgs;
 
-export const paxos = defineBinding<World>({
+export const paxos = defineBinding<SystemState>({
   name: 'paxos',
   spec: 'none',
   init: () => ({
-    replicas: { r1: empty, r2: empty, r3: empty },
+    replicas: { r1: initialReplica, r2: initialReplica, r3: initialReplica },
     msgs: [],
     calls: { c1: { status: 'idle', value: '' }, c2: { status: 'idle', value: '' } },
     chosen: [],
@@ -161,34 +161,34 @@ export const paxos = defineBinding<World>({
     epoch: 0,
   }),
   decode: (model) => ({
-    replicas: replicas.decode(model, names) as World['replicas'],
+    replicas: replicas.decode(model, names) as SystemState['replicas'],
     msgs: messagesOf(model['msgs'] as unknown as ReadonlySet<Message>),
-    calls: model['calls'] as unknown as World['calls'],
+    calls: model['calls'] as unknown as SystemState['calls'],
     chosen: model['chosen'] as unknown as readonly string[],
     crashes: model['crashes'] as number,
     clock: model['clock'] as number,
     epoch: model['epoch'] as number,
   }),
-  view: (w) => ({
-    msgs: viewOfMessages(w.msgs),
-    calls: w.calls,
-    chosen: w.chosen,
-    crashes: w.crashes,
-    clock: w.clock,
-    epoch: w.epoch,
-    ...replicas.view(w.replicas),
+  view: (system) => ({
+    msgs: viewOfMessages(system.msgs),
+    calls: system.calls,
+    chosen: system.chosen,
+    crashes: system.crashes,
+    clock: system.clock,
+    epoch: system.epoch,
+    ...replicas.view(system.replicas),
   }),
   choices: {
-    Promise: everything,
-    ReceivePromise: everything,
-    Accept: everything,
-    ReceiveAccepted: everything,
+    Promise: allMessages,
+    ReceivePromise: allMessages,
+    Accept: allMessages,
+    ReceiveAccepted: allMessages,
   },
   actions: {
-    StartElection: (w, { r, b }: { r: Name; b: number }) => {
-      const s = w.replicas[r];
+    StartElection: (system, { r, b }: { r: Name; b: number }) => {
+      const s = system.replicas[r];
       if (!s.up || b <= s.promised || b % 3 !== names.indexOf(r)) return undefined;
-      return withStep(w, r, {
+      return withStep(system, r, {
         replica: { ...s, role: 'candidate', ballot: b, promised: b, promises: [r] },
         send: { type: 'prepare', bal: b, from: r, slot: 0, log: [] },
       });
@@ -212,17 +212,19 @@ export const paxos = defineBinding<World>({
           }
         : undefined,
     ),
-    Lead: (w, { r }: { r: Name }) => {
-      const s = w.replicas[r];
+    Lead: (system, { r }: { r: Name }) => {
+      const s = system.replicas[r];
       if (s.role !== 'candidate' || s.promises.length < 2) return undefined;
-      return withStep(w, r, { replica: { ...s, role: 'leader', logBallot: s.ballot, lease: 2 } });
+      return withStep(system, r, {
+        replica: { ...s, role: 'leader', logBallot: s.ballot, lease: 2 },
+      });
     },
-    Put: (w, { r, c }: { r: Name; c: string }) => {
-      const s = w.replicas[r];
-      if (s.role !== 'leader' || w.calls[c]!.status !== 'invoked') return undefined;
+    Put: (system, { r, c }: { r: Name; c: string }) => {
+      const s = system.replicas[r];
+      if (s.role !== 'leader' || system.calls[c]!.status !== 'invoked') return undefined;
       if (s.log.length === 2 || s.log.some(({ cmd }) => cmd === c)) return undefined;
       const log = [...s.log, { bal: s.ballot, cmd: c }];
-      return withStep(w, r, {
+      return withStep(system, r, {
         replica: { ...s, log, acked: { ...s.acked, [r]: log.length } },
         send: { type: 'accept', bal: s.ballot, from: r, slot: log.length, log },
       });
@@ -240,41 +242,48 @@ export const paxos = defineBinding<World>({
         ? { replica: { ...s, acked: { ...s.acked, [m.from]: m.slot } } }
         : undefined,
     ),
-    Commit: (w, { r }: { r: Name }) => {
-      const s = w.replicas[r];
+    Commit: (system, { r }: { r: Name }) => {
+      const s = system.replicas[r];
       if (s.role !== 'leader' || s.commit >= s.log.length) return undefined;
       if (names.filter((q) => s.acked[q]! > s.commit).length < 2) return undefined;
-      const next = withStep(w, r, { replica: { ...s, commit: s.commit + 1 } })!;
+      const next = withStep(system, r, { replica: { ...s, commit: s.commit + 1 } })!;
       return { ...next, chosen: s.log.slice(0, s.commit + 1).map(({ cmd }) => cmd) };
     },
-    Apply: (w, { r }: { r: Name }) => {
-      const s = w.replicas[r];
+    Apply: (system, { r }: { r: Name }) => {
+      const s = system.replicas[r];
       return s.applied < s.commit
-        ? withStep(w, r, { replica: { ...s, applied: s.applied + 1 } })
+        ? withStep(system, r, { replica: { ...s, applied: s.applied + 1 } })
         : undefined;
     },
-    Sync: (w, { r }: { r: Name }) => {
-      const s = w.replicas[r];
+    Sync: (system, { r }: { r: Name }) => {
+      const s = system.replicas[r];
       return s.up && s.synced < s.log.length
-        ? withStep(w, r, { replica: { ...s, synced: s.log.length } })
+        ? withStep(system, r, { replica: { ...s, synced: s.log.length } })
         : undefined;
     },
-    Crash: (w, { r }: { r: Name }) => {
-      const s = w.replicas[r];
-      if (!s.up || w.crashes >= 1) return undefined;
+    Crash: (system, { r }: { r: Name }) => {
+      const s = system.replicas[r];
+      if (!s.up || system.crashes >= 1) return undefined;
       const { promised, logBallot, log, synced } = s;
-      const lost = { ...empty, up: false, promised, logBallot, synced, log: log.slice(0, synced) };
-      return { ...withStep(w, r, { replica: lost })!, crashes: w.crashes + 1 };
+      const crashed = {
+        ...initialReplica,
+        up: false,
+        promised,
+        logBallot,
+        synced,
+        log: log.slice(0, synced),
+      };
+      return { ...withStep(system, r, { replica: crashed })!, crashes: system.crashes + 1 };
     },
-    Restart: (w, { r }: { r: Name }) => {
-      const s = w.replicas[r];
+    Restart: (system, { r }: { r: Name }) => {
+      const s = system.replicas[r];
       if (s.up) return undefined;
-      const next = withStep(w, r, { replica: { ...s, up: true } })!;
-      return { ...next, epoch: w.epoch + 1, clock: w.clock + 1 };
+      const next = withStep(system, r, { replica: { ...s, up: true } })!;
+      return { ...next, epoch: system.epoch + 1, clock: system.clock + 1 };
     },
-    Invoke: (w, { c }: { c: string }) =>
-      w.calls[c]!.status === 'idle'
-        ? { ...w, calls: { ...w.calls, [c]: { status: 'invoked', value: c } } }
+    Invoke: (system, { c }: { c: string }) =>
+      system.calls[c]!.status === 'idle'
+        ? { ...system, calls: { ...system.calls, [c]: { status: 'invoked', value: c } } }
         : undefined,
   },
 });

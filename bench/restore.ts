@@ -12,20 +12,23 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { FilledNode } from '../src/services/backup/filledNode.ts';
 import { restoreTo } from '../src/services/backup/restoreTo.ts';
-import { entryOf, writesOf } from '../src/services/node/archiving/archivedCommand.ts';
+import {
+  encodeArchivedCommand,
+  archivedItemWrites,
+} from '../src/services/node/archiving/archivedCommand.ts';
 import { Archive } from '../src/storage/archive/archive.ts';
 import { directoryStore } from '../src/storage/archive/directoryStore.ts';
 import { diskEngine } from '../src/storage/items/itemEngine.ts';
 import { RebuiltCopy } from '../src/storage/log/rebuild.ts';
-import { realDisk } from '../src/world/disk.ts';
+import { realDisk } from '../src/platform/disk.ts';
 
 const megabytes = Number(process.argv[2] ?? 1_024);
 const folder = mkdtempSync(join(process.env['TMPDIR'] ?? tmpdir(), 'triad-bench-'));
 const groups = Array.from({ length: 8 }, (_, i) => i + 1);
-const each = Math.floor((megabytes * 1_024) / groups.length);
+const writesPerGroup = Math.floor((megabytes * 1_024) / groups.length);
 const startMs = Date.parse('2026-03-01T09:00:00Z');
 const hourMs = 3_600_000;
-const segment = 4_000;
+const entriesPerSegment = 4_000;
 const ids = ['n1', 'n2', 'n3'];
 
 const address = (port: number) => ({ host: '127.0.0.1', port });
@@ -45,41 +48,49 @@ const region = {
 };
 
 /** The values are pseudorandom so that compression does not reduce the work being measured. */
-const noise = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16));
+const keystream = createCipheriv('aes-128-ctr', Buffer.alloc(16), Buffer.alloc(16));
 const zeros = Buffer.alloc(768);
-const kilobyte = (): string => noise.update(zeros).toString('base64');
+const randomKilobyte = (): string => keystream.update(zeros).toString('base64');
 
 /** Archives all groups, and stores their contents at the restore point in a reference node. */
-async function fill(kept: FilledNode): Promise<void> {
+async function fill(reference: FilledNode): Promise<void> {
   const archive = new Archive(directoryStore(join(folder, 'region/archive')));
   for (const group of groups) {
-    for (let first = 1; first <= 1.1 * each; first += segment) {
-      const entries = Array.from({ length: segment }, (_, i) => {
-        const value = kilobyte();
+    for (let first = 1; first <= 1.1 * writesPerGroup; first += entriesPerSegment) {
+      const entries = Array.from({ length: entriesPerSegment }, (_, i) => {
+        const value = randomKilobyte();
         const key = `key-${group}-${first + i}`;
-        return entryOf(first + i, { kind: 'write', call: `call-${first + i}`, key, value });
+        return encodeArchivedCommand(first + i, {
+          kind: 'write',
+          call: `call-${first + i}`,
+          key,
+          value,
+        });
       });
       const slots = entries.map(({ slot }) => slot);
-      const marks = slots.map((slot) => ({ slot, atMs: startMs + (hourMs * slot) / each }));
+      const marks = slots.map((slot) => ({
+        slot,
+        atMs: startMs + (hourMs * slot) / writesPerGroup,
+      }));
       await archive.add(group, entries, {
         marks: marks.map((mark) => ({ ...mark, atMs: Math.ceil(mark.atMs) })),
       });
-      const then = entries.filter(({ slot }) => slot <= each);
-      if (then.length === 0) continue;
-      const writes = then.flatMap(writesOf);
-      kept.items!.apply(group, { first, last: then.at(-1)!.slot, writes });
-      await kept.items!.commit();
+      const beforeRestorePoint = entries.filter(({ slot }) => slot <= writesPerGroup);
+      if (beforeRestorePoint.length === 0) continue;
+      const writes = beforeRestorePoint.flatMap(archivedItemWrites);
+      reference.items!.apply(group, { first, last: beforeRestorePoint.at(-1)!.slot, writes });
+      await reference.items!.commit();
     }
-    await snapshot(archive, group);
+    await saveSnapshot(archive, group);
   }
 }
 
 /** Saves a snapshot as a scrub would, halfway to the restore point. */
-async function snapshot(archive: Archive, group: number): Promise<void> {
-  const place = join(folder, 'scrubbed');
-  const engine = await diskEngine(await realDisk(place), join(place, 'items'));
-  const upTo = Math.floor(each / 2);
-  const copy = new RebuiltCopy(archive, engine, { group, upTo, writesOf });
+async function saveSnapshot(archive: Archive, group: number): Promise<void> {
+  const scrubFolder = join(folder, 'scrubbed');
+  const engine = await diskEngine(await realDisk(scrubFolder), join(scrubFolder, 'items'));
+  const upTo = Math.floor(writesPerGroup / 2);
+  const copy = new RebuiltCopy(archive, engine, { group, upTo, writesOf: archivedItemWrites });
   await copy.build();
   await copy.save();
   await copy.close();
@@ -87,35 +98,38 @@ async function snapshot(archive: Archive, group: number): Promise<void> {
 }
 
 async function main(): Promise<void> {
-  const kept = await FilledNode.open(join(folder, 'kept'));
-  await fill(kept);
+  const reference = await FilledNode.open(join(folder, 'kept'));
+  await fill(reference);
   writeFileSync(join(folder, 'region/region.json'), JSON.stringify(region));
   const data = join(folder, 'restored');
-  const [begin, cpu] = [performance.now(), process.cpuUsage()];
+  const [beforeMs, cpu] = [performance.now(), process.cpuUsage()];
   const placed = (config: typeof region) => Promise.resolve(config);
   await restoreTo({
     from: join(folder, 'region'),
     data,
     atMs: startMs + hourMs,
-    placed: placed as never,
+    assignAddresses: placed as never,
   });
-  const seconds = (performance.now() - begin) / 1_000;
+  const seconds = (performance.now() - beforeMs) / 1_000;
   const { user, system } = process.cpuUsage(cpu);
-  let wrong = 0;
+  let mismatches = 0;
   for (const id of ids) {
     const node = await FilledNode.open(join(data, id));
     for (const group of groups) {
-      const [was, is] = [await kept.items!.checksum(group), await node.items!.checksum(group)];
-      if (was.sum !== is.sum || is.items !== each) wrong += 1;
+      const [expected, actual] = [
+        await reference.items!.checksum(group),
+        await node.items!.checksum(group),
+      ];
+      if (expected.sum !== actual.sum || actual.items !== writesPerGroup) mismatches += 1;
     }
     await node.close();
   }
-  await kept.close();
+  await reference.close();
   console.log(
     `${megabytes} MB, three copies: ${seconds.toFixed(1)} s, ${((user + system) / 1e6).toFixed(1)} CPU s; ` +
-      `${3 * groups.length - wrong} of ${3 * groups.length} copies match the reference`,
+      `${3 * groups.length - mismatches} of ${3 * groups.length} copies match the reference`,
   );
-  if (wrong > 0) process.exitCode = 1;
+  if (mismatches > 0) process.exitCode = 1;
 }
 
 try {

@@ -24,7 +24,7 @@ const ballots = [1, 2, 3, 4];
 type Numbers = Readonly<Record<string, number>>;
 
 /** Acceptors can always promise or forget a ballot, so no path reaches a dead end. */
-function nextOf(state: Model, action: string, arg: TlaValue): Model[] {
+function successors(state: Model, action: string, arg: TlaValue): Model[] {
   const proposed = state['proposed'] as ReadonlySet<number>;
   const promised = state['promised'] as Numbers;
   if (action === 'Propose') {
@@ -46,7 +46,7 @@ const graph = graphOf({
     ...labelsOf('Promise', acceptors),
     ...labelsOf('Forget', acceptors),
   ],
-  next: (state, { action, args }) => nextOf(state, action, args[0]!),
+  next: (state, { action, args }) => successors(state, action, args[0]!),
 });
 const parameterNames = { Propose: ['b'], Promise: ['a'], Forget: ['a'] };
 
@@ -97,10 +97,10 @@ function* randomPaths(count: number, seed: number): Generator<Path, void, void> 
   for (let i = 0; i < count; i += 1) {
     const start = graph.initial[0]!;
     const edges = new Int32Array(length);
-    for (let at = 0, node = start; at < length; at += 1) {
+    for (let step = 0, node = start; step < length; step += 1) {
       const first = graph.edgeOffset[node]!;
-      edges[at] = first + random.below(graph.edgeOffset[node + 1]! - first);
-      node = graph.edgeTarget[edges[at]!]!;
+      edges[step] = first + random.below(graph.edgeOffset[node + 1]! - first);
+      node = graph.edgeTarget[edges[step]!]!;
     }
     yield { start, edges };
   }

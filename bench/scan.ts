@@ -11,8 +11,8 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { Connections } from './endpoint/connections.ts';
-import { signed } from './endpoint/signed.ts';
+import { ConnectionPool } from './endpoint/connections.ts';
+import { signRequest } from './endpoint/signed.ts';
 import { startTriad } from './endpoint/targets.ts';
 import type { Target } from './endpoint/targets.ts';
 import { cpuOf, memoryOf } from './store/cpuOf.ts';
@@ -26,86 +26,88 @@ const { values } = parseArgs({
 });
 const items = Number(values.items);
 const TableName = 'large';
-const atOnce = 25;
-const fillers = 32;
-const parts = 10;
+const batchSize = 25;
+const writerCount = 32;
+const reportCount = 10;
 
 interface Page {
   readonly Count: number;
   readonly LastEvaluatedKey?: object;
 }
 
-type Ask = (operation: string, request: object) => Promise<unknown>;
+type Call = (operation: string, request: object) => Promise<unknown>;
 
-const askOf =
-  ({ at }: Target, connections: Connections): Ask =>
+const createCall =
+  ({ endpoint }: Target, connections: ConnectionPool): Call =>
   async (operation, request) => {
-    let answer = await connections.ask(signed(at, operation, request));
+    let response = await connections.request(signRequest(endpoint, operation, request));
     // Retries server errors, as SDK clients do. They can occur when the machine is overloaded.
-    while (answer.status >= 500) answer = await connections.ask(signed(at, operation, request));
-    const { status, body } = answer;
+    while (response.status >= 500)
+      response = await connections.request(signRequest(endpoint, operation, request));
+    const { status, body } = response;
     if (status !== 200) throw new Error(`${operation}: ${body.toString()}`);
     return JSON.parse(body.toString()) as unknown;
   };
 
-async function create(ask: Ask): Promise<void> {
-  await ask('CreateTable', {
+async function createTable(call: Call): Promise<void> {
+  await call('CreateTable', {
     ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
     AttributeDefinitions: [{ AttributeName: 'id', AttributeType: 'N' }],
     KeySchema: [{ AttributeName: 'id', KeyType: 'HASH' }],
   });
   const isActive = async (): Promise<boolean> =>
-    JSON.stringify(await ask('DescribeTable', { TableName })).includes('"TableStatus":"ACTIVE"');
+    JSON.stringify(await call('DescribeTable', { TableName })).includes('"TableStatus":"ACTIVE"');
   while (!(await isActive())) await new Promise((done) => setTimeout(done, 20));
 }
 
-async function fill(ask: Ask): Promise<void> {
+async function fill(call: Call): Promise<void> {
   const text = { S: 'v'.repeat(Number(values.bytes)) };
   let next = 0;
-  const filler = async (): Promise<void> => {
+  const writer = async (): Promise<void> => {
     while (next < items) {
       const from = next;
-      next += atOnce;
-      const length = Math.min(atOnce, items - from);
-      let left: unknown = {
+      next += batchSize;
+      const length = Math.min(batchSize, items - from);
+      let unprocessed: unknown = {
         [TableName]: Array.from({ length }, (_, i) => ({
           PutRequest: { Item: { id: { N: String(from + i) }, text } },
         })),
       };
-      while (Object.keys(left as object).length > 0) {
-        const answer = await ask('BatchWriteItem', { RequestItems: left });
-        left = (answer as { readonly UnprocessedItems: object }).UnprocessedItems;
+      while (Object.keys(unprocessed as object).length > 0) {
+        const response = await call('BatchWriteItem', { RequestItems: unprocessed });
+        unprocessed = (response as { readonly UnprocessedItems: object }).UnprocessedItems;
       }
     }
   };
-  await Promise.all(Array.from({ length: fillers }, filler));
+  await Promise.all(Array.from({ length: writerCount }, writer));
 }
 
 const memoryOfAll = ({ pids }: Target): ReadonlyMap<string, number> =>
   new Map([...pids].map(([role, pid]) => [role, memoryOf(pid).rssMb]));
 
-async function scan(target: Target, ask: Ask): Promise<void> {
-  const used = (): number => [...target.pids.values()].reduce((sum, pid) => sum + cpuOf(pid), 0);
-  const most = new Map(memoryOfAll(target));
-  let [seen, shown, key] = [0, 0, undefined as object | undefined];
-  let [beganMs, cpu] = [performance.now(), used()];
+async function scan(target: Target, call: Call): Promise<void> {
+  const totalCpu = (): number =>
+    [...target.pids.values()].reduce((sum, pid) => sum + cpuOf(pid), 0);
+  const peakMb = new Map(memoryOfAll(target));
+  let [scanned, reported, key] = [0, 0, undefined as object | undefined];
+  let [startMs, cpu] = [performance.now(), totalCpu()];
   do {
-    const more = key && { ExclusiveStartKey: key };
-    const page = (await ask('Scan', { TableName, ConsistentRead: true, ...more })) as Page;
-    seen += page.Count;
+    const startKey = key && { ExclusiveStartKey: key };
+    const page = (await call('Scan', { TableName, ConsistentRead: true, ...startKey })) as Page;
+    scanned += page.Count;
     key = page.LastEvaluatedKey;
-    if (seen - shown < items / parts && key !== undefined) continue;
-    const seconds = (performance.now() - beganMs) / 1_000;
-    const count = seen - shown;
-    for (const [role, mb] of memoryOfAll(target)) most.set(role, Math.max(mb, most.get(role)!));
+    if (scanned - reported < items / reportCount && key !== undefined) continue;
+    const seconds = (performance.now() - startMs) / 1_000;
+    const count = scanned - reported;
+    for (const [role, mb] of memoryOfAll(target)) peakMb.set(role, Math.max(mb, peakMb.get(role)!));
     console.log(
-      `${seen} items: ${Math.round(count / seconds)}/s, ${Math.round(count / (used() - cpu))} per CPU second`,
+      `${scanned} items: ${Math.round(count / seconds)}/s, ${Math.round(count / (totalCpu() - cpu))} per CPU second`,
     );
-    [shown, beganMs, cpu] = [seen, performance.now(), used()];
+    [reported, startMs, cpu] = [scanned, performance.now(), totalCpu()];
   } while (key !== undefined);
-  const each = [...most].map(([role, mb]) => `${role} ${mb.toFixed(0)}`);
-  console.log(`peak memory, MB: ${each.join(', ')}`);
-  if (seen !== items) throw new Error(`${seen} items were found, and ${items} written`);
+  const perProcess = [...peakMb].map(([role, mb]) => `${role} ${mb.toFixed(0)}`);
+  console.log(`peak memory, MB: ${perProcess.join(', ')}`);
+  if (scanned !== items) throw new Error(`${scanned} items were found, and ${items} written`);
 }
 
 const cwd = resolve(import.meta.dirname, '..');
@@ -122,17 +124,20 @@ for (const signal of ['SIGINT', 'SIGTERM'] as const)
   process.once(signal, () => void target.close().then(() => process.exit(130)));
 try {
   /** Each phase opens its own connections, because an endpoint closes idle ones. */
-  const over = async (connections: number, work: (ask: Ask) => Promise<void>): Promise<void> => {
-    const opened = new Connections(target.at, connections);
-    await work(askOf(target, opened));
-    opened.close();
+  const withConnections = async (
+    connections: number,
+    work: (call: Call) => Promise<void>,
+  ): Promise<void> => {
+    const pool = new ConnectionPool(target.endpoint, connections);
+    await work(createCall(target, pool));
+    pool.close();
   };
-  await over(1, create);
-  const beganMs = performance.now();
-  await over(fillers, fill);
-  const seconds = (performance.now() - beganMs) / 1_000;
+  await withConnections(1, createTable);
+  const startMs = performance.now();
+  await withConnections(writerCount, fill);
+  const seconds = (performance.now() - startMs) / 1_000;
   console.log(`${items} items written in ${seconds.toFixed(0)} s`);
-  await over(1, (ask) => scan(target, ask));
+  await withConnections(1, (call) => scan(target, call));
 } finally {
   await target.close();
 }

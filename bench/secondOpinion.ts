@@ -13,7 +13,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { findConfig, loadConfig } from '../conformance/config.ts';
 import { loadProject, type Model } from '../conformance/model/project.ts';
-import { columns } from '../conformance/report/columns.ts';
+import { formatColumns } from '../conformance/report/columns.ts';
 import type { CheckReport } from '../conformance/report/schemas/checkReport.ts';
 import { childrenSeconds } from './engine/childrenSeconds.ts';
 
@@ -52,5 +52,5 @@ function measure({ name, module, cfg }: Model): string[] {
 
 const rows = models.filter(({ name }) => names.includes(name)).map(measure);
 console.log(
-  columns([['model', 'CPU s without', 'unchanged', 'edited', 'engine'], ...rows]).join('\n'),
+  formatColumns([['model', 'CPU s without', 'unchanged', 'edited', 'engine'], ...rows]).join('\n'),
 );

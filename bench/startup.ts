@@ -35,29 +35,38 @@ await runTlc({ module, cfg, timeoutMs: 60_000, memoryMb: 256, tiny: true });
 const archive = await classArchive({ jar, java, folder, write: false });
 const classPath = await classPathOf(jar, folder);
 
-const light = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx256m'];
+const smallRunFlags = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx256m'];
 const variants: readonly (readonly [string, readonly string[]])[] = [
   ['plain java', []],
-  ['flags of small runs', light],
-  ['flags and class archive', [...light, ...archive.flags]],
+  ['flags of small runs', smallRunFlags],
+  ['flags and class archive', [...smallRunFlags, ...archive.flags]],
 ];
 
 /** The user and system time of one run, as reported by bash's `time`. */
 function cpuSeconds(flags: readonly string[], run: number): number {
-  const own = join(folder, `run-${run}`);
-  mkdirSync(own);
-  const main = ['-cp', classPath, 'tlc2.TLC', '-metadir', own, '-config', 'Tick.cfg', 'Tick.tla'];
+  const runFolder = join(folder, `run-${run}`);
+  mkdirSync(runFolder);
+  const main = [
+    '-cp',
+    classPath,
+    'tlc2.TLC',
+    '-metadir',
+    runFolder,
+    '-config',
+    'Tick.cfg',
+    'Tick.tla',
+  ];
   const script = 'TIMEFORMAT="%U %S"; time "$0" "$@" >/dev/null';
   const args = [
     '-c',
     `{ ${script}; } 2>&1`,
     java.path,
     ...flags,
-    `-Djava.io.tmpdir=${own}`,
+    `-Djava.io.tmpdir=${runFolder}`,
     ...main,
   ];
-  const said = execFileSync('bash', args, { cwd: folder, encoding: 'utf8' });
-  const [user = 0, system = 0] = said.trim().split('\n').at(-1)!.split(' ').map(Number);
+  const output = execFileSync('bash', args, { cwd: folder, encoding: 'utf8' });
+  const [user = 0, system = 0] = output.trim().split('\n').at(-1)!.split(' ').map(Number);
   return user + system;
 }
 
@@ -67,15 +76,15 @@ try {
   const figures = new Map<string, number[]>(variants.map(([name]) => [name, []]));
   for (let run = 0; run < runs; run += 1) {
     // The variants take turns, so that other work on the machine affects them equally.
-    for (const [at, [name, flags]] of variants.entries()) {
-      figures.get(name)?.push(cpuSeconds(flags, run * variants.length + at));
+    for (const [index, [name, flags]] of variants.entries()) {
+      figures.get(name)?.push(cpuSeconds(flags, run * variants.length + index));
     }
   }
   const plain = median(figures.get('plain java') ?? []);
   for (const [name, values] of figures) {
     const seconds = median(values);
-    const share = Math.round((100 * seconds) / plain);
-    process.stdout.write(`${name}: ${seconds.toFixed(2)} CPU s, ${share} % of plain\n`);
+    const percent = Math.round((100 * seconds) / plain);
+    process.stdout.write(`${name}: ${seconds.toFixed(2)} CPU s, ${percent} % of plain\n`);
   }
 } finally {
   rmSync(folder, { recursive: true, force: true });

@@ -15,8 +15,8 @@ import { startTriad } from './endpoint/targets.ts';
 import { etcdVersion, startEtcd } from './store/etcd.ts';
 import { readFlags } from './store/flags.ts';
 import { valueBytesMax } from './store/grpc.ts';
-import { randomOf } from './store/loads.ts';
-import { diskKind, machineRate } from './store/machine.ts';
+import { seededRandom } from './store/loads.ts';
+import { fileSystemOf, measureDisk } from './store/machine.ts';
 import { fill, measure } from './store/measure.ts';
 import type { Measurement, RunOptions } from './store/measure.ts';
 import { median, printRatios, printTable } from './store/report.ts';
@@ -31,7 +31,7 @@ const options: RunOptions = {
   inFlight: flags['in-flight'],
   clients: flags.clients,
   seconds: flags.seconds,
-  random: randomOf(flags.seed),
+  random: seededRandom(flags.seed),
 };
 
 /** Includes servers that are still starting, so that an interrupt stops them too. */
@@ -43,7 +43,7 @@ async function stopServers(): Promise<void> {
   await Promise.allSettled(servers.map(async (server) => (await server).close()));
 }
 
-async function triad(system: string, checkout: string, folder: string): Promise<Workload[]> {
+async function setUpTriad(system: string, checkout: string, folder: string): Promise<Workload[]> {
   if (isStopping) throw new Error('interrupted');
   const starting = startTriad({
     folder: join(folder, system),
@@ -58,7 +58,7 @@ async function triad(system: string, checkout: string, folder: string): Promise<
   return [...native, await putItemWorkload(system, region, options)];
 }
 
-async function etcd(folder: string): Promise<Workload[]> {
+async function setUpEtcd(folder: string): Promise<Workload[]> {
   const version = etcdVersion(flags.etcd);
   if (version === undefined) {
     console.log(`Skipping etcd: cannot run '${flags.etcd}'. Install it, or pass --etcd PROGRAM.`);
@@ -74,7 +74,7 @@ async function etcd(folder: string): Promise<Workload[]> {
   return etcdWorkloads(await starting, options);
 }
 
-async function inTurns(workloads: readonly Workload[], run: RunOptions): Promise<Results> {
+async function measureRounds(workloads: readonly Workload[], run: RunOptions): Promise<Results> {
   const results = new Map(workloads.map((workload) => [workload, [] as Measurement[]]));
   for (let round = 0; round < flags.rounds; round += 1) {
     for (const workload of round % 2 === 0 ? workloads : workloads.toReversed()) {
@@ -92,27 +92,28 @@ async function compare(workloads: readonly Workload[], warmSeconds: number): Pro
     console.error(`Warming up ${workload.system} ${workload.op}`);
     await measure(workload, { ...options, seconds: warmSeconds });
   }
-  const saturated = await inTurns(workloads, options);
+  const saturated = await measureRounds(workloads, options);
   printTable(`${options.inFlight} in flight`, saturated);
   printRatios(saturated, ['perSecond', 'serverUs']);
 
   const rates = [...saturated.values()].map((runs) => median(runs.map((run) => run.perSecond)));
   const perSecond = flags.rate ?? Math.round(Math.min(...rates) / 2);
   if (perSecond === 0) return;
-  const paced = await inTurns(workloads, { ...options, perSecond });
+  const paced = await measureRounds(workloads, { ...options, perSecond });
   printTable(`${perSecond} per second`, paced);
   printRatios(paced, ['p99Ms', 'serverUs']);
 }
 
 async function run(folder: string): Promise<void> {
-  const { syncMs, p99Ms } = machineRate(folder, 1, 0.5);
+  const { syncMs, p99Ms } = measureDisk(folder, 1, 0.5);
   console.log(
     `${cpus().length} × ${cpus()[0]?.model}, load ${loadavg()[0]!.toFixed(1)}, Node ${process.version}\n` +
-      `${diskKind(folder)}, fdatasync mean ${syncMs.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms\n` +
+      `${fileSystemOf(folder)}, fdatasync mean ${syncMs.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms\n` +
       `${flags.keys} keys of ${flags.value} bytes, ${flags.groups} groups, ${flags.clients} client(s)`,
   );
-  const all = [...(await etcd(folder)), ...(await triad('triad', repository, folder))];
-  if (flags.baseline !== undefined) all.push(...(await triad('baseline', flags.baseline, folder)));
+  const all = [...(await setUpEtcd(folder)), ...(await setUpTriad('triad', repository, folder))];
+  if (flags.baseline !== undefined)
+    all.push(...(await setUpTriad('baseline', flags.baseline, folder)));
   const isChosen = ({ system, op }: Workload): boolean =>
     flags.only.includes(op) ||
     (system === 'etcd' && op === 'put' && flags.only.includes('PutItem'));

@@ -65,7 +65,7 @@ async function measure(name: string, command: readonly string[]): Promise<Round>
     return { cpu: last.cpu - before.cpu, elapsed: last.elapsed - before.elapsed };
   };
   const db = new DynamoDB({
-    endpoint: `http://${server.at.host}:${server.at.port}`,
+    endpoint: `http://${server.endpoint.host}:${server.endpoint.port}`,
     region: 'us-east-1',
     credentials: { accessKeyId: 'test', secretAccessKey: 'test' },
   });

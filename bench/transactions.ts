@@ -39,8 +39,8 @@ function serialHistory(): History.Operation[] {
     return Math.floor((state / 0x80000000) * below);
   };
   const store = new Map<string, number>();
-  let written = 0;
-  return Array.from({ length: Number(values.transactions) }, (_, at): History.Operation => {
+  let writeCount = 0;
+  return Array.from({ length: Number(values.transactions) }, (_, index): History.Operation => {
     const result: unknown[] = [];
     const value = Array.from({ length: 1 + random(4) }, () => {
       const key = `k${random(Number(values.keys))}`;
@@ -48,13 +48,13 @@ function serialHistory(): History.Operation[] {
         result.push(store.get(key) ?? null);
         return ['r', key, null];
       }
-      written += 1;
-      store.set(key, written);
-      return ['w', key, written];
+      writeCount += 1;
+      store.set(key, writeCount);
+      return ['w', key, writeCount];
     });
-    const invoke = 10 * at - random(10 * Number(values.clients));
-    const end = 10 * at + 1 + random(10 * Number(values.clients));
-    const common = { process: at, op: 'txn', key: null };
+    const invoke = 10 * index - random(10 * Number(values.clients));
+    const end = 10 * index + 1 + random(10 * Number(values.clients));
+    const common = { process: index, op: 'txn', key: null };
     return { ...common, value, result, invoke, return: end, status: 'ok' };
   });
 }

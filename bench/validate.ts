@@ -24,7 +24,7 @@ const clockTicks = 100;
 /** Records a seeded random run of the lock in test/toolkit/examples. */
 function record(file: string, events: number, seed: number): void {
   const recorder = createRecorder({ file, process: 'lock', batchBytes: 1 << 16 });
-  let line: string[] = [];
+  let queue: string[] = [];
   let state = seed;
   const random = (n: number): number => {
     state = (Math.imul(state, 1664525) + 1013904223) >>> 0;
@@ -32,20 +32,21 @@ function record(file: string, events: number, seed: number): void {
   };
   for (let i = 0; i < events; i++) {
     const c = clients[random(clients.length)]!;
-    const before = line;
+    const before = queue;
     let action = 'Acquire';
-    if (!line.includes(c)) line = [...line, c];
+    if (!queue.includes(c)) queue = [...queue, c];
     else {
-      action = line[0] === c && random(2) === 0 ? 'Release' : 'Leave';
-      line = line.filter((other) => other !== c);
+      action = queue[0] === c && random(2) === 0 ? 'Release' : 'Leave';
+      queue = queue.filter((other) => other !== c);
     }
-    const phaseOf = (who: string, all: readonly string[]): string =>
-      all[0] === who ? 'holding' : all.includes(who) ? 'waiting' : 'away';
+    const phaseOf = (client: string, all: readonly string[]): string =>
+      all[0] === client ? 'holding' : all.includes(client) ? 'waiting' : 'away';
     let phase = change();
-    for (const who of clients) {
-      if (phaseOf(who, line) !== phaseOf(who, before)) phase = phase.put([who], phaseOf(who, line));
+    for (const client of clients) {
+      if (phaseOf(client, queue) !== phaseOf(client, before))
+        phase = phase.put([client], phaseOf(client, queue));
     }
-    recorder.record(action, { c }, { line, phase });
+    recorder.record(action, { c }, { line: queue, phase });
   }
   recorder.close();
   if (recorder.error !== undefined) throw recorder.error;
@@ -85,22 +86,22 @@ interface Cost {
   readonly matched: number;
 }
 
-async function validated(files: readonly string[]): Promise<Cost> {
+async function measureValidation(files: readonly string[]): Promise<Cost> {
   const before = childCpu();
   const spec = join(root, 'test/toolkit/examples/lock/Lock.tla');
   const args = [cli, 'validate', spec, ...files, '--json', '--no-cache'];
   const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'inherit'] });
-  let said = '';
-  child.stdout.on('data', (chunk: Buffer) => (said += chunk.toString('utf8')));
-  let [own, jvm] = [0, 0];
+  let output = '';
+  child.stdout.on('data', (chunk: Buffer) => (output += chunk.toString('utf8')));
+  let [nodeMb, jvmMb] = [0, 0];
   const watch = setInterval(() => {
-    own = Math.max(own, peakMb(`${child.pid}`));
-    for (const pid of childrenOf(child.pid ?? -1)) jvm = Math.max(jvm, peakMb(pid));
+    nodeMb = Math.max(nodeMb, peakMb(`${child.pid}`));
+    for (const pid of childrenOf(child.pid ?? -1)) jvmMb = Math.max(jvmMb, peakMb(pid));
   }, 50);
   await new Promise((resolve) => child.on('close', resolve));
   clearInterval(watch);
-  const { verdict, matched } = JSON.parse(said) as { verdict: string; matched: number };
-  return { cpu: childCpu() - before, mb: own + jvm, verdict, matched };
+  const { verdict, matched } = JSON.parse(output) as { verdict: string; matched: number };
+  return { cpu: childCpu() - before, mb: nodeMb + jvmMb, verdict, matched };
 }
 
 const lengths = (process.argv[2] ?? '1000,10000,20000').split(',').map(Number);
@@ -110,15 +111,15 @@ try {
   for (const events of lengths) {
     const files = Array.from({ length: traces }, (_, i) => join(folder, `${events}-${i}.ndjson`));
     for (const [i, file] of files.entries()) record(file, events, i + 1);
-    const { cpu, mb, verdict, matched } = await validated(files);
-    const what = `${traces} x ${events} events: ${verdict}, ${matched} matched`;
-    process.stdout.write(`${what}, ${cpu.toFixed(2)} CPU s, ${mb.toFixed(0)} MB\n`);
-    const twice = { action: ['Acquire', 'Acquire'], args: { c: 'c1' } };
-    for (const file of files) appendFileSync(file, `${JSON.stringify(twice)}\n`);
-    const wrong = await validated(files);
-    const cost = `${wrong.cpu.toFixed(2)} CPU s, ratio ${(wrong.cpu / cpu).toFixed(2)}`;
+    const { cpu, mb, verdict, matched } = await measureValidation(files);
+    const summary = `${traces} x ${events} events: ${verdict}, ${matched} matched`;
+    process.stdout.write(`${summary}, ${cpu.toFixed(2)} CPU s, ${mb.toFixed(0)} MB\n`);
+    const invalidEvent = { action: ['Acquire', 'Acquire'], args: { c: 'c1' } };
+    for (const file of files) appendFileSync(file, `${JSON.stringify(invalidEvent)}\n`);
+    const rejected = await measureValidation(files);
+    const cost = `${rejected.cpu.toFixed(2)} CPU s, ratio ${(rejected.cpu / cpu).toFixed(2)}`;
     process.stdout.write(
-      `  with a wrong last event: ${wrong.verdict}, ${wrong.matched} matched, ${cost}\n`,
+      `  with a wrong last event: ${rejected.verdict}, ${rejected.matched} matched, ${cost}\n`,
     );
   }
 } finally {

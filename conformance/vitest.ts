@@ -11,7 +11,7 @@ export { conformanceSuite } from './vitest/conformanceSuite.ts';
 export type { SuiteOptions } from './vitest/conformanceSuite.ts';
 export type { GuidedBudget } from './replay/guided/walkLimits.ts';
 export { checkPath } from './explore/code/checkPath.ts';
-export type { GivenStep, PathVerdict } from './explore/model/givenPath.ts';
+export type { GivenStep, PathVerdict } from './explore/model/importedPath.ts';
 export { replayTrace } from './vitest/replayTrace.ts';
 export type { ExecProgram, ReplayTraceOptions } from './vitest/replayTrace.ts';
 export { bisimPlugin } from './vitest/specFilesPlugin.ts';

@@ -10,17 +10,17 @@ const tally = fileURLToPath(new URL('../.ci/tally.js', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'bisim-tally-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-function close(report: string | undefined, failedCommands: number): [string, number | null] {
+function runTally(report: string | undefined, failedCommands: number): [string, number | null] {
   const path = join(folder, 'report.json');
   rmSync(path, { force: true });
   if (report !== undefined) writeFileSync(path, report);
-  const ran = spawnSync(process.execPath, [tally, path, String(failedCommands)]);
-  return [ran.stdout.toString().trimEnd().split('\n').at(-1) ?? '', ran.status];
+  const result = spawnSync(process.execPath, [tally, path, String(failedCommands)]);
+  return [result.stdout.toString().trimEnd().split('\n').at(-1) ?? '', result.status];
 }
 
 const file = (status: string, ...tests: string[]) => ({
   status,
-  assertionResults: tests.map((one) => ({ status: one })),
+  assertionResults: tests.map((testStatus) => ({ status: testStatus })),
 });
 const report = (...testResults: object[]): string => JSON.stringify({ testResults });
 
@@ -56,7 +56,7 @@ describe('the summary line', () => {
     ['fails on a truncated report', '{"testResults":[', 0, '0 passed, 1 failed', 1],
   ] as const) {
     it(title, () => {
-      expect(close(text, failedCommands)).toEqual([line, code]);
+      expect(runTally(text, failedCommands)).toEqual([line, code]);
     });
   }
 });

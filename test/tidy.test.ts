@@ -22,16 +22,16 @@ import { boundCodeRunsInProduction } from './tidy/boundCode.ts';
 import type { Rule, Violation } from './tidy/fileSet.ts';
 import { readRepository } from './tidy/fileSet.ts';
 import { hardRulesNameTests } from './tidy/hardRules.ts';
-import { linksLeadSomewhere } from './tidy/links.ts';
+import { linksResolve } from './tidy/links.ts';
 import {
-  actionsAreDescribed,
+  actionsHaveDescribeBlocks,
   bindingKeysFollowSpec,
   codeNamesFollowSpec,
   modulesWithCode,
-} from './tidy/oneHop.ts';
-import type { SpecNames } from './tidy/oneHop.ts';
-import { roomsFollowTheirOrder } from './tidy/roomOrder.ts';
-import * as rooms from './tidy/rooms.ts';
+} from './tidy/specNaming.ts';
+import type { SpecNames } from './tidy/specNaming.ts';
+import { directoriesFollowLayers } from './tidy/directoryLayers.ts';
+import * as rooms from './tidy/importRules.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './tidy/runtimeImports.ts';
 import * as specs from './tidy/specs.ts';
 import { specsPage } from './tidy/specsPage.ts';
@@ -40,22 +40,22 @@ import * as style from './tidy/style.ts';
 const root = fileURLToPath(new URL('..', import.meta.url));
 const files = readRepository(root);
 
-const shown = (violations: readonly Violation[]): string[] =>
+const formatViolations = (violations: readonly Violation[]): string[] =>
   violations.map(({ path, message }) => `${path}: ${message}`);
 
 const rules: Record<string, Rule> = {
   'has only the top-level directories of the architecture': rooms.onlyKnownTopLevelFolders,
   'has only imports that the architecture allows': rooms.importsFollowTheArchitecture,
   'imports only declared packages': rooms.packagesAreDeclared,
-  'has no two directories that import each other': rooms.noTwoWayPair,
-  'has directories that import only from lower layers': roomsFollowTheirOrder,
+  'has no two directories that import each other': rooms.noMutualImports,
+  'has directories that import only from lower layers': directoriesFollowLayers,
   'has no runtime import cycle': noRuntimeCycles,
   'layers the API and the storage node': runtimeImportsFollowLayers,
   'has text on every page': style.pagesHaveText,
-  'has no broken links': linksLeadSomewhere,
+  'has no broken links': linksResolve,
   'has named exports only': style.noDefaultExports,
   'has barrels at the published entries only': style.onlyEntriesAreBarrels,
-  'keeps the pure directories pure': style.pureRoomsArePure,
+  'keeps the pure directories pure': style.pureDirectoriesArePure,
   'has a header on every spec': specs.specModulesHaveHeaders,
   'has cfgs that state what they check': specs.cfgsAreExplicit,
   'lists every model in its manifest': specs.modelsAreComplete,
@@ -73,7 +73,7 @@ describe('the repository', () => {
 
   for (const [title, rule] of Object.entries(rules)) {
     it(title, () => {
-      expect(shown(rule(files))).toEqual([]);
+      expect(formatViolations(rule(files))).toEqual([]);
     });
   }
 });
@@ -104,28 +104,31 @@ describe('recorded graphs', () => {
 });
 
 function isRecorded({ row }: Model): boolean {
-  const small = (row.expect.distinct ?? 0) <= recordedStatesMax;
-  return (row.replay || row.tours) && row.mode !== 'simulate' && row.tier === 'fast' && small;
+  const isSmall = (row.expect.distinct ?? 0) <= recordedStatesMax;
+  return (row.replay || row.tours) && row.mode !== 'simulate' && row.tier === 'fast' && isSmall;
 }
 
-const java = await findJava().then(
+const hasJava = await findJava().then(
   () => true,
   () => false,
 );
 
-describe.skipIf(!java)('names that mirror a spec (needs Java, to parse the spec with SANY)', () => {
-  for (const { spec, stem } of modulesWithCode(files)) {
-    it(`match between ${spec} and its code, tests and binding`, async () => {
-      const names = await namesOf(spec);
-      const found = [
-        ...codeNamesFollowSpec(files, stem, names),
-        ...actionsAreDescribed(files, stem, names),
-        ...bindingKeysFollowSpec(files, stem, names),
-      ];
-      expect(shown(found)).toEqual([]);
-    }, 120_000);
-  }
-});
+describe.skipIf(!hasJava)(
+  'names that mirror a spec (needs Java, to parse the spec with SANY)',
+  () => {
+    for (const { spec, stem } of modulesWithCode(files)) {
+      it(`match between ${spec} and its code, tests and binding`, async () => {
+        const names = await namesOf(spec);
+        const found = [
+          ...codeNamesFollowSpec(files, stem, names),
+          ...actionsHaveDescribeBlocks(files, stem, names),
+          ...bindingKeysFollowSpec(files, stem, names),
+        ];
+        expect(formatViolations(found)).toEqual([]);
+      }, 120_000);
+    }
+  },
+);
 
 /** Uses SANY to list a module's operators and the actions of its Next. */
 async function namesOf(spec: string): Promise<SpecNames> {

@@ -6,37 +6,37 @@ import { connect } from 'node:net';
 import type { Socket } from 'node:net';
 import type { Endpoint } from './signed.ts';
 
-interface Answer {
+interface HttpResponse {
   readonly status: number;
   readonly body: Buffer;
 }
 
-interface Waiting {
+interface PendingRequest {
   readonly request: Buffer;
-  readonly done: (answer: Answer) => void;
-  readonly failed: (error: Error) => void;
+  readonly resolve: (response: HttpResponse) => void;
+  readonly reject: (error: Error) => void;
 }
 
-const headEnd = Buffer.from('\r\n\r\n');
+const headerTerminator = Buffer.from('\r\n\r\n');
 
 /** Returns undefined if the response is still incomplete. */
-function answerOf(bytes: Buffer): Answer | undefined {
-  const end = bytes.indexOf(headEnd);
+function parseResponse(bytes: Buffer): HttpResponse | undefined {
+  const end = bytes.indexOf(headerTerminator);
   if (end < 0) return undefined;
   const head = bytes.toString('latin1', 0, end);
   const length = Number(/\r\ncontent-length: *(\d+)/i.exec(head)?.[1]);
   if (Number.isNaN(length)) throw new Error(`the response has no content-length: ${head}`);
-  const from = end + headEnd.length;
-  if (bytes.length < from + length) return undefined;
+  const bodyStart = end + headerTerminator.length;
+  if (bytes.length < bodyStart + length) return undefined;
   const status = Number(head.slice('HTTP/1.1 '.length, 'HTTP/1.1 200'.length));
-  return { status, body: bytes.subarray(from, from + length) };
+  return { status, body: bytes.subarray(bodyStart, bodyStart + length) };
 }
 
-export class Connections {
+export class ConnectionPool {
   readonly #sockets: Socket[];
   readonly #free: Socket[] = [];
-  readonly #asked = new Map<Socket, Waiting>();
-  readonly #waiting: Waiting[] = [];
+  readonly #inFlight = new Map<Socket, PendingRequest>();
+  readonly #queue: PendingRequest[] = [];
 
   constructor({ host, port }: Endpoint, count: number) {
     this.#sockets = Array.from({ length: count }, () => connect(port, host));
@@ -46,39 +46,40 @@ export class Connections {
   #listen(socket: Socket): void {
     let bytes: Buffer = Buffer.alloc(0);
     socket.setNoDelay();
-    socket.once('connect', () => this.#next(socket));
+    socket.once('connect', () => this.#release(socket));
     socket.on('data', (chunk) => {
       bytes = bytes.length === 0 ? chunk : Buffer.concat([bytes, chunk]);
-      const answer = answerOf(bytes);
-      if (answer === undefined) return;
+      const response = parseResponse(bytes);
+      if (response === undefined) return;
       bytes = Buffer.alloc(0);
-      const asked = this.#asked.get(socket);
-      this.#asked.delete(socket);
-      this.#next(socket);
-      asked?.done(answer);
+      const finished = this.#inFlight.get(socket);
+      this.#inFlight.delete(socket);
+      this.#release(socket);
+      finished?.resolve(response);
     });
-    const lost = (): void => this.#asked.get(socket)?.failed(new Error('a connection was lost'));
-    socket.on('error', lost).on('close', lost);
+    const onLost = (): void =>
+      this.#inFlight.get(socket)?.reject(new Error('a connection was lost'));
+    socket.on('error', onLost).on('close', onLost);
   }
 
-  #next(socket: Socket): void {
-    const waiting = this.#waiting.shift();
-    if (waiting === undefined) this.#free.push(socket);
-    else this.#send(socket, waiting);
+  #release(socket: Socket): void {
+    const pending = this.#queue.shift();
+    if (pending === undefined) this.#free.push(socket);
+    else this.#send(socket, pending);
   }
 
-  #send(socket: Socket, waiting: Waiting): void {
-    this.#asked.set(socket, waiting);
-    socket.write(waiting.request);
+  #send(socket: Socket, pending: PendingRequest): void {
+    this.#inFlight.set(socket, pending);
+    socket.write(pending.request);
   }
 
-  ask(request: Buffer): Promise<Answer> {
-    return new Promise((done, failed) => {
-      const waiting = { request, done, failed };
+  request(request: Buffer): Promise<HttpResponse> {
+    return new Promise((resolve, reject) => {
+      const pending = { request, resolve, reject };
       // Uses the connections in rotation, because an endpoint closes idle ones.
       const socket = this.#free.shift();
-      if (socket === undefined) this.#waiting.push(waiting);
-      else this.#send(socket, waiting);
+      if (socket === undefined) this.#queue.push(pending);
+      else this.#send(socket, pending);
     });
   }
 

@@ -3,15 +3,15 @@
  * the measurement starts: one per key or, if requests must not repeat, 1.5 times as many as the
  * fastest run so far could send.
  */
-import { closedLoad, openLoad, randomOf } from '../store/loads.ts';
-import type { Loaded } from '../store/loads.ts';
-import { Connections } from './connections.ts';
-import { keys, operations, table } from './operations.ts';
+import { closedLoad, openLoad, seededRandom } from '../store/loads.ts';
+import type { LoadResult } from '../store/loads.ts';
+import { ConnectionPool } from './connections.ts';
+import { keyCount, operations, table } from './operations.ts';
 import type { Operation, OperationName } from './operations.ts';
-import { signed } from './signed.ts';
+import { signRequest } from './signed.ts';
 import type { Endpoint } from './signed.ts';
 
-export interface Load {
+export interface LoadOptions {
   readonly to: Endpoint;
   readonly connections: number;
   readonly op: OperationName;
@@ -20,62 +20,69 @@ export interface Load {
   readonly perSecond?: number;
 }
 
-export type Asked = { readonly fill: Endpoint } | { readonly load: Load };
+export type LoadCommand = { readonly fill: Endpoint } | { readonly load: LoadOptions };
 
-const random = randomOf(1);
+const random = seededRandom(1);
 
-async function fill(to: Endpoint): Promise<'filled'> {
-  const connections = new Connections(to, 16);
-  const ask = async (operation: string, request: object): Promise<string> => {
-    const { status, body } = await connections.ask(signed(to, operation, request));
+async function fill(endpoint: Endpoint): Promise<'filled'> {
+  const connections = new ConnectionPool(endpoint, 16);
+  const call = async (operation: string, request: object): Promise<string> => {
+    const { status, body } = await connections.request(signRequest(endpoint, operation, request));
     if (status !== 200) throw new Error(`${operation}: ${body.toString()}`);
     return body.toString();
   };
-  await ask('CreateTable', table);
+  await call('CreateTable', table);
   const { TableName } = table;
-  while (!(await ask('DescribeTable', { TableName })).includes('"ACTIVE"')) {
+  while (!(await call('DescribeTable', { TableName })).includes('"ACTIVE"')) {
     await new Promise((done) => setTimeout(done, 20));
   }
   const { name, request } = operations.put;
-  await Promise.all(Array.from({ length: keys }, (_, key) => ask(name, request(key))));
+  await Promise.all(Array.from({ length: keyCount }, (_, key) => call(name, request(key))));
   connections.close();
   return 'filled';
 }
 
-let mostPerSecond = 0;
-let made = 0;
+let peakPerSecond = 0;
+let requestCount = 0;
 
 /** Signs requests in advance, and returns a function that yields the next one. */
-function signedAhead(to: Endpoint, op: OperationName, seconds: number): () => Buffer {
+function presignRequests(endpoint: Endpoint, op: OperationName, seconds: number): () => Buffer {
   const { name, request, isUnique }: Operation = operations[op];
-  const make = (): Buffer => signed(to, name, request((made += 1) % keys));
+  const signNext = (): Buffer =>
+    signRequest(endpoint, name, request((requestCount += 1) % keyCount));
   if (isUnique !== true) {
-    const requests = Array.from({ length: keys }, make);
-    return () => requests[Math.floor(random() * keys)]!;
+    const requests = Array.from({ length: keyCount }, signNext);
+    return () => requests[Math.floor(random() * keyCount)]!;
   }
-  const requests = Array.from({ length: 1.5 * mostPerSecond * seconds }, make);
-  return () => requests.pop() ?? make();
+  const requests = Array.from({ length: 1.5 * peakPerSecond * seconds }, signNext);
+  return () => requests.pop() ?? signNext();
 }
 
-async function load({ to, op, seconds, perSecond, ...o }: Load): Promise<Loaded> {
-  const { leastBytes, isUnique }: Operation = operations[op];
-  const next = signedAhead(to, op, seconds);
-  const connections = new Connections(to, o.connections);
+async function runLoad({
+  to: endpoint,
+  op,
+  seconds,
+  perSecond,
+  ...options
+}: LoadOptions): Promise<LoadResult> {
+  const { minResponseBytes: leastBytes, isUnique }: Operation = operations[op];
+  const next = presignRequests(endpoint, op, seconds);
+  const connections = new ConnectionPool(endpoint, options.connections);
   const run = async (): Promise<void> => {
-    const { status, body } = await connections.ask(next());
+    const { status, body } = await connections.request(next());
     if (status !== 200 || body.length < leastBytes) throw new Error(`${op}: ${body.toString()}`);
   };
-  const loaded =
+  const result =
     perSecond === undefined
-      ? await closedLoad(o.connections, seconds, run)
-      : await openLoad({ connections: o.connections, seconds, perSecond, random, run });
+      ? await closedLoad(options.connections, seconds, run)
+      : await openLoad({ connections: options.connections, seconds, perSecond, random, run });
   connections.close();
-  if (isUnique === true) mostPerSecond = Math.max(mostPerSecond, loaded.done / loaded.seconds);
-  return loaded;
+  if (isUnique === true) peakPerSecond = Math.max(peakPerSecond, result.done / result.seconds);
+  return result;
 }
 
-process.on('message', (asked: Asked) => {
-  void ('fill' in asked ? fill(asked.fill) : load(asked.load)).then((answer) =>
-    process.send?.(answer),
+process.on('message', (command: LoadCommand) => {
+  void ('fill' in command ? fill(command.fill) : runLoad(command.load)).then((reply) =>
+    process.send?.(reply),
   );
 });

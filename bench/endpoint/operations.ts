@@ -1,7 +1,7 @@
 /** The operations of the endpoint benchmark. Items are 1 KB, with ten under each partition key. */
 import { randomUUID } from 'node:crypto';
 
-export const keys = 10_000;
+export const keyCount = 10_000;
 const itemsInPartition = 10;
 const valueBytes = 1_024;
 
@@ -22,7 +22,7 @@ export interface Operation {
   readonly name: string;
   readonly request: (key: number) => object;
   /** A shorter response counts as a failure. */
-  readonly leastBytes: number;
+  readonly minResponseBytes: number;
   /**
    * Whether each request may be sent only once. Such requests are generated for consecutive keys.
    */
@@ -36,23 +36,23 @@ const keyOf = (key: number): object => ({
 });
 const TableName = table.TableName;
 const text = 'v'.repeat(valueBytes);
-const putOf = (key: number, hits = 0): object => ({
+const putRequest = (key: number, hits = 0): object => ({
   TableName,
   Item: { ...keyOf(key), hits: { N: String(hits) }, text: { S: text } },
 });
 /** A commit skips unchanged items, so each transaction writes a new value of this counter. */
-let transactions = 0;
+let transactionCount = 0;
 
 export const operations = {
   put: {
     name: 'PutItem',
-    request: (key) => putOf(key),
-    leastBytes: '{}'.length,
+    request: (key) => putRequest(key),
+    minResponseBytes: '{}'.length,
   },
   get: {
     name: 'GetItem',
     request: (key) => ({ TableName, Key: keyOf(key), ConsistentRead: true }),
-    leastBytes: valueBytes,
+    minResponseBytes: valueBytes,
   },
   update: {
     name: 'UpdateItem',
@@ -62,7 +62,7 @@ export const operations = {
       UpdateExpression: 'SET hits = hits + :one',
       ExpressionAttributeValues: { ':one': { N: '1' } },
     }),
-    leastBytes: '{}'.length,
+    minResponseBytes: '{}'.length,
   },
   query: {
     name: 'Query',
@@ -73,19 +73,21 @@ export const operations = {
       ExpressionAttributeValues: { ':owner': ownerOf(key) },
       ConsistentRead: true,
     }),
-    leastBytes: itemsInPartition * valueBytes,
+    minResponseBytes: itemsInPartition * valueBytes,
   },
   transact: {
     name: 'TransactWriteItems',
     request: (key) => {
-      transactions += 1;
+      transactionCount += 1;
       return {
         // Two partition keys, which usually belong to different groups.
-        TransactItems: [key, key + keys].map((each) => ({ Put: putOf(each, transactions) })),
+        TransactItems: [key, key + keyCount].map((each) => ({
+          Put: putRequest(each, transactionCount),
+        })),
         ClientRequestToken: randomUUID(),
       };
     },
-    leastBytes: '{}'.length,
+    minResponseBytes: '{}'.length,
     isUnique: true,
   },
 } as const satisfies Readonly<Record<string, Operation>>;

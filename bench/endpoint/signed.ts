@@ -6,17 +6,17 @@ export interface Endpoint {
   readonly port: number;
 }
 
-const day = 8;
-const scopeEnd = ['local', 'dynamodb', 'aws4_request'];
-const names = 'content-type;host;x-amz-content-sha256;x-amz-date;x-amz-target';
+const dateLength = 8;
+const scopeSuffix = ['local', 'dynamodb', 'aws4_request'];
+const signedHeaders = 'content-type;host;x-amz-content-sha256;x-amz-date;x-amz-target';
 const [keyId, secret] = ['local', 'local'];
 
 const digest = (text: string): string => createHash('sha256').update(text).digest('hex');
-const keyed = (key: string | Buffer, text: string): Buffer =>
+const hmac = (key: string | Buffer, text: string): Buffer =>
   createHmac('sha256', key).update(text).digest();
 
 /** The signature is valid for five minutes. */
-export function signed({ host, port }: Endpoint, operation: string, request: object): Buffer {
+export function signRequest({ host, port }: Endpoint, operation: string, request: object): Buffer {
   const body = JSON.stringify(request);
   const date = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   const hash = digest(body);
@@ -27,12 +27,12 @@ export function signed({ host, port }: Endpoint, operation: string, request: obj
     `x-amz-date:${date}`,
     `x-amz-target:DynamoDB_20120810.${operation}`,
   ];
-  const canonical = ['POST', '/', '', ...headers, '', names, hash].join('\n');
-  const scope = [date.slice(0, day), ...scopeEnd];
+  const canonical = ['POST', '/', '', ...headers, '', signedHeaders, hash].join('\n');
+  const scope = [date.slice(0, dateLength), ...scopeSuffix];
   const toSign = ['AWS4-HMAC-SHA256', date, scope.join('/'), digest(canonical)].join('\n');
-  const signature = keyed(scope.reduce<string | Buffer>(keyed, `AWS4${secret}`), toSign);
+  const signature = hmac(scope.reduce<string | Buffer>(hmac, `AWS4${secret}`), toSign);
   const credential = `Credential=${keyId}/${scope.join('/')}`;
-  const authorization = `AWS4-HMAC-SHA256 ${credential}, SignedHeaders=${names}, Signature=${signature.toString('hex')}`;
+  const authorization = `AWS4-HMAC-SHA256 ${credential}, SignedHeaders=${signedHeaders}, Signature=${signature.toString('hex')}`;
   const lines = [
     'POST / HTTP/1.1',
     ...headers,

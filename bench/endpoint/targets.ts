@@ -10,13 +10,13 @@ import type { Endpoint } from './signed.ts';
 
 export interface Target {
   readonly name: string;
-  readonly at: Endpoint;
+  readonly endpoint: Endpoint;
   /** The ids of all the target's processes, by name. */
   readonly pids: ReadonlyMap<string, number>;
   close(): Promise<void>;
 }
 
-interface Missing {
+interface Unavailable {
   readonly missing: string;
 }
 
@@ -26,12 +26,12 @@ export interface Triad extends Target {
 }
 
 const repository = resolve(import.meta.dirname, '../..');
-const built = join(repository, 'dist/src');
-export const triadProgram = join(built, 'main.js');
+const defaultBuild = join(repository, 'dist/src');
+export const triadProgram = join(defaultBuild, 'main.js');
 const host = '127.0.0.1';
 
 const freePort = async (): Promise<number> => {
-  const module = join(built, 'services/local/freePorts.js');
+  const module = join(defaultBuild, 'services/local/freePorts.js');
   const { freePorts } = (await import(module)) as typeof FreePortsModule;
   return (await freePorts(1, host))[0]!;
 };
@@ -50,17 +50,17 @@ export interface RegionOptions {
 }
 
 /** Starts three storage nodes with on-disk logs and an endpoint, each in its own process. */
-export async function startTriad(o: RegionOptions): Promise<Triad> {
-  const { folder, groups, profile, hasMetadata, build = built } = o;
+export async function startTriad(options: RegionOptions): Promise<Triad> {
+  const { folder, groups, profile, hasMetadata, build = defaultBuild } = options;
   const module = join(build, 'services/local/devRegion.js');
   const { startDevRegion } = (await import(module)) as typeof DevRegionModule;
   const [port, controlPort] = [await freePort(), await freePort()];
-  const profiled = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`];
+  const profileFlags = profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${profile}`];
   const region = await startDevRegion({
     ...{ folder, groups, hasMetadata, inMemory: false, controlPort },
-    endpoint: { port, auth: true, throttle: o.throttle === true },
+    endpoint: { port, auth: true, throttle: options.throttle === true },
     logger: pino({ level: 'silent' }),
-    program: [process.execPath, ...profiled, join(build, 'main.js')],
+    program: [process.execPath, ...profileFlags, join(build, 'main.js')],
   });
   const { nodes, metadata = [] } = region.region;
   const roles = [...[...nodes, ...metadata].map(({ id }) => id), 'control', 'endpoint'];
@@ -68,13 +68,13 @@ export async function startTriad(o: RegionOptions): Promise<Triad> {
     name: hasMetadata ? 'triad' : 'bare',
     build,
     config: region.region,
-    at: { host, port },
+    endpoint: { host, port },
     pids: new Map(roles.map((role) => [role, region.process(role)?.pid ?? 0])),
     close: () => region.close(),
   };
 }
 
-const answers = (port: number): Promise<boolean> =>
+const isListening = (port: number): Promise<boolean> =>
   new Promise((done) => {
     const socket = connect(port, host);
     socket.once('connect', () => done(true)).once('error', () => done(false));
@@ -84,7 +84,7 @@ const answers = (port: number): Promise<boolean> =>
 /**
  * Installs dynalite in bench/dynalite. Returns the command that runs it, or why it is unavailable.
  */
-export function installDynalite(): { readonly command: readonly string[] } | Missing {
+export function installDynalite(): { readonly command: readonly string[] } | Unavailable {
   const cwd = join(repository, 'bench/dynalite');
   const installed = spawnSync('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund'], {
     ...{ cwd, encoding: 'utf8' },
@@ -94,7 +94,7 @@ export function installDynalite(): { readonly command: readonly string[] } | Mis
   return { command: [program, '--createTableMs', '0', '--deleteTableMs', '0'] };
 }
 
-export async function startDynalite(): Promise<Target | Missing> {
+export async function startDynalite(): Promise<Target | Unavailable> {
   const installed = installDynalite();
   return 'missing' in installed ? installed : startServer('dynalite', installed.command);
 }
@@ -103,18 +103,18 @@ export async function startDynalite(): Promise<Target | Missing> {
 export async function startServer(
   name: string,
   command: readonly string[],
-): Promise<Target | Missing> {
+): Promise<Target | Unavailable> {
   const port = await freePort();
   const args = [...command, '--host', host, '--port', `${port}`];
   const child = spawn(process.execPath, args, { stdio: 'ignore' });
-  const ended = new Promise<void>((done) => child.once('exit', () => done()));
-  while (!(await answers(port))) {
+  const exited = new Promise<void>((done) => child.once('exit', () => done()));
+  while (!(await isListening(port))) {
     if (child.exitCode !== null) return { missing: `it exited with code ${child.exitCode}` };
     await new Promise((done) => setTimeout(done, 20));
   }
   const close = (): Promise<void> => {
     child.kill();
-    return ended;
+    return exited;
   };
-  return { name, at: { host, port }, pids: new Map([[name, child.pid!]]), close };
+  return { name, endpoint: { host, port }, pids: new Map([[name, child.pid!]]), close };
 }

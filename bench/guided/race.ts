@@ -17,8 +17,8 @@ const built = new URL('../../dist/conformance/replay/guided/', import.meta.url).
 const load = async <T>(name: string): Promise<T> => (await import(`${built}${name}.js`)) as T;
 const { modelOptions } = await load<typeof Driver>('../driver');
 const { ValueTable } = await load<typeof Table>('../../value/table');
-const { guidedModel } = await load<typeof GuidedModel>('guidedModel');
-const { startsOf } = await load<typeof GuidedWalks>('guidedWalks');
+const { loadGuidedModel: guidedModel } = await load<typeof GuidedModel>('guidedModel');
+const { initialStatesOf: startsOf } = await load<typeof GuidedWalks>('guidedWalks');
 const { NoveltyStrategy } = await load<typeof Novelty>('novelty');
 const { loadSteppedModel } = await load<typeof Stepped>('steppedModel');
 const { uniformStrategy } = await load<typeof Strategy>('strategy');
@@ -43,13 +43,13 @@ export type Race = (binding: AnyBinding, options: RaceOptions) => Promise<Kill>;
 const warmUpMs = 200;
 
 /** Throws if walks reject the `original` binding, since every mutant would then seem killed. */
-export async function raceOn(
-  from: Model,
+export async function prepareRace(
+  projectModel: Model,
   libraryPaths: readonly string[],
   original: AnyBinding,
 ): Promise<Race> {
-  const given = await guidedModel(
-    { ...from, libraryPaths },
+  const modelInput = await guidedModel(
+    { ...projectModel, libraryPaths },
     {
       cache: cacheFolder('results'),
       signal: new AbortController().signal,
@@ -57,24 +57,24 @@ export async function raceOn(
       memoryMb: 2_048,
     },
   );
-  const model = await loadSteppedModel(given);
+  const model = await loadSteppedModel(modelInput);
   const starts = startsOf(model);
-  const replayOptions = modelOptions({ values: new ValueTable() }, given.facts);
+  const replayOptions = modelOptions({ values: new ValueTable() }, modelInput.facts);
   const limits = walkLimits({ seconds: Infinity });
-  const race: Race = async (binding, o) => {
-    const begun = process.cpuUsage();
+  const race: Race = async (binding, raceOptions) => {
+    const cpuBefore = process.cpuUsage();
     const cpuMs = (): number => {
-      const { user, system } = process.cpuUsage(begun);
+      const { user, system } = process.cpuUsage(cpuBefore);
       return (user + system) / 1000;
     };
-    const spent = new AbortController();
-    const onProgress = (): void => (cpuMs() > o.cpuMs ? spent.abort() : undefined);
-    const random = new Random(o.seed);
+    const budget = new AbortController();
+    const onProgress = (): void => (cpuMs() > raceOptions.cpuMs ? budget.abort() : undefined);
+    const random = new Random(raceOptions.seed);
     const strategy =
-      o.strategy === 'guided'
+      raceOptions.strategy === 'guided'
         ? new NoveltyStrategy(model, random, { starts, isRunning: false })
         : uniformStrategy(random);
-    const options = { ...replayOptions, signal: spent.signal };
+    const options = { ...replayOptions, signal: budget.signal };
     const run = new Walker({
       model,
       starts,
@@ -87,13 +87,13 @@ export async function raceOn(
     });
     const finding = await run.run();
     if (finding !== undefined && !('failure' in finding))
-      throw new Error(`${from.name} violates its cfg`);
+      throw new Error(`${projectModel.name} violates its cfg`);
     return finding ? { steps: run.steps, cpuMs: cpuMs() } : { steps: Infinity, cpuMs: Infinity };
   };
   for (const strategy of strategies) {
     const { steps } = await race(original, { strategy, seed: 0, cpuMs: warmUpMs });
     if (Number.isFinite(steps))
-      throw new Error(`${strategy} walks reject the unchanged code on ${from.name}`);
+      throw new Error(`${strategy} walks reject the unchanged code on ${projectModel.name}`);
   }
   return race;
 }

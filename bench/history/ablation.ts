@@ -1,8 +1,8 @@
 /** Measures the benefit of each of the checker's optimizations by turning it off. */
 import { allOn } from '../../conformance/history/search/switches.ts';
-import { ourRun } from './checkers.ts';
+import { runBisim } from './checkers.ts';
 import type { Limits } from './checkers.ts';
-import type { Measure } from './summary.ts';
+import type { Measurement } from './summary.ts';
 
 export interface AblationColumn {
   readonly name: string;
@@ -17,20 +17,25 @@ export function* ablationTable(
   yield `| turned off | ${columns.map(({ name }) => name).join(' | ')} |`;
   yield `| --- | ${columns.map(() => '---:').join(' | ')} |`;
   const files = columns.flatMap((column) => column.files);
-  for (const off of ['nothing', ...Object.keys(allOn)]) {
-    const switches = off === 'nothing' ? {} : { [off]: false };
-    const all = new Map(ourRun(files, 'null', limits, switches).map((one) => [one.file, one]));
+  for (const disabled of ['nothing', ...Object.keys(allOn)]) {
+    const switches = disabled === 'nothing' ? {} : { [disabled]: false };
+    const all = new Map(
+      runBisim(files, 'null', limits, switches).map((measurement) => [
+        measurement.file,
+        measurement,
+      ]),
+    );
     const cells = columns.map((column) => {
-      return cell(column.files.map((file) => all.get(file) as Measure));
+      return formatCell(column.files.map((file) => all.get(file) as Measurement));
     });
-    yield `| ${off} | ${cells.join(' | ')} |`;
+    yield `| ${disabled} | ${cells.join(' | ')} |`;
   }
 }
 
 /** The total CPU time over the files, or the number of undecided files if there are any. */
-function cell(all: readonly Measure[]): string {
-  const open = all.filter(({ verdict }) => verdict === 'unknown').length;
-  const spent = all.reduce((total, { cpuMs }) => total + cpuMs, 0);
-  if (open === 0) return spent < 10 ? spent.toFixed(1) : spent.toFixed(0);
-  return all.length === 1 ? 'undecided' : `${open} undecided`;
+function formatCell(all: readonly Measurement[]): string {
+  const undecided = all.filter(({ verdict }) => verdict === 'unknown').length;
+  const totalMs = all.reduce((total, { cpuMs }) => total + cpuMs, 0);
+  if (undecided === 0) return totalMs < 10 ? totalMs.toFixed(1) : totalMs.toFixed(0);
+  return all.length === 1 ? 'undecided' : `${undecided} undecided`;
 }

@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { Measure } from './summary.ts';
+import type { Measurement } from './summary.ts';
 
 export interface Limits {
   /** Wall time of one check, in seconds. */
@@ -30,33 +30,33 @@ export function buildPorcupine(folder: string): Porcupine | { readonly missing: 
 }
 
 /** `init` is the initial value of every key, as JSON. */
-export function ourRun(
+export function runBisim(
   files: readonly string[],
   init: string,
   limits: Limits,
   switches: object = {},
-): Measure[] {
+): Measurement[] {
   const jiti = fileURLToPath(import.meta.resolve('jiti/register'));
   const timeout = String(1000 * Number(limits.timeout));
   const flags = ['--import', jiti, join(here, 'ours.ts'), '--switches', JSON.stringify(switches)];
   const args = ['--init', init, '--timeout', timeout, '--budget', limits.budget];
-  return measures(process.execPath, [...flags, ...args, ...files]);
+  return runChecker(process.execPath, [...flags, ...args, ...files]);
 }
 
-export function porcupineRun(
+export function runPorcupine(
   { program }: Porcupine,
   files: readonly string[],
   init: string,
   limits: Limits,
-): Measure[] {
+): Measurement[] {
   const args = ['-timeout', `${limits.timeout}s`, '-budget', `${limits.budget}ms`];
-  return measures(program, ['-init', init, ...args, ...files]);
+  return runChecker(program, ['-init', init, ...args, ...files]);
 }
 
-function measures(command: string, args: string[]): Measure[] {
+function runChecker(command: string, args: string[]): Measurement[] {
   const out = execFileSync(command, args, { encoding: 'utf8', maxBuffer: 1 << 26 });
   return out
     .split('\n')
     .filter((text) => text.startsWith('{'))
-    .map((text) => JSON.parse(text) as Measure);
+    .map((text) => JSON.parse(text) as Measurement);
 }

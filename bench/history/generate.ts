@@ -36,7 +36,7 @@ interface Call {
   known: boolean;
 }
 
-function randomFrom(seed: number): (below: number) => number {
+function seededRandom(seed: number): (below: number) => number {
   let a = seed | 0;
   return (below) => {
     a = (a + 0x6d2b79f5) | 0;
@@ -53,73 +53,86 @@ interface Effect {
 
 /** Returns the lines of the history file. */
 export function generate(set: GeneratedSet): string[] {
-  const calls = callsOf(set, randomFrom(set.seed));
+  const calls = generateCalls(set, seededRandom(set.seed));
   const logs = new Map<string, Effect[]>();
   const results = new Map<Call, unknown>();
-  const dueAt = Math.floor(calls.length * 0.7);
-  let bug = set.bug === 'none';
+  const bugIndex = Math.floor(calls.length * 0.7);
+  let isBugDone = set.bug === 'none';
   [...calls]
     .sort((a, b) => a.at - b.at)
-    .forEach((call, at) => {
+    .forEach((call, index) => {
       const log = logs.get(call.key) ?? [];
       logs.set(call.key, log);
-      const now = log.at(-1)?.value ?? null;
+      const current = log.at(-1)?.value ?? null;
       if (call.op !== 'get') {
-        const [after, done] = effect(call, now);
-        results.set(call, call.op === 'cas' ? done : null);
-        if (done) log.push({ value: after, call });
+        const [after, isApplied] = applyWrite(call, current);
+        results.set(call, call.op === 'cas' ? isApplied : null);
+        if (isApplied) log.push({ value: after, call });
         return;
       }
-      const older = bug || at < dueAt || !call.known ? undefined : seenWrongly(set.bug, log, call);
-      bug ||= older !== undefined;
-      results.set(call, older === undefined ? now : older.value);
-      if (older !== undefined && set.bug === 'lost') log.push(older);
+      const staleWrite =
+        isBugDone || index < bugIndex || !call.known
+          ? undefined
+          : findStaleWrite(set.bug, log, call);
+      isBugDone ||= staleWrite !== undefined;
+      results.set(call, staleWrite === undefined ? current : staleWrite.value);
+      if (staleWrite !== undefined && set.bug === 'lost') log.push(staleWrite);
     });
-  return calls.map((call) => line(call, results.get(call) ?? null));
+  return calls.map((call) => formatLine(call, results.get(call) ?? null));
 }
 
 /** Picks a write for a buggy get to return: one that was certainly overwritten before its call. */
-function seenWrongly(bug: GeneratedSet['bug'], log: Effect[], get: Call): Effect | undefined {
+function findStaleWrite(bug: GeneratedSet['bug'], log: Effect[], get: Call): Effect | undefined {
   const last = log.at(-1);
   if (bug === 'lost') {
     const before = log.at(-2);
-    const over = last !== undefined && last.call.known && last.call.end < get.invoke;
-    return over && before !== undefined && overwritten(before, [last], get) ? before : undefined;
+    const isLastComplete = last !== undefined && last.call.known && last.call.end < get.invoke;
+    return isLastComplete && before !== undefined && isOverwritten(before, [last], get)
+      ? before
+      : undefined;
   }
-  for (let at = log.length - 2; at >= Math.max(0, log.length - 400); at -= 1) {
-    const old = log[at] as Effect;
-    if (overwritten(old, log.slice(at + 1), get)) return old;
+  for (let index = log.length - 2; index >= Math.max(0, log.length - 400); index -= 1) {
+    const old = log[index] as Effect;
+    if (isOverwritten(old, log.slice(index + 1), get)) return old;
   }
   return undefined;
 }
 
-function overwritten(old: Effect, later: Effect[], get: Call): boolean {
-  const certain = later.some(({ call }) => {
+function isOverwritten(old: Effect, later: Effect[], get: Call): boolean {
+  const hasLaterWrite = later.some(({ call }) => {
     return call.known && call.invoke > old.call.end && call.end < get.invoke;
   });
-  return old.call.known && certain && later.every(({ value }) => value !== old.value);
+  return old.call.known && hasLaterWrite && later.every(({ value }) => value !== old.value);
 }
 
-function callsOf(set: GeneratedSet, random: (below: number) => number): Call[] {
+function generateCalls(set: GeneratedSet, random: (below: number) => number): Call[] {
   const calls: Call[] = [];
-  const free = Array.from({ length: set.clients }, () => random(100));
-  const names = free.map((_, client) => client);
-  let processes = set.clients;
+  const readyAt = Array.from({ length: set.clients }, () => random(100));
+  const processOfClient = readyAt.map((_, client) => client);
+  let nextProcess = set.clients;
   while (calls.length < set.operations) {
     let client = 0;
-    for (let other = 1; other < free.length; other += 1) {
-      if ((free[other] as number) < (free[client] as number)) client = other;
+    for (let other = 1; other < readyAt.length; other += 1) {
+      if ((readyAt[other] as number) < (readyAt[client] as number)) client = other;
     }
-    const invoke = free[client] as number;
+    const invoke = readyAt[client] as number;
     const end = invoke + 20 + random(180);
-    const known = random(1000) >= set.info * 10;
-    const at = known ? invoke + random(end - invoke + 1) : lateOrNever(invoke, random);
-    const call = { process: names[client] as number, invoke, at, end, known };
-    calls.push({ ...call, ...operation(set, random, calls.length) });
-    free[client] = end + 1 + random(60);
-    if (!known) {
-      names[client] = processes;
-      processes += 1;
+    const isOutcomeKnown = random(1000) >= set.info * 10;
+    const effectTime = isOutcomeKnown
+      ? invoke + random(end - invoke + 1)
+      : lateOrNever(invoke, random);
+    const call = {
+      process: processOfClient[client] as number,
+      invoke,
+      at: effectTime,
+      end,
+      known: isOutcomeKnown,
+    };
+    calls.push({ ...call, ...randomOperation(set, random, calls.length) });
+    readyAt[client] = end + 1 + random(60);
+    if (!isOutcomeKnown) {
+      processOfClient[client] = nextProcess;
+      nextProcess += 1;
     }
   }
   return calls;
@@ -129,37 +142,38 @@ function lateOrNever(invoke: number, random: (below: number) => number): number 
   return random(2) === 0 ? Number.MAX_SAFE_INTEGER : invoke + random(1000);
 }
 
-function operation(set: GeneratedSet, random: (below: number) => number, count: number) {
+function randomOperation(set: GeneratedSet, random: (below: number) => number, count: number) {
   const key = `k${random(set.keys)}`;
-  const fresh = (): string => `v${set.kind === 'unique' ? count : random(5)}`;
-  const draw = random(100);
+  const nextValue = (): string => `v${set.kind === 'unique' ? count : random(5)}`;
+  const roll = random(100);
   if (set.kind === 'unique') {
-    return draw < 50 ? { op: 'get', key, value: null } : { op: 'put', key, value: fresh() };
+    return roll < 50 ? { op: 'get', key, value: null } : { op: 'put', key, value: nextValue() };
   }
-  if (draw < 40) return { op: 'get', key, value: null };
+  if (roll < 40) return { op: 'get', key, value: null };
   if (set.kind === 'cas') {
-    if (draw < 70) return { op: 'put', key, value: fresh() };
-    return { op: 'cas', key, value: [fresh(), fresh()] };
+    if (roll < 70) return { op: 'put', key, value: nextValue() };
+    return { op: 'cas', key, value: [nextValue(), nextValue()] };
   }
-  if (draw < 60) return { op: 'append', key, value: `x${count};` };
-  if (draw < 85) return { op: 'put', key, value: fresh() };
-  return draw < 90
+  if (roll < 60) return { op: 'append', key, value: `x${count};` };
+  if (roll < 85) return { op: 'put', key, value: nextValue() };
+  return roll < 90
     ? { op: 'delete', key, value: null }
-    : { op: 'cas', key, value: [fresh(), fresh()] };
+    : { op: 'cas', key, value: [nextValue(), nextValue()] };
 }
 
-function effect(call: Call, now: unknown): [after: unknown, done: boolean] {
+function applyWrite(call: Call, current: unknown): [after: unknown, done: boolean] {
   if (call.op === 'put') return [call.value, true];
   if (call.op === 'delete') return [null, true];
-  if (call.op === 'append') return [((now as string | null) ?? '') + (call.value as string), true];
+  if (call.op === 'append')
+    return [((current as string | null) ?? '') + (call.value as string), true];
   const [from, to] = call.value as [unknown, unknown];
-  return now === from ? [to, true] : [now, false];
+  return current === from ? [to, true] : [current, false];
 }
 
-function line(call: Call, result: unknown): string {
-  const { process, op, key, value, invoke, end, known } = call;
+function formatLine(call: Call, result: unknown): string {
+  const { process, op, key, value, invoke, end, known: isOutcomeKnown } = call;
   return JSON.stringify({
-    ...{ process, op, key, value, result: known ? result : null, invoke },
-    ...{ return: known ? end : null, status: known ? 'ok' : 'info' },
+    ...{ process, op, key, value, result: isOutcomeKnown ? result : null, invoke },
+    ...{ return: isOutcomeKnown ? end : null, status: isOutcomeKnown ? 'ok' : 'info' },
   });
 }

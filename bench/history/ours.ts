@@ -26,14 +26,16 @@ const { values, positionals } = parseArgs({
 const model = kvModel(JSON.parse(values.init));
 const budget = Number(values.budget);
 setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
+const collectGarbage = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
 
 /** Rereads the file for every check, so that a check cannot reuse the work of an earlier one. */
-async function once(file: string): Promise<{ result: History.HistoryResult; cpuMs: number }> {
+async function measureCheck(
+  file: string,
+): Promise<{ result: History.HistoryResult; cpuMs: number }> {
   const columns = await readHistoryFile(file, { model });
   // Collects the reader's garbage outside the measurement, as the Porcupine harness does. A full
   // collection would also discard compiled code.
-  collect({ type: 'minor' });
+  collectGarbage({ type: 'minor' });
   const before = cpuMs();
   const result = check(columns);
   return { result, cpuMs: cpuMs() - before };
@@ -54,7 +56,7 @@ function cpuMs(): number {
 }
 
 /** Resets the peak memory counter. Without /proc, the peak also covers the earlier files. */
-function forgetPeak(): void {
+function resetPeakMemory(): void {
   try {
     writeFileSync('/proc/self/clear_refs', '5');
   } catch {
@@ -64,32 +66,32 @@ function forgetPeak(): void {
 
 /** Runs up to 300 rounds of checks, so that JIT compilation is not measured. */
 async function warmUp(): Promise<void> {
-  const until = cpuMs() + Math.max(2000, 4 * budget);
+  const deadlineMs = cpuMs() + Math.max(2000, 4 * budget);
   const histories: History.Columns[] = [];
   for (const file of positionals) {
-    if (cpuMs() < until) histories.push(await readHistoryFile(file, { model }));
+    if (cpuMs() < deadlineMs) histories.push(await readHistoryFile(file, { model }));
   }
-  for (let round = 0; round < 300 && cpuMs() < until; round += 1) {
-    for (const columns of histories) if (cpuMs() < until) check(columns);
+  for (let round = 0; round < 300 && cpuMs() < deadlineMs; round += 1) {
+    for (const columns of histories) if (cpuMs() < deadlineMs) check(columns);
     // Lets background compilation finish.
     await setImmediate();
   }
   // Warms up the reader too. Otherwise its compilation would count towards the check.
-  for (const file of positionals) if (cpuMs() < until + 500) await once(file);
+  for (const file of positionals) if (cpuMs() < deadlineMs + 500) await measureCheck(file);
 }
 
 await warmUp();
 for (const file of positionals) {
-  forgetPeak();
+  resetPeakMemory();
   const costs: number[] = [];
-  const begin = cpuMs();
+  const startMs = cpuMs();
   let last: History.HistoryResult | undefined;
   while (
     costs.length < 1 ||
-    (costs.length < 3 && cpuMs() - begin < 10 * budget) ||
-    (cpuMs() - begin < budget && costs.length < 50)
+    (costs.length < 3 && cpuMs() - startMs < 10 * budget) ||
+    (cpuMs() - startMs < budget && costs.length < 50)
   ) {
-    const { result, cpuMs: cost } = await once(file);
+    const { result, cpuMs: cost } = await measureCheck(file);
     last = result;
     costs.push(cost);
     if (result.verdict === 'unknown') break;

@@ -5,14 +5,14 @@
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 
-export interface Recorded {
+export interface RecordedHistory {
   readonly name: string;
   readonly lines: readonly string[];
   /** Undefined if Porcupine's tests do not give a verdict. */
   readonly expected: 'ok' | 'violation' | undefined;
 }
 
-interface Open {
+interface ParsedOperation {
   line: Record<string, unknown>;
 }
 
@@ -20,7 +20,7 @@ const etcdLine =
   /^INFO\s+jepsen\.util\s+-\s+(\d+)\s+:(invoke|ok|fail|info)\s+:(read|write|cas)\s+(.*)$/;
 
 /** The etcd runs, which use one register with numeric values. */
-export function etcdHistories(module: string): Recorded[] {
+export function etcdHistories(module: string): RecordedHistory[] {
   const tests = readFileSync(join(module, 'porcupine_test.go'), 'utf8');
   const folder = join(module, 'test_data', 'jepsen');
   return readdirSync(folder)
@@ -28,20 +28,20 @@ export function etcdHistories(module: string): Recorded[] {
     .sort()
     .map((file) => {
       const number = Number(/\d+/.exec(file)?.[0]);
-      const told = new RegExp(`checkJepsen\\(t, ${number}, (true|false)\\)`).exec(tests)?.[1];
-      const lines = etcdLines(readFileSync(join(folder, file), 'utf8'));
-      return { name: file.replace('.log', ''), lines, expected: expectation(told) };
+      const goBoolean = new RegExp(`checkJepsen\\(t, ${number}, (true|false)\\)`).exec(tests)?.[1];
+      const lines = convertEtcdLog(readFileSync(join(folder, file), 'utf8'));
+      return { name: file.replace('.log', ''), lines, expected: expectedVerdict(goBoolean) };
     })
     .filter(({ lines }) => lines.length > 0);
 }
 
-function expectation(told: string | undefined): Recorded['expected'] {
-  return told === undefined ? undefined : told === 'true' ? 'ok' : 'violation';
+function expectedVerdict(goBoolean: string | undefined): RecordedHistory['expected'] {
+  return goBoolean === undefined ? undefined : goBoolean === 'true' ? 'ok' : 'violation';
 }
 
-function etcdLines(log: string): string[] {
-  const operations: Open[] = [];
-  const open = new Map<string, Open>();
+function convertEtcdLog(log: string): string[] {
+  const operations: ParsedOperation[] = [];
+  const open = new Map<string, ParsedOperation>();
   let time = 0;
   for (const text of log.split('\n')) {
     const match = etcdLine.exec(text.trim());
@@ -49,16 +49,16 @@ function etcdLines(log: string): string[] {
     time += 1;
     const [, process = '', type, kind, rest = ''] = match;
     if (type === 'invoke') {
-      const began = { line: etcdCall(process, kind as string, rest, time) };
-      operations.push(began);
-      open.set(process, began);
+      const invoked = { line: etcdCall(process, kind as string, rest, time) };
+      operations.push(invoked);
+      open.set(process, invoked);
       continue;
     }
-    const there = open.get(process);
-    if (there === undefined || type === 'info' || rest.includes('timed-out')) continue;
+    const pending = open.get(process);
+    if (pending === undefined || type === 'info' || rest.includes('timed-out')) continue;
     open.delete(process);
-    const result = kind === 'cas' ? type === 'ok' : kind === 'read' ? valueOf(rest) : null;
-    Object.assign(there.line, { result, return: time, status: 'ok' });
+    const result = kind === 'cas' ? type === 'ok' : kind === 'read' ? parseValue(rest) : null;
+    Object.assign(pending.line, { result, return: time, status: 'ok' });
   }
   return operations.map(({ line }) => JSON.stringify(line));
 }
@@ -73,27 +73,27 @@ function etcdCall(process: string, kind: string, rest: string, invoke: number) {
   return { process: name, op: 'cas', value, ...common };
 }
 
-function valueOf(text: string): number | null {
+function parseValue(text: string): number | null {
   return text.trim() === 'nil' ? null : Number(text);
 }
 
 const kvLine = /:process (\d+), :type :(\w+), :f :(\w+), :key "(.*?)", :value (nil|"(.*)")\}/;
 
 /** The key-value runs: get, put and append on ten keys, each initially the empty string. */
-export function kvHistories(module: string): Recorded[] {
+export function kvHistories(module: string): RecordedHistory[] {
   const folder = join(module, 'test_data', 'kv');
   return readdirSync(folder)
     .sort()
     .map((file) => ({
       name: file.replace('.txt', ''),
-      lines: kvLines(readFileSync(join(folder, file), 'utf8')),
+      lines: convertKvLog(readFileSync(join(folder, file), 'utf8')),
       expected: file.includes('ok') ? 'ok' : 'violation',
     }));
 }
 
-function kvLines(log: string): string[] {
-  const operations: Open[] = [];
-  const open = new Map<string, Open>();
+function convertKvLog(log: string): string[] {
+  const operations: ParsedOperation[] = [];
+  const open = new Map<string, ParsedOperation>();
   let time = 0;
   for (const text of log.split('\n')) {
     const match = kvLine.exec(text);
@@ -102,15 +102,15 @@ function kvLines(log: string): string[] {
     const [, process = '', type, op, key, , value = null] = match;
     if (type === 'invoke') {
       const call = { process, op, key, value: op === 'get' ? null : value, result: null };
-      const began = { line: { ...call, invoke: time, return: null, status: 'info' } };
-      operations.push(began);
-      open.set(process, began);
+      const invoked = { line: { ...call, invoke: time, return: null, status: 'info' } };
+      operations.push(invoked);
+      open.set(process, invoked);
       continue;
     }
-    const there = open.get(process) as Open;
+    const pending = open.get(process) as ParsedOperation;
     open.delete(process);
     const result = op === 'get' ? (value ?? '') : null;
-    Object.assign(there.line, { result, return: time, status: 'ok' });
+    Object.assign(pending.line, { result, return: time, status: 'ok' });
   }
   return operations.map(({ line }) => JSON.stringify(line));
 }

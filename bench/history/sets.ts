@@ -16,16 +16,16 @@ export function* gridSets(seed: number): Iterable<GeneratedSet[]> {
     for (const kind of ['unique', 'cas', 'mixed'] as const)
       for (const keys of [1, 100])
         for (const clients of [5, 10, 20, 50])
-          yield faults({ kind, clients, operations, keys, seed });
+          yield withAllFaults({ kind, clients, operations, keys, seed });
 }
 
 /** A subset of the grid that finishes in a few minutes. */
-export function* someSets(seed: number): Iterable<GeneratedSet[]> {
+export function* quickSets(seed: number): Iterable<GeneratedSet[]> {
   for (const batch of gridSets(seed)) {
-    const few = batch.filter(({ clients, operations, info }) => {
+    const subset = batch.filter(({ clients, operations, info }) => {
       return operations < 100_000 && clients === 10 && info < 5;
     });
-    if (few.length > 0) yield few;
+    if (subset.length > 0) yield subset;
   }
 }
 
@@ -42,7 +42,7 @@ export function ablationSets(seed: number): GeneratedSet[] {
   ];
 }
 
-function faults(set: Omit<GeneratedSet, 'info' | 'bug'>): GeneratedSet[] {
+function withAllFaults(set: Omit<GeneratedSet, 'info' | 'bug'>): GeneratedSet[] {
   return ([0, 1, 5] as const).flatMap((info) =>
     (['none', 'stale', 'lost'] as const).map((bug) => ({ ...set, info, bug })),
   );

@@ -4,7 +4,7 @@
  * checkers decide. Undecided histories are counted separately, because their time only reflects the
  * timeout.
  */
-export interface Measure {
+export interface Measurement {
   readonly file: string;
   readonly verdict: string;
   readonly cpuMs: number;
@@ -14,12 +14,12 @@ export interface Measure {
 
 export interface Pair {
   readonly name: string;
-  readonly ours: Measure;
-  readonly theirs?: Measure;
+  readonly ours: Measurement;
+  readonly theirs?: Measurement;
 }
 
 /** Below this time, a ratio reflects the clock's resolution more than the checkers. */
-const worthComparingMs = 5;
+const minComparableMs = 5;
 
 const head = [
   ['set', 'undecided by us', 'by Porcupine', 'ours, ms', 'Porcupine, ms', 'ratio'],
@@ -32,8 +32,8 @@ export function summaryTable(pairs: readonly Pair[]): string {
     const name = groupOf(pair.name);
     groups.set(name, [...(groups.get(name) ?? []), pair]);
   }
-  const rows = [...groups].map(([name, all]) => rowOf(name, all));
-  const ruler = head.map((_, at) => (at === 0 ? '---' : '---:'));
+  const rows = [...groups].map(([name, all]) => formatRow(name, all));
+  const ruler = head.map((_, index) => (index === 0 ? '---' : '---:'));
   return [head, ruler, ...rows].map((cells) => `| ${cells.join(' | ')} |\n`).join('');
 }
 
@@ -45,41 +45,49 @@ function groupOf(name: string): string {
   return `${kind}, ${Number(operations) / 1000} k, ${keys} ${keys === '1' ? 'key' : 'keys'}`;
 }
 
-function rowOf(name: string, all: readonly Pair[]): string[] {
+function formatRow(name: string, all: readonly Pair[]): string[] {
   const theirs = all.flatMap((pair) => (pair.theirs === undefined ? [] : [pair.theirs]));
-  const both = all.filter(({ ours, theirs: other }) => decided(ours) && decided(other));
-  const mine = sum(both.map(({ ours }) => ours.cpuMs));
-  const other = sum(both.map((pair) => pair.theirs?.cpuMs ?? 0));
-  const comparable = both.filter((pair) => (pair.theirs?.cpuMs ?? 0) >= worthComparingMs);
+  const decidedByBoth = all.filter(
+    ({ ours, theirs: other }) => isDecided(ours) && isDecided(other),
+  );
+  const oursMs = sum(decidedByBoth.map(({ ours }) => ours.cpuMs));
+  const other = sum(decidedByBoth.map((pair) => pair.theirs?.cpuMs ?? 0));
+  const comparable = decidedByBoth.filter((pair) => (pair.theirs?.cpuMs ?? 0) >= minComparableMs);
   const lowest = Math.min(...comparable.map((p) => (p.theirs?.cpuMs ?? 0) / p.ours.cpuMs));
   const none = '–';
-  const [spent, took] = both.length === 0 ? [none, none] : [shown(mine), shown(other)];
+  const [oursText, theirsText] =
+    decidedByBoth.length === 0 ? [none, none] : [formatNumber(oursMs), formatNumber(other)];
   const slowest = Math.max(...all.map(({ ours }) => ours.cpuMs));
   return [
     `${name} (${all.length})`,
-    ...[String(undecided(all.map(({ ours }) => ours))), String(undecided(theirs)), spent, took],
-    both.length === 0 ? none : shown(other / mine),
-    comparable.length === 0 ? none : shown(lowest),
-    ...[shown(slowest), peak(all.map(({ ours }) => ours)), peak(theirs)],
+    ...[
+      String(countUndecided(all.map(({ ours }) => ours))),
+      String(countUndecided(theirs)),
+      oursText,
+      theirsText,
+    ],
+    decidedByBoth.length === 0 ? none : formatNumber(other / oursMs),
+    comparable.length === 0 ? none : formatNumber(lowest),
+    ...[formatNumber(slowest), formatPeak(all.map(({ ours }) => ours)), formatPeak(theirs)],
   ];
 }
 
-function decided(measure: Measure | undefined): boolean {
+function isDecided(measure: Measurement | undefined): boolean {
   return measure !== undefined && measure.verdict !== 'unknown';
 }
 
-function undecided(all: readonly Measure[]): number {
-  return all.filter((measure) => !decided(measure)).length;
+function countUndecided(all: readonly Measurement[]): number {
+  return all.filter((measure) => !isDecided(measure)).length;
 }
 
 function sum(all: readonly number[]): number {
   return all.reduce((total, each) => total + each, 0);
 }
 
-function peak(all: readonly Measure[]): string {
+function formatPeak(all: readonly Measurement[]): string {
   return all.length === 0 ? '–' : Math.max(...all.map(({ peakMb }) => peakMb)).toFixed(0);
 }
 
-function shown(value: number): string {
+function formatNumber(value: number): string {
   return value < 10 ? value.toFixed(1) : Math.round(value).toLocaleString('en');
 }

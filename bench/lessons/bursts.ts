@@ -1,17 +1,17 @@
 /** Plots how a partition saves unused capacity, and how spikes consume it. */
 import type { Chart } from './chart.ts';
 import type { Figure } from './figures.ts';
-import { equalShare, SimulatedTable, sumOf } from './simulatedTable.ts';
+import { equalShare, SimulatedTable, sumTraffic } from './simulatedTable.ts';
 
 const units = 100;
 const minutes = 40;
 /** Low demand, with a spike every ten minutes. The third spike outlasts the burst capacity. */
 const demandAt = (minute: number): number => {
-  const spike = minute % 10 < (minute >= 20 && minute < 30 ? 3 : 1.2);
-  return spike ? 350 : 40;
+  const isSpike = minute % 10 < (minute >= 20 && minute < 30 ? 3 : 1.2);
+  return isSpike ? 350 : 40;
 };
-const seconds = 60;
-const everySeconds = 10;
+const secondsPerMinute = 60;
+const sampleSeconds = 10;
 
 export async function burstsChart(): Promise<Figure> {
   const table = new SimulatedTable({
@@ -19,17 +19,17 @@ export async function burstsChart(): Promise<Figure> {
   });
   const demanded: [number, number][] = [];
   const served: [number, number][] = [];
-  const kept: [number, number][] = [];
+  const burstCapacity: [number, number][] = [];
   let throttled = 0;
-  for (let second = 0; second < minutes * seconds; second += 1) {
-    const minute = second / seconds;
+  for (let second = 0; second < minutes * secondsPerMinute; second += 1) {
+    const minute = second / secondsPerMinute;
     const demand = demandAt(minute + 5);
-    const sum = sumOf(await table.second([demand]));
+    const sum = sumTraffic(await table.runSecond([demand]));
     throttled += sum.throttled;
-    if (second % everySeconds > 0) continue;
+    if (second % sampleSeconds > 0) continue;
     demanded.push([minute, demand]);
     served.push([minute, sum.served]);
-    kept.push([minute, table.kept(0) / units]);
+    burstCapacity.push([minute, table.burstCapacity(0) / units]);
   }
   const ticks = [0, 10, 20, 30, 40];
   const chart: Chart = {
@@ -45,7 +45,7 @@ export async function burstsChart(): Promise<Figure> {
       },
       {
         ...{ label: 'seconds of capacity', top: 300, ticks: [0, 100, 200, 300], height: 130 },
-        series: [{ name: 'burst capacity', style: 'other', points: kept }],
+        series: [{ name: 'burst capacity', style: 'other', points: burstCapacity }],
       },
     ],
   };

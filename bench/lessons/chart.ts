@@ -9,10 +9,10 @@ export interface Series {
   readonly name: string;
   readonly points: readonly (readonly [x: number, y: number])[];
   /** The CSS class of the series, defined in `styles`. */
-  readonly style: Look;
+  readonly style: SeriesStyle;
 }
 
-export type Look = 'plain' | 'good' | 'bad' | 'other' | 'area';
+export type SeriesStyle = 'plain' | 'good' | 'bad' | 'other' | 'area';
 
 export interface Panel {
   /** The label of the y axis, including its unit. */
@@ -39,7 +39,7 @@ const titleHeight = 34;
 const legendHeight = 22;
 const gap = 16;
 const axisHeight = 50;
-const usualHeight = 210;
+const defaultPanelHeight = 210;
 
 /** Lines differ in dash pattern as well as in colour. */
 const styles = `
@@ -66,17 +66,17 @@ const styles = `
     .area { fill: #ff7b72; stroke: #ff7b72 }
   }`;
 
-const escaped = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
-const shown = (number: number): string => number.toLocaleString('en-US');
+const escapeXml = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+const formatNumber = (number: number): string => number.toLocaleString('en-US');
 /** Rounds to a tenth of a pixel, since more precision would be invisible. */
-const at = (number: number): string => String(Math.round(number * 10) / 10);
+const px = (number: number): string => String(Math.round(number * 10) / 10);
 
 class Drawing {
   readonly #parts: string[] = [];
   #y = titleHeight;
 
   constructor(chart: Chart) {
-    const { title, label, panels, ticks, tickText = shown } = chart;
+    const { title, label, panels, ticks, tickText = formatNumber } = chart;
     const [first = 0, last = 1] = [ticks[0], ticks.at(-1)];
     const xAt = (x: number): number =>
       left + ((x - first) / (last - first)) * (width - left - right);
@@ -86,16 +86,16 @@ class Drawing {
     this.#text((left + width - right) / 2, this.#y + 24, label, '', 'middle');
   }
 
-  #text(x: number, y: number, text: string, kind = '', anchor = 'start'): void {
-    const named = kind === '' ? '' : ` class="${kind}"`;
+  #text(x: number, y: number, text: string, className = '', anchor = 'start'): void {
+    const classAttribute = className === '' ? '' : ` class="${className}"`;
     this.#parts.push(
-      `<text x="${at(x)}" y="${at(y)}"${named} text-anchor="${anchor}">${escaped(text)}</text>`,
+      `<text x="${px(x)}" y="${px(y)}"${classAttribute} text-anchor="${anchor}">${escapeXml(text)}</text>`,
     );
   }
 
-  #line(x1: number, y1: number, x2: number, y2: number, kind: string): void {
+  #line(x1: number, y1: number, x2: number, y2: number, className: string): void {
     this.#parts.push(
-      `<line class="${kind}" x1="${at(x1)}" y1="${at(y1)}" x2="${at(x2)}" y2="${at(y2)}"/>`,
+      `<line class="${className}" x1="${px(x1)}" y1="${px(y1)}" x2="${px(x2)}" y2="${px(y2)}"/>`,
     );
   }
 
@@ -105,7 +105,7 @@ class Drawing {
       const y = this.#y + 10;
       if (style === 'area')
         this.#parts.push(
-          `<rect class="area" x="${at(x)}" y="${at(y - 5)}" width="24" height="9"/>`,
+          `<rect class="area" x="${px(x)}" y="${px(y - 5)}" width="24" height="9"/>`,
         );
       else this.#line(x, y, x + 24, y, `line ${style}`);
       this.#text(x + 30, y + 4, name);
@@ -115,25 +115,25 @@ class Drawing {
   }
 
   #panel(panel: Panel, grid: readonly number[], xAt: (x: number) => number): void {
-    const { label, top, ticks, series, height = usualHeight } = panel;
+    const { label, top, ticks, series, height = defaultPanelHeight } = panel;
     this.#legend(series);
     const bottom = this.#y + height;
     const yAt = (y: number): number => bottom - (Math.min(y, top) / top) * height;
     for (const tick of ticks) {
       this.#line(left, yAt(tick), width - right, yAt(tick), 'grid');
-      this.#text(left - 8, yAt(tick) + 4, shown(tick), 'tick', 'end');
+      this.#text(left - 8, yAt(tick) + 4, formatNumber(tick), 'tick', 'end');
     }
     for (const x of grid) this.#line(x, this.#y, x, bottom, 'grid');
     const middle = this.#y + height / 2;
     this.#parts.push(
-      `<text transform="translate(16 ${at(middle)}) rotate(-90)" text-anchor="middle">${escaped(label)}</text>`,
+      `<text transform="translate(16 ${px(middle)}) rotate(-90)" text-anchor="middle">${escapeXml(label)}</text>`,
     );
     for (const { points, style } of series) {
-      const path = points.map(([x, y]) => `${at(xAt(x))} ${at(yAt(y))}`).join('L');
+      const path = points.map(([x, y]) => `${px(xAt(x))} ${px(yAt(y))}`).join('L');
       const [from, to] = [points[0]?.[0] ?? 0, points.at(-1)?.[0] ?? 0];
       this.#parts.push(
         style === 'area'
-          ? `<path class="area" d="M${at(xAt(from))} ${at(bottom)}L${path}L${at(xAt(to))} ${at(bottom)}Z"/>`
+          ? `<path class="area" d="M${px(xAt(from))} ${px(bottom)}L${path}L${px(xAt(to))} ${px(bottom)}Z"/>`
           : `<path class="line ${style}" d="M${path}"/>`,
       );
     }
@@ -143,13 +143,13 @@ class Drawing {
   get text(): string {
     const height = this.#y + axisHeight - gap;
     return [
-      `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${at(height)}" width="${width}" role="img">`,
+      `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${px(height)}" width="${width}" role="img">`,
       `<style>${styles}\n</style>`,
-      `<rect class="back" width="${width}" height="${at(height)}"/>`,
+      `<rect class="back" width="${width}" height="${px(height)}"/>`,
       ...this.#parts,
       '</svg>\n',
     ].join('\n');
   }
 }
 
-export const svgOf = (chart: Chart): string => new Drawing(chart).text;
+export const renderSvg = (chart: Chart): string => new Drawing(chart).text;

@@ -2,65 +2,78 @@
 import { AdaptiveCapacity } from './adaptiveCapacity.ts';
 import type { Chart } from './chart.ts';
 import type { Figure } from './figures.ts';
-import { SimulatedTable, sumOf } from './simulatedTable.ts';
-import type { Served } from './simulatedTable.ts';
+import { SimulatedTable, sumTraffic } from './simulatedTable.ts';
+import type { Traffic } from './simulatedTable.ts';
 
 const units = 2_000;
 const partitions = 8;
-const [rest, hot] = [60, 700];
+const [normalDemand, hotDemand] = [60, 700];
 const hotMinute = 3;
 
-type Hot = (minute: number) => number | undefined;
+type HotPartitionAt = (minute: number) => number | undefined;
 
-interface Run {
+interface Simulation {
   readonly table: SimulatedTable;
-  readonly after: (served: readonly Served[]) => void;
+  readonly afterSecond: (served: readonly Traffic[]) => void;
 }
 
-function adaptive(batchesPerSecond: number): Run {
+function withAdaptiveCapacity(batchesPerSecond: number): Simulation {
   const capacity = new AdaptiveCapacity(units, partitions);
   const admission = capacity.shareOf;
   const table = new SimulatedTable({ units, isOnDemand: false, admission, batchesPerSecond });
-  table.beginSpent(partitions);
-  return { table, after: (served) => capacity.look(served) };
+  table.drainBurstCapacity(partitions);
+  return { table, afterSecond: (served) => capacity.recordSecond(served) };
 }
 
-function global(batchesPerSecond: number): Run {
-  const o = { units, isOnDemand: false, admission: 'global', batchesPerSecond } as const;
-  return { table: new SimulatedTable(o), after: () => undefined };
+function withGlobalAdmission(batchesPerSecond: number): Simulation {
+  const options = { units, isOnDemand: false, admission: 'global', batchesPerSecond } as const;
+  return { table: new SimulatedTable(options), afterSecond: () => undefined };
 }
 
 /** Returns the total traffic of each second. */
-async function run({ table, after }: Run, minutes: number, hotAt: Hot): Promise<readonly Served[]> {
-  const seconds: Served[] = [];
+async function simulate(
+  { table, afterSecond }: Simulation,
+  minutes: number,
+  hotAt: HotPartitionAt,
+): Promise<readonly Traffic[]> {
+  const seconds: Traffic[] = [];
   for (let second = 0; second < minutes * 60; second += 1) {
-    const at = hotAt(second / 60);
-    const demand = Array.from({ length: partitions }, (_, i) => (i === at ? hot : rest));
-    const served = await table.second(demand);
-    after(served);
-    seconds.push(sumOf(served));
+    const hotPartition = hotAt(second / 60);
+    const demand = Array.from({ length: partitions }, (_, i) =>
+      i === hotPartition ? hotDemand : normalDemand,
+    );
+    const served = await table.runSecond(demand);
+    afterSecond(served);
+    seconds.push(sumTraffic(served));
   }
   return seconds;
 }
 
-const points = (seconds: readonly Served[], of: (second: Served) => number, every: number) =>
+const averagedPoints = (
+  seconds: readonly Traffic[],
+  metric: (second: Traffic) => number,
+  windowSeconds: number,
+) =>
   seconds.flatMap((_, i): [number, number][] => {
-    if (i % every > 0) return [];
-    const some = seconds.slice(i, i + every);
-    return [[i / 60, some.reduce((sum, each) => sum + of(each), 0) / some.length]];
+    if (i % windowSeconds > 0) return [];
+    const window = seconds.slice(i, i + windowSeconds);
+    return [[i / 60, window.reduce((sum, each) => sum + metric(each), 0) / window.length]];
   });
 
-const shareOf = (seconds: readonly Served[]): string => {
-  const { served, throttled } = sumOf(seconds);
+const formatThrottledShare = (seconds: readonly Traffic[]): string => {
+  const { served, throttled } = sumTraffic(seconds);
   return `${((100 * throttled) / (served + throttled)).toFixed(1)} %`;
 };
 
 export async function lagChart(): Promise<Figure> {
-  const seconds = await run(adaptive(10), 20, (minute) => (minute < hotMinute ? undefined : 0));
-  const all = points(seconds, ({ served, throttled }) => served + throttled, 10);
+  const seconds = await simulate(withAdaptiveCapacity(10), 20, (minute) =>
+    minute < hotMinute ? undefined : 0,
+  );
+  const requested = averagedPoints(seconds, ({ served, throttled }) => served + throttled, 10);
   // The lag ends when throttling falls below a twentieth of a hot and a normal partition's demand.
-  const throttled = points(seconds, (each) => each.throttled, 30);
-  const [untilMinute = 0] = throttled.findLast(([, writes]) => writes > (hot + rest) / 20) ?? [];
+  const throttled = averagedPoints(seconds, (each) => each.throttled, 30);
+  const [untilMinute = 0] =
+    throttled.findLast(([, writes]) => writes > (hotDemand + normalDemand) / 20) ?? [];
   const lag = untilMinute - hotMinute;
   const chart: Chart = {
     title: 'One of 8 partitions becomes hot; adaptive capacity follows',
@@ -81,8 +94,12 @@ export async function lagChart(): Promise<Figure> {
               [20, units],
             ],
           },
-          { name: 'requested', style: 'plain', points: all },
-          { name: 'served', style: 'bad', points: points(seconds, ({ served }) => served, 10) },
+          { name: 'requested', style: 'plain', points: requested },
+          {
+            name: 'served',
+            style: 'bad',
+            points: averagedPoints(seconds, ({ served }) => served, 10),
+          },
         ],
       },
     ],
@@ -93,11 +110,12 @@ export async function lagChart(): Promise<Figure> {
 export async function movingChart(): Promise<Figure> {
   const minutes = 20;
   const hotAt = (minute: number): number => Math.floor(minute / 5);
-  const [before, now] = [
-    await run(adaptive(5), minutes, hotAt),
-    await run(global(5), minutes, hotAt),
+  const [adaptiveRun, globalRun] = [
+    await simulate(withAdaptiveCapacity(5), minutes, hotAt),
+    await simulate(withGlobalAdmission(5), minutes, hotAt),
   ];
-  const throttled = (seconds: readonly Served[]) => points(seconds, (each) => each.throttled, 20);
+  const throttled = (seconds: readonly Traffic[]) =>
+    averagedPoints(seconds, (each) => each.throttled, 20);
   const chart: Chart = {
     title: 'Another partition becomes hot every 5 minutes',
     ...{ label: 'minutes', ticks: [0, 5, 10, 15, 20] },
@@ -105,14 +123,17 @@ export async function movingChart(): Promise<Figure> {
       {
         ...{ label: 'throttled writes per second', top: 600, ticks: [0, 200, 400, 600] },
         series: [
-          { name: 'adaptive capacity', style: 'area', points: throttled(before) },
-          { name: 'global admission', style: 'good', points: throttled(now) },
+          { name: 'adaptive capacity', style: 'area', points: throttled(adaptiveRun) },
+          { name: 'global admission', style: 'good', points: throttled(globalRun) },
         ],
       },
     ],
   };
   return {
     chart,
-    facts: [`${shareOf(before)} of the writes`, `global admission ${shareOf(now)}`],
+    facts: [
+      `${formatThrottledShare(adaptiveRun)} of the writes`,
+      `global admission ${formatThrottledShare(globalRun)}`,
+    ],
   };
 }

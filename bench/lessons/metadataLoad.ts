@@ -1,6 +1,6 @@
 /** Plots the routers' metadata traffic before and after they all lose their caches. */
-import { coldStart, stepMs } from './coldStart.ts';
-import type { Step } from './coldStart.ts';
+import { coldStart, sampleMs } from './coldStart.ts';
+import type { Sample } from './coldStart.ts';
 import type { Chart } from './chart.ts';
 import type { Figure } from './figures.ts';
 
@@ -12,33 +12,33 @@ const pointMs = 20;
 const [fromMs, untilMs] = [-200, 400];
 
 type Run = Awaited<ReturnType<typeof coldStart>>;
-type Measure = (steps: readonly Step[]) => number;
+type Metric = (samples: readonly Sample[]) => number;
 
-const sumOf = (steps: readonly Step[], of: (step: Step) => number): number =>
-  steps.reduce((sum, step) => sum + of(step), 0);
+const sumOf = (samples: readonly Sample[], metric: (sample: Sample) => number): number =>
+  samples.reduce((sum, sample) => sum + metric(sample), 0);
 
-const aSecond =
-  (of: (step: Step) => number): Measure =>
-  (steps) =>
-    (1_000 * sumOf(steps, of)) / (steps.length * stepMs);
+const perSecond =
+  (metric: (sample: Sample) => number): Metric =>
+  (samples) =>
+    (1_000 * sumOf(samples, metric)) / (samples.length * sampleMs);
 
-const requests = aSecond((step) => step.requests);
-const old = aSecond((step) => step.old);
-const asked = aSecond((step) => step.asked);
-const read = aSecond((step) => step.read);
+const requestRate = perSecond((sample) => sample.requests);
+const conventionalRate = perSecond((sample) => sample.conventionalFetches);
+const serviceQueryRate = perSecond((sample) => sample.serviceQueries);
+const recordReadRate = perSecond((sample) => sample.recordReads);
 
-const p99Ms: Measure = (steps) => {
-  const all = steps.flatMap(({ tookMs }) => tookMs).sort((a, b) => a - b);
+const p99Ms: Metric = (samples) => {
+  const all = samples.flatMap(({ latenciesMs: tookMs }) => tookMs).sort((a, b) => a - b);
   return all[Math.floor(0.99 * all.length)]!;
 };
 
-function points({ warm, cold }: Run, of: Measure): readonly [number, number][] {
+function points({ warm, cold }: Run, metric: Metric): readonly [number, number][] {
   const all = [...warm, ...cold];
   return Array.from({ length: (untilMs - fromMs) / pointMs }).flatMap(
     (_, i): [number, number][] => {
       const atMs = fromMs + i * pointMs;
-      const first = warm.length + atMs / stepMs;
-      const value = of(all.slice(first, first + pointMs / stepMs));
+      const first = warm.length + atMs / sampleMs;
+      const value = metric(all.slice(first, first + pointMs / sampleMs));
       return [
         [atMs, value],
         [atMs + pointMs, value],
@@ -48,8 +48,8 @@ function points({ warm, cold }: Run, of: Measure): readonly [number, number][] {
 }
 
 /** A metric over the first `ms` after the cache loss, as a multiple of its value before. */
-const timesOf = ({ warm, cold }: Run, of: Measure, ms = 1_000): number =>
-  of(cold.slice(0, ms / stepMs)) / of(warm);
+const increaseFactor = ({ warm, cold }: Run, metric: Metric, ms = 1_000): number =>
+  metric(cold.slice(0, ms / sampleMs)) / metric(warm);
 
 function chartOf(few: Run, many: Run): Chart {
   return {
@@ -60,9 +60,9 @@ function chartOf(few: Run, many: Run): Chart {
         label: 'lookups per second',
         ...{ top: 24_000, ticks: [0, 8_000, 16_000, 24_000] },
         series: [
-          { name: 'conventional cache', style: 'area', points: points(few, old) },
-          { name: 'triad: metadata service', style: 'good', points: points(few, asked) },
-          { name: 'triad: table definitions', style: 'other', points: points(few, read) },
+          { name: 'conventional cache', style: 'area', points: points(few, conventionalRate) },
+          { name: 'triad: metadata service', style: 'good', points: points(few, serviceQueryRate) },
+          { name: 'triad: table definitions', style: 'other', points: points(few, recordReadRate) },
         ],
       },
       {
@@ -79,24 +79,24 @@ function chartOf(few: Run, many: Run): Chart {
 export async function metadataLoadChart(): Promise<Figure> {
   const few = await coldStart({ ...load, tables: fewTables });
   const many = await coldStart({ ...load, tables: manyTables });
-  const steps = [few, many].flatMap(({ warm, cold }) => [...warm, ...cold]);
+  const samples = [few, many].flatMap(({ warm, cold }) => [...warm, ...cold]);
   const measures = {
-    warmHits: aSecond((step) => step.hits)(few.warm) / requests(few.warm),
-    errors: sumOf(steps, (step) => step.requests - step.tookMs.length),
-    oldTimes: timesOf(few, old, stepMs),
-    askedTimes: timesOf(few, asked),
-    p99Times: Math.max(timesOf(few, p99Ms), timesOf(many, p99Ms)),
+    warmHits: perSecond((sample) => sample.hits)(few.warm) / requestRate(few.warm),
+    errors: sumOf(samples, (sample) => sample.requests - sample.latenciesMs.length),
+    oldTimes: increaseFactor(few, conventionalRate, sampleMs),
+    askedTimes: increaseFactor(few, serviceQueryRate),
+    p99Times: Math.max(increaseFactor(few, p99Ms), increaseFactor(many, p99Ms)),
   };
   return {
     chart: chartOf(few, many),
     measures,
     facts: [
       `${(100 * measures.warmHits).toFixed(1)} % of the requests`,
-      `${Math.round(measures.oldTimes)} times what it was in the first ${stepMs} ms`,
-      `${Math.round(timesOf(few, old, pointMs))} times over the first ${pointMs}`,
-      `${timesOf(few, p99Ms).toFixed(2)} times as long`,
-      `${Math.round(timesOf(few, read, pointMs))} times as often`,
-      `With ${manyTables} tables the p99 request takes ${timesOf(many, p99Ms).toFixed(1)} times`,
+      `${Math.round(measures.oldTimes)} times what it was in the first ${sampleMs} ms`,
+      `${Math.round(increaseFactor(few, conventionalRate, pointMs))} times over the first ${pointMs}`,
+      `${increaseFactor(few, p99Ms).toFixed(2)} times as long`,
+      `${Math.round(increaseFactor(few, recordReadRate, pointMs))} times as often`,
+      `With ${manyTables} tables the p99 request takes ${increaseFactor(many, p99Ms).toFixed(1)} times`,
     ],
   };
 }

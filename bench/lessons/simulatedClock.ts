@@ -1,36 +1,36 @@
 /** A clock with timers that advances only on request, so that simulations are deterministic. */
-import type { Clock, Timer } from '../../src/world/clock.ts';
+import type { Clock, Timer } from '../../src/platform/clock.ts';
 
-interface Due {
+interface ScheduledTimer {
   readonly atMs: number;
   readonly run: () => void;
   isCancelled: boolean;
 }
 
 /** Lets pending promise callbacks run. */
-const settled = (): Promise<void> => new Promise((done) => setImmediate(done));
+const flushPromises = (): Promise<void> => new Promise((done) => setImmediate(done));
 
 export class SimulatedClock implements Clock {
   #nowMs = 0;
   /** Sorted by due time. Timers with the same due time are in order of creation. */
-  readonly #due: Due[] = [];
+  readonly #timers: ScheduledTimer[] = [];
 
   readonly nowMs = (): number => this.#nowMs;
 
   after(delayMs: number, run: () => void): Timer {
-    const due = { atMs: this.#nowMs + delayMs, run, isCancelled: false };
-    const after = this.#due.findIndex(({ atMs }) => atMs > due.atMs);
-    this.#due.splice(after < 0 ? this.#due.length : after, 0, due);
-    return { cancel: () => void (due.isCancelled = true) };
+    const scheduled = { atMs: this.#nowMs + delayMs, run, isCancelled: false };
+    const after = this.#timers.findIndex(({ atMs }) => atMs > scheduled.atMs);
+    this.#timers.splice(after < 0 ? this.#timers.length : after, 0, scheduled);
+    return { cancel: () => void (scheduled.isCancelled = true) };
   }
 
   every(periodMs: number, run: () => void): Timer {
     let timer: Timer;
-    const again = (): void => {
-      timer = this.after(periodMs, again);
+    const onTick = (): void => {
+      timer = this.after(periodMs, onTick);
       run();
     };
-    timer = this.after(periodMs, again);
+    timer = this.after(periodMs, onTick);
     return { cancel: () => timer.cancel() };
   }
 
@@ -38,16 +38,16 @@ export class SimulatedClock implements Clock {
     this.after(0, run);
   }
 
-  async pass(ms: number): Promise<void> {
+  async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms;
     for (;;) {
-      await settled();
-      const [next] = this.#due;
+      await flushPromises();
+      const [next] = this.#timers;
       if (next === undefined || next.atMs > untilMs) break;
       this.#nowMs = Math.max(this.#nowMs, next.atMs);
-      const later = this.#due.findIndex(({ atMs }) => atMs > this.#nowMs);
-      const all = this.#due.splice(0, later < 0 ? this.#due.length : later);
-      for (const due of all) if (!due.isCancelled) due.run();
+      const firstNotDue = this.#timers.findIndex(({ atMs }) => atMs > this.#nowMs);
+      const dueTimers = this.#timers.splice(0, firstNotDue < 0 ? this.#timers.length : firstNotDue);
+      for (const scheduled of dueTimers) if (!scheduled.isCancelled) scheduled.run();
     }
     this.#nowMs = untilMs;
   }

@@ -7,8 +7,8 @@
 import { partitionMax } from '../../src/services/admission/limits.ts';
 import { PartitionBuckets } from '../../src/services/admission/partitionBuckets.ts';
 import { TableBuckets } from '../../src/services/admission/tableBuckets.ts';
-import { Throttled, Tolls } from '../../src/services/admission/tolls.ts';
-import type { TollsOptions } from '../../src/services/admission/tolls.ts';
+import { Throttled, AdmissionClient } from '../../src/services/admission/admissionClient.ts';
+import type { AdmissionClientOptions } from '../../src/services/admission/admissionClient.ts';
 import type { TableRate } from '../../src/services/admission/tableLimits.ts';
 import { SimulatedClock } from './simulatedClock.ts';
 
@@ -24,7 +24,7 @@ export interface TableOptions extends TableRate {
   readonly batchesPerSecond?: number;
 }
 
-export interface Served {
+export interface Traffic {
   /** In capacity units. */
   readonly served: number;
   readonly throttled: number;
@@ -33,43 +33,50 @@ export interface Served {
 /**
  * Each second's demand is divided into this many batches, each admitted or throttled as a whole.
  */
-const usualParts = 4;
+const defaultBatchesPerSecond = 4;
 
 export class SimulatedTable {
   readonly clock = new SimulatedClock();
-  readonly #o: TableOptions;
+  readonly #options: TableOptions;
   readonly #buckets: PartitionBuckets;
-  readonly #tolls: readonly Tolls[];
-  #next = 0;
+  readonly #admissionClients: readonly AdmissionClient[];
+  #nextRouter = 0;
 
-  constructor(o: TableOptions) {
+  constructor(options: TableOptions) {
     const { clock } = this;
     const { nowMs } = clock;
-    this.#o = o;
+    this.#options = options;
     this.#buckets = new PartitionBuckets({ node: 'n1', nowMs, startedMs: 0 });
     const server = new TableBuckets({ run: 'first', nowMs });
-    this.#tolls = Array.from({ length: o.routers ?? 1 }, (_, i) => {
-      const ask: TollsOptions['ask'] = (_server, asked) => Promise.resolve(server.answer(asked));
-      return new Tolls({ clock, router: `r${i}`, isHeld: true, servers: ['n1'], ask });
+    this.#admissionClients = Array.from({ length: options.routers ?? 1 }, (_, i) => {
+      const requestTokens: AdmissionClientOptions['requestFromServer'] = (_server, request) =>
+        Promise.resolve(server.answer(request));
+      return new AdmissionClient({
+        clock,
+        router: `r${i}`,
+        isEnforced: true,
+        servers: ['n1'],
+        requestFromServer: requestTokens,
+      });
     });
   }
 
   /** An undefined `partition` skips the partition's own limit. */
-  async #admits(partition: number | undefined, units: number): Promise<boolean> {
-    const asked = { partition: `${partition}`, term: 1, followers: [], kind: 'write' } as const;
+  async #admit(partition: number | undefined, units: number): Promise<boolean> {
+    const request = { partition: `${partition}`, term: 1, followers: [], kind: 'write' } as const;
     const cost = Math.max(1, Math.round(units * 1_000));
-    const { admission, units: all, isOnDemand } = this.#o;
+    const { admission, units: tableUnits, isOnDemand } = this.#options;
     if (admission !== 'global') {
       const share = admission(partition ?? 0);
-      return this.#buckets.admit({ ...asked, cost, share }) !== 'throttled';
+      return this.#buckets.admit({ ...request, cost, share }) !== 'throttled';
     }
-    const payer = { id: 't', kind: 'write', partitions: 1, units: all, isOnDemand } as const;
-    this.#next = (this.#next + 1) % this.#tolls.length;
+    const payer = { id: 't', kind: 'write', partitions: 1, units: tableUnits, isOnDemand } as const;
+    this.#nextRouter = (this.#nextRouter + 1) % this.#admissionClients.length;
     try {
-      const toll = await this.#tolls[this.#next]!.take(payer, cost / 1_000);
+      const charge = await this.#admissionClients[this.#nextRouter]!.take(payer, cost / 1_000);
       if (partition === undefined) return true;
       return (
-        this.#buckets.admit({ ...asked, cost: toll.cost, share: toll.share / 1_000 }) !==
+        this.#buckets.admit({ ...request, cost: charge.cost, share: charge.share / 1_000 }) !==
         'throttled'
       );
     } catch (error) {
@@ -81,46 +88,46 @@ export class SimulatedTable {
   /**
    * Empties the partitions' burst capacity, as after sustained load, by giving them a tiny share.
    */
-  beginSpent(partitions: number): void {
+  drainBurstCapacity(partitions: number): void {
     for (let partition = 0; partition < partitions; partition += 1) {
-      const asked = { partition: `${partition}`, term: 1, followers: [], kind: 'write' } as const;
-      this.#buckets.admit({ ...asked, cost: 1, share: 0.01 });
+      const request = { partition: `${partition}`, term: 1, followers: [], kind: 'write' } as const;
+      this.#buckets.admit({ ...request, cost: 1, share: 0.01 });
     }
   }
 
   /** A partition's saved burst capacity, in capacity units. */
-  kept(partition: number): number {
-    return this.#buckets.kept(`${partition}`, 'write') / 1_000;
+  burstCapacity(partition: number): number {
+    return this.#buckets.burstTokens(`${partition}`, 'write') / 1_000;
   }
 
   /** Simulates one second. `demand` has the capacity units requested from each partition. */
-  async second(demand: readonly number[]): Promise<readonly Served[]> {
-    const { batchesPerSecond = usualParts } = this.#o;
+  async runSecond(demand: readonly number[]): Promise<readonly Traffic[]> {
+    const { batchesPerSecond = defaultBatchesPerSecond } = this.#options;
     const sums = demand.map(() => ({ served: 0, throttled: 0 }));
-    for (let part = 0; part < batchesPerSecond; part += 1) {
+    for (let batch = 0; batch < batchesPerSecond; batch += 1) {
       for (const [partition, units] of demand.entries()) {
         if (units <= 0) continue;
-        const each = units / batchesPerSecond;
-        void this.#admits(partition, each).then((admitted) => {
-          sums[partition]![admitted ? 'served' : 'throttled'] += each;
+        const batchUnits = units / batchesPerSecond;
+        void this.#admit(partition, batchUnits).then((admitted) => {
+          sums[partition]![admitted ? 'served' : 'throttled'] += batchUnits;
         });
       }
-      await this.clock.pass(1_000 / batchesPerSecond);
+      await this.clock.advance(1_000 / batchesPerSecond);
     }
     return sums;
   }
 
   /** A faster way to simulate a steady second, in which no partition is near its own limit. */
-  async steadySecond(units: number): Promise<Served> {
-    const admitted = units === 0 || this.#admits(undefined, units);
-    await this.clock.pass(1_000);
+  async runSteadySecond(units: number): Promise<Traffic> {
+    const admitted = units === 0 || this.#admit(undefined, units);
+    await this.clock.advance(1_000);
     return (await admitted) ? { served: units, throttled: 0 } : { served: 0, throttled: units };
   }
 }
 
-export const sumOf = (all: readonly Served[]): Served => ({
-  served: all.reduce((sum, { served }) => sum + served, 0),
-  throttled: all.reduce((sum, { throttled }) => sum + throttled, 0),
+export const sumTraffic = (entries: readonly Traffic[]): Traffic => ({
+  served: entries.reduce((sum, { served }) => sum + served, 0),
+  throttled: entries.reduce((sum, { throttled }) => sum + throttled, 0),
 });
 
 /** Divides the capacity equally among partitions, as DynamoDB originally did. */

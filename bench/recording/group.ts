@@ -11,9 +11,9 @@ import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type * as NodeStorageModule from '../../src/services/node/disk/nodeStorage.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 import type * as TraceModule from '../../src/services/replica/replicationTrace.ts';
-import { realClock } from '../../src/world/clock.ts';
-import type * as DriveModule from '../../src/world/drive.ts';
-import { memoryDisk } from '../../src/world/memoryDisk.ts';
+import { realClock } from '../../src/platform/clock.ts';
+import type * as DriveModule from '../../src/platform/stateMachineRunner.ts';
+import { memoryDisk } from '../../src/platform/memoryDisk.ts';
 
 const nodes = ['n1', 'n2', 'n3'];
 const host = '127.0.0.1';
@@ -48,38 +48,41 @@ export interface Build {
 }
 
 /** Loads the modules from a build of src in `folder`, and a build of the toolkit in `toolkit`. */
-export async function load(folder: string, toolkit: string): Promise<Build> {
-  const from = (...path: readonly string[]): Promise<unknown> =>
+export async function loadBuild(folder: string, toolkit: string): Promise<Build> {
+  const importPath = (...path: readonly string[]): Promise<unknown> =>
     import(pathToFileURL(join(...path)).href);
   return {
-    hosting: (await from(folder, 'services/node/hosting/hosting.js')) as typeof HostingModule,
-    storage: (await from(folder, 'services/node/disk/nodeStorage.js')) as typeof NodeStorageModule,
-    trace: (await from(folder, 'services/replica/replicationTrace.js')) as typeof TraceModule,
-    drive: (await from(folder, 'world/drive.js')) as typeof DriveModule,
-    recorder: (await from(toolkit, 'recorder.js')) as typeof RecorderModule,
+    hosting: (await importPath(folder, 'services/node/hosting/hosting.js')) as typeof HostingModule,
+    storage: (await importPath(
+      folder,
+      'services/node/disk/nodeStorage.js',
+    )) as typeof NodeStorageModule,
+    trace: (await importPath(folder, 'services/replica/replicationTrace.js')) as typeof TraceModule,
+    drive: (await importPath(folder, 'platform/stateMachineRunner.js')) as typeof DriveModule,
+    recorder: (await importPath(toolkit, 'recorder.js')) as typeof RecorderModule,
   };
 }
 
-const nothing = (): void => undefined;
+const noop = (): void => undefined;
 
-interface Mail {
+interface Envelope {
   readonly to: string;
   readonly from: string;
   readonly message: GroupMessage;
 }
 
-export async function turnsOf(count: number): Promise<void> {
+export async function waitTurns(count: number): Promise<void> {
   for (let turn = 0; turn < count; turn += 1) await new Promise((done) => setImmediate(done));
 }
 
 /** Three replicas whose messages are delivered on the next turn of the event loop. */
 export class Group {
   readonly #replicas = new Map<string, Replica>();
-  readonly #mail: Mail[] = [];
+  readonly #inTransit: Envelope[] = [];
   readonly #dirty = new Set<Replica>();
-  readonly #ends: (() => void | Promise<void>)[] = [];
+  readonly #cleanups: (() => void | Promise<void>)[] = [];
   #nowMs = 1;
-  #turning = false;
+  #isScheduled = false;
 
   async open(build: Build, record: string | undefined): Promise<void> {
     const { hosting, storage } = build;
@@ -90,54 +93,54 @@ export class Group {
         disk,
         itemsFolder: undefined,
         clock: realClock,
-        full: nothing,
-        failed: nothing,
+        full: noop,
+        failed: noop,
       });
-      this.#ends.push(() => opened.close());
+      this.#cleanups.push(() => opened.close());
       const recording =
         record === undefined ? {} : { trace: this.#trace(build, join(record, `${node}.ndjson`)) };
-      const held = new hosting.Hosting(
+      const replicaHost = new hosting.ReplicaHost(
         {
           region,
           node,
           storage: opened,
           clock,
           send: (to, _, message) => this.#send({ to, from: node, message }),
-          dirty: (replica) => this.#touch(replica),
+          dirty: (replica) => this.#markDirty(replica),
           ...recording,
         },
         new Map(),
       );
-      await held.begin(true);
-      this.#replicas.set(node, held.replicas.get(1)!);
+      await replicaHost.start(true);
+      this.#replicas.set(node, replicaHost.replicas.get(1)!);
     }
   }
 
   #trace({ trace, recorder }: Build, file: string): TraceModule.RegionTrace {
     const recording = recorder.createRecorder({ file, process: file });
-    this.#ends.push(() => recording.close());
+    this.#cleanups.push(() => recording.close());
     return trace.replicationTrace<RecorderModule.Change>(recording, recorder.change);
   }
 
-  #send(mail: Mail): void {
-    this.#mail.push(mail);
-    this.#soon();
+  #send(envelope: Envelope): void {
+    this.#inTransit.push(envelope);
+    this.#schedule();
   }
 
-  #touch(replica: Replica): void {
+  #markDirty(replica: Replica): void {
     this.#dirty.add(replica);
-    this.#soon();
+    this.#schedule();
   }
 
-  #soon(): void {
-    if (this.#turning) return;
-    this.#turning = true;
-    setImmediate(() => this.#turn());
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => this.#deliver());
   }
 
-  #turn(): void {
-    this.#turning = false;
-    for (const { to, from, message } of this.#mail.splice(0)) {
+  #deliver(): void {
+    this.#isScheduled = false;
+    for (const { to, from, message } of this.#inTransit.splice(0)) {
       this.#replicas.get(to)!.receive(message, from, this.#nowMs);
     }
     const dirty = [...this.#dirty];
@@ -146,7 +149,7 @@ export class Group {
   }
 
   /** Advances the clock until a replica serves as leader, and returns that replica. */
-  async lead(): Promise<Replica> {
+  async electLeader(): Promise<Replica> {
     for (let tries = 0; tries < 10_000; tries += 1) {
       const all = [...this.#replicas.values()];
       const leader = all.find(({ serving }) => serving);
@@ -156,12 +159,12 @@ export class Group {
         replica.tick(this.#nowMs);
         replica.renew(this.#nowMs);
       }
-      await turnsOf(10);
+      await waitTurns(10);
     }
     throw new Error('no leader was elected');
   }
 
   async close(): Promise<void> {
-    for (const end of this.#ends) await end();
+    for (const cleanUp of this.#cleanups) await cleanUp();
   }
 }

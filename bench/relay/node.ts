@@ -7,14 +7,14 @@ import { once } from 'node:events';
 import { constants, openSync, writev } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
-import { Queue } from '../../src/world/queue.ts';
-import { eachUnit, valueBytes } from './units.ts';
+import { Queue } from '../../src/platform/queue.ts';
+import { readUnits, valueBytes } from './units.ts';
 import type { Ports } from './units.ts';
 
 const { O_WRONLY, O_CREAT, O_APPEND, O_DSYNC } = constants;
 const log = openSync(process.argv[2]!, O_WRONLY | O_CREAT | O_APPEND | O_DSYNC);
 const value = Buffer.alloc(valueBytes);
-const done = Buffer.alloc(1);
+const ack = Buffer.alloc(1);
 
 /**
  * The data received since the last log write started, and the callbacks to run once it is durable.
@@ -34,7 +34,7 @@ function write(): void {
   });
 }
 
-function keep(chunk: Buffer, onDurable: () => void): void {
+function append(chunk: Buffer, onDurable: () => void): void {
   batch.chunks.push(chunk);
   batch.callbacks.push(onDurable);
   if (!isWriting) setImmediate(write);
@@ -44,33 +44,33 @@ function keep(chunk: Buffer, onDurable: () => void): void {
 /** The clients that await an acknowledgement, in log order. */
 const waiting = new Queue<Socket>();
 const peers: { readonly socket: Socket; durable: number }[] = [];
-const own = { unsent: 0, durable: 0, answered: 0 };
+const progress = { unsent: 0, durable: 0, answered: 0 };
 
-function answer(): void {
-  const chosen = Math.min(own.durable, Math.max(...peers.map(({ durable }) => durable)));
-  for (; own.answered < chosen; own.answered += 1) waiting.shift()!.write(done);
+function acknowledge(): void {
+  const chosen = Math.min(progress.durable, Math.max(...peers.map(({ durable }) => durable)));
+  for (; progress.answered < chosen; progress.answered += 1) waiting.shift()!.write(ack);
 }
 
 /** Sends all puts of one event loop turn together. */
-function sendOn(): void {
-  const count = own.unsent;
+function replicate(): void {
+  const count = progress.unsent;
   const values = Buffer.allocUnsafe(count * valueBytes);
-  own.unsent = 0;
+  progress.unsent = 0;
   for (const { socket } of peers) socket.write(values);
-  keep(values, () => {
-    own.durable += count;
-    answer();
+  append(values, () => {
+    progress.durable += count;
+    acknowledge();
   });
 }
 
 function put(client: Socket, count: number): void {
-  if (own.unsent === 0) setImmediate(sendOn);
-  own.unsent += count;
+  if (progress.unsent === 0) setImmediate(replicate);
+  progress.unsent += count;
   for (let i = 0; i < count; i += 1) waiting.add(client);
 }
 
 function follow(leader: Socket, count: number): void {
-  keep(Buffer.allocUnsafe(count * valueBytes), () => leader.write(Buffer.alloc(count)));
+  append(Buffer.allocUnsafe(count * valueBytes), () => leader.write(Buffer.alloc(count)));
 }
 
 function get(client: Socket, count: number): void {
@@ -79,10 +79,10 @@ function get(client: Socket, count: number): void {
 
 async function serve(
   unitBytes: number,
-  take: (from: Socket, count: number) => void,
+  onUnits: (from: Socket, count: number) => void,
 ): Promise<number> {
   const server = createServer({ noDelay: true }, (socket) => {
-    eachUnit(socket, unitBytes, (count) => take(socket, count));
+    readUnits(socket, unitBytes, (count) => onUnits(socket, count));
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   return (server.address() as AddressInfo).port;
@@ -92,9 +92,9 @@ process.once('disconnect', () => process.exit());
 process.once('message', (others: readonly Ports[]) => {
   for (const { follow: port } of others) {
     const peer = { socket: connect({ host: '127.0.0.1', port, noDelay: true }), durable: 0 };
-    eachUnit(peer.socket, 1, (count) => {
+    readUnits(peer.socket, 1, (count) => {
       peer.durable += count;
-      answer();
+      acknowledge();
     });
     peers.push(peer);
   }

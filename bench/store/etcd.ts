@@ -4,7 +4,7 @@ import { closeSync, openSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { freePorts } from '../../src/services/local/freePorts.ts';
-import type { Address } from '../../src/world/wire.ts';
+import type { Address } from '../../src/platform/wire.ts';
 
 const host = '127.0.0.1';
 const electionMs = 30_000;

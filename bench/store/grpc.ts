@@ -7,7 +7,7 @@
  */
 import { connect } from 'node:net';
 import type { Socket } from 'node:net';
-import type { Address } from '../../src/world/wire.ts';
+import type { Address } from '../../src/platform/wire.ts';
 
 const types = { data: 0, headers: 1, reset: 3, settings: 4, ping: 6, goAway: 7, window: 8 };
 const flags = { none: 0, endStream: 1, ack: 1, endHeaders: 4 };

@@ -3,7 +3,7 @@
  * connection. An open-loop load starts operations at Poisson arrival times and measures from the
  * scheduled time, which avoids coordinated omission.
  */
-export interface Loaded {
+export interface LoadResult {
   readonly done: number;
   readonly failed: number;
   readonly seconds: number;
@@ -14,10 +14,10 @@ export interface Loaded {
   readonly latenciesMs: Float64Array;
 }
 
-export type Run = (client: number) => Promise<unknown>;
+export type RunOperation = (client: number) => Promise<unknown>;
 
 /** Returns a seeded generator of numbers in [0, 1). */
-export function randomOf(seed: number): () => number {
+export function seededRandom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
@@ -25,12 +25,12 @@ export function randomOf(seed: number): () => number {
   };
 }
 
-export const quantile = (sorted: Float64Array, share: number): number =>
-  sorted[Math.floor(share * (sorted.length - 1))] ?? NaN;
+export const quantile = (sorted: Float64Array, fraction: number): number =>
+  sorted[Math.floor(fraction * (sorted.length - 1))] ?? NaN;
 
-class Measured {
+class LatencyRecorder {
   readonly #latencies: number[] = [];
-  readonly #began = performance.now();
+  readonly #startMs = performance.now();
   #failed = 0;
 
   async add(dueMs: number, run: Promise<unknown>): Promise<void> {
@@ -43,12 +43,12 @@ class Measured {
   }
 
   /** The duration runs until now, so it includes the wait for the last responses. */
-  result(): Loaded {
+  result(): LoadResult {
     const sorted = Float64Array.from(this.#latencies).sort();
     return {
       done: sorted.length,
       failed: this.#failed,
-      seconds: (performance.now() - this.#began) / 1_000,
+      seconds: (performance.now() - this.#startMs) / 1_000,
       p50Ms: quantile(sorted, 0.5),
       p99Ms: quantile(sorted, 0.99),
       maxMs: quantile(sorted, 1),
@@ -57,32 +57,36 @@ class Measured {
   }
 }
 
-export async function closedLoad(connections: number, seconds: number, run: Run): Promise<Loaded> {
-  const measured = new Measured();
+export async function closedLoad(
+  connections: number,
+  seconds: number,
+  run: RunOperation,
+): Promise<LoadResult> {
+  const recorder = new LatencyRecorder();
   const endMs = performance.now() + 1_000 * seconds;
   const caller = async (client: number): Promise<void> => {
-    while (performance.now() < endMs) await measured.add(performance.now(), run(client));
+    while (performance.now() < endMs) await recorder.add(performance.now(), run(client));
   };
   await Promise.all(Array.from({ length: connections }, (_, client) => caller(client)));
-  return measured.result();
+  return recorder.result();
 }
 
-export async function openLoad(o: {
+export async function openLoad(options: {
   readonly connections: number;
   readonly seconds: number;
   readonly perSecond: number;
   readonly random: () => number;
-  readonly run: Run;
-}): Promise<Loaded> {
-  const measured = new Measured();
-  const under: Promise<void>[] = [];
+  readonly run: RunOperation;
+}): Promise<LoadResult> {
+  const recorder = new LatencyRecorder();
+  const pending: Promise<void>[] = [];
   let dueMs = performance.now();
-  const endMs = dueMs + 1_000 * o.seconds;
+  const endMs = dueMs + 1_000 * options.seconds;
   for (let count = 0; dueMs < endMs; count += 1) {
-    while (dueMs > performance.now()) await new Promise((turn) => setTimeout(turn, 1));
-    under.push(measured.add(dueMs, o.run(count % o.connections)));
-    dueMs += (-Math.log(1 - o.random()) * 1_000) / o.perSecond;
+    while (dueMs > performance.now()) await new Promise((resolve) => setTimeout(resolve, 1));
+    pending.push(recorder.add(dueMs, options.run(count % options.connections)));
+    dueMs += (-Math.log(1 - options.random()) * 1_000) / options.perSecond;
   }
-  await Promise.all(under);
-  return measured.result();
+  await Promise.all(pending);
+  return recorder.result();
 }

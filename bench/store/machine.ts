@@ -5,37 +5,37 @@
 import { closeSync, fdatasyncSync, openSync, rmSync, statfsSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 
-export interface MachineRate {
+export interface DiskRate {
   readonly perSecond: number;
   readonly syncMs: number;
   readonly p99Ms: number;
 }
 
-export function machineRate(folder: string, records: number, seconds: number): MachineRate {
+export function measureDisk(folder: string, records: number, seconds: number): DiskRate {
   const path = join(folder, 'machine');
   const file = openSync(path, 'w');
   const bytes = Buffer.alloc(1_024 * records, 7);
-  const beganMs = performance.now();
-  const tookEach: number[] = [];
+  const runStartMs = performance.now();
+  const latenciesMs: number[] = [];
   try {
-    while (performance.now() - beganMs < 1_000 * seconds) {
+    while (performance.now() - runStartMs < 1_000 * seconds) {
       const startMs = performance.now();
-      writeSync(file, bytes, 0, bytes.length, tookEach.length * bytes.length);
+      writeSync(file, bytes, 0, bytes.length, latenciesMs.length * bytes.length);
       fdatasyncSync(file);
-      tookEach.push(performance.now() - startMs);
+      latenciesMs.push(performance.now() - startMs);
     }
   } finally {
     closeSync(file);
     rmSync(path);
   }
-  const tookMs = performance.now() - beganMs;
-  const syncs = tookEach.length;
-  const p99Ms = tookEach.sort((a, b) => a - b)[Math.floor(0.99 * (syncs - 1))]!;
-  return { perSecond: (1_000 * syncs * records) / tookMs, syncMs: tookMs / syncs, p99Ms };
+  const elapsedMs = performance.now() - runStartMs;
+  const syncs = latenciesMs.length;
+  const p99Ms = latenciesMs.sort((a, b) => a - b)[Math.floor(0.99 * (syncs - 1))]!;
+  return { perSecond: (1_000 * syncs * records) / elapsedMs, syncMs: elapsedMs / syncs, p99Ms };
 }
 
 /** File system names, by their Linux magic numbers. */
-const kinds = new Map([
+const fileSystems = new Map([
   [0x01021994, 'tmpfs: an fsync costs nothing here'],
   [0xef53, 'ext4'],
   [0x58465342, 'xfs'],
@@ -43,7 +43,7 @@ const kinds = new Map([
   [0x794c7630, 'overlayfs'],
 ]);
 
-export const diskKind = (folder: string): string => {
+export const fileSystemOf = (folder: string): string => {
   const { type } = statfsSync(folder);
-  return kinds.get(type) ?? `file system 0x${type.toString(16)}`;
+  return fileSystems.get(type) ?? `file system 0x${type.toString(16)}`;
 };

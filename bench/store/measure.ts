@@ -2,14 +2,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { cpuOf, wakeUpsOf, writeCallsOf } from './cpuOf.ts';
 import { closedLoad, openLoad } from './loads.ts';
-import type { Loaded, Run } from './loads.ts';
-import type { Shape, Workload } from './workloads.ts';
+import type { LoadResult, RunOperation } from './loads.ts';
+import type { WorkloadOptions, Workload } from './workloads.ts';
 
 /** Both stores write their databases after replying. That work must not fall into the next run. */
 const drainMs = 1_000;
 
 /** Costs are per operation. */
-export interface Measurement extends Loaded {
+export interface Measurement extends LoadResult {
   readonly perSecond: number;
   readonly serverUs: number;
   readonly clientUs: number;
@@ -17,7 +17,7 @@ export interface Measurement extends Loaded {
   readonly wakeUps: number;
 }
 
-export interface RunOptions extends Shape {
+export interface RunOptions extends WorkloadOptions {
   readonly seconds: number;
   readonly random: () => number;
   /** The rate of Poisson arrivals. Without it, `inFlight` callers run back to back. */
@@ -25,7 +25,10 @@ export interface RunOptions extends Shape {
 }
 
 /** Runs the operation once for every key. */
-export async function fill(workload: Workload, { values, inFlight }: Shape): Promise<void> {
+export async function fill(
+  workload: Workload,
+  { values, inFlight }: WorkloadOptions,
+): Promise<void> {
   const session = await workload.open();
   const callers = Array.from({ length: inFlight }, async (_, caller) => {
     for (let key = caller; key < values.length; key += inFlight) await session.run(key, caller);
@@ -44,7 +47,7 @@ export async function measure(workload: Workload, options: RunOptions): Promise<
   const { values, inFlight, seconds, perSecond, random } = options;
   const session = await workload.open();
   try {
-    const run: Run = (caller) => session.run(Math.floor(random() * values.length), caller);
+    const run: RunOperation = (caller) => session.run(Math.floor(random() * values.length), caller);
     // Connecting and finding the leaders is not measured.
     const connecting = await closedLoad(inFlight, 0.1, run);
     const pids = [...workload.pids.values()];

@@ -3,9 +3,9 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type * as ClientModule from '../../src/services/requests/client.ts';
-import { ByteWriter } from '../../src/world/bytes.ts';
-import { Connections } from '../endpoint/connections.ts';
-import { signed } from '../endpoint/signed.ts';
+import { ByteWriter } from '../../src/platform/bytes.ts';
+import { ConnectionPool } from '../endpoint/connections.ts';
+import { signRequest } from '../endpoint/signed.ts';
 import type { Triad } from '../endpoint/targets.ts';
 import type { Etcd } from './etcd.ts';
 import { GrpcConnection } from './grpc.ts';
@@ -24,7 +24,7 @@ export interface Workload {
   open(): Session | Promise<Session>;
 }
 
-export interface Shape {
+export interface WorkloadOptions {
   /** One for each key. */
   readonly values: readonly string[];
   readonly inFlight: number;
@@ -57,7 +57,7 @@ function sessionOf<C extends { close(): void }>(
 export async function nativeWorkloads(
   system: string,
   { build, config, pids }: Triad,
-  { values, clients }: Shape,
+  { values, clients }: WorkloadOptions,
 ): Promise<Workload[]> {
   type Client = ClientModule.Client;
   const module = (await import(join(build, 'services/requests/client.js'))) as typeof ClientModule;
@@ -72,7 +72,7 @@ export async function nativeWorkloads(
   ];
 }
 
-export function etcdWorkloads(etcd: Etcd, { values, clients }: Shape): Workload[] {
+export function etcdWorkloads(etcd: Etcd, { values, clients }: WorkloadOptions): Workload[] {
   // Protobuf tags of the length-delimited fields 1 and 2. A Range is linearizable by default.
   const [keyTag, valueTag] = [0x0a, 0x12];
   const withKey = (key: number): ByteWriter => new ByteWriter().byte(keyTag).text(`k${key}`);
@@ -94,16 +94,16 @@ export function etcdWorkloads(etcd: Etcd, { values, clients }: Shape): Workload[
   ];
 }
 
-async function send(connections: Connections, request: Buffer): Promise<Buffer> {
-  const { status, body } = await connections.ask(request);
+async function send(connections: ConnectionPool, request: Buffer): Promise<Buffer> {
+  const { status, body } = await connections.request(request);
   if (status !== 200) throw new Error(body.toString());
   return body;
 }
 
 export async function putItemWorkload(
   system: string,
-  { at, pids }: Triad,
-  { values, inFlight }: Shape,
+  { endpoint, pids }: Triad,
+  { values, inFlight }: WorkloadOptions,
 ): Promise<Workload> {
   const TableName = 'bench';
   const table = {
@@ -112,9 +112,9 @@ export async function putItemWorkload(
     AttributeDefinitions: [{ AttributeName: 'key', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'key', KeyType: 'HASH' }],
   };
-  const setup = new Connections(at, 1);
-  await send(setup, signed(at, 'CreateTable', table));
-  const describe = signed(at, 'DescribeTable', { TableName });
+  const setup = new ConnectionPool(endpoint, 1);
+  await send(setup, signRequest(endpoint, 'CreateTable', table));
+  const describe = signRequest(endpoint, 'DescribeTable', { TableName });
   while (!(await send(setup, describe)).includes('"ACTIVE"')) await sleep(20);
   setup.close();
 
@@ -125,10 +125,13 @@ export async function putItemWorkload(
     if (performance.now() - signedMs > resignAfterMs) {
       signedMs = performance.now();
       requests = values.map((S, key) =>
-        signed(at, 'PutItem', { TableName, Item: { key: { S: `k${key}` }, value: { S } } }),
+        signRequest(endpoint, 'PutItem', {
+          TableName,
+          Item: { key: { S: `k${key}` }, value: { S } },
+        }),
       );
     }
-    const connections = new Connections(at, inFlight);
+    const connections = new ConnectionPool(endpoint, inFlight);
     return { run: (key) => send(connections, requests[key]!), close: () => connections.close() };
   };
   return { system, op: 'PutItem', pids, open };

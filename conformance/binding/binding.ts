@@ -26,8 +26,8 @@ export type CodeView = Readonly<Record<string, TlaValue | object>>;
  * Makes a function type bivariant, so that a binding can narrow its parameters to the spec's actual
  * arguments, as in `{ r }: { r: string }`.
  */
-export type Narrowable<F extends (...given: never[]) => unknown> = {
-  narrowable(...given: Parameters<F>): ReturnType<F>;
+export type Narrowable<F extends (...args: never[]) => unknown> = {
+  narrowable(...args: Parameters<F>): ReturnType<F>;
 }['narrowable'];
 
 /**
@@ -168,7 +168,7 @@ export class BindingError extends Error {
   }
 }
 
-function list(names: Iterable<string>): string {
+function formatNames(names: Iterable<string>): string {
   const sorted = [...names].sort();
   return sorted.length === 0 ? '(none)' : sorted.join(', ');
 }
@@ -192,12 +192,12 @@ export function checkBinding(
 ): void {
   const bound = new Set(Object.keys(binding.actions));
   const ignored = new Set(binding.ignored);
-  const both = `The spec has: ${list(spec.actions)}. The binding has: ${list(bound)}.`;
-  const strange = [...ignored].filter((name) => !spec.actions.has(name));
-  if (strange.length > 0) {
+  const comparison = `The spec has: ${formatNames(spec.actions)}. The binding has: ${formatNames(bound)}.`;
+  const unknownIgnored = [...ignored].filter((name) => !spec.actions.has(name));
+  if (unknownIgnored.length > 0) {
     throw new BindingError(
       'unknown-ignored-action',
-      `binding ${binding.name} ignores ${list(strange)}, which the spec's Next lacks. ${both}`,
+      `binding ${binding.name} ignores ${formatNames(unknownIgnored)}, which the spec's Next lacks. ${comparison}`,
       '`ignored` must list spec actions that the code does not implement',
     );
   }
@@ -205,15 +205,15 @@ export function checkBinding(
   if (missing.length > 0) {
     throw new BindingError(
       'missing-action',
-      `binding ${binding.name} lacks ${list(missing)}. ${both}`,
-      `add ${list(missing)} to its actions, or list unimplemented actions in \`ignored\``,
+      `binding ${binding.name} lacks ${formatNames(missing)}. ${comparison}`,
+      `add ${formatNames(missing)} to its actions, or list unimplemented actions in \`ignored\``,
     );
   }
   const unknown = [...bound].filter((name) => !spec.actions.has(name));
   if (unknown.length > 0) {
     throw new BindingError(
       'unknown-action',
-      `binding ${binding.name} names ${list(unknown)}, which the spec's Next lacks. ${both}`,
+      `binding ${binding.name} names ${formatNames(unknown)}, which the spec's Next lacks. ${comparison}`,
       'use the action names from Next, or remove the entry',
     );
   }
@@ -221,7 +221,7 @@ export function checkBinding(
   if (choices.length > 0) {
     throw new BindingError(
       'unknown-choices',
-      `binding ${binding.name} has choices for ${list(choices)}, which are not actions. ${both}`,
+      `binding ${binding.name} has choices for ${formatNames(choices)}, which are not actions. ${comparison}`,
       'key each entry of `choices` by the name of its action',
     );
   }
@@ -229,7 +229,7 @@ export function checkBinding(
   if (hidden.length > 0) {
     throw new BindingError(
       'unknown-hidden-variable',
-      `binding ${binding.name} hides ${list(hidden)}. The spec has: ${list(spec.variables)}.`,
+      `binding ${binding.name} hides ${formatNames(hidden)}. The spec has: ${formatNames(spec.variables)}.`,
       '`hidden` must list spec variables that the code does not have',
     );
   }
@@ -240,22 +240,22 @@ export function checkBinding(
  * a list of states. That is the case when the whole array has a valid view and its first element
  * does not.
  */
-export function refuseArrayState<S>(
+export function rejectArrayState<S>(
   { name, hidden = [], view }: Pick<Binding<S>, 'name' | 'hidden' | 'view'>,
   variables: readonly string[],
-  made: S | readonly S[],
+  result: S | readonly S[],
 ): void {
-  if (!Array.isArray(made)) return;
+  if (!Array.isArray(result)) return;
   const expected = variables.filter((variable) => !hidden.includes(variable));
   const isState = (state: unknown): boolean => {
     try {
-      const seen = view(state as S);
-      return expected.every((variable) => seen[variable] !== undefined);
+      const viewed = view(state as S);
+      return expected.every((variable) => viewed[variable] !== undefined);
     } catch {
       return false;
     }
   };
-  if (isState(made[0]) || !isState(made)) return;
+  if (isState(result[0]) || !isState(result)) return;
   throw new BindingError(
     'array-state',
     `the state of binding ${name} is an array, and an array is read as several states`,
@@ -271,23 +271,23 @@ export function checkView(
   variables: readonly string[],
   view: CodeView,
 ): void {
-  const seen = new Set(Object.keys(view));
+  const viewedNames = new Set(Object.keys(view));
   const hidden = new Set(binding.hidden ?? []);
   const expected = variables.filter((name) => !hidden.has(name));
-  const both = `The spec has: ${list(variables)}. The view has: ${list(seen)}.`;
-  const missing = expected.filter((name) => !seen.has(name));
+  const comparison = `The spec has: ${formatNames(variables)}. The view has: ${formatNames(viewedNames)}.`;
+  const missing = expected.filter((name) => !viewedNames.has(name));
   if (missing.length > 0) {
     throw new BindingError(
       'missing-variable',
-      `the view of binding ${binding.name} lacks ${list(missing)}. ${both}`,
+      `the view of binding ${binding.name} lacks ${formatNames(missing)}. ${comparison}`,
       'add them to the view, or list variables that the code does not have in `hidden`',
     );
   }
-  const unknown = [...seen].filter((name) => !expected.includes(name));
+  const unknown = [...viewedNames].filter((name) => !expected.includes(name));
   if (unknown.length > 0) {
     throw new BindingError(
       'unknown-variable',
-      `the view of binding ${binding.name} has ${list(unknown)}, which is not allowed. ${both}`,
+      `the view of binding ${binding.name} has ${formatNames(unknown)}, which is not allowed. ${comparison}`,
       'remove them from the view: they are not spec variables, or are listed in `hidden`',
     );
   }

@@ -6,14 +6,14 @@ import type { Binding } from './binding.ts';
 import type { RunningBinding } from './runningBinding.ts';
 
 /** Does not compile unless every field of the interface is listed. */
-const listing =
-  <Of>() =>
+const exhaustiveFieldList =
+  <Fields>() =>
   <const Name extends string>(
-    names: readonly Name[] & ([Exclude<keyof Of, Name>] extends [never] ? unknown : never),
+    names: readonly Name[] & ([Exclude<keyof Fields, Name>] extends [never] ? unknown : never),
   ): readonly string[] =>
     names;
 
-const common = [
+const commonFields = [
   'name',
   'spec',
   'model',
@@ -30,9 +30,15 @@ const common = [
   'composed',
   'optional',
 ] as const;
-const pureFields = listing<Binding<unknown>>()([...common, 'init', 'decode', 'view', 'key']);
-const runningFields = listing<RunningBinding<unknown>>()([
-  ...common,
+const pureFields = exhaustiveFieldList<Binding<unknown>>()([
+  ...commonFields,
+  'init',
+  'decode',
+  'view',
+  'key',
+]);
+const runningFields = exhaustiveFieldList<RunningBinding<unknown>>()([
+  ...commonFields,
   'start',
   'observe',
   'stop',
@@ -48,14 +54,16 @@ const runningFields = listing<RunningBinding<unknown>>()([
  * Returns a warning for each unknown field. These are not errors, because a binding may store its
  * own helpers in extra fields.
  */
-export function unknownFields(binding: { readonly name: string }): string[] {
+export function unknownFieldWarnings(binding: { readonly name: string }): string[] {
   const isRunning = 'observe' in binding && 'start' in binding;
-  const [own, other] = isRunning ? [runningFields, pureFields] : [pureFields, runningFields];
+  const [validFields, otherKindFields] = isRunning
+    ? [runningFields, pureFields]
+    : [pureFields, runningFields];
   return Object.keys(binding)
-    .filter((field) => !own.includes(field))
+    .filter((field) => !validFields.includes(field))
     .map((field) => {
-      const similar = own.find((known) => isSimilar(known, field));
-      const hint = other.includes(field)
+      const similar = validFields.find((known) => isSimilar(known, field));
+      const hint = otherKindFields.includes(field)
         ? `; it applies only to ${isRunning ? 'pure' : 'running'} bindings`
         : similar === undefined
           ? ''

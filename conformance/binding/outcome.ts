@@ -17,7 +17,7 @@ export interface Outcome {
 export const outcome = (action: string): Outcome => ({ [brand]: action });
 
 /** Returns the action name if the value was created by `outcome`, and undefined otherwise. */
-export function outcomeOf(answer: unknown): string | undefined {
-  if (typeof answer !== 'object' || answer === null) return undefined;
-  return (answer as Partial<Outcome>)[brand];
+export function outcomeOf(result: unknown): string | undefined {
+  if (typeof result !== 'object' || result === null) return undefined;
+  return (result as Partial<Outcome>)[brand];
 }

@@ -19,7 +19,7 @@ import { decodeGraph, encodeGraph } from '../graph/saved/savedGraph.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
 import { cacheKey, type Cache } from '../sources/cache.ts';
-import { isStill } from '../sources/contentHash.ts';
+import { isHashUnchanged } from '../sources/contentHash.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import type { GraphOptions, ModelFacts } from '../spec/graphOf.ts';
 import { jarFor, type Jar, type JarOptions } from '../tlc/jar.ts';
@@ -92,7 +92,7 @@ export interface ModelCheck extends CheckOptions {
 }
 
 /** The result of one search. Apart from `graph` and `traces`, it is plain data. */
-export interface Search extends Partial<ModelFacts> {
+export interface SearchOutcome extends Partial<ModelFacts> {
   readonly tlc: TlcResult;
   readonly graph?: StateGraph | undefined;
   readonly traces?: readonly Trace[];
@@ -107,7 +107,7 @@ export type CheckStep = Pick<TlcTraceStep, 'args' | 'state'> & { readonly action
 
 export interface ModelResult
   extends
-    Omit<Search, 'graph'>,
+    Omit<SearchOutcome, 'graph'>,
     Pick<TlcResult, 'verdict' | 'distinct' | 'generated' | 'depth' | 'seconds'> {
   readonly kind: TlcKind | null;
   readonly property: string | null;
@@ -137,29 +137,29 @@ export interface CheckContext {
   /** The model, with the options applied to its cfg. */
   readonly model: ModelInput;
   /** The model with its cfg as the user wrote it. */
-  readonly written: ModelInput;
+  readonly original: ModelInput;
   readonly jar: Jar;
 }
 
 const noGraph = (): undefined => undefined;
 
-export async function checkModel(files: ModelFiles, given: CheckOptions): Promise<ModelResult> {
-  const context = await contextOf(files, given);
-  const { written, jar } = context;
-  const results = new ResultCache(context);
-  const cached = await results.search();
-  const found = cached?.found ?? (await (await import('./fallback.ts')).decide(context));
+export async function checkModel(files: ModelFiles, options: CheckOptions): Promise<ModelResult> {
+  const context = await createContext(files, options);
+  const { original, jar } = context;
+  const resultCache = new ResultCache(context);
+  const cached = await resultCache.getSearch();
+  const found = cached?.found ?? (await (await import('./fallback.ts')).decideModel(context));
   const graph = cached?.graph ?? ((): StateGraph | undefined => found.graph);
-  if (cached === undefined) await results.putSearch(found);
+  if (cached === undefined) await resultCache.putSearch(found);
   const { tlc, decidedBy = 'tlc' } = found;
-  const confirmed =
+  const crossCheckResult =
     tlc.verdict === 'ok' && decidedBy === 'tlc'
-      ? await crossChecked(context, results, { tlc, graph })
+      ? await crossCheckIfEnabled(context, resultCache, { tlc, graph })
       : undefined;
-  const judged = { ...tlc, ...confirmed?.disagreement };
-  const final = given.explain === false ? judged : withProperty(judged, context.model);
+  const merged = { ...tlc, ...crossCheckResult?.disagreement };
+  const final = options.explain === false ? merged : nameViolatedProperty(merged, context.model);
   const { verdict, kind = null, property = null, distinct, generated, depth, seconds } = final;
-  const warnings = [...written.warnings, ...final.warnings];
+  const warnings = [...original.warnings, ...final.warnings];
   const notes = [...(found.notes ?? []), ...modelNotes(final, decidedBy, context)];
   return {
     ...found,
@@ -173,31 +173,31 @@ export async function checkModel(files: ModelFiles, given: CheckOptions): Promis
     decidedBy,
     notes,
     tlc: { ...final, warnings },
-    trace: stepsOf(final),
+    trace: counterexampleSteps(final),
     parameterNames: found.parameterNames ?? {},
     graph: verdict === 'ok' ? graph : noGraph,
     traces: verdict === 'ok' ? (found.traces ?? []) : [],
     warnings: [...warnings, ...notes],
-    ...(confirmed && { secondOpinion: confirmed.opinion }),
-    model: written,
+    ...(crossCheckResult && { secondOpinion: crossCheckResult.opinion }),
+    model: original,
     jar,
     cached: cached !== undefined,
     // An unrepeatable search gets a unique key, because another run may produce a different graph
     // and different derived results.
-    key: results.isUsable(found) ? results.key : randomUUID(),
+    key: resultCache.isReusable(found) ? resultCache.key : randomUUID(),
   };
 }
 
 /** Whether `checkModel` would return a cached result. */
 export async function isCached(files: ModelFiles, options: CheckOptions): Promise<boolean> {
-  return (await new ResultCache(await contextOf(files, options)).search()) !== undefined;
+  return (await new ResultCache(await createContext(files, options)).getSearch()) !== undefined;
 }
 
 /**
  * Maps a verdict to an exit category. A spec that cannot be evaluated is a usage error, and
  * reaching a limit is inconclusive.
  */
-export function exitOf(
+export function exitCategory(
   verdict: TlcVerdict,
   kind: string | null | undefined,
 ): 'ok' | 'violation' | 'interrupted' | 'environment' | 'usage' | 'inconclusive' {
@@ -207,39 +207,45 @@ export function exitOf(
   return verdict === 'error' ? 'usage' : 'inconclusive';
 }
 
-export const stepsOf = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
+export const counterexampleSteps = ({ trace = [] }: Pick<TlcResult, 'trace'>): CheckStep[] =>
   trace.map(({ action, args, state }, index) => ({
     action: action ?? (index === 0 ? 'Init' : 'Next'),
     ...(args && { args }),
     state,
   }));
 
-async function contextOf(named: ModelFiles, given: CheckOptions): Promise<CheckContext> {
+async function createContext(modelFiles: ModelFiles, options: CheckOptions): Promise<CheckContext> {
   // Other fields of the caller's object, such as `root`, must not become options of TLC.
-  const { module, cfg, libraryPaths, modules, bound } = named;
+  const { module, cfg, libraryPaths, modules, bound } = modelFiles;
   const files = { module, cfg, libraryPaths, ...(modules && { modules }), ...(bound && { bound }) };
-  const written = readModelInput(files);
-  const jar = await jarFor(given);
-  return { options: { ...given, files }, model: withOptions(written, given, jar), written, jar };
+  const original = readModelInput(files);
+  const jar = await jarFor(options);
+  return {
+    options: { ...options, files },
+    model: applyOptions(original, options, jar),
+    original,
+    jar,
+  };
 }
 
 /** Applies the options to the cfg. Its original text is preserved unless an option changes it. */
-function withOptions(model: ModelInput, o: CheckOptions, jar: Jar): ModelInput {
+function applyOptions(model: ModelInput, options: CheckOptions, jar: Jar): ModelInput {
   const { alias, postcondition, ...rest } = model.cfg;
   const cfg = {
     ...rest,
-    ...(alias !== undefined && jar.rolling && o.alias !== false && { alias }),
-    ...(postcondition !== undefined && (jar.rolling || o.output !== 'traces') && { postcondition }),
-    ...(o.deadlock !== undefined && { checkDeadlock: o.deadlock }),
-    ...(o.liveness === 'off' && { properties: [] }),
+    ...(alias !== undefined && jar.rolling && options.alias !== false && { alias }),
+    ...(postcondition !== undefined &&
+      (jar.rolling || options.output !== 'traces') && { postcondition }),
+    ...(options.deadlock !== undefined && { checkDeadlock: options.deadlock }),
+    ...(options.liveness === 'off' && { properties: [] }),
   };
   const cfgText = formatCfg(cfg);
   return cfgText === formatCfg(model.cfg) ? model : { ...model, cfg, cfgText };
 }
 
-async function crossChecked(
+async function crossCheckIfEnabled(
   context: CheckContext,
-  results: ResultCache,
+  resultCache: ResultCache,
   found: { readonly tlc: TlcResult; readonly graph: () => StateGraph | undefined },
 ): Promise<CrossCheckResult> {
   const { secondOpinion, mode, allowOverrides, engineTimeoutMs } = context.options;
@@ -249,7 +255,7 @@ async function crossChecked(
   if ((secondOpinion ?? true) !== true) return off('the engine was switched off');
   if (typeof mode === 'object') return off('the engine repeats only breadth-first searches');
   if (allowOverrides) return off('the engine cannot run Java overrides');
-  return results.memoize(`second opinion ${engineTimeoutMs}`, async () => {
+  return resultCache.memoize(`second opinion ${engineTimeoutMs}`, async () => {
     const { crossCheck } = await import('./crossCheck.ts');
     return crossCheck({ ...found.tlc, graph: found.graph() }, context);
   });
@@ -265,7 +271,7 @@ const isLocation = (property: string): boolean => /^line \d+, col \d+ /.test(pro
  * Names the violated temporal property. TLC does not report which one it is, so this works only if
  * the cfg has a single property; otherwise the message lists the candidates.
  */
-function withProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
+function nameViolatedProperty(tlc: TlcResult, { cfg }: ModelInput): TlcResult {
   const [property, ...others] = cfg.properties;
   const { kind, property: reported } = tlc;
   const isTemporal = kind === 'liveness' || kind === 'doubtful' || kind === 'action-property';
@@ -286,67 +292,79 @@ class ResultCache {
   readonly #cache: Cache | undefined;
 
   constructor(context: CheckContext) {
-    const { options: o, written: model } = context;
+    const { options, original: model } = context;
     this.#context = context;
-    this.key = this.#keyOf(model);
-    const isRepeatable = !o.allowOverrides && !o.checkpoints && model.chance === undefined;
-    this.#cache = isRepeatable && o.output !== 'traces' ? o.cache : undefined;
+    this.key = this.#computeKey(model);
+    const isRepeatable =
+      !options.allowOverrides && !options.checkpoints && model.chance === undefined;
+    this.#cache = isRepeatable && options.output !== 'traces' ? options.cache : undefined;
   }
 
   /**
    * A result of the engine cannot be reused, because the key does not cover the data files that it
    * may have read.
    */
-  isUsable({ decidedBy }: Search): boolean {
+  isReusable({ decidedBy }: SearchOutcome): boolean {
     return this.#context.model.chance === undefined && decidedBy !== 'engine';
   }
 
-  async search(): Promise<{ found: Search; graph: ModelResult['graph'] } | undefined> {
-    const found = (await this.#cache?.getJson(this.key)) as Search | undefined;
+  async getSearch(): Promise<{ found: SearchOutcome; graph: ModelResult['graph'] } | undefined> {
+    const found = (await this.#cache?.getJson(this.key)) as SearchOutcome | undefined;
     if (found === undefined) return undefined;
     const hasGraph = this.#context.options.output === 'graph' && found.tlc.verdict === 'ok';
-    const bytes = hasGraph ? await this.#cache?.get(this.#part('graph')) : undefined;
+    const bytes = hasGraph ? await this.#cache?.get(this.#partKey('graph')) : undefined;
     if (hasGraph && bytes === undefined) return undefined;
     return { found, graph: () => bytes && decodeGraph(bytes) };
   }
 
-  async putSearch({ graph, ...found }: Search): Promise<void> {
+  async putSearch({ graph, ...found }: SearchOutcome): Promise<void> {
     const isFinished = found.tlc.verdict === 'ok' || found.tlc.verdict === 'violation';
     // The engine did not confirm this lasso, and a later check may require that confirmation.
     if (found.tlc.kind === 'liveness' && this.#context.options.secondOpinion === false) return;
-    if (!this.#cache || !isFinished || !this.isUsable(found) || !this.#isUnedited()) return;
+    if (!this.#cache || !isFinished || !this.isReusable(found) || !this.#isInputUnchanged()) return;
     if (graph)
       await this.#cache.put(
-        this.#part('graph'),
+        this.#partKey('graph'),
         encodeGraph(graph, { hash: this.key, effort: 'fast' }),
       );
     await this.#cache.putJson(this.key, found);
   }
 
   async memoize<T>(name: string, compute: () => Promise<T>): Promise<T> {
-    const known = (await this.#cache?.getJson(this.#part(name))) as T | undefined;
-    if (known !== undefined) return known;
+    const cachedValue = (await this.#cache?.getJson(this.#partKey(name))) as T | undefined;
+    if (cachedValue !== undefined) return cachedValue;
     const value = await compute();
-    if (this.#cache && this.#isUnedited()) await this.#cache.putJson(this.#part(name), value);
+    if (this.#cache && this.#isInputUnchanged())
+      await this.#cache.putJson(this.#partKey(name), value);
     return value;
   }
 
-  #part(name: string): string {
+  #partKey(name: string): string {
     return cacheKey([this.key, name]);
   }
 
   /** If a file changed during the search, it is unknown which version was checked. */
-  #isUnedited(): boolean {
-    return isStill(this.key, () => this.#keyOf(readModelInput(this.#context.options.files)));
+  #isInputUnchanged(): boolean {
+    return isHashUnchanged(this.key, () =>
+      this.#computeKey(readModelInput(this.#context.options.files)),
+    );
   }
 
   /**
    * The key covers the options that affect the verdict or its presentation, but not the resource
    * limits.
    */
-  #keyOf(model: ModelInput): string {
-    const { options: o, jar } = this.#context;
-    const { mode = 'check', output, forReplay, workers = 1, continueAfter, deadlock, liveness } = o;
+  #computeKey(model: ModelInput): string {
+    const { options, jar } = this.#context;
+    const {
+      mode = 'check',
+      output,
+      forReplay,
+      workers = 1,
+      continueAfter,
+      deadlock,
+      liveness,
+    } = options;
     return checkKey(model, jar, {
       mode,
       output,
@@ -355,10 +373,10 @@ class ResultCache {
       continueAfter,
       deadlock,
       liveness,
-      coverage: o.coverage ?? true,
-      alias: o.alias ?? true,
-      explain: o.explain ?? true,
-      distributed: o.run !== undefined,
+      coverage: options.coverage ?? true,
+      alias: options.alias ?? true,
+      explain: options.explain ?? true,
+      distributed: options.run !== undefined,
     });
   }
 }

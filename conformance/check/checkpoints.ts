@@ -11,34 +11,34 @@ import { join } from 'node:path';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlcVerdict } from '../tlc/result.ts';
 import type { Checkpoints } from '../tlc/flags.ts';
-import { outFolder } from './outFolder.ts';
+import { ensureOutputFolder } from './outFolder.ts';
 
 /** TLC's default checkpoint interval. */
-const minutesDefault = 30;
-const factsName = 'bisim-checkpoint.json';
+const defaultIntervalMinutes = 30;
+const metadataFileName = 'bisim-checkpoint.json';
 const lockStaleMs = 30_000;
 
 interface OpenCheckpoints {
   readonly flags: Checkpoints;
   /** Deletes the checkpoints if the verdict shows that the search finished. */
-  ended(verdict: TlcVerdict): Promise<void>;
+  onSearchEnd(verdict: TlcVerdict): Promise<void>;
   release(): Promise<void>;
 }
 
 /**
  * Locks the directory. If `minutes` is undefined, it must already contain a checkpoint to resume.
  */
-export async function openCheckpoints(o: {
+export async function openCheckpoints(options: {
   folder: string;
   minutes: number | undefined;
   key: string;
 }): Promise<OpenCheckpoints> {
-  const { folder, minutes, key } = o;
-  if (minutes !== undefined) await outFolder(folder);
+  const { folder, minutes, key } = options;
+  if (minutes !== undefined) await ensureOutputFolder(folder);
   else await requireFolder(folder);
-  const unlock = await locked(folder);
+  const unlock = await lockFolder(folder);
   try {
-    const recover = await newest(folder, key);
+    const recover = await findLatestCheckpoint(folder, key);
     if (recover === undefined && minutes === undefined) {
       throw new UsageError(
         'no-checkpoint',
@@ -46,16 +46,16 @@ export async function openCheckpoints(o: {
         'Correct --recover, or add --checkpoint MINUTES to begin a search that writes them there.',
       );
     }
-    await writeFile(join(folder, factsName), `${JSON.stringify({ search: key })}\n`);
-    const flags = { folder, minutes: minutes ?? minutesDefault };
+    await writeFile(join(folder, metadataFileName), `${JSON.stringify({ search: key })}\n`);
+    const flags = { folder, minutes: minutes ?? defaultIntervalMinutes };
     return {
       flags: recover === undefined ? flags : { ...flags, recover },
-      async ended(verdict) {
+      async onSearchEnd(verdict) {
         if (verdict !== 'ok' && verdict !== 'violation') return;
-        for (const made of await runFolders(folder)) {
-          await rm(made, { recursive: true, force: true });
+        for (const runFolder of await listRunFolders(folder)) {
+          await rm(runFolder, { recursive: true, force: true });
         }
-        await rm(join(folder, factsName), { force: true });
+        await rm(join(folder, metadataFileName), { force: true });
       },
       release: unlock,
     };
@@ -75,7 +75,7 @@ async function requireFolder(folder: string): Promise<void> {
   );
 }
 
-async function locked(folder: string): Promise<() => Promise<void>> {
+async function lockFolder(folder: string): Promise<() => Promise<void>> {
   try {
     // Imported lazily, because it installs signal handlers that would terminate a server that
     // imports the toolkit.
@@ -96,7 +96,7 @@ async function locked(folder: string): Promise<() => Promise<void>> {
  * Lists the directories of earlier runs, oldest first. TLC names them YY-MM-DD-HH-MM-SS, with
  * milliseconds in 1.8.
  */
-async function runFolders(folder: string): Promise<string[]> {
+async function listRunFolders(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   return entries
     .filter((entry) => entry.isDirectory() && /^\d\d(-\d\d){5}(\.\d+)?$/.test(entry.name))
@@ -105,18 +105,18 @@ async function runFolders(folder: string): Promise<string[]> {
 }
 
 /** Returns the directory of the latest run that wrote a checkpoint. */
-async function newest(folder: string, key: string): Promise<string | undefined> {
-  for (const run of (await runFolders(folder)).reverse()) {
+async function findLatestCheckpoint(folder: string, key: string): Promise<string | undefined> {
+  for (const run of (await listRunFolders(folder)).reverse()) {
     const names = await readdir(run);
     if (!names.some((name) => name.endsWith('.chkpt'))) continue;
-    await refuseOtherSearch(folder, key);
+    await requireSameSearch(folder, key);
     return run;
   }
   return undefined;
 }
 
-async function refuseOtherSearch(folder: string, key: string): Promise<void> {
-  const text = await readFile(join(folder, factsName), 'utf8').catch(() => '{}');
+async function requireSameSearch(folder: string, key: string): Promise<void> {
+  const text = await readFile(join(folder, metadataFileName), 'utf8').catch(() => '{}');
   let search: unknown;
   try {
     ({ search } = JSON.parse(text) as { search?: unknown });

@@ -5,20 +5,20 @@
  * previous state cannot be evaluated.
  *
  * TLC is run again on just the steps of the counterexample. A violation that is not confirmed is
- * reported as `doubtful`, with the reason.
+ * reported as `markDoubtful`, with the reason.
  */
-import { isStackOverflow, isForTlc } from '../engine/refused.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../engine/errors.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import { stateText } from '../graph/graph.ts';
 import type { Trace } from '../graph/traces/simulation.ts';
-import { printed, records } from '../spec/arguments.ts';
+import { printValueFormula, parsePrintedRecords } from '../spec/arguments.ts';
 import { behaviourSpec, type BehaviourSpec } from '../spec/behaviourSpec.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
 import { SpecError } from '../spec/specError.ts';
-import { stateFormula, readStates, position } from '../spec/stepNames.ts';
-import { askTlc, type AskOptions, type Query } from '../spec/tlcQuery.ts';
+import { stateFormula, formatTraceStates, stepIndexVariable } from '../spec/stepNames.ts';
+import { queryTlc, type TlcQueryOptions, type Query } from '../spec/tlcQuery.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
 
@@ -29,55 +29,68 @@ const stepsMax = 1_000;
  * counterexample is rechecked.
  */
 const walkStatesMax = 5_000;
-const lassoAllowance = { timeoutMs: 5_000, memoryMb: 256 };
+const lassoLimits = { timeoutMs: 5_000, memoryMb: 256 };
 
 /** The result of repeating a simulation without its temporal properties. */
-export interface WalksAgain {
+export interface RepeatedSimulation {
   readonly tlc: TlcResult;
   readonly walks: readonly Walk[];
 }
 
-export type ConfirmOptions = AskOptions & {
+export type ConfirmOptions = TlcQueryOptions & {
   /** Skips the confirmation by the engine. */
   readonly isTlcOnly?: boolean;
   /** Set for a simulation: generates the same random behaviours again. */
-  readonly walksAgain?: () => Promise<WalksAgain>;
+  readonly walksAgain?: () => Promise<RepeatedSimulation>;
 };
 
 /** Returns the result unchanged unless it is one of the kinds that TLC gets wrong. */
-export async function confirmCounterexample(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResult> {
+export async function confirmCounterexample(
+  tlc: TlcResult,
+  options: ConfirmOptions,
+): Promise<TlcResult> {
   const { verdict, kind, trace = [], depth } = tlc;
-  const isShown = trace.length > 0 && trace.length <= stepsMax && o.cfg.alias === undefined;
-  if (verdict !== 'violation' || !isShown || o.signal?.aborted) return tlc;
-  const { symmetry, view } = o.cfg;
+  const isCheckable =
+    trace.length > 0 && trace.length <= stepsMax && options.cfg.alias === undefined;
+  if (verdict !== 'violation' || !isCheckable || options.signal?.aborted) return tlc;
+  const { symmetry, view } = options.cfg;
   if (kind === 'liveness') {
-    if (o.walksAgain) return withEvaluatedLasso(await judgedWalks(tlc, o, await o.walksAgain()), o);
-    return withEvaluatedLasso(
-      symmetry === undefined && view === undefined ? tlc : await judged(tlc, o, [tlc]),
-      o,
+    if (options.walksAgain)
+      return confirmLassoWithEngine(
+        await recheckSimulation(tlc, options, await options.walksAgain()),
+        options,
+      );
+    return confirmLassoWithEngine(
+      symmetry === undefined && view === undefined ? tlc : await recheckWalks(tlc, options, [tlc]),
+      options,
     );
   }
-  const isStep = kind === 'invariant' || kind === 'action-property';
-  return isStep && !o.walksAgain && trace.length < depth ? withLastState(tlc, o) : tlc;
+  const isSafetyViolation = kind === 'invariant' || kind === 'action-property';
+  return isSafetyViolation && !options.walksAgain && trace.length < depth
+    ? appendViolatingState(tlc, options)
+    : tlc;
 }
 
 /** TLC 1.7 ignores constant subformulas, as in `FALSE ~> P` (tlaplus/tlaplus#604), so the engine evaluates the lasso too. */
-async function withEvaluatedLasso(
+async function confirmLassoWithEngine(
   tlc: TlcResult,
-  o: ConfirmOptions & SpecSource,
+  options: ConfirmOptions & SpecSource,
 ): Promise<TlcResult> {
   const { kind, lasso, trace = [] } = tlc;
-  if (kind !== 'liveness' || o.isTlcOnly) return tlc;
+  if (kind !== 'liveness' || options.isTlcOnly) return tlc;
   try {
     const { readProperties } = await import('../engine/readProgram.ts');
-    const holds = await readProperties({ ...o, cfgText: formatCfg(o.cfg) }, await loadSyntax(o));
+    const holds = await readProperties(
+      { ...options, cfgText: formatCfg(options.cfg) },
+      await loadSyntax(options),
+    );
     const states = trace.map(({ state }) => state);
     const loopStart = (typeof lasso === 'number' ? lasso : trace.length) - 1;
-    if (lasso === undefined || !within(budgetOf(lassoAllowance), () => holds(states, loopStart)))
+    if (lasso === undefined || !within(budgetOf(lassoLimits), () => holds(states, loopStart)))
       return tlc;
   } catch (error) {
     if (
-      isForTlc(error) ||
+      shouldFallBackToTlc(error) ||
       isStackOverflow(error) ||
       error instanceof SpecError ||
       error instanceof ValueError
@@ -94,43 +107,47 @@ async function withEvaluatedLasso(
  * Rechecks all behaviours of a simulation. They had to be generated again, because TLC stops at the
  * first violation that it reports.
  */
-async function judgedWalks(
+async function recheckSimulation(
   tlc: TlcResult,
-  o: ConfirmOptions,
-  again: WalksAgain,
+  options: ConfirmOptions,
+  repeated: RepeatedSimulation,
 ): Promise<TlcResult> {
-  if (again.tlc.verdict !== 'ok') return again.tlc;
-  const states = again.walks.reduce((sum, { trace = [] }) => sum + trace.length, 0);
-  if (states === 0 || states > walkStatesMax) return judged(tlc, o, [tlc]);
-  const found = await judged(tlc, o, again.walks);
+  if (repeated.tlc.verdict !== 'ok') return repeated.tlc;
+  const states = repeated.walks.reduce((sum, { trace = [] }) => sum + trace.length, 0);
+  if (states === 0 || states > walkStatesMax) return recheckWalks(tlc, options, [tlc]);
+  const found = await recheckWalks(tlc, options, repeated.walks);
   if (found.kind !== 'doubtful') return found;
   const warning =
     'TLC reported a violated temporal property in its simulation, but all properties hold when it rechecks the same behaviours';
-  return { ...again.tlc, warnings: [...again.tlc.warnings, warning] };
+  return { ...repeated.tlc, warnings: [...repeated.tlc.warnings, warning] };
 }
 
 /**
  * Has TLC check the given walks again without merging states, so that any counterexample it then
  * finds is real.
  */
-async function judged(
+async function recheckWalks(
   tlc: TlcResult,
-  o: ConfirmOptions,
+  options: ConfirmOptions,
   walks: readonly Walk[],
 ): Promise<TlcResult> {
-  const spec = await specOf(o);
-  const behaviours = spec && behavioursAlong(walks, spec);
+  const spec = await loadBehaviourSpec(options);
+  const behaviours = spec && buildWalkQuery(walks, spec);
   if (behaviours === undefined) return tlc;
-  const asked = { specification: 'BisimSpec' };
-  const { properties } = o.cfg;
-  const found = await askTlc(behaviours, { ...asked, properties }, o);
+  const sections = { specification: 'BisimSpec' };
+  const { properties } = options.cfg;
+  const found = await queryTlc(behaviours, { ...sections, properties }, options);
   if (found.verdict === 'ok') {
-    return doubtful(tlc, o, 'the behaviour it shows fulfils all properties of the cfg');
+    return markDoubtful(tlc, options, 'the behaviour it shows fulfils all properties of the cfg');
   }
   if (found.verdict !== 'violation') return tlc;
-  const own = await askTlc(behaviours, { ...asked, properties: ['BisimOwn'] }, o);
-  if (own.verdict === 'violation') {
-    return doubtful(tlc, o, 'the behaviour it shows takes steps that the spec does not allow');
+  const stepCheck = await queryTlc(behaviours, { ...sections, properties: ['BisimOwn'] }, options);
+  if (stepCheck.verdict === 'violation') {
+    return markDoubtful(
+      tlc,
+      options,
+      'the behaviour it shows takes steps that the spec does not allow',
+    );
   }
   const { kind = 'liveness', trace = [], lasso } = found;
   const variables = Object.keys(tlc.trace?.[0]?.state ?? {});
@@ -141,25 +158,32 @@ async function judged(
   return { ...rest, kind, trace: steps, ...(lasso === undefined ? {} : { lasso }) };
 }
 
-function doubtful(tlc: TlcResult, { cfg, walksAgain }: ConfirmOptions, why: string): TlcResult {
-  const by = [
+function markDoubtful(
+  tlc: TlcResult,
+  { cfg, walksAgain }: ConfirmOptions,
+  reason: string,
+): TlcResult {
+  const conditions = [
     ...(walksAgain ? ['in simulations'] : []),
     ...(cfg.symmetry === undefined ? [] : ['under SYMMETRY']),
     ...(cfg.view === undefined ? [] : ['under a VIEW']),
   ].join(' and ');
-  const message = `TLC says that a temporal property is violated, but ${why}. Its verdicts on liveness ${by} are not reliable: search all states, without SYMMETRY and VIEW.`;
+  const message = `TLC says that a temporal property is violated, but ${reason}. Its verdicts on liveness ${conditions} are not reliable: search all states, without SYMMETRY and VIEW.`;
   return { ...tlc, verdict: 'unknown', kind: 'doubtful', message };
 }
 
 /** Appends the state that violates the property, if TLC omitted it from the trace. */
-async function withLastState(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResult> {
+async function appendViolatingState(tlc: TlcResult, options: ConfirmOptions): Promise<TlcResult> {
   const { property, kind, trace = [], message = '' } = tlc;
-  const behaviour = behavioursAlong([{ trace }]);
+  const behaviour = buildWalkQuery([{ trace }]);
   if (behaviour === undefined || property === undefined) return tlc;
   const names = kind === 'invariant' ? { invariants: [property] } : { properties: [property] };
-  const shown = await askTlc(behaviour, { specification: 'BisimSpec', ...names }, o);
-  if (shown.verdict !== 'ok') return tlc;
-  const last = kind === 'invariant' ? await stateAfter(trace.at(-1)!, property, o) : undefined;
+  const recheck = await queryTlc(behaviour, { specification: 'BisimSpec', ...names }, options);
+  if (recheck.verdict !== 'ok') return tlc;
+  const last =
+    kind === 'invariant'
+      ? await findViolatingSuccessor(trace.at(-1)!, property, options)
+      : undefined;
   if (last !== undefined) return { ...tlc, trace: [...trace, last] };
   const missing =
     'TLC does not show the last state, in which it is false: another step from the state before it cannot be evaluated.';
@@ -170,22 +194,22 @@ async function withLastState(tlc: TlcResult, o: ConfirmOptions): Promise<TlcResu
  * Finds the successor that violates the invariant, by having TLC print the state as it evaluates
  * the invariant.
  */
-async function stateAfter(
+async function findViolatingSuccessor(
   { state }: TlcTraceStep,
   invariant: string,
-  o: ConfirmOptions,
+  options: ConfirmOptions,
 ): Promise<TlcTraceStep | undefined> {
   const variables = Object.keys(state);
-  const rows = readStates([{ state }], variables);
-  const spec = await specOf(o);
+  const rows = formatTraceStates([{ state }], variables);
+  const spec = await loadBehaviourSpec(options);
   if (rows === undefined || spec === undefined) return undefined;
   const definitions = [
     `BisimInit == ${stateFormula(variables, rows.states[0]!)}`,
-    `BisimSeen == ${invariant} \\/ (${variables.map(printed).join(' /\\ ')} /\\ FALSE)`,
+    `BisimSeen == ${invariant} \\/ (${variables.map(printValueFormula).join(' /\\ ')} /\\ FALSE)`,
   ];
-  const asked = { init: 'BisimInit', next: spec.next.name, invariants: ['BisimSeen'] };
-  const { prints } = await askTlc({ definitions, models: rows.models }, asked, o);
-  const values = records(['"@bisim last"', ...prints])[0]?.values ?? [];
+  const sections = { init: 'BisimInit', next: spec.next.name, invariants: ['BisimSeen'] };
+  const { prints } = await queryTlc({ definitions, models: rows.models }, sections, options);
+  const values = parsePrintedRecords(['"@bisim last"', ...prints])[0]?.values ?? [];
   if (values.length < variables.length) return undefined;
   return { state: Object.fromEntries(variables.map((name, at) => [name, values[at] ?? ''])) };
 }
@@ -194,17 +218,23 @@ async function stateAfter(
  * Returns the Init, Next and fairness that the cfg selects, or undefined if the spec has an unusual
  * form.
  */
-export async function specOf(o: ConfirmOptions): Promise<BehaviourSpec | undefined> {
+export async function loadBehaviourSpec(
+  options: ConfirmOptions,
+): Promise<BehaviourSpec | undefined> {
   try {
-    const syntax = await loadSyntax(o);
-    return behaviourSpec(syntax, await readSources({ ...o, names: syntax.modules }), o.cfg);
+    const syntax = await loadSyntax(options);
+    return behaviourSpec(
+      syntax,
+      await readSources({ ...options, names: syntax.modules }),
+      options.cfg,
+    );
   } catch (error) {
     if (error instanceof SpecError) return undefined;
     throw error;
   }
 }
 
-export function walkOf(trace: Trace): Walk {
+export function traceToWalk(trace: Trace): Walk {
   return {
     trace: Array.from({ length: trace.length }, (_, i) => ({ state: stateText(trace, i) })),
   };
@@ -218,35 +248,35 @@ export type Walk = Pick<TlcResult, 'trace' | 'lasso'>;
  * walks. `BisimOwn` holds if the original spec allows those steps. Returns undefined if a state
  * cannot be parsed.
  */
-export function behavioursAlong(
+export function buildWalkQuery(
   walks: readonly Walk[],
   { init, next, fairness }: Partial<BehaviourSpec> = {},
 ): Query | undefined {
   const variables = Object.keys(walks[0]?.trace?.[0]?.state ?? {});
-  const graph = new Steps(variables);
-  const isRead = walks.every((walk) => graph.add(walk));
-  if (!isRead || variables.length === 0) return undefined;
+  const graph = new WalkGraph(variables);
+  const isParsed = walks.every((walk) => graph.add(walk));
+  if (!isParsed || variables.length === 0) return undefined;
   const state = (prime: string, at: string): string =>
     variables.map((name, i) => `${name}${prime} = BisimStates[${at}][${i + 1}]`).join(' /\\ ');
-  const own = `<<${variables.join(', ')}>>`;
+  const variableTuple = `<<${variables.join(', ')}>>`;
   const definitions = [
-    `VARIABLE ${position}`,
+    `VARIABLE ${stepIndexVariable}`,
     `BisimStates == <<${graph.rows.join(',\n  ')}>>`,
-    `BisimAfter == <<${graph.after.map((set) => `{${[...set].join(', ')}}`).join(', ')}>>`,
-    `BisimInit == ${position} \\in {${[...graph.initial].join(', ')}} /\\ ${state('', position)}`,
-    `BisimNext == \\E to \\in BisimAfter[${position}] : ${position}' = to /\\ ${state("'", 'to')}`,
+    `BisimAfter == <<${graph.successors.map((set) => `{${[...set].join(', ')}}`).join(', ')}>>`,
+    `BisimInit == ${stepIndexVariable} \\in {${[...graph.initial].join(', ')}} /\\ ${state('', stepIndexVariable)}`,
+    `BisimNext == \\E to \\in BisimAfter[${stepIndexVariable}] : ${stepIndexVariable}' = to /\\ ${state("'", 'to')}`,
     ...(fairness ?? []).map((text, k) => `BisimFair${k} == ${text}`),
-    `BisimSpec == BisimInit /\\ [][BisimNext]_<<${[position, ...variables].join(', ')}>>`,
+    `BisimSpec == BisimInit /\\ [][BisimNext]_<<${[stepIndexVariable, ...variables].join(', ')}>>`,
     ...(fairness ?? []).map((_, k) => `  /\\ BisimFair${k}`),
-    ...(next === undefined ? [] : [`BisimOwn == ${init} /\\ [][${next.name}]_${own}`]),
+    ...(next === undefined ? [] : [`BisimOwn == ${init} /\\ [][${next.name}]_${variableTuple}`]),
   ];
   return { definitions, models: graph.models };
 }
 
 /** The graph of the walks' states, which are numbered from 1 as in TLA+. */
-class Steps {
+class WalkGraph {
   readonly rows: string[] = [];
-  readonly after: Set<number>[] = [];
+  readonly successors: Set<number>[] = [];
   readonly initial = new Set<number>();
   readonly models = new Set<string>();
   private readonly numbers = new Map<string, number>();
@@ -255,21 +285,21 @@ class Steps {
 
   /** Adds a walk. Returns false if one of its states cannot be parsed. */
   add({ trace = [], lasso }: Walk): boolean {
-    const read = readStates(trace, this.variables);
-    if (read === undefined) return false;
-    for (const name of read.models) this.models.add(name);
-    const walk = read.states.map((values) => this.numberOf(`<<${values.join(', ')}>>`));
+    const parsed = formatTraceStates(trace, this.variables);
+    if (parsed === undefined) return false;
+    for (const name of parsed.models) this.models.add(name);
+    const walk = parsed.states.map((values) => this.intern(`<<${values.join(', ')}>>`));
     if (walk[0] !== undefined) this.initial.add(walk[0]);
     if (typeof lasso === 'number') walk.push(walk[lasso - 1]!);
-    for (const [at, to] of walk.slice(1).entries()) this.after[walk[at]! - 1]!.add(to);
+    for (const [at, to] of walk.slice(1).entries()) this.successors[walk[at]! - 1]!.add(to);
     return true;
   }
 
-  private numberOf(row: string): number {
+  private intern(row: string): number {
     const known = this.numbers.get(row);
     if (known !== undefined) return known;
     const number = this.rows.push(row);
-    this.after.push(new Set());
+    this.successors.push(new Set());
     this.numbers.set(row, number);
     return number;
   }

@@ -2,30 +2,30 @@
 // violations, and they share no evaluation code, so a disagreement between them is never reported
 // as ok.
 
-import { exploreInTurns, type Explored } from '../engine/explore.ts';
+import { exploreYielding, type EngineSearchResult } from '../engine/explore.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
-import { statesOf } from '../engine/parting.ts';
+import { graphStateReader } from '../engine/divergence.ts';
 import {
   AssertFailed,
   isStackOverflow,
-  isForTlc,
+  shouldFallBackToTlc,
   LimitReached,
   EvaluationError,
-} from '../engine/refused.ts';
+} from '../engine/errors.ts';
 import type { StateTable } from '../engine/stateTable.ts';
 import type { StateGraph } from '../graph/graph.ts';
-import { grouped } from '../report/columns.ts';
+import { formatInteger } from '../report/columns.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
 import { parseCfg, formatCfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
-import { askTlc, type AskOptions } from '../spec/tlcQuery.ts';
+import { queryTlc, type TlcQueryOptions } from '../spec/tlcQuery.ts';
 import { cfgText } from '../tlc/cfgText.ts';
-import type { TlcReading, TlcResult } from '../tlc/result.ts';
+import type { TlcOutput, TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { CheckContext } from './checkModel.ts';
-import { specOf, behavioursAlong } from './counterexample.ts';
-import { type TlcAsked, partingText } from './divergence.ts';
-import { foundOf, type Found } from './safety.ts';
+import { loadBehaviourSpec, buildWalkQuery } from './counterexample.ts';
+import { type TlcRequest, describeDivergence } from './divergence.ts';
+import { toSafetyFinding, type SafetyFinding } from './safety.ts';
 import { withTlcInputs } from './tlcInputs.ts';
 
 export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 'workers'> & {
@@ -34,7 +34,7 @@ export type SafeResult = Pick<TlcResult, 'distinct' | 'generated' | 'seconds' | 
 };
 
 /** The fields that replace TLC's verdict when the engine disagrees. */
-export type Disagreement = Pick<TlcReading, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
+export type Disagreement = Pick<TlcOutput, 'verdict' | 'kind' | 'property' | 'message' | 'trace'>;
 
 export interface CrossCheckResult {
   readonly opinion: SecondOpinion;
@@ -44,25 +44,25 @@ export interface CrossCheckResult {
 export interface EngineResult {
   readonly opinion: SecondOpinion;
   /** Present if the engine's search ran to its end. */
-  readonly explored?: Explored;
+  readonly explored?: EngineSearchResult;
 }
 
 /** The engine's default time budget, as a fraction of TLC's time. */
-const budgetShare = 0.2;
+const budgetFraction = 0.2;
 /**
  * A model with at most this many steps takes milliseconds. It gets a generous minimum budget, so
  * that its result does not depend on the machine's load.
  */
-const smallSteps = 10_000;
-const smallBudgetMs = 5_000;
+const smallModelStepsMax = 10_000;
+const smallModelBudgetMs = 5_000;
 
 function defaultBudgetMs({ seconds, generated, workers }: SafeResult): number {
-  const share = seconds * 1_000 * budgetShare * (typeof workers === 'number' ? workers : 1);
-  return generated <= smallSteps ? Math.max(share, smallBudgetMs) : share;
+  const budgetMs = seconds * 1_000 * budgetFraction * (typeof workers === 'number' ? workers : 1);
+  return generated <= smallModelStepsMax ? Math.max(budgetMs, smallModelBudgetMs) : budgetMs;
 }
 
 const isUnsupported = (error: unknown): error is Error =>
-  isForTlc(error) ||
+  shouldFallBackToTlc(error) ||
   isStackOverflow(error) ||
   error instanceof SpecError ||
   error instanceof ValueError;
@@ -73,52 +73,53 @@ const isUnsupported = (error: unknown): error is Error =>
  */
 export async function compareWithTlc(
   tlcDistinct: number,
-  asked: TlcAsked,
+  request: TlcRequest,
   graph?: StateGraph,
 ): Promise<EngineResult> {
   let distinct = 0;
   let mergesStates = false;
-  const otherCount = (found: string): SecondOpinion => {
-    const reason = `the engine finds ${found} distinct states, TLC ${grouped(tlcDistinct)}`;
+  const countMismatch = (found: string): SecondOpinion => {
+    const reason = `the engine finds ${found} distinct states, TLC ${formatInteger(tlcDistinct)}`;
     return { status: 'disagreed', distinct, reason };
   };
   try {
-    const text = cfgText(asked.cfg);
+    const text = cfgText(request.cfg);
     const { checkDeadlock = true, view, symmetry } = parseCfg(text);
     // Under VIEW or SYMMETRY, the count may depend on which of the equivalent states is found
     // first.
     mergesStates = (view ?? symmetry) !== undefined;
-    const program = await loadProgram({ ...asked, cfgText: text });
+    const program = await loadProgram({ ...request, cfgText: text });
     const onProgress = (count: number): void => void (distinct = count);
     let missing = 0;
     const onComplete = (states: StateTable): void => {
       if (graph === undefined) return;
-      const stateOf = statesOf(program, graph);
+      const stateOf = graphStateReader(program, graph);
       for (let node = 0; node < graph.nodeCount; node++)
         if (states.add(stateOf(node)) >= 0) missing++;
     };
-    const explored = await exploreInTurns(program, {
-      ...asked,
+    const explored = await exploreYielding(program, {
+      ...request,
       checkDeadlock,
       onProgress,
       onComplete,
     });
     distinct = explored.distinct;
     if (explored.verdict !== 'ok') {
-      const what = explored.property === undefined ? 'a deadlock' : `${explored.property} violated`;
+      const finding =
+        explored.property === undefined ? 'a deadlock' : `${explored.property} violated`;
       return {
         opinion: {
           status: 'disagreed',
           distinct,
-          reason: `the engine finds ${what}, TLC no error`,
+          reason: `the engine finds ${finding}, TLC no error`,
         },
         explored,
       };
     }
     if (!mergesStates && distinct !== tlcDistinct)
-      return { opinion: otherCount(grouped(distinct)), explored };
+      return { opinion: countMismatch(formatInteger(distinct)), explored };
     if (missing > 0) {
-      const reason = `the engine does not reach ${grouped(missing)} of TLC's states`;
+      const reason = `the engine does not reach ${formatInteger(missing)} of TLC's states`;
       return { opinion: { status: 'disagreed', distinct, reason }, explored };
     }
     return {
@@ -126,10 +127,10 @@ export async function compareWithTlc(
       explored,
     };
   } catch (error) {
-    asked.signal.throwIfAborted();
+    request.signal.throwIfAborted();
     if (!isUnsupported(error)) throw error;
     if (!mergesStates && distinct > tlcDistinct)
-      return { opinion: otherCount(`at least ${grouped(distinct)}`) };
+      return { opinion: countMismatch(`at least ${formatInteger(distinct)}`) };
     if (error instanceof LimitReached) return { opinion: { status: 'partial', distinct } };
     if (!(error instanceof EvaluationError))
       return { opinion: { status: 'unavailable', distinct, reason: error.message } };
@@ -142,13 +143,13 @@ export async function compareWithTlc(
 
 export async function secondOpinion(
   tlc: SafeResult,
-  asked: TlcAsked,
+  request: TlcRequest,
   budgetMs: number = defaultBudgetMs(tlc),
 ): Promise<CrossCheckResult> {
-  const result = await compareWithTlc(tlc.distinct, { ...asked, timeoutMs: budgetMs }, tlc.graph);
+  const result = await compareWithTlc(tlc.distinct, { ...request, timeoutMs: budgetMs }, tlc.graph);
   const { opinion } = result;
   if (opinion.status !== 'disagreed') return { opinion };
-  return { opinion, disagreement: await explainDisagreement(result, tlc, asked) };
+  return { opinion, disagreement: await explainDisagreement(result, tlc, request) };
 }
 
 /** Cross-checks TLC's pass. The engine reads the same copy of the spec as TLC did. */
@@ -156,66 +157,69 @@ export function crossCheck(
   tlc: SafeResult,
   { options, model, jar }: CheckContext,
 ): Promise<CrossCheckResult> {
-  return withTlcInputs(options, { cfgText: model.cfgText, jar }, (o) => {
-    const { timeoutMs, memoryMb, signal = new AbortController().signal } = o;
+  return withTlcInputs(options, { cfgText: model.cfgText, jar }, (tlcOptions) => {
+    const { timeoutMs, memoryMb, signal = new AbortController().signal } = tlcOptions;
     const limits = { timeoutMs, memoryMb, signal };
-    const asked = {
-      ...o.files,
+    const request = {
+      ...tlcOptions.files,
       ...limits,
       cfg: `${model.cfgText}\n`,
-      ...(o.jar && { jar: o.jar }),
+      ...(tlcOptions.jar && { jar: tlcOptions.jar }),
     };
-    return secondOpinion(tlc, asked, o.engineTimeoutMs);
+    return secondOpinion(tlc, request, tlcOptions.engineTimeoutMs);
   });
 }
 
 // The time limit for locating the cause of a disagreement.
 
-const explainingMsMax = 120_000;
+const explanationTimeoutMs = 120_000;
 
 /** Whether TLC accepts every step of the counterexample, and finds the property false on it. */
-export async function isConfirmed(
-  { kind, property, trace = [] }: Found,
-  o: AskOptions,
+export async function isConfirmedByTlc(
+  { kind, property, trace = [] }: SafetyFinding,
+  options: TlcQueryOptions,
 ): Promise<boolean> {
   if (property === undefined || kind === 'assume') return false;
-  const spec = await specOf(o);
-  const behaviour = spec && behavioursAlong([{ trace }], { ...spec, fairness: [] });
+  const spec = await loadBehaviourSpec(options);
+  const behaviour = spec && buildWalkQuery([{ trace }], { ...spec, fairness: [] });
   if (behaviour === undefined) return false;
   const specification = 'BisimSpec';
-  const steps = await askTlc(behaviour, { specification, properties: ['BisimOwn'] }, o);
-  if (steps.verdict !== 'ok') return false;
-  const claim = o.cfg.invariants.includes(property)
+  const stepCheck = await queryTlc(behaviour, { specification, properties: ['BisimOwn'] }, options);
+  if (stepCheck.verdict !== 'ok') return false;
+  const propertySection = options.cfg.invariants.includes(property)
     ? { invariants: [property] }
     : { properties: [property] };
-  const judged = await askTlc(behaviour, { specification, ...claim }, o);
-  return judged.kind === 'invariant' || judged.kind === 'action-property';
+  const propertyCheck = await queryTlc(behaviour, { specification, ...propertySection }, options);
+  return propertyCheck.kind === 'invariant' || propertyCheck.kind === 'action-property';
 }
 
 /** A disagreement is a violation if TLC confirms the engine's counterexample, else inconclusive. */
 async function explainDisagreement(
   { opinion, explored }: EngineResult,
   { distinct }: SafeResult,
-  asked: TlcAsked,
+  request: TlcRequest,
 ): Promise<Disagreement> {
-  const text = cfgText(asked.cfg);
+  const text = cfgText(request.cfg);
   const cfg = parseCfg(text);
-  const program = await loadProgram({ ...asked, cfgText: text, isOracle: true });
+  const program = await loadProgram({ ...request, cfgText: text, isOracle: true });
   const search = { program, explored: explored ?? { trace: [] } };
-  const where = await partingText(
+  const divergenceText = await describeDivergence(
     () => search,
     { verdict: 'ok', distinct },
     {
-      ...asked,
+      ...request,
       cfg: formatCfg({ ...cfg, properties: [] }),
-      timeoutMs: Math.min(asked.timeoutMs, explainingMsMax),
+      timeoutMs: Math.min(request.timeoutMs, explanationTimeoutMs),
     },
   );
-  const message = `The two evaluators disagree: ${opinion.reason}.\n${where}`;
-  const found = explored && foundOf(program, explored);
-  const shown = { ...(found?.property && { property: found.property }), trace: found?.trace ?? [] };
-  if (found?.kind === undefined || !(await isConfirmed(found, { ...asked, cfg })))
-    return { ...shown, verdict: 'unknown', kind: 'disagreement', message };
-  const confirmed = `${message}\nGiven this trace, TLC confirms the violation that its search missed.`;
-  return { ...shown, verdict: 'violation', kind: found.kind, message: confirmed };
+  const message = `The two evaluators disagree: ${opinion.reason}.\n${divergenceText}`;
+  const found = explored && toSafetyFinding(program, explored);
+  const evidence = {
+    ...(found?.property && { property: found.property }),
+    trace: found?.trace ?? [],
+  };
+  if (found?.kind === undefined || !(await isConfirmedByTlc(found, { ...request, cfg })))
+    return { ...evidence, verdict: 'unknown', kind: 'disagreement', message };
+  const confirmedMessage = `${message}\nGiven this trace, TLC confirms the violation that its search missed.`;
+  return { ...evidence, verdict: 'violation', kind: found.kind, message: confirmedMessage };
 }

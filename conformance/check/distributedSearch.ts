@@ -8,9 +8,9 @@ import { behaviourSpec } from '../spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readSources } from '../spec/sourceText.ts';
-import { readStates, stateFormula } from '../spec/stepNames.ts';
-import { askTlc } from '../spec/tlcQuery.ts';
-import { runDistributed, type Distribution } from '../tlc/distributed.ts';
+import { formatTraceStates, stateFormula } from '../spec/stepNames.ts';
+import { queryTlc } from '../spec/tlcQuery.ts';
+import { runDistributed, type DistributionOptions } from '../tlc/distributed.ts';
 import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
 
@@ -18,33 +18,35 @@ import { runTlc, type TlcOptions } from '../tlc/run.ts';
  * The local search for a full counterexample may take as long as the distributed search did, and at
  * least this long.
  */
-const wholeMsMin = 60_000;
+const fullTraceTimeoutMsMin = 60_000;
 
-export function distributedSearch(d: Distribution): (o: TlcOptions) => Promise<TlcResult> {
-  return async (o) => {
-    const { onProgress: _p, ...quiet } = o;
-    const first = await runTlc({
-      ...quiet,
+export function distributedSearch(
+  distribution: DistributionOptions,
+): (options: TlcOptions) => Promise<TlcResult> {
+  return async (options) => {
+    const { onProgress: _p, ...quietOptions } = options;
+    const precheck = await runTlc({
+      ...quietOptions,
       workers: 1,
       coverage: false,
       tiny: true,
       mode: { simulate: { num: 1, depth: 1, seed: 1 } },
     });
-    if (first.verdict !== 'ok') return first;
-    const cfg = parseCfg(o.cfg);
-    refuseProperties(cfg);
-    const deadlock = o.deadlock ?? cfg.checkDeadlock ?? true;
-    const found = await runDistributed({ ...o, deadlock }, d);
+    if (precheck.verdict !== 'ok') return precheck;
+    const cfg = parseCfg(options.cfg);
+    rejectProperties(cfg);
+    const deadlock = options.deadlock ?? cfg.checkDeadlock ?? true;
+    const found = await runDistributed({ ...options, deadlock }, distribution);
     if (found.verdict !== 'violation') return found;
-    const wholeMsMax = Math.max(wholeMsMin, found.seconds * 1000);
-    d.onNews?.(
-      `found a violation; searching for its full trace, ${Math.round(wholeMsMax / 1000)} s at most`,
+    const fullTraceTimeoutMs = Math.max(fullTraceTimeoutMsMin, found.seconds * 1000);
+    distribution.onStatus?.(
+      `found a violation; searching for its full trace, ${Math.round(fullTraceTimeoutMs / 1000)} s at most`,
     );
-    return retrace(found, cfg, { ...quiet, deadlock, wholeMsMax });
+    return reconstructCounterexample(found, cfg, { ...quietOptions, deadlock, fullTraceTimeoutMs });
   };
 }
 
-function refuseProperties({ properties }: Cfg): void {
+function rejectProperties({ properties }: Cfg): void {
   if (properties.length === 0) return;
   throw new UsageError(
     'distributed-properties',
@@ -54,70 +56,88 @@ function refuseProperties({ properties }: Cfg): void {
 }
 
 /** The time limit for rechecking the last few states, which is reached only if TLC hangs. */
-const endMsMax = 600_000;
+const suffixTimeoutMs = 600_000;
 
 /**
  * Reconstructs a counterexample. The server reports only its last two states, and not the violated
  * property. The model is therefore searched again locally, within a time limit. If that finds
  * nothing, TLC rechecks just the reported states to identify the property.
  */
-export async function retrace(
+export async function reconstructCounterexample(
   found: TlcResult,
   cfg: Cfg,
-  o: TlcOptions & { readonly wholeMsMax: number },
+  options: TlcOptions & { readonly fullTraceTimeoutMs: number },
 ): Promise<TlcResult> {
-  const { wholeMsMax, ...search } = o;
-  const here = { ...search, workers: 1, coverage: false };
-  const whole = await runTlc({ ...here, timeoutMs: wholeMsMax });
-  if (whole.verdict === 'violation') return merged(found, whole, '');
+  const { fullTraceTimeoutMs, ...search } = options;
+  const localOptions = { ...search, workers: 1, coverage: false };
+  const fullSearch = await runTlc({ ...localOptions, timeoutMs: fullTraceTimeoutMs });
+  if (fullSearch.verdict === 'violation') return mergeCounterexample(found, fullSearch, '');
   const variables = Object.keys(found.trace?.[0]?.state ?? {});
-  const { states = [], models = [] } = readStates(found.trace ?? [], variables) ?? {};
-  if (states[0] === undefined || o.signal?.aborted) return without(found);
+  const { states = [], models = [] } = formatTraceStates(found.trace ?? [], variables) ?? {};
+  if (states[0] === undefined || options.signal?.aborted) return markTruncated(found);
   const definitions = [
     `BisimInit == ${stateFormula(variables, states[0])}`,
     `BisimFollow ==\n     ${states.map((state) => stateFormula(variables, state, "'")).join('\n  \\/ ')}`,
   ];
   const { specification: _s, ...rest } = cfg;
   const actionConstraints = [...cfg.actionConstraints, 'BisimFollow'];
-  const sections = { ...rest, init: 'BisimInit', next: await nextOf(cfg, o), actionConstraints };
-  const limits = { timeoutMs: endMsMax, memoryMb: o.memoryMb, deadlock: o.deadlock ?? true };
-  const end = await askTlc({ definitions, models }, sections, { ...o, cfg }, limits);
-  if (end.verdict !== 'violation') return without(found);
-  return merged(found, { ...end, trace: headless(end.trace) }, lost);
+  const sections = {
+    ...rest,
+    init: 'BisimInit',
+    next: await findNextName(cfg, options),
+    actionConstraints,
+  };
+  const limits = {
+    timeoutMs: suffixTimeoutMs,
+    memoryMb: options.memoryMb,
+    deadlock: options.deadlock ?? true,
+  };
+  const suffixCheck = await queryTlc(
+    { definitions, models },
+    sections,
+    { ...options, cfg },
+    limits,
+  );
+  if (suffixCheck.verdict !== 'violation') return markTruncated(found);
+  return mergeCounterexample(
+    found,
+    { ...suffixCheck, trace: labelTruncatedStart(suffixCheck.trace) },
+    truncatedTraceNote,
+  );
 }
 
 /**
  * Relabels the first step of a truncated trace, so that it is not mistaken for an initial state.
  */
-function headless(trace: TlcResult['trace']): readonly TlcTraceStep[] {
-  const [first, ...rest] = trace ?? [];
-  return first === undefined
+function labelTruncatedStart(trace: TlcResult['trace']): readonly TlcTraceStep[] {
+  const [firstStep, ...rest] = trace ?? [];
+  return firstStep === undefined
     ? []
-    : [{ ...first, action: '(the steps before are not known)' }, ...rest];
+    : [{ ...firstStep, action: '(the steps before are not known)' }, ...rest];
 }
 
-const lost =
+const truncatedTraceNote =
   'TLC’s server reports only the end of a behaviour; omit --distributed for the full trace.';
 
-function without(found: TlcResult): TlcResult {
-  const message = `${found.message ?? ''} ${lost}`.trim();
-  return { ...found, message, trace: headless(found.trace) };
+function markTruncated(found: TlcResult): TlcResult {
+  const message = `${found.message ?? ''} ${truncatedTraceNote}`.trim();
+  return { ...found, message, trace: labelTruncatedStart(found.trace) };
 }
 
-function merged(found: TlcResult, again: TlcResult, remark: string): TlcResult {
-  const { verdict, kind, property, message = '', location, trace, lasso } = again;
+function mergeCounterexample(found: TlcResult, rerun: TlcResult, remark: string): TlcResult {
+  const { verdict, kind, property, message = '', location, trace, lasso } = rerun;
   const parts = { kind, property, location, trace, lasso };
-  const given = Object.entries(parts).filter(([, value]) => value !== undefined);
-  const part = Object.fromEntries(given) as Partial<TlcResult>;
-  return { ...found, verdict, ...part, message: `${message} ${remark}`.trim() };
+  const definedEntries = Object.entries(parts).filter(([, value]) => value !== undefined);
+  const definedFields = Object.fromEntries(definedEntries) as Partial<TlcResult>;
+  return { ...found, verdict, ...definedFields, message: `${message} ${remark}`.trim() };
 }
 
 /**
  * Returns the name of the next-state relation, extracting it from the SPECIFICATION if necessary.
  */
-async function nextOf(cfg: Cfg, o: TlcOptions): Promise<string> {
+async function findNextName(cfg: Cfg, options: TlcOptions): Promise<string> {
   if (cfg.next !== undefined) return cfg.next;
-  const syntax = await loadSyntax(o);
-  const text = await readSources({ ...o, names: syntax.modules });
+  const syntax = await loadSyntax(options);
+  const text = await readSources({ ...options, names: syntax.modules });
   return behaviourSpec(syntax, text, cfg).next.name;
 }

@@ -3,19 +3,19 @@
 // expression, the message gives the reason.
 
 import { falseAssumption, type Program } from '../engine/program.ts';
-import type { Explored } from '../engine/explore.ts';
+import type { EngineSearchResult } from '../engine/explore.ts';
 import {
-  partingAlong,
-  partingAtEnd,
-  partingIn,
+  divergenceAlongTrace,
+  divergenceAtTraceEnd,
+  divergenceInGraph,
   type Counterexample,
-  type Parting,
-} from '../engine/parting.ts';
-import { isForTlc } from '../engine/refused.ts';
+  type Divergence,
+} from '../engine/divergence.ts';
+import { shouldFallBackToTlc } from '../engine/errors.ts';
 import { textOf } from '../engine/tlaValues.ts';
-import { runYielding, type Limits } from '../engine/turns.ts';
+import { runYielding, type Limits } from '../engine/runYielding.ts';
 import { GraphError } from '../graph/graphError.ts';
-import { grouped } from '../report/columns.ts';
+import { formatInteger } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import type { GraphOptions } from '../spec/graphOf.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
@@ -30,96 +30,113 @@ import { searchWithOutput } from './tlcSearch.ts';
 export interface EngineSearch {
   /** Must be compiled with `isOracle`. */
   readonly program: Program;
-  readonly explored: Pick<Explored, 'trace'>;
+  readonly explored: Pick<EngineSearchResult, 'trace'>;
 }
 
-export interface TlcSaid extends Partial<Counterexample> {
+export interface TlcFinding extends Partial<Counterexample> {
   readonly verdict: string;
   readonly distinct: number;
   readonly location?: TlcLocation | null | undefined;
 }
 
 /** The options of the TLC run, which may be repeated to obtain the state graph. */
-export type TlcAsked = GraphOptions & Limits;
+export type TlcRequest = GraphOptions & Limits;
 
 /** Larger graphs take too long to build and compare. */
 const statesMax = 200_000;
 const expressionLengthMax = 100;
 const stateLengthMax = 400;
 
-const cut = (text: string, max: number): string =>
+const truncate = (text: string, max: number): string =>
   text.length > max ? `${text.slice(0, max)}…` : text;
 
-export async function partingText(
-  searched: () => EngineSearch | Promise<EngineSearch>,
-  said: TlcSaid,
-  asked: TlcAsked,
+export async function describeDivergence(
+  getEngineSearch: () => EngineSearch | Promise<EngineSearch>,
+  tlcFinding: TlcFinding,
+  request: TlcRequest,
 ): Promise<string> {
-  const { kind, location, verdict, distinct } = said;
+  const { kind, location, verdict, distinct } = tlcFinding;
   if ((kind === 'assume' || kind === 'assert') && location) {
-    const place = `${location.file}:${location.line}:${location.column}`;
-    return `They diverge at ${place}: TLC finds it false, the engine does not.`;
+    const position = `${location.file}:${location.line}:${location.column}`;
+    return `They diverge at ${position}: TLC finds it false, the engine does not.`;
   }
   try {
-    const engine = await searched();
-    const parting = await partingOf(engine, said, asked);
-    if (parting !== undefined) return await told(parting, engine.program, asked);
+    const engine = await getEngineSearch();
+    const divergence = await findDivergence(engine, tlcFinding, request);
+    if (divergence !== undefined)
+      return await formatDivergence(divergence, engine.program, request);
     return verdict === 'ok' && distinct > statesMax
-      ? `The diverging expression is located only in models of up to ${grouped(statesMax)} states: try smaller constants.`
+      ? `The diverging expression is located only in models of up to ${formatInteger(statesMax)} states: try smaller constants.`
       : "No diverging expression was found: state by state, the engine agrees with TLC's result.";
   } catch (error) {
-    const isOfInput = [SpecError, ValueError, GraphError].some((each) => error instanceof each);
-    if (!isOfInput && !isForTlc(error)) throw error;
+    const isInputError = [SpecError, ValueError, GraphError].some((each) => error instanceof each);
+    if (!isInputError && !shouldFallBackToTlc(error)) throw error;
     return `The search for the diverging expression stopped early: ${(error as Error).message}`;
   }
 }
 
-async function partingOf(
+async function findDivergence(
   { program, explored }: EngineSearch,
-  said: TlcSaid,
-  asked: TlcAsked,
-): Promise<Parting | undefined> {
-  const assumed = await runYielding(falseAssumption(program), asked);
-  if (assumed !== undefined)
-    return { at: assumed, how: 'the engine finds this ASSUME false, TLC does not', states: [] };
-  const { trace = [] } = said;
-  const shown =
-    said.verdict === 'ok'
-      ? await inGraph(program, said, asked)
-      : await runYielding(partingAlong(program, { ...said, trace }), asked);
-  const isSooner = said.verdict === 'ok' || explored.trace.length < trace.length;
+  tlcFinding: TlcFinding,
+  request: TlcRequest,
+): Promise<Divergence | undefined> {
+  const falseAssume = await runYielding(falseAssumption(program), request);
+  if (falseAssume !== undefined)
+    return {
+      at: falseAssume,
+      description: 'the engine finds this ASSUME false, TLC does not',
+      states: [],
+    };
+  const { trace = [] } = tlcFinding;
+  const alongTlcResult =
+    tlcFinding.verdict === 'ok'
+      ? await compareWithTlcGraph(program, tlcFinding, request)
+      : await runYielding(divergenceAlongTrace(program, { ...tlcFinding, trace }), request);
+  const isEngineTraceShorter = tlcFinding.verdict === 'ok' || explored.trace.length < trace.length;
   return (
-    shown ?? (isSooner ? runYielding(partingAtEnd(program, explored.trace), asked) : undefined)
+    alongTlcResult ??
+    (isEngineTraceShorter
+      ? runYielding(divergenceAtTraceEnd(program, explored.trace), request)
+      : undefined)
   );
 }
 
-async function inGraph(
+async function compareWithTlcGraph(
   program: Program,
-  { distinct }: TlcSaid,
-  asked: TlcAsked,
-): Promise<Parting | undefined> {
+  { distinct }: TlcFinding,
+  request: TlcRequest,
+): Promise<Divergence | undefined> {
   const { view, symmetry } = program;
   if (distinct > statesMax || (view ?? symmetry) !== undefined) return undefined;
-  const { graph } = await searchWithOutput({ ...asked, mayStandStill: true });
-  return graph && runYielding(partingIn(program, graph), asked);
+  const { graph } = await searchWithOutput({ ...request, mayStandStill: true });
+  return graph && runYielding(divergenceInGraph(program, graph), request);
 }
 
-async function told(parting: Parting, program: Program, asked: TlcAsked): Promise<string> {
-  const at = parting.at ?? (await initialPredicate(asked));
-  const textAt = await readSources({ ...asked, names: [at.module] });
-  const expression = cut(textAt(at).replace(/\s+/g, ' ').trim(), expressionLengthMax);
-  const words = parting.states.length === 1 ? ['in'] : ['from', 'to'];
-  const states = parting.states.map((state, i) => {
-    const values = program.variables.map((name, place) => `${name} = ${textOf(state[place]!)}`);
-    return `  ${words[i]} ${cut(values.join(', '), stateLengthMax)}`;
+async function formatDivergence(
+  divergence: Divergence,
+  program: Program,
+  request: TlcRequest,
+): Promise<string> {
+  const at = divergence.at ?? (await locateInitialPredicate(request));
+  const textAt = await readSources({ ...request, names: [at.module] });
+  const expression = truncate(textAt(at).replace(/\s+/g, ' ').trim(), expressionLengthMax);
+  const prefixes = divergence.states.length === 1 ? ['in'] : ['from', 'to'];
+  const states = divergence.states.map((state, i) => {
+    const values = program.variables.map(
+      (name, position) => `${name} = ${textOf(state[position]!)}`,
+    );
+    return `  ${prefixes[i]} ${truncate(values.join(', '), stateLengthMax)}`;
   });
-  const place = `${at.module}.tla:${at.line}:${at.column}`;
-  return [`They diverge at ${place}, \`${expression}\`: ${parting.how}.`, ...states].join('\n');
+  const position = `${at.module}.tla:${at.line}:${at.column}`;
+  return [
+    `They diverge at ${position}, \`${expression}\`: ${divergence.description}.`,
+    ...states,
+  ].join('\n');
 }
 
 /** Returns the location of the initial predicate, or of the specification that contains it. */
-async function initialPredicate(asked: TlcAsked): Promise<Span> {
-  const { init, specification } = parseCfg(cfgText(asked.cfg));
-  const syntax = await loadSyntax(asked);
+async function locateInitialPredicate(request: TlcRequest): Promise<Span> {
+  const { init, specification } = parseCfg(cfgText(request.cfg));
+  const syntax = await loadSyntax(request);
   return syntax.named((init ?? specification)!)!.span;
 }

@@ -7,30 +7,35 @@ import { linesOf, WriteDenied } from '../engine/host/dataFiles.ts';
 import type { Host } from '../engine/host/host.ts';
 import { HostedModel } from '../engine/host/hostedModel.ts';
 import { HostedSearch, SearchFailure } from '../engine/host/hostedSearch.ts';
-import { isStackOverflow, isForTlc, LimitReached, UnsupportedError } from '../engine/refused.ts';
-import { runYielding } from '../engine/turns.ts';
-import { grouped } from '../report/columns.ts';
+import {
+  isStackOverflow,
+  shouldFallBackToTlc,
+  LimitReached,
+  UnsupportedError,
+} from '../engine/errors.ts';
+import { runYielding } from '../engine/runYielding.ts';
+import { formatInteger } from '../report/columns.ts';
 import { parseCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
-import { resultWithoutTlc, type TlcReading, type TlcResult } from '../tlc/result.ts';
+import { resultWithoutTlc, type TlcOutput, type TlcResult } from '../tlc/result.ts';
 import { ValueError } from '../value/valueError.ts';
 import type { CheckContext, ModelCheck } from './checkModel.ts';
 import { dataFolders } from './tlcInputs.ts';
 
-type Outcome = Pick<TlcReading, 'verdict'> & Partial<TlcReading>;
+type Outcome = Pick<TlcOutput, 'verdict'> & Partial<TlcOutput>;
 
-const verdicts: Readonly<Record<string, Outcome['verdict']>> = {
+const verdictByFailureKind: Readonly<Record<string, Outcome['verdict']>> = {
   evaluation: 'error',
   config: 'error',
   doubtful: 'unknown',
 };
 
-const progressMs = 1_000;
+const progressIntervalMs = 1_000;
 
-function load(o: ModelCheck, cfgText: string): Promise<HostedModel> {
-  const { files, jar, signal, environment = process.env, allowWrites = false } = o;
+function loadHostedModel(options: ModelCheck, cfgText: string): Promise<HostedModel> {
+  const { files, jar, signal, environment = process.env, allowWrites = false } = options;
   const { checkDeadlock = true } = parseCfg(cfgText);
   return HostedModel.load(
     {
@@ -39,11 +44,11 @@ function load(o: ModelCheck, cfgText: string): Promise<HostedModel> {
       ...(jar && { jar }),
       ...(signal && { signal }),
     },
-    { folders: dataFolders(o), environment, allowWrites, checkDeadlock },
+    { folders: dataFolders(options), environment, allowWrites, checkDeadlock },
   );
 }
 
-function refuseOtherSearches({ mode, run, checkpoints, allowOverrides }: ModelCheck): void {
+function rejectUnsupportedOptions({ mode, run, checkpoints, allowOverrides }: ModelCheck): void {
   if (typeof mode === 'object')
     throw new UnsupportedError('dfid' in mode ? '--dfid' : '--simulate');
   if (run) throw new UnsupportedError('--distributed');
@@ -52,21 +57,25 @@ function refuseOtherSearches({ mode, run, checkpoints, allowOverrides }: ModelCh
 }
 
 function progressReporter({ stats }: Host, { onProgress }: ModelCheck): () => void {
-  let last = performance.now();
+  let lastReportAt = performance.now();
   return () => {
-    if (performance.now() - last < progressMs) return;
-    last = performance.now();
+    if (performance.now() - lastReportAt < progressIntervalMs) return;
+    lastReportAt = performance.now();
     onProgress?.({ ...stats, phase: 'search', depth: stats.diameter });
   };
 }
 
-async function search(model: HostedModel, o: ModelCheck, checkDeadlock: boolean): Promise<Outcome> {
-  const { timeoutMs, memoryMb, signal = new AbortController().signal } = o;
+async function search(
+  model: HostedModel,
+  options: ModelCheck,
+  checkDeadlock: boolean,
+): Promise<Outcome> {
+  const { timeoutMs, memoryMb, signal = new AbortController().signal } = options;
   const program = await model.program();
   try {
     const steps = new HostedSearch(program, model.host).run(
       checkDeadlock,
-      progressReporter(model.host, o),
+      progressReporter(model.host, options),
     );
     await runYielding(steps, { timeoutMs, memoryMb, signal });
   } catch (error) {
@@ -78,7 +87,7 @@ async function search(model: HostedModel, o: ModelCheck, checkDeadlock: boolean)
         ? ` A longest behaviour follows; it ends in state ${trace.length}.`
         : '';
     return {
-      verdict: verdicts[kind] ?? 'violation',
+      verdict: verdictByFailureKind[kind] ?? 'violation',
       kind,
       message: message + longest,
       ...(lasso !== undefined && { lasso }),
@@ -92,8 +101,8 @@ async function search(model: HostedModel, o: ModelCheck, checkDeadlock: boolean)
   return { verdict: 'ok' };
 }
 
-function undecided(error: unknown, o: ModelCheck, reason: string): Outcome {
-  if (o.signal?.aborted)
+function outcomeFromError(error: unknown, options: ModelCheck, reason: string): Outcome {
+  if (options.signal?.aborted)
     return { verdict: 'unknown', kind: 'interrupted', message: 'The search was interrupted.' };
   const { message } = error as Error;
   if (error instanceof SpecError)
@@ -110,16 +119,16 @@ function undecided(error: unknown, o: ModelCheck, reason: string): Outcome {
   return { verdict: 'unknown', kind: message.includes('time') ? 'timeout' : 'memory', message };
 }
 
-function hostNotes({ files, notes, hasExited }: Host, o: ModelCheck): string[] {
-  const shown = (path: string): string => relative(dataFolders(o)[0], path);
+function hostNotes({ files, notes, hasExited }: Host, options: ModelCheck): string[] {
+  const relativePath = (path: string): string => relative(dataFolders(options)[0], path);
   return [
     ...[...files.texts].flatMap(([path, text]) =>
-      text ? [`read ${shown(path)} (lines: ${grouped(linesOf(text).length)})`] : [],
+      text ? [`read ${relativePath(path)} (lines: ${formatInteger(linesOf(text).length)})`] : [],
     ),
-    ...[...files.written].map((path) => `wrote ${shown(path)}`),
+    ...[...files.written].map((path) => `wrote ${relativePath(path)}`),
     ...notes.values(),
     ...(hasExited ? ['the spec ended the search with TLCSet("exit", TRUE)'] : []),
-    ...(o.continueAfter || o.coverage || (o.workers ?? 1) !== 1
+    ...(options.continueAfter || options.coverage || (options.workers ?? 1) !== 1
       ? ['the engine ignores --workers, --continue and --coverage']
       : []),
   ];
@@ -130,7 +139,7 @@ function hostNotes({ files, notes, hasExited }: Host, o: ModelCheck): string[] {
  * notes.
  */
 export async function engineCheck(
-  o: ModelCheck,
+  options: ModelCheck,
   { model: { cfg, cfgText }, jar }: CheckContext,
   reason: string,
 ): Promise<{ tlc: TlcResult; notes: string[] }> {
@@ -138,14 +147,14 @@ export async function engineCheck(
   let model: HostedModel | undefined;
   let outcome: Outcome;
   try {
-    refuseOtherSearches(o);
-    const source = { ...o.files, jar: { ...o.jar, jar: jar.path } };
+    rejectUnsupportedOptions(options);
+    const source = { ...options.files, jar: { ...options.jar, jar: jar.path } };
     // Validate the cfg here, because only this parse of it has the line numbers for error messages.
     checkCfg(cfg, await loadSyntax(source));
-    model = await load(o, cfgText);
-    outcome = await search(model, o, cfg.checkDeadlock ?? true);
+    model = await loadHostedModel(options, cfgText);
+    outcome = await search(model, options, cfg.checkDeadlock ?? true);
   } catch (error) {
-    outcome = undecided(error, o, reason);
+    outcome = outcomeFromError(error, options, reason);
   }
   const seconds = (performance.now() - started) / 1_000;
   if (model === undefined)
@@ -167,28 +176,28 @@ export async function engineCheck(
       warnings: [...warnings, ...host.warnings],
       prints: host.prints,
     }),
-    notes: [`checked by the engine alone: ${reason}`, ...hostNotes(host, o)],
+    notes: [`checked by the engine alone: ${reason}`, ...hostNotes(host, options)],
   };
 }
 
 /** Applies the cfg's ALIAS to the counterexamples. A failure to do so never changes the verdict. */
 export async function withAlias(
   tlc: TlcResult,
-  o: ModelCheck,
+  options: ModelCheck,
   cfgText: string,
 ): Promise<TlcResult> {
   const problems: string[] = [];
-  let shown = tlc;
+  let result = tlc;
   try {
-    const model = await load(o, cfgText);
-    const aliased = <T extends Pick<TlcResult, 'trace'>>(found: T): T => ({
+    const model = await loadHostedModel(options, cfgText);
+    const applyAlias = <T extends Pick<TlcResult, 'trace'>>(found: T): T => ({
       ...found,
-      trace: model.aliased(found.trace ?? [], (problem) => problems.push(problem)),
+      trace: model.applyAlias(found.trace ?? [], (problem) => problems.push(problem)),
     });
-    shown = { ...aliased(tlc), further: tlc.further.map(aliased) };
+    result = { ...applyAlias(tlc), further: tlc.further.map(applyAlias) };
   } catch (error) {
     if (!(
-      isForTlc(error) ||
+      shouldFallBackToTlc(error) ||
       isStackOverflow(error) ||
       error instanceof SpecError ||
       error instanceof ValueError
@@ -197,5 +206,5 @@ export async function withAlias(
     problems.unshift(`because ${(error as Error).message}`);
   }
   const warnings = problems.slice(0, 1).map((problem) => `ALIAS was not applied ${problem}`);
-  return { ...shown, warnings: [...tlc.warnings, ...warnings] };
+  return { ...result, warnings: [...tlc.warnings, ...warnings] };
 }

@@ -10,38 +10,44 @@ import { sectionList } from '../tlc/cfgSections.ts';
 import { compositionProperty } from '../tlc/features.ts';
 import { resultWithoutTlc, type TlcResult } from '../tlc/result.ts';
 import { hasIoCode } from '../tlc/sideEffects.ts';
-import type { CheckContext, ModelCheck, Search } from './checkModel.ts';
-import { silentReader, withTlcInputs } from './tlcInputs.ts';
+import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
+import { findSilentReader, withTlcInputs } from './tlcInputs.ts';
 import { tlcSearch } from './tlcSearch.ts';
-import { refuseEmpty } from './warnings.ts';
+import { rejectEmptySearch } from './warnings.ts';
 
 /**
  * Simulation is used for models that are too large to search, so the engine gets only a short
  * attempt at them.
  */
-const simulatedModelMs = 10_000;
+const simulationFallbackTimeoutMs = 10_000;
 /** Kept small, because a safe model must still be checked by TLC afterwards. */
 const engineFirstLimits = { timeoutMs: 5_000, memoryMb: 512 };
 const reasonCharsMax = 200;
 
-export async function decide(context: CheckContext): Promise<Search> {
-  const { options: o, model, written, jar } = context;
+export async function decideModel(context: CheckContext): Promise<SearchOutcome> {
+  const { options, model, original, jar } = context;
   if (model.cfgError !== undefined) {
-    if (o.output !== undefined) throw model.cfgError;
+    if (options.output !== undefined) throw model.cfgError;
     const { message, next } = model.cfgError;
     return { tlc: resultWithoutTlc(jar, { verdict: 'error', kind: 'config', message }), next };
   }
-  const found = (o.engineFirst && (await quickViolation(context))) || (await byEither(context));
+  const found =
+    (options.engineFirst && (await findViolationQuickly(context))) ||
+    (await searchWithFallback(context));
   const isAliasedByTlc = model.cfg.alias !== undefined && found.decidedBy !== 'engine';
-  if (written.cfg.alias === undefined || o.alias === false || isAliasedByTlc) return found;
+  if (original.cfg.alias === undefined || options.alias === false || isAliasedByTlc) return found;
   if (!found.tlc.trace?.length) return found;
   const { withAlias } = await import('./engineCheck.ts');
-  return { ...found, tlc: await withAlias(found.tlc, o, written.cfgText) };
+  return { ...found, tlc: await withAlias(found.tlc, options, original.cfgText) };
 }
 
-async function quickViolation({ options, model, jar }: CheckContext): Promise<Search | undefined> {
-  const { safetyOf } = await import('./safety.ts');
-  const { found } = await safetyOf({
+async function findViolationQuickly({
+  options,
+  model,
+  jar,
+}: CheckContext): Promise<SearchOutcome | undefined> {
+  const { checkSafety } = await import('./safety.ts');
+  const { found } = await checkSafety({
     ...engineFirstLimits,
     files: { ...options.files, cfg: `${model.cfgText}\n` },
     deadlock: undefined,
@@ -53,80 +59,89 @@ async function quickViolation({ options, model, jar }: CheckContext): Promise<Se
   return { tlc: resultWithoutTlc(jar, found), decidedBy: 'engine', notes };
 }
 
-async function byEither(context: CheckContext): Promise<Search> {
-  const { options: o, jar } = context;
-  const known = knownGap(context);
-  if (known !== undefined) return withOutput(await byEngine(context, known), context);
-  const found = await byTlc(context);
+async function searchWithFallback(context: CheckContext): Promise<SearchOutcome> {
+  const { options, jar } = context;
+  const limitation = findTlcLimitation(context);
+  if (limitation !== undefined)
+    return addTlcOutput(await searchWithEngine(context, limitation), context);
+  const found = await searchWithTlc(context);
   const { verdict, kind, generated } = found.tlc;
-  if (o.allowOverrides) return { ...found, tlc: withReadWarning(found.tlc, context) };
+  if (options.allowOverrides) return { ...found, tlc: withReadWarning(found.tlc, context) };
   if (kind !== 'evaluation' && kind !== 'unsupported') return found;
-  const engine = await byEngine(context, reasonOf(found.tlc, jar.version));
+  const engine = await searchWithEngine(context, describeTlcFailure(found.tlc, jar.version));
   const isDecided = engine.tlc.verdict === 'ok' || engine.tlc.verdict === 'violation';
-  if (isDecided) return withOutput(engine, context);
+  if (isDecided) return addTlcOutput(engine, context);
   // Neither reached a verdict. Report the one that got further, or the engine if TLC lacks an
   // operator.
-  const isFurther = o.output !== 'traces' && engine.tlc.generated > generated;
-  const hasRun = engine.notes?.length !== 0;
-  if (o.signal?.aborted || isFurther || (hasRun && verdict === 'unknown' && !o.output))
+  const didEngineGetFurther = options.output !== 'traces' && engine.tlc.generated > generated;
+  const didEngineRun = engine.notes?.length !== 0;
+  if (
+    options.signal?.aborted ||
+    didEngineGetFurther ||
+    (didEngineRun && verdict === 'unknown' && !options.output)
+  )
     return engine;
   return found;
 }
 
-function byTlc(context: CheckContext): Promise<Search> {
-  const { options: given, model, jar } = context;
-  const search = (options: ModelCheck): Promise<Search> => tlcSearch({ ...context, options });
-  return withTlcInputs(given, { cfgText: model.cfgText, jar }, search);
+function searchWithTlc(context: CheckContext): Promise<SearchOutcome> {
+  const { options: checkOptions, model, jar } = context;
+  const search = (options: ModelCheck): Promise<SearchOutcome> =>
+    tlcSearch({ ...context, options });
+  return withTlcInputs(checkOptions, { cfgText: model.cfgText, jar }, search);
 }
 
-async function byEngine(context: CheckContext, reason: string): Promise<Search> {
+async function searchWithEngine(context: CheckContext, reason: string): Promise<SearchOutcome> {
   const { options, model } = context;
   const { engineCheck } = await import('./engineCheck.ts');
-  const timeoutMs = Math.min(options.timeoutMs, simulatedModelMs);
-  const o =
+  const timeoutMs = Math.min(options.timeoutMs, simulationFallbackTimeoutMs);
+  const engineOptions =
     options.output === 'traces' ? { ...options, mode: 'check' as const, timeoutMs } : options;
-  const { tlc, notes } = await engineCheck(o, context, reason);
-  return { tlc: refuseEmpty(tlc, model), notes, decidedBy: 'engine' };
+  const { tlc, notes } = await engineCheck(engineOptions, context, reason);
+  return { tlc: rejectEmptySearch(tlc, model), notes, decidedBy: 'engine' };
 }
 
 /**
  * Describes a feature of the model that this TLC version would reject or silently get wrong, if
  * there is one.
  */
-function knownGap({ options, model, jar }: CheckContext): string | undefined {
-  const lacking = sectionList.find(
+function findTlcLimitation({ options, model, jar }: CheckContext): string | undefined {
+  const unsupportedSection = sectionList.find(
     ({ field, needsRolling, isOptional }) =>
       needsRolling && !isOptional && !jar.rolling && namesIn(model.cfg, field).length > 0,
   );
-  if (lacking) return `TLC ${jar.version} lacks ${lacking.keywords[0]}`;
-  const composes = `TLCGet("-D${compositionProperty}")`;
-  if (model.closure.some((path) => readFileSync(path, 'utf8').includes(composes)))
+  if (unsupportedSection) return `TLC ${jar.version} lacks ${unsupportedSection.keywords[0]}`;
+  const compositionQuery = `TLCGet("-D${compositionProperty}")`;
+  if (model.closure.some((path) => readFileSync(path, 'utf8').includes(compositionQuery)))
     return `TLC ${jar.version} does not fully support \\cdot`;
   if (options.allowOverrides || !hasIoCode(jar)) return undefined;
-  const reader = silentReader(model, jar);
+  const reader = findSilentReader(model, jar);
   return reader && `TLC evaluates ${reader} only with --allow-overrides`;
 }
 
-function reasonOf({ kind, message = '' }: TlcResult, version: string): string {
+function describeTlcFailure({ kind, message = '' }: TlcResult, version: string): string {
   const [, operator] = /^(.+) cannot be evaluated:/.exec(message) ?? [];
   if (kind === 'unsupported' && operator) return `TLC ${version} lacks ${operator}`;
   const text = message.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   if (kind === 'unsupported') return text;
-  const shown = text.length > reasonCharsMax ? `${text.slice(0, reasonCharsMax)}…` : text;
-  return `TLC ${version} stopped with an error (${shown})`;
+  const truncated = text.length > reasonCharsMax ? `${text.slice(0, reasonCharsMax)}…` : text;
+  return `TLC ${version} stopped with an error (${truncated})`;
 }
 
 /**
  * Adds the requested graph or behaviours to the engine's result. Only TLC can build them, so it
  * runs without the properties, which the engine has already checked.
  */
-async function withOutput(engine: Search, context: CheckContext): Promise<Search> {
+async function addTlcOutput(engine: SearchOutcome, context: CheckContext): Promise<SearchOutcome> {
   const { options, model } = context;
   if (engine.tlc.verdict !== 'ok' || options.output === undefined) return engine;
   const { postcondition: _, ...rest } = model.cfg;
   const cfg = { ...rest, invariants: [], properties: [] };
-  const built = await byTlc({ ...context, model: { ...model, cfg, cfgText: formatCfg(cfg) } });
-  const undecided = (kind: 'unsupported' | 'disagreement', message: string): Search => ({
+  const built = await searchWithTlc({
+    ...context,
+    model: { ...model, cfg, cfgText: formatCfg(cfg) },
+  });
+  const undecided = (kind: 'unsupported' | 'disagreement', message: string): SearchOutcome => ({
     ...engine,
     tlc: { ...engine.tlc, verdict: 'unknown', kind, message },
   });
@@ -152,7 +167,7 @@ async function withOutput(engine: Search, context: CheckContext): Promise<Search
  * engine cannot take over.
  */
 function withReadWarning(tlc: TlcResult, { model, jar }: CheckContext): TlcResult {
-  const reader = tlc.verdict === 'ok' ? silentReader(model, jar) : undefined;
+  const reader = tlc.verdict === 'ok' ? findSilentReader(model, jar) : undefined;
   if (reader === undefined) return tlc;
   const warning = `TLC runs in a temporary folder, so ${reader} finds nothing at a relative path that the spec computes: use absolute paths`;
   return { ...tlc, warnings: [...tlc.warnings, warning] };

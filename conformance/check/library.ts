@@ -7,19 +7,22 @@ import type { GraphOptions, GraphResult, SimulationResult } from '../spec/graphO
 import type { SimulateMode } from '../tlc/flags.ts';
 import { checkModel, type CheckOptions } from './checkModel.ts';
 
-async function checked(o: GraphOptions, wanted: Pick<CheckOptions, 'output' | 'mode'>) {
-  const { module, cfg, libraryPaths = [], modules = [], bound = [] } = o;
-  const { checkpoints: _checkpoints, cache: _cache, deadlock, ...shared } = o;
+async function checkForLibrary(
+  options: GraphOptions,
+  outputOptions: Pick<CheckOptions, 'output' | 'mode'>,
+) {
+  const { module, cfg, libraryPaths = [], modules = [], bound = [] } = options;
+  const { checkpoints: _checkpoints, cache: _cache, deadlock, ...shared } = options;
   await assertSpecExists(module);
   const result = await checkModel(
-    { module, cfg, libraryPaths, modules, ...(o.bound && { bound }) },
+    { module, cfg, libraryPaths, modules, ...(options.bound && { bound }) },
     {
       coverage: false,
       ...shared,
-      ...wanted,
+      ...outputOptions,
       ...(deadlock === false && { deadlock }),
       forReplay: true,
-      tlcDefaults: o,
+      tlcDefaults: options,
     },
   );
   const { variables, actions, parameterNames, constants, boundedLeaves, warnings } = result;
@@ -36,18 +39,18 @@ async function checked(o: GraphOptions, wanted: Pick<CheckOptions, 'output' | 'm
 }
 
 /** Model-checks a spec and builds its state graph, with actions and arguments on the edges. */
-export async function stateGraph(o: GraphOptions): Promise<GraphResult> {
-  const { result, found } = await checked(o, { output: 'graph' });
+export async function stateGraph(options: GraphOptions): Promise<GraphResult> {
+  const { result, found } = await checkForLibrary(options, { output: 'graph' });
   const graph = result.graph();
   return { ...found, ...(graph && { graph }) };
 }
 
 /** Generates random behaviours with TLC, including the action and arguments of each step. */
 export async function simulate(
-  o: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
+  options: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
 ): Promise<SimulationResult> {
-  const { num, depth, seed } = o;
+  const { num, depth, seed } = options;
   const mode = { simulate: { num, depth, seed } };
-  const { result, found } = await checked(o, { output: 'traces', mode });
+  const { result, found } = await checkForLibrary(options, { output: 'traces', mode });
   return { ...found, traces: result.traces };
 }

@@ -17,13 +17,13 @@ import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import { behaviourText } from '../report/behaviourText.ts';
 import { nextStep } from '../report/nextStep.ts';
-import type { ShownBehaviour } from '../report/reportPage.ts';
+import type { BehaviourView } from '../report/reportPage.ts';
 import type { SecondOpinion } from '../report/schemas/secondOpinion.ts';
-import { shownBehaviour } from '../report/shownBehaviour.ts';
+import { toBehaviourView } from '../report/behaviourView.ts';
 import { Cache } from '../sources/cache.ts';
-import { hashParts, isStill } from '../sources/contentHash.ts';
+import { hashParts, isHashUnchanged } from '../sources/contentHash.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
-import { unrepeatable } from '../sources/repeatable.ts';
+import { findUnrepeatableName } from '../sources/repeatable.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -34,7 +34,13 @@ import type { SimulateMode } from '../tlc/flags.ts';
 import { jarFor } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { checkModel, exitOf, isCached, type CheckOptions, type ModelResult } from './checkModel.ts';
+import {
+  checkModel,
+  exitCategory,
+  isCached,
+  type CheckOptions,
+  type ModelResult,
+} from './checkModel.ts';
 import { readModelInput } from './modelInput.ts';
 import {
   readRecording,
@@ -63,7 +69,7 @@ export interface ModelCheckResult
     > {
   /** The failure and its counterexample, as text. */
   readonly message?: string;
-  readonly shown?: ShownBehaviour;
+  readonly shown?: BehaviourView;
 }
 
 export interface Exploration {
@@ -83,7 +89,7 @@ export interface Exploration {
   graph(): Promise<StateGraph | undefined>;
 }
 
-export interface Exploring {
+export interface ExplorationRequest {
   readonly model: Model;
   readonly context: RunContext;
   readonly cache: Cache;
@@ -112,14 +118,14 @@ export interface ModelGraph extends Pick<Exploration, 'key' | 'cached'> {
 /**
  * Below this many generated states, Java's optimizing compiler costs TLC more time than it saves.
  */
-const tinyMax = 150_000;
-const progressMs = 200;
+const tinyModelStatesMax = 150_000;
+const progressIntervalMs = 200;
 
 /**
  * Locates TLC. Returns undefined if Java is not installed, which is not an error: recorded graphs
  * are replayed instead.
  */
-export async function tlcIfAny(
+export async function findTlcIfAvailable(
   jar: string | undefined,
   signal?: AbortSignal,
 ): Promise<RunContext['tlc']> {
@@ -133,20 +139,20 @@ export async function tlcIfAny(
   return { jar: path, sha256, version };
 }
 
-function checkOptions(o: Omit<GraphSettings, 'seed'>): CheckOptions {
-  const { timeoutMs, memoryMb, signal, jar } = o;
-  let shownAt = 0;
+function toCheckOptions(options: Omit<GraphSettings, 'seed'>): CheckOptions {
+  const { timeoutMs, memoryMb, signal, jar } = options;
+  let lastReportAt = 0;
   return {
     timeoutMs,
     memoryMb,
     signal,
     coverage: false,
     ...(jar !== undefined && { jar: { jar } }),
-    cache: new Cache({ folder: o.cache, warn: o.onWarning ?? (() => undefined) }),
+    cache: new Cache({ folder: options.cache, warn: options.onWarning ?? (() => undefined) }),
     onProgress: ({ phase, distinct, queue }) => {
-      if (phase === 'simulation' || performance.now() - shownAt < progressMs) return;
-      shownAt = performance.now();
-      o.onDetail?.(`${distinct} states, ${queue} to go`);
+      if (phase === 'simulation' || performance.now() - lastReportAt < progressIntervalMs) return;
+      lastReportAt = performance.now();
+      options.onDetail?.(`${distinct} states, ${queue} to go`);
     },
   };
 }
@@ -156,7 +162,7 @@ export function projectModel({
   model,
   context,
   tools,
-}: Omit<Exploring, 'cache'>): [SpecFiles, GraphSettings] {
+}: Omit<ExplorationRequest, 'cache'>): [SpecFiles, GraphSettings] {
   const { name, module, cfg, bound } = model;
   const { root, libraries: libraryPaths, limits, seed, cache, tlc } = context;
   const { signal, detail: onDetail, warn: onWarning } = tools;
@@ -170,65 +176,85 @@ export function projectModel({
  * How long the engine may cross-check TLC. `none` is for tasks that run after the model's own
  * check, `brief` uses the default budget, and `complete` allows the model's whole time limit.
  */
-type Opinion = 'none' | 'brief' | 'complete';
+type CrossCheckEffort = 'none' | 'brief' | 'complete';
 
-function projectCheck(o: Exploring, opinion: Opinion): [SpecFiles, CheckOptions] {
-  const [files, settings] = projectModel(o);
-  const { replay, tours, mode, expect } = o.model.row;
-  const { secondOpinion, engineTimeoutMs, limits, root } = o.context;
+function projectCheckArguments(
+  request: ExplorationRequest,
+  effort: CrossCheckEffort,
+): [SpecFiles, CheckOptions] {
+  const [files, settings] = projectModel(request);
+  const { replay, tours, mode, expect } = request.model.row;
+  const { secondOpinion, engineTimeoutMs, limits, root } = request.context;
   const options: CheckOptions = {
-    ...checkOptions(settings),
+    ...toCheckOptions(settings),
     ...((replay || tours) && mode !== 'simulate' && { output: 'graph', forReplay: true }),
     cwd: root,
-    secondOpinion: opinion !== 'none' && secondOpinion,
-    engineTimeoutMs: engineTimeoutMs ?? (opinion === 'complete' ? limits.timeoutMs : undefined),
-    tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyMax },
+    secondOpinion: effort !== 'none' && secondOpinion,
+    engineTimeoutMs: engineTimeoutMs ?? (effort === 'complete' ? limits.timeoutMs : undefined),
+    tlcDefaults: { tiny: (expect.generated ?? Infinity) < tinyModelStatesMax },
   };
   return [files, options];
 }
 
 /** Checks a model that is listed in models.json. */
-export async function explore(o: Exploring, opinion: Opinion = 'none'): Promise<Exploration> {
-  const { model, context } = o;
-  const [files, options] = projectCheck(o, opinion);
+export async function explore(
+  request: ExplorationRequest,
+  effort: CrossCheckEffort = 'none',
+): Promise<Exploration> {
+  const { model, context } = request;
+  const [files, options] = projectCheckArguments(request, effort);
   if (context.tlc === undefined) {
     const isReplayed = model.row.replay || model.row.tours;
-    return isReplayed ? recorded(files) : notExplored('no Java: TLC alone checks this model');
+    return isReplayed
+      ? loadRecordedExploration(files)
+      : notExplored('no Java: TLC alone checks this model');
   }
   const result = await checkModel(files, options);
-  const isRecorded = context.record && opinion !== 'none' && result.distinct <= recordedStatesMax;
+  const isRecorded = context.record && effort !== 'none' && result.distinct <= recordedStatesMax;
   const graph = isRecorded ? result.graph() : undefined;
   // The notes are not stored. Those that depend on the cfg are recomputed when the recording is
   // read.
   if (graph)
-    await writeRecording(model, summaryOf({ ...result, warnings: result.tlc.warnings }), graph);
-  return explorationOf(files, result);
+    await writeRecording(
+      model,
+      summarizeResult({ ...result, warnings: result.tlc.warnings }),
+      graph,
+    );
+  return toExploration(files, result);
 }
 
 /**
  * Whether the engine agrees with TLC on the unmutated model. Only then may it kill this model's
  * mutants, because an engine that wrongly rejects the model would kill them all.
  */
-export async function engineAgrees(o: Exploring): Promise<boolean> {
-  const check = projectCheck(o, 'complete');
-  if (o.context.tlc === undefined || !(await isCached(...check))) return false;
+export async function engineAgrees(request: ExplorationRequest): Promise<boolean> {
+  const check = projectCheckArguments(request, 'complete');
+  if (request.context.tlc === undefined || !(await isCached(...check))) return false;
   return (await checkModel(...check)).secondOpinion?.status === 'agreed';
 }
 
 /** Checks the model of a binding. */
 export async function exploreFiles(
   files: SpecFiles,
-  o: GraphSettings & Pick<CheckOptions, 'engineFirst'>,
+  options: GraphSettings & Pick<CheckOptions, 'engineFirst'>,
 ): Promise<Exploration> {
-  if ((await tlcIfAny(o.jar, o.signal)) === undefined) return recorded(files);
-  makeFolder(o.cache);
-  const wanted = { output: 'graph', forReplay: true, engineFirst: o.engineFirst === true } as const;
-  return explorationOf(files, await checkModel(files, { ...checkOptions(o), ...wanted }));
+  if ((await findTlcIfAvailable(options.jar, options.signal)) === undefined)
+    return loadRecordedExploration(files);
+  makeFolder(options.cache);
+  const outputOptions = {
+    output: 'graph',
+    forReplay: true,
+    engineFirst: options.engineFirst === true,
+  } as const;
+  return toExploration(
+    files,
+    await checkModel(files, { ...toCheckOptions(options), ...outputOptions }),
+  );
 }
 
 /** Like `exploreFiles`, but throws unless the model passes. */
-export async function modelGraph(files: SpecFiles, o: GraphSettings): Promise<ModelGraph> {
-  const explored = await exploreFiles(files, o);
+export async function modelGraph(files: SpecFiles, options: GraphSettings): Promise<ModelGraph> {
+  const explored = await exploreFiles(files, options);
   const { facts, missing, source, key, cached } = explored;
   if (facts === undefined || source === 'none') {
     const next =
@@ -239,20 +265,20 @@ export async function modelGraph(files: SpecFiles, o: GraphSettings): Promise<Mo
   if (graph !== undefined) return { graph, facts, key, source, cached };
   const next =
     'Replay without a graph: bisim replay BINDING --mode guided, or --mode simulate. Or raise --timeout or --memory, or take a smaller model.';
-  throw failure(files, facts, ["the model's graph", next]);
+  throw modelFailureError(files, facts, ["the model's graph", next]);
 }
 
 /** Generates at least one random behaviour. Throws if the model fails on any of them. */
 export async function modelBehaviours(
   files: SpecFiles,
-  o: GraphSettings,
+  options: GraphSettings,
   simulate: SimulateMode['simulate'],
 ): Promise<{ readonly traces: readonly Trace[]; readonly facts: ModelCheckResult }> {
-  const wanted = { mode: { simulate }, output: 'traces', forReplay: true } as const;
-  const result = await checkModel(files, { ...checkOptions(o), ...wanted });
-  const facts = summaryOf(result);
+  const outputOptions = { mode: { simulate }, output: 'traces', forReplay: true } as const;
+  const result = await checkModel(files, { ...toCheckOptions(options), ...outputOptions });
+  const facts = summarizeResult(result);
   if (result.verdict === 'ok') return { traces: result.traces, facts };
-  throw failure(files, facts, [
+  throw modelFailureError(files, facts, [
     'its simulation',
     'Raise --timeout, or generate fewer behaviours: --num 100.',
   ]);
@@ -262,39 +288,39 @@ export async function modelBehaviours(
  * Builds the error for a model that did not pass. Code cannot be checked against a spec that
  * violates its own properties.
  */
-function failure(
+function modelFailureError(
   { name, module, cfg }: SpecFiles,
   { verdict, kind, message }: ModelCheckResult,
-  [work, ifUnfinished]: readonly [string, string],
+  [activity, adviceIfUnfinished]: readonly [string, string],
 ): Error {
-  const what = message ?? kind ?? verdict;
-  const exit = exitOf(verdict, kind);
+  const problem = message ?? kind ?? verdict;
+  const exit = exitCategory(verdict, kind);
   if (exit === 'interrupted') return new ModelUndecided('interrupted');
   if (exit === 'environment')
     return new EnvironmentError(
       kind === 'disk' ? kind : 'tlc-start',
-      `${name}: ${what}`,
+      `${name}: ${problem}`,
       nextStep(kind ?? ''),
     );
   if (exit === 'inconclusive') {
     const next =
-      kind === 'timeout' || kind === 'memory' ? ifUnfinished : nextStep(kind ?? '', what);
-    return new ModelUndecided(`${name}: TLC did not finish ${work} (${what})`, next);
+      kind === 'timeout' || kind === 'memory' ? adviceIfUnfinished : nextStep(kind ?? '', problem);
+    return new ModelUndecided(`${name}: TLC did not finish ${activity} (${problem})`, next);
   }
   const [spec, config] = [module, cfg].map((path) => shellWord(relative(process.cwd(), path)));
-  const ends =
+  const deadlockHint =
     kind === 'deadlock'
       ? `If the model is meant to end, add CHECK_DEADLOCK FALSE to ${config}. `
       : '';
-  const next = `${ends}Run bisim check ${spec} --config ${config} ${ends === '' ? 'first' : 'to see the path'}.`;
-  return new UsageError('model-fails', `TLC refuses the model ${name}: ${what}`, next);
+  const next = `${deadlockHint}Run bisim check ${spec} --config ${config} ${deadlockHint === '' ? 'first' : 'to see the path'}.`;
+  return new UsageError('model-fails', `TLC refuses the model ${name}: ${problem}`, next);
 }
 
-function explorationOf({ name }: SpecFiles, result: ModelResult): Exploration {
+function toExploration({ name }: SpecFiles, result: ModelResult): Exploration {
   const { verdict, kind, cached, key, decidedBy, secondOpinion } = result;
-  const facts = summaryOf(result);
+  const facts = summarizeResult(result);
   const { message = '' } = facts;
-  const exit = exitOf(verdict, kind);
+  const exit = exitCategory(verdict, kind);
   const next = result.next ?? nextStep(kind ?? '', message);
   const error =
     exit === 'ok' || exit === 'violation'
@@ -309,10 +335,10 @@ function explorationOf({ name }: SpecFiles, result: ModelResult): Exploration {
   return { source: 'tlc', cached, key, facts, decidedBy, secondOpinion, error, graph };
 }
 
-function summaryOf(result: ModelResult): ModelCheckResult {
+function summarizeResult(result: ModelResult): ModelCheckResult {
   const { verdict, kind, property, distinct, generated, depth, seconds, warnings } = result;
   const { constants = {}, parameterNames, boundedLeaves = false } = result;
-  const shown = verdict === 'ok' ? undefined : shownBehaviour(result.tlc, { parameterNames });
+  const shown = verdict === 'ok' ? undefined : toBehaviourView(result.tlc, { parameterNames });
   const checker = result.decidedBy === 'engine' ? result.notes.slice(0, 1) : [];
   return {
     verdict,
@@ -339,7 +365,7 @@ const notExplored = (missing: string): Exploration => ({
   graph: () => Promise.resolve(undefined),
 });
 
-async function recorded(files: SpecFiles): Promise<Exploration> {
+async function loadRecordedExploration(files: SpecFiles): Promise<Exploration> {
   const path = recordingPath(files);
   const bytes = await readFile(path).catch(() => undefined);
   if (bytes === undefined) return notExplored('no Java, and no recorded graph');
@@ -363,8 +389,8 @@ async function recorded(files: SpecFiles): Promise<Exploration> {
 }
 
 export const isRepeatable = ({ closure, cfg }: Model): boolean =>
-  unrepeatable(closure.files, readCfgText(cfg)) === undefined;
+  findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined;
 
 /** Whether the modules and the cfg are unchanged since the project was loaded. */
-export const isUnedited = (root: string, { hash, closure, cfg }: Model): boolean =>
-  isStill(hash, () => modelHash(root, closure, cfg));
+export const isModelUnchanged = (root: string, { hash, closure, cfg }: Model): boolean =>
+  isHashUnchanged(hash, () => modelHash(root, closure, cfg));

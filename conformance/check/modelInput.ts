@@ -1,10 +1,10 @@
 /** Reads a model's files before any JVM starts, and computes cache keys from their content. */
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
-import { unrepeatable } from '../sources/repeatable.ts';
+import { findUnrepeatableName } from '../sources/repeatable.ts';
 import { cacheKey } from '../sources/cache.ts';
 import { specClosure } from '../sources/specClosure.ts';
-import { hashRooms } from '../sources/toolkitRooms.ts';
+import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { isOwnModelValue, parseCfg, type Cfg } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -47,19 +47,19 @@ export interface ModelInput {
 export function readModelInput(files: ModelFiles): ModelInput {
   const closure = specClosure(files.module, files.libraryPaths).files;
   const cfgText = cfgTextOf(files.cfg);
-  const read = { files, closure, cfgText, chance: unrepeatable(closure, cfgText) };
+  const common = { files, closure, cfgText, chance: findUnrepeatableName(closure, cfgText) };
   try {
     const cfg = parseCfg(cfgText, cfgName(files.cfg));
-    refuseLargeNumbers(cfg, cfgName(files.cfg));
-    return { ...read, cfg, warnings: otherConstants(cfg, files, closure) };
+    rejectLargeIntegers(cfg, cfgName(files.cfg));
+    return { ...common, cfg, warnings: unknownConstantWarnings(cfg, files, closure) };
   } catch (cfgError) {
     if (!(cfgError instanceof SpecError)) throw cfgError;
-    return { ...read, cfg: parseCfg(''), cfgError, warnings: [] };
+    return { ...common, cfg: parseCfg(''), cfgError, warnings: [] };
   }
 }
 
 /** TLC's integers have 32 bits, and a larger literal crashes it with a NumberFormatException. */
-function refuseLargeNumbers(cfg: Cfg, path: string): void {
+function rejectLargeIntegers(cfg: Cfg, path: string): void {
   for (const { name, value } of cfg.constants) {
     const numbers = value.replace(/"(?:[^"\\]|\\.)*"/g, '').match(/(?<!\w)-?\d+(?!\w)/g) ?? [];
     const large = numbers.find((digits) => {
@@ -79,7 +79,11 @@ function refuseLargeNumbers(cfg: Cfg, path: string): void {
  * Warns of constants that the cfg sets but the spec never mentions, which suggests a typo or the
  * cfg of another spec. TLC was observed to accept them silently.
  */
-function otherConstants(cfg: Cfg, files: ModelFiles, closure: readonly string[]): string[] {
+function unknownConstantWarnings(
+  cfg: Cfg,
+  files: ModelFiles,
+  closure: readonly string[],
+): string[] {
   const texts = closure
     .filter((path) => statSync(path).size <= specBytesMax)
     .map((path) => readFileSync(path, 'utf8'));
@@ -91,15 +95,15 @@ function otherConstants(cfg: Cfg, files: ModelFiles, closure: readonly string[])
   const unknown = cfg.constants.filter(({ name }) => !name.split('!').every(isMentioned));
   // Model values that only the cfg uses are harmless, unless the spec mentions none of the cfg's
   // constants, in which case the cfg belongs to another spec.
-  const isOfSpec = unknown.length < cfg.constants.length;
-  const strange = unknown.filter((each) => !isOfSpec || !isOwnModelValue(each));
-  if (strange.length === 0) return [];
-  const names = strange.map(({ name }) => name).join(', ');
-  const never = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
-  return [`${never}: TLC ignores that`];
+  const hasKnownConstant = unknown.length < cfg.constants.length;
+  const suspicious = unknown.filter((each) => !hasKnownConstant || !isOwnModelValue(each));
+  if (suspicious.length === 0) return [];
+  const names = suspicious.map(({ name }) => name).join(', ');
+  const problem = `${basename(cfgName(files.cfg))} sets ${names}, which ${basename(files.module)} never mentions`;
+  return [`${problem}: TLC ignores that`];
 }
 
-const contentOf = (closure: readonly string[]): (string | Buffer)[] =>
+const readNamesAndContents = (closure: readonly string[]): (string | Buffer)[] =>
   closure.flatMap((path) => [basename(path), readFileSync(path)]);
 
 /**
@@ -113,13 +117,13 @@ export function checkKey(
 ): string {
   return cacheKey([
     'check',
-    hashRooms('tlc', 'spec', 'value', 'graph', 'engine', 'model', 'check'),
+    hashToolkitSources('tlc', 'spec', 'value', 'graph', 'engine', 'model', 'check'),
     jar.sha256,
     basename(files.module),
     // The cfg's file name is included because it appears in messages.
     JSON.stringify([options, files.modules, files.bound, basename(cfgName(files.cfg))]),
     cfgText,
-    ...contentOf(closure),
+    ...readNamesAndContents(closure),
   ]);
 }
 
@@ -127,9 +131,15 @@ export function checkKey(
  * The key of a checkpoint, which covers everything that the checkpoint depends on. Users store
  * checkpoints, so the key must stay stable across releases.
  */
-export function searchKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
+export function checkpointKey({ files, closure, cfgText, cfg }: ModelInput, jar: Jar): string {
   // A newer key version invalidates older multi-worker checkpoints, which may lack behaviours that
   // a temporal property needs.
-  const form = cfg.properties.length > 0 ? 'search-2' : 'search';
-  return cacheKey([form, jar.sha256, basename(files.module), cfgText, ...contentOf(closure)]);
+  const keyVersion = cfg.properties.length > 0 ? 'search-2' : 'search';
+  return cacheKey([
+    keyVersion,
+    jar.sha256,
+    basename(files.module),
+    cfgText,
+    ...readNamesAndContents(closure),
+  ]);
 }

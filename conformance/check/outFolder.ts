@@ -4,7 +4,7 @@ import { UsageError } from '../sources/usageError.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 
-export async function outFolder(path: string): Promise<void> {
+export async function ensureOutputFolder(path: string): Promise<void> {
   const found = await stat(path).catch(() => undefined);
   if (found?.isDirectory()) return;
   const next = 'Name another folder, one that can be written.';

@@ -6,7 +6,7 @@
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import type { StateGraph } from '../graph/graph.ts';
-import { encodeGraph, recordingHeader } from '../graph/saved/savedGraph.ts';
+import { encodeGraph, readSavedGraphHeader } from '../graph/saved/savedGraph.ts';
 import type { Model } from '../model/project.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import { UsageError } from '../sources/usageError.ts';
@@ -46,19 +46,19 @@ export function recordingPath({ module, name }: Pick<Model, 'module' | 'name'>):
 
 export function readRecording(path: string, bytes: Buffer): Recording {
   const end = bytes.indexOf(10, magic.length);
-  if (!bytes.subarray(0, magic.length).equals(magic) || end < 0) throw damaged(path);
+  if (!bytes.subarray(0, magic.length).equals(magic) || end < 0) throw corruptRecordingError(path);
   try {
     const header = headerSchema.parse(JSON.parse(bytes.toString('utf8', magic.length, end)));
     const graph = bytes.subarray(end + 1);
     // Only the graph has a checksum, and some callers use the header without decoding the graph.
-    if (recordingHeader(graph).hash !== header.hash) throw new Error('it has two hashes');
+    if (readSavedGraphHeader(graph).hash !== header.hash) throw new Error('it has two hashes');
     return { ...header, graph };
   } catch (cause) {
-    throw damaged(path, cause);
+    throw corruptRecordingError(path, cause);
   }
 }
 
-function damaged(path: string, cause?: unknown): UsageError {
+function corruptRecordingError(path: string, cause?: unknown): UsageError {
   const next =
     'Take the file from version control again, or run bisim verify --record where there is Java.';
   return new UsageError('bad-recording', `${path} is not a recorded graph`, next, cause);

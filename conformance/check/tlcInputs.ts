@@ -33,7 +33,7 @@ const silentReaders = new Map([
   ['IOUtils', ['Deserialize']],
 ]);
 
-export const silentReader = (
+export const findSilentReader = (
   { files, cfgText }: Pick<ModelInput, 'files' | 'cfgText'>,
   jar: Jar,
 ): string | undefined =>
@@ -56,7 +56,7 @@ function namedVariables(
   );
 }
 
-function withEnvironment(ioUtils: string, variables: Variables): string {
+function substituteEnvironment(ioUtils: string, variables: Variables): string {
   // SANY reads only printable ASCII reliably.
   if (variables.some(([, value]) => /[^ -~]/.test(value))) return ioUtils;
   const cases = variables.map(
@@ -75,7 +75,7 @@ function withEnvironment(ioUtils: string, variables: Variables): string {
  * Substitutes the values of TLCGet("config"). Columns are preserved, because the meaning of a
  * bulleted list depends on them.
  */
-function withConfig(text: string, { mode, workers = 1 }: ModelCheck): string {
+function substituteConfig(text: string, { mode, workers = 1 }: ModelCheck): string {
   if (workers === 'auto') return text;
   const name = typeof mode === 'object' && 'simulate' in mode ? '"simulate"' : '"bfs"';
   return text.replace(configUse, (use, field) =>
@@ -105,16 +105,16 @@ function isFile(path: string): boolean {
  * Selects the data files to copy into TLC's directory. It excludes paths that leave that directory,
  * and files that TLC would load as code.
  */
-function dataFiles(
+function selectDataFiles(
   names: readonly string[],
-  o: ModelCheck,
+  options: ModelCheck,
   reader: string | undefined,
 ): Map<string, string> {
   const files = new Map<string, string>();
   for (const name of new Set(names)) {
     if (isAbsolute(name)) continue;
     if (/^\.(?:class|jar|tla|cfg)$/i.test(extname(join('/', name)))) continue;
-    const source = dataFolders(o)
+    const source = dataFolders(options)
       .map((folder) => join(folder, name))
       .find(isFile);
     if (source === undefined) continue;
@@ -134,30 +134,40 @@ function dataFiles(
  * spec.
  */
 export async function withTlcInputs<T>(
-  o: ModelCheck,
+  options: ModelCheck,
   { cfgText, jar }: { readonly cfgText: string; readonly jar: Jar },
-  check: (o: ModelCheck) => Promise<T>,
+  check: (options: ModelCheck) => Promise<T>,
 ): Promise<T> {
-  const textOf = moduleTexts(o.files, jar);
-  const modules = importedCode(basename(o.files.module, '.tla'), textOf);
+  const textOf = moduleTexts(options.files, jar);
+  const modules = importedCode(basename(options.files.module, '.tla'), textOf);
   const code = [...modules.values(), cfgText].join('\n');
-  const variables = namedVariables(code, o);
+  const variables = namedVariables(code, options);
   const changed = [...modules.keys()].flatMap((name) => {
     const original = textOf(name) ?? '';
-    let text = jar.rolling ? original : withConfig(original, o);
-    if (name === 'IOUtils' && variables) text = withEnvironment(text, variables);
+    let text = jar.rolling ? original : substituteConfig(original, options);
+    if (name === 'IOUtils' && variables) text = substituteEnvironment(text, variables);
     return text === original ? [] : [{ name, text }];
   });
-  const canRead = (jar.rolling || o.allowOverrides) && /Deserialize|CSVRe/.test(code);
+  const canRead = (jar.rolling || options.allowOverrides) && /Deserialize|CSVRe/.test(code);
   const strings = [...code.matchAll(/"((?:[^"\\\n]|\\.)*)"/g), ...(variables ?? [])].map(
     ([, text]) => text,
   );
   const supplied = canRead
-    ? { ...o, dataFiles: dataFiles(strings, o, silentReader({ files: o.files, cfgText }, jar)) }
-    : o;
+    ? {
+        ...options,
+        dataFiles: selectDataFiles(
+          strings,
+          options,
+          findSilentReader({ files: options.files, cfgText }, jar),
+        ),
+      }
+    : options;
   // A checkpoint does not record the inputs that its states depend on.
-  if (changed.length === 0 || o.checkpoints) return check(supplied);
-  const stage = await makeStage({ ...o.files, allowOverrides: o.allowOverrides === true }, jar);
+  if (changed.length === 0 || options.checkpoints) return check(supplied);
+  const stage = await makeStage(
+    { ...options.files, allowOverrides: options.allowOverrides === true },
+    jar,
+  );
   try {
     for (const { name, text } of changed) {
       const path = join(stage.specs, `${name}.tla`);
@@ -166,7 +176,7 @@ export async function withTlcInputs<T>(
     }
     return await check({
       ...supplied,
-      files: { ...o.files, module: join(stage.specs, basename(o.files.module)) },
+      files: { ...options.files, module: join(stage.specs, basename(options.files.module)) },
     });
   } finally {
     await stage.remove();

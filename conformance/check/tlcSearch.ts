@@ -8,106 +8,118 @@ import { assertComplete, type StateGraph } from '../graph/graph.ts';
 import { SimulationReader } from '../graph/traces/simulation.ts';
 import { formatCfg, readCfg } from '../spec/cfg.ts';
 import { checkCfg } from '../spec/checkCfg.ts';
-import { againstReplay } from '../spec/declarations.ts';
-import { graphOfModel, isCut, prepareModel, simulate, type GraphOptions } from '../spec/graphOf.ts';
+import { findReplayObstacle } from '../spec/declarations.ts';
+import {
+  graphOfModel,
+  hasConstraints,
+  prepareModel,
+  simulate,
+  type GraphOptions,
+} from '../spec/graphOf.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
-import { orUntranslated } from '../spec/untranslated.ts';
+import { withTranslationHint } from '../spec/untranslated.ts';
 import { hasParallelLiveness } from '../tlc/features.ts';
 import type { SimulateMode } from '../tlc/flags.ts';
 import { getJar } from '../tlc/jar.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
-import type { CheckContext, ModelCheck, Search } from './checkModel.ts';
+import type { CheckContext, ModelCheck, SearchOutcome } from './checkModel.ts';
 import { openCheckpoints } from './checkpoints.ts';
-import { confirmCounterexample, walkOf, type WalksAgain } from './counterexample.ts';
-import { locateEvaluationError, namedTrace } from './explain.ts';
-import { searchKey } from './modelInput.ts';
-import { refuseEmpty } from './warnings.ts';
+import { confirmCounterexample, traceToWalk, type RepeatedSimulation } from './counterexample.ts';
+import { locateEvaluationError, addStepArguments } from './explain.ts';
+import { checkpointKey } from './modelInput.ts';
+import { rejectEmptySearch } from './warnings.ts';
 
-const walksOf = ({ mode }: Pick<ModelCheck, 'mode'>): SimulateMode['simulate'] | undefined =>
+const simulationOptions = ({
+  mode,
+}: Pick<ModelCheck, 'mode'>): SimulateMode['simulate'] | undefined =>
   typeof mode === 'object' && 'simulate' in mode ? mode.simulate : undefined;
 
-export async function tlcSearch(context: CheckContext): Promise<Search> {
-  const { options: o, model } = context;
+export async function tlcSearch(context: CheckContext): Promise<SearchOutcome> {
+  const { options, model } = context;
   const found = await withCheckpoints(context, (run) => search(run, context));
   const { tlc } = found;
-  if (tlc.verdict === 'ok') return { ...found, tlc: refuseVacuous(found, context) };
-  if (o.signal?.aborted) return found;
-  const mistake = tlc.kind === 'config' ? await cfgMistake(context) : undefined;
-  if (mistake) return { tlc: { ...tlc, message: mistake.message }, next: mistake.next };
+  if (tlc.verdict === 'ok') return { ...found, tlc: rejectVacuousPass(found, context) };
+  if (options.signal?.aborted) return found;
+  const cfgError = tlc.kind === 'config' ? await findCfgError(context) : undefined;
+  if (cfgError) return { tlc: { ...tlc, message: cfgError.message }, next: cfgError.next };
   // A distributed search is not confirmed: its counterexample already comes from a second search,
   // and may be truncated.
-  const confirmed = tlc.verdict === 'violation' && !o.run ? await confirm(found, context) : found;
-  if (o.explain === false) return confirmed;
-  const { onProgress: _, ...quiet } = tlcOptions(context);
-  const located = await locateEvaluationError(confirmed.tlc, model.cfg, quiet);
+  const confirmed =
+    tlc.verdict === 'violation' && !options.run ? await confirmViolation(found, context) : found;
+  if (options.explain === false) return confirmed;
+  const { onProgress: _, ...quietOptions } = tlcOptions(context);
+  const located = await locateEvaluationError(confirmed.tlc, model.cfg, quietOptions);
   if (tlc.verdict !== 'violation') return { ...confirmed, tlc: located };
-  return { ...confirmed, ...(await namedTrace(located, model.cfg, o.files, toolsOf(o))) };
+  return {
+    ...confirmed,
+    ...(await addStepArguments(located, model.cfg, options.files, jarAndSignal(options))),
+  };
 }
 
-const toolsOf = ({ jar, signal }: ModelCheck): Pick<TlcOptions, 'jar' | 'signal'> => ({
+const jarAndSignal = ({ jar, signal }: ModelCheck): Pick<TlcOptions, 'jar' | 'signal'> => ({
   ...(jar && { jar }),
   ...(signal && { signal }),
 });
 
-function tlcOptions({ options: o, model, jar }: CheckContext): GraphOptions & TlcOptions {
-  const { mode, workers = 1, timeoutMs, memoryMb, coverage = true, liveness, dataFiles } = o;
+function tlcOptions({ options, model, jar }: CheckContext): GraphOptions & TlcOptions {
+  const { mode, workers = 1, timeoutMs, memoryMb, coverage = true, liveness, dataFiles } = options;
   return {
-    ...o.tlcDefaults,
-    ...o.files,
+    ...options.tlcDefaults,
+    ...options.files,
     workers,
     timeoutMs,
     memoryMb,
     coverage,
-    ...toolsOf(o),
+    ...jarAndSignal(options),
     cfg: `${model.cfgText}\n`,
-    jar: { ...o.jar, jar: jar.path },
+    jar: { ...options.jar, jar: jar.path },
     constantsBy: constantValues,
     ...(mode && { mode }),
     ...(liveness && liveness !== 'off' && { liveness }),
     ...(dataFiles && { dataFiles }),
-    ...(o.continueAfter && { continueAfter: true }),
-    ...(o.allowOverrides && { allowOverrides: true }),
-    ...(o.deadlock === false && { deadlock: false }),
-    ...(o.cache && { cache: o.cache }),
-    ...(o.onProgress && { onProgress: o.onProgress }),
+    ...(options.continueAfter && { continueAfter: true }),
+    ...(options.allowOverrides && { allowOverrides: true }),
+    ...(options.deadlock === false && { deadlock: false }),
+    ...(options.cache && { cache: options.cache }),
+    ...(options.onProgress && { onProgress: options.onProgress }),
   };
 }
 
 async function withCheckpoints(
   context: CheckContext,
-  run: (options: TlcOptions) => Promise<Search>,
-): Promise<Search> {
+  runSearch: (options: TlcOptions) => Promise<SearchOutcome>,
+): Promise<SearchOutcome> {
   const { folder, minutes } = context.options.checkpoints ?? {};
-  if (folder === undefined) return run(tlcOptions(context));
-  const key = searchKey(context.written, context.jar);
+  if (folder === undefined) return runSearch(tlcOptions(context));
+  const key = checkpointKey(context.original, context.jar);
   const checkpoints = await openCheckpoints({ folder, minutes, key });
   try {
-    const found = await run({ ...tlcOptions(context), checkpoints: checkpoints.flags });
-    await checkpoints.ended(found.tlc.verdict);
+    const found = await runSearch({ ...tlcOptions(context), checkpoints: checkpoints.flags });
+    await checkpoints.onSearchEnd(found.tlc.verdict);
     return found;
   } finally {
     await checkpoints.release();
   }
 }
 
-async function search(run: TlcOptions, context: CheckContext): Promise<Search> {
+async function search(runOptions: TlcOptions, context: CheckContext): Promise<SearchOutcome> {
   const { output, forReplay = false, run: distributed } = context.options;
-  if (output === undefined) return { tlc: await (distributed ?? temporalSearch)(run) };
+  if (output === undefined) return { tlc: await (distributed ?? temporalSearch)(runOptions) };
   try {
-    const found = await searchWithOutput(run, forReplay);
+    const found = await searchWithOutput(runOptions, forReplay);
     return { ...found, tlc: { ...found.tlc, traceFiles: [] } };
   } catch (error) {
     // Prefer the error from the cfg as parsed from its file, because only that one has line
     // numbers.
-    const mayBeCfg = error instanceof SpecError && error.code !== 'parse';
-    throw (mayBeCfg && (await cfgMistake(context))) || error;
+    const mayBeCfgError = error instanceof SpecError && error.code !== 'parse';
+    throw (mayBeCfgError && (await findCfgError(context))) || error;
   }
 }
 
-async function cfgMistake({ options: o, model }: CheckContext): Promise<SpecError | undefined> {
-  const source = { ...o.files, ...toolsOf(o) };
+async function findCfgError({ options, model }: CheckContext): Promise<SpecError | undefined> {
+  const source = { ...options.files, ...jarAndSignal(options) };
   try {
     checkCfg(model.cfg, await loadSyntax(source));
     return undefined;
@@ -115,7 +127,7 @@ async function cfgMistake({ options: o, model }: CheckContext): Promise<SpecErro
     if (!(error instanceof SpecError)) throw error;
     return error.code === 'parse'
       ? undefined
-      : (orUntranslated(error, o.files.module) as SpecError);
+      : (withTranslationHint(error, options.files.module) as SpecError);
   }
 }
 
@@ -125,13 +137,15 @@ async function cfgMistake({ options: o, model }: CheckContext): Promise<SpecErro
  * has added its predecessor. Such a TLC is restarted with one worker as soon as it reports a
  * temporal formula.
  */
-async function temporalSearch(o: TlcOptions): Promise<TlcResult> {
-  if ((o.workers ?? 1) === 1 || typeof o.mode === 'object') return runTlc(o);
-  if (hasParallelLiveness(await getJar(o.jar))) return runTlc(o);
+async function temporalSearch(options: TlcOptions): Promise<TlcResult> {
+  if ((options.workers ?? 1) === 1 || typeof options.mode === 'object') return runTlc(options);
+  if (hasParallelLiveness(await getJar(options.jar))) return runTlc(options);
   const stop = new AbortController();
-  const signal = AbortSignal.any([stop.signal, ...(o.signal ? [o.signal] : [])]);
-  const many = await runTlc({ ...o, signal, onTemporal: () => stop.abort() });
-  return !stop.signal.aborted || o.signal?.aborted ? many : runTlc({ ...o, workers: 1 });
+  const signal = AbortSignal.any([stop.signal, ...(options.signal ? [options.signal] : [])]);
+  const parallelResult = await runTlc({ ...options, signal, onTemporal: () => stop.abort() });
+  return !stop.signal.aborted || options.signal?.aborted
+    ? parallelResult
+    : runTlc({ ...options, workers: 1 });
 }
 
 /**
@@ -140,42 +154,49 @@ async function temporalSearch(o: TlcOptions): Promise<TlcResult> {
  * its steps keep TLC's labels.
  */
 export async function searchWithOutput(
-  o: GraphOptions & TlcOptions,
+  options: GraphOptions & TlcOptions,
   forReplay = false,
-): Promise<Search> {
-  const named = await namedSearch(o, forReplay).catch((error: unknown) => {
+): Promise<SearchOutcome> {
+  const labelled = await searchWithArguments(options, forReplay).catch((error: unknown) => {
     if (error instanceof SpecError && error.code !== 'no-spec' && !forReplay) return error;
     throw error;
   });
-  const isRefused = named instanceof SpecError;
-  if (!isRefused && named.tlc.verdict !== 'error') return named;
-  const plain = await plainSearch(o);
-  if (isRefused && (plain.tlc.kind === 'parse' || plain.tlc.kind === 'config')) throw named;
-  if (!isRefused && forReplay && plain.tlc.verdict === 'ok') return named;
-  return unfitForReplay(plain, isRefused ? named.message : 'its Next cannot be split into actions');
+  const isLabellingFailed = labelled instanceof SpecError;
+  if (!isLabellingFailed && labelled.tlc.verdict !== 'error') return labelled;
+  const plain = await plainSearch(options);
+  if (isLabellingFailed && (plain.tlc.kind === 'parse' || plain.tlc.kind === 'config'))
+    throw labelled;
+  if (!isLabellingFailed && forReplay && plain.tlc.verdict === 'ok') return labelled;
+  return warnIfUnfitForReplay(
+    plain,
+    isLabellingFailed ? labelled.message : 'its Next cannot be split into actions',
+  );
 }
 
-async function namedSearch(o: GraphOptions & TlcOptions, forReplay: boolean): Promise<Search> {
-  const walks = walksOf(o);
-  if (walks !== undefined) return simulate({ ...o, ...walks });
-  const { model, tlc } = o.prepared
-    ? { model: { ...o.prepared, cfg: readCfg(o.cfg) }, tlc: undefined }
-    : await prepareModel(o, forReplay ? 'replay' : 'simulate');
+async function searchWithArguments(
+  options: GraphOptions & TlcOptions,
+  forReplay: boolean,
+): Promise<SearchOutcome> {
+  const simulation = simulationOptions(options);
+  if (simulation !== undefined) return simulate({ ...options, ...simulation });
+  const { model, tlc } = options.prepared
+    ? { model: { ...options.prepared, cfg: readCfg(options.cfg) }, tlc: undefined }
+    : await prepareModel(options, forReplay ? 'replay' : 'simulate');
   if (model === undefined) return { tlc: tlc! };
-  const why = againstReplay(model.spec.declarations, model.cfg)?.message;
-  return unfitForReplay(await graphOfModel(model, o), why);
+  const reason = findReplayObstacle(model.spec.declarations, model.cfg)?.message;
+  return warnIfUnfitForReplay(await graphOfModel(model, options), reason);
 }
 
-function unfitForReplay(found: Search, why: string | undefined): Search {
-  if (why === undefined || found.graph === undefined) return found;
-  const warning = `this graph can be viewed, but code cannot be checked against it: ${why}`;
+function warnIfUnfitForReplay(found: SearchOutcome, reason: string | undefined): SearchOutcome {
+  if (reason === undefined || found.graph === undefined) return found;
+  const warning = `this graph can be viewed, but code cannot be checked against it: ${reason}`;
   return { ...found, tlc: { ...found.tlc, warnings: [...found.tlc.warnings, warning] } };
 }
 
-async function plainSearch(o: TlcOptions): Promise<Search> {
-  const walks = walksOf(o);
-  if (walks !== undefined) {
-    const tlc = await runTlc({ ...o, mode: { simulate: { ...walks, traces: true } } });
+async function plainSearch(options: TlcOptions): Promise<SearchOutcome> {
+  const simulation = simulationOptions(options);
+  if (simulation !== undefined) {
+    const tlc = await runTlc({ ...options, mode: { simulate: { ...simulation, traces: true } } });
     const reader = new SimulationReader();
     const files = tlc.verdict === 'ok' ? tlc.traceFiles : [];
     return {
@@ -185,7 +206,7 @@ async function plainSearch(o: TlcOptions): Promise<Search> {
   }
   let graph: StateGraph | undefined;
   const tlc = await runTlc({
-    ...o,
+    ...options,
     dump: async (stream) => {
       graph = await readDot(stream, { label: (action) => ({ action, args: [] }) });
     },
@@ -197,7 +218,7 @@ async function plainSearch(o: TlcOptions): Promise<Search> {
     generated,
     queue,
     initial,
-    constrained: isCut(readCfg(o.cfg)),
+    constrained: hasConstraints(readCfg(options.cfg)),
   });
   return { tlc, graph };
 }
@@ -207,32 +228,40 @@ async function plainSearch(o: TlcOptions): Promise<Search> {
  * violated, which is usually a false alarm. The same seed regenerates the same behaviours without
  * the properties, and these are then rechecked together.
  */
-async function confirm(found: Search, context: CheckContext): Promise<Search> {
-  const { options: o, model } = context;
-  let again = found;
-  const walksAgain = async (): Promise<WalksAgain> => {
+async function confirmViolation(
+  found: SearchOutcome,
+  context: CheckContext,
+): Promise<SearchOutcome> {
+  const { options, model } = context;
+  let repeated = found;
+  const walksAgain = async (): Promise<RepeatedSimulation> => {
     const cfg = formatCfg({ ...model.cfg, properties: [] });
-    const run = { ...tlcOptions(context), cfg, workers: 1, coverage: false };
-    again = await (o.output === 'traces' ? search(run, context) : plainSearch(run));
-    return { tlc: again.tlc, walks: (again.traces ?? []).map(walkOf) };
+    const runOptions = { ...tlcOptions(context), cfg, workers: 1, coverage: false };
+    repeated = await (options.output === 'traces'
+      ? search(runOptions, context)
+      : plainSearch(runOptions));
+    return { tlc: repeated.tlc, walks: (repeated.traces ?? []).map(traceToWalk) };
   };
   const tlc = await confirmCounterexample(found.tlc, {
-    ...o.files,
-    ...toolsOf(o),
+    ...options.files,
+    ...jarAndSignal(options),
     cfg: model.cfg,
-    isTlcOnly: o.secondOpinion === false || o.allowOverrides === true,
-    ...(walksOf(o) && { walksAgain }),
+    isTlcOnly: options.secondOpinion === false || options.allowOverrides === true,
+    ...(simulationOptions(options) && { walksAgain }),
   });
-  return { ...(tlc.verdict === 'ok' && o.output === 'traces' ? again : found), tlc };
+  return { ...(tlc.verdict === 'ok' && options.output === 'traces' ? repeated : found), tlc };
 }
 
 /** Turns a pass that checked nothing into a failure or an inconclusive result. */
-function refuseVacuous({ tlc, traces }: Search, { options, model, jar }: CheckContext): TlcResult {
-  if (typeof options.mode !== 'object') return refuseEmpty(tlc, model);
-  const { num, depth } = walksOf(options) ?? {};
+function rejectVacuousPass(
+  { tlc, traces }: SearchOutcome,
+  { options, model, jar }: CheckContext,
+): TlcResult {
+  if (typeof options.mode !== 'object') return rejectEmptySearch(tlc, model);
+  const { num, depth } = simulationOptions(options) ?? {};
   if (num === undefined || depth === undefined) return tlc;
   if (traces?.length === 0)
-    return { ...tlc, verdict: 'violation', kind: 'empty', message: noBehaviour(tlc) };
+    return { ...tlc, verdict: 'violation', kind: 'empty', message: noBehaviourMessage(tlc) };
   // TLC 1.7 ends a behaviour when a constraint rejects the action that it picked, whereas 1.8 picks
   // another.
   const constraints = [...model.cfg.constraints, ...model.cfg.actionConstraints];
@@ -245,7 +274,7 @@ function refuseVacuous({ tlc, traces }: Search, { options, model, jar }: CheckCo
   return { ...tlc, verdict: 'unknown', kind: 'unsupported', message };
 }
 
-function noBehaviour({ initial }: TlcResult): string {
+function noBehaviourMessage({ initial }: TlcResult): string {
   if (initial === 0) return 'There is no behaviour: Init is true in no state.';
   const states = initial === 1 ? 'one state' : `${initial} states`;
   return (

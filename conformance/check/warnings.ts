@@ -13,20 +13,20 @@ import { sectionList } from '../tlc/cfgSections.ts';
 import type { CheckContext } from './checkModel.ts';
 import type { ModelInput } from './modelInput.ts';
 
-type Asked = Pick<ModelInput, 'cfg' | 'closure'>;
+type CfgAndModules = Pick<ModelInput, 'cfg' | 'closure'>;
 
 export function modelNotes(
   tlc: TlcResult,
   decidedBy: 'tlc' | 'engine',
-  { options: o, written, model: { cfg }, jar }: CheckContext,
+  { options, original, model: { cfg }, jar }: CheckContext,
 ): string[] {
   if (tlc.verdict === 'error') return [];
   const isTlc = decidedBy === 'tlc';
   const checker = isTlc ? 'TLC' : 'the engine';
-  const notes = cfgWarnings(written);
+  const notes = cfgWarnings(original);
   const note = (applies: boolean | undefined, text: string): void =>
     void (applies && notes.push(text));
-  for (const path of o.allowOverrides ? [] : written.closure) {
+  for (const path of options.allowOverrides ? [] : original.closure) {
     const code = path.replace(/\.tla$/, '.class');
     note(
       existsSync(code),
@@ -34,7 +34,7 @@ export function modelNotes(
     );
   }
   for (const { field, keywords, isOptional, needsRolling } of sectionList) {
-    const [name] = field === 'alias' ? [] : namesIn(written.cfg, field);
+    const [name] = field === 'alias' ? [] : namesIn(original.cfg, field);
     const isSkipped = isOptional
       ? !(needsRolling && jar.rolling && isTlc)
       : !namesIn(cfg, field).length;
@@ -44,49 +44,49 @@ export function modelNotes(
     );
   }
   note(
-    o.run !== undefined,
+    options.run !== undefined,
     'distributed: TLC’s server and workers listen on all addresses of their machines, without a password',
   );
   // A caller that requests behaviours already knows that they are a sample.
-  if (typeof o.mode === 'object' && tlc.verdict === 'ok' && o.output === undefined)
+  if (typeof options.mode === 'object' && tlc.verdict === 'ok' && options.output === undefined)
     notes.push(
-      `not every state was searched: ${'dfid' in o.mode ? `to depth ${o.mode.dfid}` : 'random behaviours'}`,
+      `not every state was searched: ${'dfid' in options.mode ? `to depth ${options.mode.dfid}` : 'random behaviours'}`,
     );
   if (hasNoBehaviour(cfg))
     note(tlc.verdict === 'ok', `the cfg names no Init: ${checker} evaluated the ASSUMEs alone`);
   else if (cfg.invariants.length + cfg.properties.length === 0 && cfg.postcondition === undefined) {
-    const only =
+    const checked =
       (cfg.checkDeadlock ?? true) ? 'deadlock alone' : 'nothing but that the spec can be evaluated';
-    notes.push(`the cfg names no property: ${checker} looked for ${only}`);
+    notes.push(`the cfg names no property: ${checker} looked for ${checked}`);
   }
   note(
-    isTlc && tlc.workers === 1 && (o.workers ?? 1) !== 1,
+    isTlc && tlc.workers === 1 && (options.workers ?? 1) !== 1,
     'one worker searched: with several, TLC misses violated temporal properties',
   );
   note(
-    o.continueAfter && tlc.verdict === 'violation',
+    options.continueAfter && tlc.verdict === 'violation',
     'steps are counted again for each counterexample that TLC shows',
   );
-  const { properties } = written.cfg;
+  const { properties } = original.cfg;
   note(
-    o.liveness === 'off' && properties.length > 0,
+    options.liveness === 'off' && properties.length > 0,
     `left out by --liveness off: ${properties.join(', ')}`,
   );
   note(
-    isTlc && written.chance !== undefined,
-    `another run may reach a different verdict: the spec has ${written.chance}`,
+    isTlc && original.chance !== undefined,
+    `another run may reach a different verdict: the spec has ${original.chance}`,
   );
   return notes;
 }
 
-export function cfgWarnings({ cfg, closure }: Asked): string[] {
+export function cfgWarnings({ cfg, closure }: CfgAndModules): string[] {
   const texts = closure.map((path) => ({ path, text: readFileSync(path, 'utf8') }));
-  const bodies = definitions(texts.map(({ text }) => withoutComments(text)));
+  const bodies = parseDefinitions(texts.map(({ text }) => withoutComments(text)));
   return [
-    ...givenTwice(cfg),
-    ...initialOnly(cfg, bodies),
-    ...mergedStates(cfg, bodies),
-    ...bounded(cfg),
+    ...duplicateConstantWarnings(cfg),
+    ...statePredicateWarnings(cfg, bodies),
+    ...stateMergingWarnings(cfg, bodies),
+    ...constraintWarnings(cfg),
     ...texts
       .filter(({ text }) => hasAlgorithm(text) && !isUntranslated(text) && !hasChecksum(text))
       .map(
@@ -97,7 +97,7 @@ export function cfgWarnings({ cfg, closure }: Asked): string[] {
 }
 
 /** Warns of constants that the cfg assigns different values. TLC uses the last one. */
-function givenTwice({ constants }: Cfg): string[] {
+function duplicateConstantWarnings({ constants }: Cfg): string[] {
   const last = new Map<string, string>();
   const notes = new Map<string, string>();
   for (const { name, at = '', module = '', value } of constants) {
@@ -111,14 +111,17 @@ function givenTwice({ constants }: Cfg): string[] {
   return [...notes.values()];
 }
 
-type Bodies = ReadonlyMap<string, string>;
+type DefinitionBodies = ReadonlyMap<string, string>;
 
 /** Warns of a PROPERTY that is a state predicate, which is checked only in the initial states. */
-function initialOnly(cfg: Cfg, bodies: Bodies): string[] {
+function statePredicateWarnings(cfg: Cfg, bodies: DefinitionBodies): string[] {
   const replaced = cfg.constants.filter(({ kind }) => kind === '<-');
-  const inCfg = new Map([...bodies, ...replaced.map(({ name, value }) => [name, value] as const)]);
+  const effectiveBodies = new Map([
+    ...bodies,
+    ...replaced.map(({ name, value }) => [name, value] as const),
+  ]);
   return cfg.properties
-    .filter((name) => !cfg.invariants.includes(name) && isOfOneState(name, inCfg))
+    .filter((name) => !cfg.invariants.includes(name) && isStatePredicate(name, effectiveBodies))
     .map(
       (name) =>
         `${name} is a state predicate: as a PROPERTY it was checked only in the initial states; as an INVARIANT it is checked in all states`,
@@ -129,7 +132,10 @@ function initialOnly(cfg: Cfg, bodies: Bodies): string[] {
  * Warns of VIEW and SYMMETRY. TLC trusts the cfg that some states are equivalent, and explores only
  * one of them.
  */
-function mergedStates({ view, symmetry, constants }: Cfg, bodies: Bodies): string[] {
+function stateMergingWarnings(
+  { view, symmetry, constants }: Cfg,
+  bodies: DefinitionBodies,
+): string[] {
   const notes: string[] = [];
   if (view !== undefined) {
     notes.push(
@@ -137,15 +143,15 @@ function mergedStates({ view, symmetry, constants }: Cfg, bodies: Bodies): strin
     );
   }
   if (symmetry === undefined) return notes;
-  const permuted = wordsBehind(symmetry, bodies);
+  const permuted = reachableWords(symmetry, bodies);
   const values = constants.filter(({ name }) => permuted.has(name));
-  const spec = new Set([...bodies.values()].flatMap((body) => body.match(/\w+/g) ?? []));
-  const named = values
+  const specWords = new Set([...bodies.values()].flatMap((body) => body.match(/\w+/g) ?? []));
+  const mentionedValues = values
     .flatMap(({ value }) => (value.startsWith('{') ? (value.match(/\w+/g) ?? []) : []))
-    .filter((value) => spec.has(value));
-  if (named.length > 0) {
+    .filter((value) => specWords.has(value));
+  if (mentionedValues.length > 0) {
     notes.push(
-      `SYMMETRY ${symmetry} treats ${named.join(', ')} like any other value of the set, but the spec names it: violations may be missed; check without SYMMETRY`,
+      `SYMMETRY ${symmetry} treats ${mentionedValues.join(', ')} like any other value of the set, but the spec names it: violations may be missed; check without SYMMETRY`,
     );
   }
   return notes;
@@ -155,30 +161,32 @@ function mergedStates({ view, symmetry, constants }: Cfg, bodies: Bodies): strin
  * Warns of constraints. A behaviour that violates one is discarded, so it cannot violate a temporal
  * property either.
  */
-function bounded({ constraints, actionConstraints, properties }: Cfg): string[] {
+function constraintWarnings({ constraints, actionConstraints, properties }: Cfg): string[] {
   const all = [
     ...constraints.map((name) => `CONSTRAINT ${name}`),
     ...actionConstraints.map((name) => `ACTION_CONSTRAINT ${name}`),
   ];
   if (all.length === 0) return [];
-  const behaviours =
-    properties.length === 0 ? '' : ', and behaviours that lead there were not checked against any PROPERTY';
+  const livenessCaveat =
+    properties.length === 0
+      ? ''
+      : ', and behaviours that lead there were not checked against any PROPERTY';
   return [
-    `the search ended where ${all.join(' or ')} is false: nothing beyond it was checked${behaviours}`,
+    `the search ended where ${all.join(' or ')} is false: nothing beyond it was checked${livenessCaveat}`,
   ];
 }
 
-const definition = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
+const definitionHead = /^[ \t]*(?:LOCAL\s+)?(\w+)[ \t]*(?:\([^=]*?\))?\s*==/gm;
 /**
  * Matches temporal and action operators, and references to instances, whose formulas are defined
  * elsewhere. The `[]` of a CASE matches too.
  */
-const ofBehaviours = /\[\]|<>|~>|'|-\+->|!|\\[EA]{2}|\b(?:[WS]F_|ENABLED|UNCHANGED|INSTANCE)/;
+const nonStateSyntax = /\[\]|<>|~>|'|-\+->|!|\\[EA]{2}|\b(?:[WS]F_|ENABLED|UNCHANGED|INSTANCE)/;
 
-function definitions(texts: readonly string[]): Map<string, string> {
+function parseDefinitions(texts: readonly string[]): Map<string, string> {
   const found = new Map<string, string>();
   for (const text of texts) {
-    const heads = [...text.matchAll(definition)];
+    const heads = [...text.matchAll(definitionHead)];
     for (const [at, { 0: head, 1: name = '', index }] of heads.entries()) {
       const body = text.slice(index + head.length, heads[at + 1]?.index);
       found.set(name, `${found.get(name) ?? ''}\n${body}`);
@@ -187,15 +195,15 @@ function definitions(texts: readonly string[]): Map<string, string> {
   return found;
 }
 
-function isOfOneState(property: string, bodies: Bodies): boolean {
+function isStatePredicate(property: string, bodies: DefinitionBodies): boolean {
   if (!bodies.has(property)) return false;
-  return [...wordsBehind(property, bodies)].every(
-    (name) => !ofBehaviours.test(bodies.get(name) ?? ''),
+  return [...reachableWords(property, bodies)].every(
+    (name) => !nonStateSyntax.test(bodies.get(name) ?? ''),
   );
 }
 
 /** Returns the name and every word that its definition mentions, transitively. */
-function wordsBehind(name: string, bodies: Bodies): ReadonlySet<string> {
+function reachableWords(name: string, bodies: DefinitionBodies): ReadonlySet<string> {
   const words = new Set([name]);
   for (const word of words) {
     for (const next of bodies.get(word)?.match(/\w+/g) ?? []) words.add(next);
@@ -203,7 +211,7 @@ function wordsBehind(name: string, bodies: Bodies): ReadonlySet<string> {
   return words;
 }
 
-export const emptyInit = 'Init is true in no state: nothing was checked.';
+export const emptyInitMessage = 'Init is true in no state: nothing was checked.';
 
 /**
  * Given a cfg without Init and Next, TLC treats the module as having no variables, and only
@@ -212,19 +220,19 @@ export const emptyInit = 'Init is true in no state: nothing was checked.';
 const hasNoBehaviour = ({ specification, init }: Cfg): boolean =>
   (specification ?? init) === undefined;
 
-const assumes = ({ closure }: Asked): boolean =>
+const hasAssumption = ({ closure }: CfgAndModules): boolean =>
   closure.some((path) => /\b(?:ASSUME|ASSUMPTION)\b/.test(readFileSync(path, 'utf8')));
 
 /**
  * Turns a pass without any state into a violation: TLC finds no error if Init is never true. A
  * module that consists of ASSUMEs still passes.
  */
-export function refuseEmpty(tlc: TlcResult, searched: Asked): TlcResult {
+export function rejectEmptySearch(tlc: TlcResult, model: CfgAndModules): TlcResult {
   if (tlc.verdict !== 'ok' || tlc.distinct > 0) return tlc;
-  const isConstant = hasNoBehaviour(searched.cfg);
-  if (isConstant && assumes(searched)) return tlc;
+  const isConstant = hasNoBehaviour(model.cfg);
+  if (isConstant && hasAssumption(model)) return tlc;
   const message = isConstant
     ? 'The spec has neither behaviours nor an ASSUME: nothing was checked.'
-    : emptyInit;
+    : emptyInitMessage;
   return { ...tlc, verdict: 'violation', kind: 'empty', message };
 }

@@ -5,7 +5,7 @@
  */
 import { join } from 'node:path';
 import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
-import type { CombinationsRow } from '../model/tables.ts';
+import type { CombinationsRow } from '../model/manifests.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { parseCfg, type Cfg, type CfgConstant } from '../spec/cfg.ts';
 import { SpecError } from '../spec/specError.ts';
@@ -26,7 +26,7 @@ type Lists = Pick<Cfg, (typeof listKeys)[keyof typeof listKeys]>;
 
 const isListKey = (key: string): boolean => Object.hasOwn(listKeys, key);
 
-function listsOf(namesOf: (key: string, list: keyof Lists) => readonly string[]): Lists {
+function buildLists(namesOf: (key: string, list: keyof Lists) => readonly string[]): Lists {
   const entries = Object.entries(listKeys).map(([key, list]) => [list, namesOf(key, list)]);
   return Object.fromEntries(entries) as Lists;
 }
@@ -52,15 +52,18 @@ export interface Variation extends Space {
   readonly dimensions: readonly Dimension[];
 }
 
-export function badEntry({ name, room }: DeclaredCombinations, problem: string): UsageError {
+export function invalidEntryError(
+  { name, room: specDirectory }: DeclaredCombinations,
+  problem: string,
+): UsageError {
   const next = `Correct the combinations ${name} (docs/bisim/reference/config.md).`;
-  return new UsageError('bad-table', `${join(room, 'models.json')}: ${problem}`, next);
+  return new UsageError('bad-table', `${join(specDirectory, 'models.json')}: ${problem}`, next);
 }
 
-export const assignmentIn = ({ constants }: Cfg, name: string): CfgConstant | undefined =>
+export const findAssignment = ({ constants }: Cfg, name: string): CfgConstant | undefined =>
   constants.findLast((each) => each.name === name && each.module === undefined);
 
-class Reader {
+class EntryParser {
   readonly #entry: DeclaredCombinations;
   readonly #base: Cfg;
 
@@ -69,35 +72,38 @@ class Reader {
     this.#base = base;
   }
 
-  dimension(name: string, given: CombinationsRow['vary'][string]): Dimension {
-    const named = Array.isArray(given)
-      ? given.map((setting) => [this.#label(name, setting), { [name]: setting }] as const)
-      : Object.entries(given).map(([key, settings]) => [`${name}: ${key}`, settings] as const);
-    const keys = [...new Set(named.flatMap(([, settings]) => Object.keys(settings)))];
-    const alternatives = named.map(([label, settings]) => this.#alternative(label, settings, keys));
+  dimension(name: string, declared: CombinationsRow['vary'][string]): Dimension {
+    const labelled = Array.isArray(declared)
+      ? declared.map((setting) => [this.#label(name, setting), { [name]: setting }] as const)
+      : Object.entries(declared).map(([key, settings]) => [`${name}: ${key}`, settings] as const);
+    const keys = [...new Set(labelled.flatMap(([, settings]) => Object.keys(settings)))];
+    const alternatives = labelled.map(([label, settings]) =>
+      this.#alternative(label, settings, keys),
+    );
     const seen = new Map<string, string>();
     for (const { label, constants, ...lists } of alternatives) {
       const content = JSON.stringify([[...constants.values()], lists]);
-      if (seen.has(content)) throw this.#bad(`"${label}" is the same as "${seen.get(content)}"`);
+      if (seen.has(content)) throw this.#error(`"${label}" is the same as "${seen.get(content)}"`);
       seen.set(content, label);
     }
     return { name, alternatives };
   }
 
-  exclusion(given: CombinationsRow['exclude'][number], all: readonly Dimension[]): Exclusion {
-    const entries = Object.entries(given).map(([name, settings]): [number, number[]] => {
+  exclusion(declared: CombinationsRow['exclude'][number], all: readonly Dimension[]): Exclusion {
+    const entries = Object.entries(declared).map(([name, settings]): [number, number[]] => {
       const index = all.findIndex((dimension) => dimension.name === name);
-      if (index < 0) throw this.#bad(`exclude names ${name}, which is not a key of vary`);
+      if (index < 0) throw this.#error(`exclude names ${name}, which is not a key of vary`);
       const labels = all[index]!.alternatives.map(({ label }) => label);
       const isList = Array.isArray(this.#entry.row.vary[name]);
       const indexOf = (setting: Setting): number => {
         const label = isList ? this.#label(name, setting) : `${name}: ${String(setting)}`;
         if (labels.includes(label)) return labels.indexOf(label);
-        throw this.#bad(`exclude names "${label}", which is not among ${labels.join('; ')}`);
+        throw this.#error(`exclude names "${label}", which is not among ${labels.join('; ')}`);
       };
       return [index, [settings].flat().map(indexOf)];
     });
-    if (entries.length === 0) throw this.#bad('an empty entry of exclude would exclude everything');
+    if (entries.length === 0)
+      throw this.#error('an empty entry of exclude would exclude everything');
     return new Map(entries);
   }
 
@@ -111,16 +117,16 @@ class Reader {
       .map((key) => {
         const setting = settings[key];
         const constant =
-          setting === undefined ? assignmentIn(this.#base, key) : this.#constant(key, setting);
+          setting === undefined ? findAssignment(this.#base, key) : this.#constant(key, setting);
         return [key, constant] as const;
       });
     const names = (key: string): string[] => {
       const setting = settings[key] ?? null;
       if (setting === null) return [];
       if (typeof setting === 'string') return setting.split(/[\s,]+/);
-      throw this.#bad(`${key} takes the name of a definition or null, not ${setting}`);
+      throw this.#error(`${key} takes the name of a definition or null, not ${setting}`);
     };
-    return { label, constants: new Map(constants), ...listsOf(names) };
+    return { label, constants: new Map(constants), ...buildLists(names) };
   }
 
   #constant(name: string, setting: Setting): CfgConstant | undefined {
@@ -130,12 +136,13 @@ class Reader {
     try {
       const { constants, ...rest } = parseCfg(`CONSTANT ${line}`);
       const [constant] = constants;
-      const isAlone = constants.length === 1 && Object.values(rest).flat().length === 0;
-      if (isAlone && constant?.name === name && constant.module === undefined) return constant;
+      const isSingleAssignment = constants.length === 1 && Object.values(rest).flat().length === 0;
+      if (isSingleAssignment && constant?.name === name && constant.module === undefined)
+        return constant;
     } catch (error) {
       if (!(error instanceof SpecError || error instanceof UsageError)) throw error;
     }
-    throw this.#bad(
+    throw this.#error(
       `"${line}" is not an assignment of a cfg: give a value such as 2 or {a, b}, or "<- Definition"`,
     );
   }
@@ -148,8 +155,8 @@ class Reader {
     return `${name} ${constant.kind} ${value}`;
   }
 
-  #bad(problem: string): UsageError {
-    return badEntry(this.#entry, problem);
+  #error(problem: string): UsageError {
+    return invalidEntryError(this.#entry, problem);
   }
 }
 
@@ -161,17 +168,22 @@ const constantsOf = ({ alternatives }: Dimension): string[] => [
 export function readVariation(entry: DeclaredCombinations, base: Cfg): Variation {
   const { vary, exclude, cfg } = entry.row;
   if (base.invariants.length + base.properties.length === 0 && base.checkDeadlock === false)
-    throw badEntry(entry, `${cfg} has no invariant or property, so a search would check nothing`);
-  const reader = new Reader(entry, base);
-  const dimensions = Object.entries(vary).map(([name, given]) => reader.dimension(name, given));
+    throw invalidEntryError(
+      entry,
+      `${cfg} has no invariant or property, so a search would check nothing`,
+    );
+  const parser = new EntryParser(entry, base);
+  const dimensions = Object.entries(vary).map(([name, declared]) =>
+    parser.dimension(name, declared),
+  );
   const names = dimensions.flatMap(constantsOf);
   const repeated = names.find((name, at) => names.indexOf(name) !== at);
-  if (repeated !== undefined) throw badEntry(entry, `two keys of vary set ${repeated}`);
+  if (repeated !== undefined) throw invalidEntryError(entry, `two keys of vary set ${repeated}`);
   return {
     base,
     dimensions,
     sizes: dimensions.map(({ alternatives }) => alternatives.length),
-    exclusions: exclude.map((given) => reader.exclusion(given, dimensions)),
+    exclusions: exclude.map((declared) => parser.exclusion(declared, dimensions)),
   };
 }
 
@@ -179,7 +191,7 @@ export function readVariation(entry: DeclaredCombinations, base: Cfg): Variation
  * Describes the type of a value. Returns undefined for a model value, which can be compared with
  * anything, and for a substitution.
  */
-function typeOf({ kind, value }: CfgConstant): string | undefined {
+function describeType({ kind, value }: CfgConstant): string | undefined {
   if (kind === '<-') return undefined;
   if (/^-?\d+$/.test(value)) return 'an integer';
   if (value === 'TRUE' || value === 'FALSE') return 'a boolean';
@@ -197,19 +209,19 @@ function constantProblem(
     return `the spec has no constant or definition ${name}`;
   if (declared.kind === 'constant' && settings.includes(undefined))
     return `the constant ${name} needs a value in every alternative, or in the cfg`;
-  const given = settings.filter((each) => each !== undefined);
-  for (const { value } of given.filter(({ kind }) => kind === '<-')) {
+  const assigned = settings.filter((each) => each !== undefined);
+  for (const { value } of assigned.filter(({ kind }) => kind === '<-')) {
     const substitute = syntax.named(value);
     if (substitute?.kind !== 'operator')
       return `${name} <- ${value}: the spec does not define ${value}`;
     if (substitute.arity !== declared.arity)
       return `${name} <- ${value}: they take different numbers of arguments`;
   }
-  const [first, ...typed] = given.filter((each) => typeOf(each) !== undefined);
-  const other = typed.find((each) => typeOf(each) !== typeOf(first!));
+  const [first, ...typed] = assigned.filter((each) => describeType(each) !== undefined);
+  const other = typed.find((each) => describeType(each) !== describeType(first!));
   return (
     other &&
-    `${name} has alternatives of different types: ${first!.value} is ${typeOf(first!)}, and ${other.value} is ${typeOf(other)}`
+    `${name} has alternatives of different types: ${first!.value} is ${describeType(first!)}, and ${other.value} is ${describeType(other)}`
   );
 }
 
@@ -223,25 +235,25 @@ export function checkAgainstSpec(
     for (const name of constantsOf(dimension)) {
       const settings = dimension.alternatives.map(({ constants }) => constants.get(name));
       const problem = constantProblem(name, settings, syntax);
-      if (problem !== undefined) throw badEntry(entry, problem);
+      if (problem !== undefined) throw invalidEntryError(entry, problem);
     }
   }
   const unknown = [base, ...dimensions.flatMap(({ alternatives }) => alternatives)]
     .flatMap((each) => Object.values(listKeys).flatMap((list) => each[list]))
     .find((name) => syntax.named(name)?.kind !== 'operator');
-  if (unknown !== undefined) throw badEntry(entry, `the spec does not define ${unknown}`);
+  if (unknown !== undefined) throw invalidEntryError(entry, `the spec does not define ${unknown}`);
   const assigned = [...base.constants.map(({ name }) => name), ...dimensions.flatMap(constantsOf)];
   const unset = syntax.visible.find(
     ({ kind, name }) => kind === 'constant' && !assigned.includes(name),
   );
   if (unset !== undefined)
-    throw badEntry(
+    throw invalidEntryError(
       entry,
       `neither ${entry.row.cfg} nor vary gives the constant ${unset.name} a value`,
     );
 }
 
-export function cfgOf({ base, dimensions }: Variation, assignment: Assignment): Cfg {
+export function buildCombinationCfg({ base, dimensions }: Variation, assignment: Assignment): Cfg {
   const chosen = dimensions.map(({ alternatives }, at) => alternatives[assignment[at]!]!);
   const assigned = new Map(chosen.flatMap(({ constants }) => [...constants]));
   const fixed = base.constants.filter(
@@ -251,6 +263,6 @@ export function cfgOf({ base, dimensions }: Variation, assignment: Assignment): 
   return {
     ...base,
     constants: [...fixed, ...[...assigned.values()].filter((each) => each !== undefined)],
-    ...listsOf((_, list) => [...new Set([base, ...chosen].flatMap((each) => each[list]))]),
+    ...buildLists((_, list) => [...new Set([base, ...chosen].flatMap((each) => each[list]))]),
   };
 }

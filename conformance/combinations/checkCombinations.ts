@@ -7,24 +7,24 @@ import type { DeclaredCombinations } from '../model/declaredCombinations.ts';
 import type { Model } from '../model/project.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { behaviourText } from '../report/behaviourText.ts';
-import { grouped } from '../report/columns.ts';
-import type { ShownBehaviour } from '../report/reportPage.ts';
+import { formatInteger } from '../report/columns.ts';
+import type { BehaviourView } from '../report/reportPage.ts';
 import type {
   CombinationsReport,
   GeneratedModel,
   TupleCoverage,
 } from '../report/schemas/combinationsReport.ts';
 import { Cache, cacheKey } from '../sources/cache.ts';
-import { unrepeatable } from '../sources/repeatable.ts';
+import { findUnrepeatableName } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
-import { hashRooms } from '../sources/toolkitRooms.ts';
+import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { formatCfg, parseCfg } from '../spec/cfg.ts';
-import { contentKey, hasContent } from '../spec/contentKey.ts';
+import { contentKey, isContentUnchanged } from '../spec/contentKey.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import {
-  badEntry,
-  cfgOf,
+  invalidEntryError,
+  buildCombinationCfg,
   checkAgainstSpec,
   readVariation,
   type Variation,
@@ -40,7 +40,7 @@ import {
   type Matches,
   type Tuple,
 } from './covering.ts';
-import { comparableModels, matchesOf, type ListedModel } from './listedModels.ts';
+import { comparableModels, matchAlternatives, type ListedModel } from './listedModels.ts';
 import { searchInRounds } from './rounds.ts';
 import { searchModel, type SearchContext, type SearchResult } from './searchModel.ts';
 
@@ -53,7 +53,7 @@ export interface CombinationsRequest {
 
 export interface CombinationsResult {
   readonly report: CombinationsReport;
-  readonly counterexample?: ShownBehaviour;
+  readonly counterexample?: BehaviourView;
 }
 
 const triplesMax = 100_000;
@@ -77,7 +77,8 @@ class CachedSpec {
     };
     this.#context = context;
     this.#tools = tools;
-    const isRepeatable = unrepeatable(specClosure(module, libraryPaths).files) === undefined;
+    const isRepeatable =
+      findUnrepeatableName(specClosure(module, libraryPaths).files) === undefined;
     this.#cache = isRepeatable ? new Cache({ folder: context.cache, warn: tools.warn }) : undefined;
   }
 
@@ -87,22 +88,22 @@ class CachedSpec {
    */
   async compute<T>(
     inputs: unknown,
-    work: (o: SearchContext) => Promise<T>,
+    work: (searchContext: SearchContext) => Promise<T>,
     isFinal: (result: T) => boolean = () => true,
   ): Promise<T> {
     const source = this.#source;
     const { signal } = this.#tools;
     signal.throwIfAborted();
     const content = (this.#content ??= await contentKey(source));
-    const toolkit = hashRooms('combinations', 'check', 'engine', 'report');
+    const toolkit = hashToolkitSources('combinations', 'check', 'engine', 'report');
     const key = cacheKey([content, toolkit, JSON.stringify(inputs)]);
-    const known = (await this.#cache?.getJson(key)) as T | undefined;
-    if (known !== undefined) return known;
+    const cachedResult = (await this.#cache?.getJson(key)) as T | undefined;
+    if (cachedResult !== undefined) return cachedResult;
     this.isAllCached = false;
     const { limits, temporary } = this.#context;
     const syntax = await loadSyntax(source, content);
     const result = await work({ ...limits, source, syntax, temporary, signal });
-    if (isFinal(result) && (await hasContent(source, content)))
+    if (isFinal(result) && (await isContentUnchanged(source, content)))
       await this.#cache?.putJson(key, result);
     return result;
   }
@@ -122,24 +123,30 @@ export async function checkCombinations(
   const variation = readVariation(entry, parseCfg(readCfgText(entry.cfg), entry.cfg));
   const spec = new CachedSpec(entry, context, tools);
   const listed = comparableModels(models, entry.module, variation);
-  const { pairs, triples, assignments } = await plan(entry, variation, listed, spec);
+  const { pairs, triples, assignments } = await planSearches(entry, variation, listed, spec);
   const results = await searchInRounds(assignments.length, budget, (index, limit) => {
-    tools.detail(`model ${index + 1} of ${assignments.length}, up to ${grouped(limit)} states`);
-    const cfg = cfgOf(variation, assignments[index]!);
-    return spec.compute([cfg, limit], (o) => searchModel(cfg, limit, o), isRepeatable);
+    tools.detail(
+      `model ${index + 1} of ${assignments.length}, up to ${formatInteger(limit)} states`,
+    );
+    const cfg = buildCombinationCfg(variation, assignments[index]!);
+    return spec.compute(
+      [cfg, limit],
+      (searchContext) => searchModel(cfg, limit, searchContext),
+      isRepeatable,
+    );
   });
   const searched = assignments.map((assignment, index) => ({ assignment, result: results[index] }));
   const generated = searched.map((each) => generatedModel(variation, each));
   const failed = results.findIndex((result) => result?.isFailure);
   const failure = results[failed];
-  const useless = neverValid(variation, searched);
+  const invalidAlternatives = findInvalidAlternatives(variation, searched);
   const pairKeys = new Set(pairs.uncovered.map(String));
   const isImplied = (triple: Tuple): boolean =>
     triple.some((_, omit) => pairKeys.has(String(triple.filter((__, at) => at !== omit))));
   const report: CombinationsReport = {
     name: entry.name,
     room: entry.room,
-    verdict: verdictOf(failure, useless),
+    verdict: verdictOf(failure, invalidAlternatives),
     listed: listed.map(({ name }) => name),
     narrowest: variation.dimensions.map(({ alternatives }) => alternatives[0]!.label),
     pairs: tupleCoverage(variation, pairs, searched, () => false),
@@ -150,7 +157,7 @@ export async function checkCombinations(
     unchecked: [...new Set(results.flatMap((result) => result?.unchecked ?? []))],
     problems: [
       ...(failure ? [failureText(entry, generated[failed]!, failure)] : []),
-      ...useless.map((problem) => badEntry(entry, problem).message),
+      ...invalidAlternatives.map((problem) => invalidEntryError(entry, problem).message),
     ],
     cached: spec.isAllCached,
     seconds: (performance.now() - started) / 1_000,
@@ -164,7 +171,7 @@ interface Plan {
   readonly assignments: readonly Assignment[];
 }
 
-async function plan(
+async function planSearches(
   entry: DeclaredCombinations,
   variation: Variation,
   listed: readonly ListedModel[],
@@ -172,26 +179,30 @@ async function plan(
 ): Promise<Plan> {
   const { sizes } = variation;
   if (tupleCount(sizes, 3) > triplesMax) {
-    const problem = `vary has more than ${grouped(triplesMax)} triples: group constants that change together, or split the entry`;
-    throw badEntry(entry, problem);
+    const problem = `vary has more than ${formatInteger(triplesMax)} triples: group constants that change together, or split the entry`;
+    throw invalidEntryError(entry, problem);
   }
-  const matches = await spec.compute([entry.row.vary, variation.base, listed], async (o) => {
-    checkAgainstSpec(entry, variation, o.syntax);
-    const all: Matches[] = [];
-    for (const { cfg } of listed) all.push(await matchesOf(cfg, variation, o));
-    return all;
-  });
+  const matches = await spec.compute(
+    [entry.row.vary, variation.base, listed],
+    async (searchContext) => {
+      checkAgainstSpec(entry, variation, searchContext.syntax);
+      const all: Matches[] = [];
+      for (const { cfg } of listed)
+        all.push(await matchAlternatives(cfg, variation, searchContext));
+      return all;
+    },
+  );
   const [singles, pairs, triples] = [1, 2, 3].map((length) =>
     coverageOf(variation, matches, length),
   ) as [Coverage, Coverage, Coverage];
-  if (singles.total === 0) throw badEntry(entry, 'exclude leaves no model');
+  if (singles.total === 0) throw invalidEntryError(entry, 'exclude leaves no model');
   // Every uncovered pair is part of some uncovered triple, so covering the triples suffices unless
   // there are fewer than three dimensions.
   const { uncovered } = [singles, pairs][sizes.length - 1] ?? triples;
   return { pairs, triples, assignments: coveringModels(variation, uncovered) };
 }
 
-interface Searched {
+interface SearchedModel {
   readonly assignment: Assignment;
   readonly result: SearchResult | undefined;
 }
@@ -199,7 +210,10 @@ interface Searched {
 const labelsOf = ({ dimensions }: Variation, tuple: Tuple): string[] =>
   tuple.map(([dimension, alternative]) => dimensions[dimension]!.alternatives[alternative]!.label);
 
-function generatedModel(variation: Variation, { assignment, result }: Searched): GeneratedModel {
+function generatedModel(
+  variation: Variation,
+  { assignment, result }: SearchedModel,
+): GeneratedModel {
   const widened = [...assignment.entries()].filter(([, alternative]) => alternative > 0);
   return {
     alternatives: labelsOf(variation, widened),
@@ -207,27 +221,27 @@ function generatedModel(variation: Variation, { assignment, result }: Searched):
     distinct: result?.distinct ?? 0,
     depth: result?.depth ?? 0,
     ...(result?.reason !== undefined && { reason: result.reason }),
-    ...(result?.isFailure && { cfg: formatCfg(cfgOf(variation, assignment)) }),
+    ...(result?.isFailure && { cfg: formatCfg(buildCombinationCfg(variation, assignment)) }),
   };
 }
 
 function tupleCoverage(
   variation: Variation,
   { total, uncovered }: Coverage,
-  searched: readonly Searched[],
+  searched: readonly SearchedModel[],
   isOmitted: (tuple: Tuple) => boolean,
 ): TupleCoverage {
-  const inModels = (...statuses: readonly (string | undefined)[]): number => {
+  const countInModels = (...statuses: readonly (string | undefined)[]): number => {
     const models = searched.filter(({ result }) => statuses.includes(result?.status));
     return uncovered.filter((tuple) => models.some(({ assignment }) => hasTuple(assignment, tuple)))
       .length;
   };
-  const complete = inModels('complete');
+  const complete = countInModels('complete');
   return {
     total,
     uncovered: uncovered.length,
     complete,
-    partial: inModels('complete', 'partial') - complete,
+    partial: countInModels('complete', 'partial') - complete,
     list: uncovered.filter((tuple) => !isOmitted(tuple)).map((tuple) => labelsOf(variation, tuple)),
   };
 }
@@ -236,7 +250,10 @@ function tupleCoverage(
  * Reports alternatives whose generated models are all invalid. That is a mistake in the entry,
  * which would otherwise pass as "ok".
  */
-function neverValid(variation: Variation, searched: readonly Searched[]): string[] {
+function findInvalidAlternatives(
+  variation: Variation,
+  searched: readonly SearchedModel[],
+): string[] {
   const failing = [...tuplesOf(variation.sizes, 1)].flatMap((tuple) => {
     const models = searched.filter(({ assignment }) => hasTuple(assignment, tuple));
     if (models.length === 0 || models.some(({ result }) => result?.status !== 'invalid')) return [];
@@ -244,9 +261,9 @@ function neverValid(variation: Variation, searched: readonly Searched[]): string
   });
   // A bad alternative also invalidates the models of the alternatives that it is combined with, so
   // blame only those with the most invalid models.
-  const most = Math.max(...failing.map(({ count }) => count));
+  const countMax = Math.max(...failing.map(({ count }) => count));
   return failing
-    .filter(({ count }) => count === most)
+    .filter(({ count }) => count === countMax)
     .map(
       ({ tuple, reason }) =>
         `every generated model with "${labelsOf(variation, tuple)[0]}" ${reason}: correct the alternative, or exclude its models`,
@@ -255,10 +272,10 @@ function neverValid(variation: Variation, searched: readonly Searched[]): string
 
 function verdictOf(
   failure: SearchResult | undefined,
-  useless: readonly string[],
+  invalidAlternatives: readonly string[],
 ): CombinationsReport['verdict'] {
   if (failure?.status === 'violation') return 'violation';
-  if (failure?.status === 'error' || useless.length > 0) return 'error';
+  if (failure?.status === 'error' || invalidAlternatives.length > 0) return 'error';
   return failure === undefined ? 'ok' : 'unknown';
 }
 

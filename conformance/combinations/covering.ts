@@ -55,12 +55,14 @@ export function tupleCount(sizes: readonly number[], length: number): number {
  */
 export function narrowestWith({ sizes, exclusions }: Space, tuple: Tuple): Assignment | undefined {
   const chosen = new Map(tuple);
-  const isHit = (exclusion: Exclusion, unset: number): boolean =>
-    [...exclusion].every(([dimension, listed]) => listed.includes(chosen.get(dimension) ?? unset));
+  const isExcludedBy = (exclusion: Exclusion, defaultAlternative: number): boolean =>
+    [...exclusion].every(([dimension, listed]) =>
+      listed.includes(chosen.get(dimension) ?? defaultAlternative),
+    );
   // Backtracking search that branches only on the dimensions of a violated exclusion.
   const complete = (): boolean => {
-    if (exclusions.some((exclusion) => isHit(exclusion, -1))) return false;
-    const conflict = exclusions.find((exclusion) => isHit(exclusion, 0));
+    if (exclusions.some((exclusion) => isExcludedBy(exclusion, -1))) return false;
+    const conflict = exclusions.find((exclusion) => isExcludedBy(exclusion, 0));
     if (conflict === undefined) return true;
     const dimension = [...conflict.keys()].find((each) => !chosen.has(each))!;
     for (let alternative = 0; alternative < sizes[dimension]!; alternative++) {

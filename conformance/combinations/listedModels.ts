@@ -4,7 +4,7 @@
  * unchecked.
  */
 import { readConstants } from '../engine/readProgram.ts';
-import { isStackOverflow, isForTlc } from '../engine/refused.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../engine/errors.ts';
 import { parseValue, textOf } from '../engine/tlaValues.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import type { Model } from '../model/project.ts';
@@ -14,7 +14,7 @@ import type { SpecSource } from '../spec/loadSpec.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { ValueError } from '../value/valueError.ts';
-import { assignmentIn, type Alternative, type Variation } from './alternatives.ts';
+import { findAssignment, type Alternative, type Variation } from './alternatives.ts';
 import type { Matches } from './covering.ts';
 
 export interface ListedModel {
@@ -46,9 +46,10 @@ export function comparableModels(
   module: string,
   { base, dimensions }: Variation,
 ): ListedModel[] {
-  const named = [base, ...dimensions.flatMap(({ alternatives }) => alternatives)].flatMap(
-    constraintsOf,
-  );
+  const allowedConstraints = [
+    base,
+    ...dimensions.flatMap(({ alternatives }) => alternatives),
+  ].flatMap(constraintsOf);
   return models
     .filter(({ row }) => row.mode === 'check' || row.mode === 'liveness')
     .filter(({ row, closure }) => row.expect.verdict === 'ok' && includesModule(closure, module))
@@ -58,27 +59,27 @@ export function comparableModels(
     )
     .filter(({ cfg }) => cfg.checkDeadlock !== false || base.checkDeadlock === false)
     .filter(({ cfg }) => checksAll(cfg, base))
-    .filter(({ cfg }) => constraintsOf(cfg).every((name) => named.includes(name)));
+    .filter(({ cfg }) => constraintsOf(cfg).every((name) => allowedConstraints.includes(name)));
 }
 
 const isUnevaluable = (error: unknown): boolean =>
-  isForTlc(error) || isStackOverflow(error) || error instanceof ValueError;
+  shouldFallBackToTlc(error) || isStackOverflow(error) || error instanceof ValueError;
 
 /**
  * Evaluates constant definitions under a cfg, as text. The result is empty if any of them cannot be
  * evaluated.
  */
-async function valuesUnder(
+async function evaluateDefinitions(
   cfg: Cfg,
   names: readonly string[],
   { source, syntax }: { readonly source: SpecSource; readonly syntax: SpecSyntax },
 ): Promise<ReadonlyMap<string, string>> {
-  const constant = names.filter((name) => {
+  const constantNames = names.filter((name) => {
     const definition = syntax.named(name);
     return definition?.arity === 0 && definition.level === 0;
   });
   try {
-    const read = await readConstants({ ...source, cfgText: formatCfg(cfg) }, syntax, constant);
+    const read = await readConstants({ ...source, cfgText: formatCfg(cfg) }, syntax, constantNames);
     return within(
       budgetOf(evaluationLimits),
       () => new Map([...read()].map(([name, value]) => [name, textOf(value)])),
@@ -93,16 +94,16 @@ async function valuesUnder(
  * Returns the alternatives that a cfg matches. Settings are compared by value, so that `Crashable
  * <- Nobody` matches `Crashable = {}`.
  */
-export async function matchesOf(
+export async function matchAlternatives(
   cfg: Cfg,
   { dimensions }: Variation,
   spec: { readonly source: SpecSource; readonly syntax: SpecSyntax },
 ): Promise<Matches> {
   const substitutes = dimensions
     .flatMap(({ alternatives }) => alternatives.flatMap(({ constants }) => [...constants]))
-    .flatMap(([name, constant]) => [constant, assignmentIn(cfg, name)])
+    .flatMap(([name, constant]) => [constant, findAssignment(cfg, name)])
     .flatMap((constant) => (constant?.kind === '<-' ? [constant.value] : []));
-  const values = await valuesUnder(cfg, [...new Set(substitutes)], spec);
+  const values = await evaluateDefinitions(cfg, [...new Set(substitutes)], spec);
   const valueOf = (constant: CfgConstant | undefined): string | undefined => {
     if (constant === undefined) return undefined;
     const { kind, value } = constant;
@@ -114,7 +115,7 @@ export async function matchesOf(
     }
   };
   const hasConstants = ({ constants }: Alternative): boolean =>
-    [...constants].every(([name, each]) => valueOf(each) === valueOf(assignmentIn(cfg, name)));
+    [...constants].every(([name, each]) => valueOf(each) === valueOf(findAssignment(cfg, name)));
   return dimensions.map(({ alternatives }) => {
     const hasConstraints = (alternative: Alternative): boolean =>
       alternatives

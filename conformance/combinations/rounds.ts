@@ -30,14 +30,14 @@ export async function searchInRounds<T extends Attempt>(
 ): Promise<(T | undefined)[]> {
   const attempts = Array<T | undefined>(count).fill(undefined);
   let pending = [...attempts.keys()];
-  let left = budget;
+  let remainingBudget = budget;
   for (let limit = firstLimit; pending.length > 0; limit *= growth) {
     for (const model of pending) {
-      if (left <= (attempts[model]?.distinct ?? 0)) return attempts;
-      const attempt = await search(model, Math.min(limit, left));
+      if (remainingBudget <= (attempts[model]?.distinct ?? 0)) return attempts;
+      const attempt = await search(model, Math.min(limit, remainingBudget));
       attempts[model] = attempt;
       if (attempt.isFailure) return attempts;
-      left -= Math.max(attempt.distinct, compileCost);
+      remainingBudget -= Math.max(attempt.distinct, compileCost);
     }
     pending = pending
       .filter((model) => attempts[model]!.isAtLimit)

@@ -6,20 +6,20 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { checkModel } from '../check/checkModel.ts';
 import { falseAssumption } from '../engine/program.ts';
-import { exploreInTurns, type Explored } from '../engine/explore.ts';
+import { exploreYielding, type EngineSearchResult } from '../engine/explore.ts';
 import { readProgram } from '../engine/readProgram.ts';
 import {
   isStackOverflow,
   LimitReached,
   EvaluationError,
   UnsupportedError,
-} from '../engine/refused.ts';
-import { runYielding, type Limits } from '../engine/turns.ts';
-import { isConfirmed } from '../check/crossCheck.ts';
-import { foundOf, type Found } from '../check/safety.ts';
-import type { ShownBehaviour } from '../report/reportPage.ts';
+} from '../engine/errors.ts';
+import { runYielding, type Limits } from '../engine/runYielding.ts';
+import { isConfirmedByTlc } from '../check/crossCheck.ts';
+import { toSafetyFinding, type SafetyFinding } from '../check/safety.ts';
+import type { BehaviourView } from '../report/reportPage.ts';
 import type { GeneratedModel } from '../report/schemas/combinationsReport.ts';
-import { shownBehaviour } from '../report/shownBehaviour.ts';
+import { toBehaviourView } from '../report/behaviourView.ts';
 import { formatCfg, type Cfg } from '../spec/cfg.ts';
 import type { SpecSource } from '../spec/loadSpec.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
@@ -34,7 +34,7 @@ export interface SearchContext extends Limits {
 }
 
 export interface SearchResult extends Attempt, Pick<GeneratedModel, 'status' | 'reason'> {
-  readonly counterexample?: ShownBehaviour;
+  readonly counterexample?: BehaviourView;
   /** Liveness properties, which the search ignores. */
   readonly unchecked?: readonly string[];
 }
@@ -46,11 +46,11 @@ class StateLimitReached extends Error {}
 export async function searchModel(
   cfg: Cfg,
   limit: number,
-  o: SearchContext,
+  context: SearchContext,
 ): Promise<SearchResult> {
   const { checkDeadlock = true } = cfg;
   const reached = { distinct: 0, depth: 0, unchecked: [] as string[] };
-  const ended = (outcome: Outcome): SearchResult => ({
+  const toResult = (outcome: Outcome): SearchResult => ({
     ...outcome,
     ...reached,
     isAtLimit: false,
@@ -58,11 +58,14 @@ export async function searchModel(
   });
   try {
     // Avoid `loadProgram`, which would fill the cache with hundreds of programs that run only once.
-    const { program } = await readProgram({ ...o.source, cfgText: formatCfg(cfg) }, o.syntax);
+    const { program } = await readProgram(
+      { ...context.source, cfgText: formatCfg(cfg) },
+      context.syntax,
+    );
     reached.unchecked = [...new Set(program.behaviour.temporal)];
-    const span = await runYielding(falseAssumption(program), o);
+    const span = await runYielding(falseAssumption(program), context);
     if (span !== undefined)
-      return ended({
+      return toResult({
         status: 'invalid',
         reason: `violates the ASSUME at ${span.module}.tla:${span.line}`,
       });
@@ -72,37 +75,47 @@ export async function searchModel(
       Object.assign(reached, { distinct, depth: checkDeadlock ? depth - 1 : depth });
       if (distinct >= limit) throw new StateLimitReached();
     };
-    const explored = await exploreInTurns(program, { ...o, checkDeadlock, onProgress });
+    const explored = await exploreYielding(program, { ...context, checkDeadlock, onProgress });
     Object.assign(reached, { distinct: explored.distinct, depth: explored.depth });
-    if (explored.verdict === 'ok' && explored.distinct > 0) return ended({ status: 'complete' });
-    return ended(await confirm(explored, cfg, o));
+    if (explored.verdict === 'ok' && explored.distinct > 0) return toResult({ status: 'complete' });
+    return toResult(await confirmFailure(explored, cfg, context));
   } catch (error) {
-    o.signal.throwIfAborted();
+    context.signal.throwIfAborted();
     if (error instanceof StateLimitReached)
-      return { ...ended({ status: 'partial' }), isAtLimit: true };
-    if (error instanceof LimitReached) return ended({ status: 'partial', reason: error.message });
+      return { ...toResult({ status: 'partial' }), isAtLimit: true };
+    if (error instanceof LimitReached)
+      return toResult({ status: 'partial', reason: error.message });
     if (error instanceof UnsupportedError)
-      return ended({ status: 'unknown', reason: error.message });
+      return toResult({ status: 'unknown', reason: error.message });
     if (!(
       error instanceof EvaluationError ||
       error instanceof ValueError ||
       isStackOverflow(error)
     ))
       throw error;
-    return ended(await decideWithTlc(cfg, (error as Error).message, o));
+    return toResult(await decideWithTlc(cfg, (error as Error).message, context));
   }
 }
 
-async function confirm(explored: Explored, cfg: Cfg, o: SearchContext): Promise<Outcome> {
-  const source = { ...o.source, cfgText: formatCfg(cfg), isOracle: true };
-  const found = foundOf((await readProgram(source, o.syntax)).program, explored);
-  if (!(await isConfirmed(found, { ...o.source, cfg })))
-    return decideWithTlc(cfg, found.message ?? '', o);
-  const counterexample = shownBehaviour(found, { parameterNames: parameterNames(found, o.syntax) });
+async function confirmFailure(
+  explored: EngineSearchResult,
+  cfg: Cfg,
+  context: SearchContext,
+): Promise<Outcome> {
+  const source = { ...context.source, cfgText: formatCfg(cfg), isOracle: true };
+  const found = toSafetyFinding((await readProgram(source, context.syntax)).program, explored);
+  if (!(await isConfirmedByTlc(found, { ...context.source, cfg })))
+    return decideWithTlc(cfg, found.message ?? '', context);
+  const counterexample = toBehaviourView(found, {
+    parameterNames: parameterNames(found, context.syntax),
+  });
   return { status: 'violation', reason: counterexample.title, counterexample };
 }
 
-function parameterNames({ trace = [] }: Found, syntax: SpecSyntax): Record<string, string[]> {
+function parameterNames(
+  { trace = [] }: SafetyFinding,
+  syntax: SpecSyntax,
+): Record<string, string[]> {
   const actions = trace.flatMap(({ action = '' }) => syntax.named(action) ?? []);
   return Object.fromEntries(actions.map((action) => [action.name, syntax.parameters(action)]));
 }
@@ -111,10 +124,10 @@ function parameterNames({ trace = [] }: Found, syntax: SpecSyntax): Record<strin
  * Has TLC search the model, for failures that a trace cannot confirm, such as deadlocks. If the
  * failure is real, TLC's search stops at the same depth.
  */
-async function decideWithTlc(cfg: Cfg, finding: string, o: SearchContext): Promise<Outcome> {
-  const { source, timeoutMs, memoryMb, signal } = o;
+async function decideWithTlc(cfg: Cfg, finding: string, context: SearchContext): Promise<Outcome> {
+  const { source, timeoutMs, memoryMb, signal } = context;
   const { module, libraryPaths, jar } = source;
-  const root = await mkdtemp(join(o.temporary, 'combination-'));
+  const root = await mkdtemp(join(context.temporary, 'combination-'));
   const path = join(root, 'Generated.cfg');
   await writeFile(path, formatCfg(cfg));
   const files = { module, cfg: path, libraryPaths };
@@ -134,6 +147,6 @@ async function decideWithTlc(cfg: Cfg, finding: string, o: SearchContext): Promi
       status: 'unknown',
       reason: `TLC does not confirm what the engine reports: ${finding}`,
     };
-  const counterexample = shownBehaviour(tlc, { parameterNames: names });
+  const counterexample = toBehaviourView(tlc, { parameterNames: names });
   return { status: 'violation', reason: counterexample.title, counterexample };
 }

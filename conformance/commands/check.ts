@@ -119,13 +119,13 @@ export const checkCommand = defineCommand({
   flags,
   load: async () => {
     const { runCheck } = await import('./check/runCheck.ts');
-    return async (given, context, spec) => {
-      if (!given.watch) return runCheck(spec, given, context);
+    return async (flagValues, context, spec) => {
+      if (!flagValues.watch) return runCheck(spec, flagValues, context);
       const { runWatch } = await import('./check/runWatch.ts');
-      if (given.json || (given.reporter ?? []).some(({ kind }) => kind !== 'text'))
+      if (flagValues.json || (flagValues.reporter ?? []).some(({ kind }) => kind !== 'text'))
         throw new UsageError('flags', '--watch prints text only', 'Remove --json and --reporter.');
       const print = (output: string): void => void process.stdout.write(output);
-      return runWatch(spec, given, { ...context, print });
+      return runWatch(spec, flagValues, { ...context, print });
     };
   },
 });

@@ -15,7 +15,7 @@ import type { Reporter, Sinks } from '../report/reporters.ts';
 import { checkReporters, parseReporter, printOutcome } from '../report/reporters.ts';
 import { parsed, repeatable, toggle, type argument, type argumentList } from './options.ts';
 import type { FlagsOf } from './options.ts';
-import { onEndSignal } from '../sources/signals.ts';
+import { onTerminationSignal } from '../sources/signals.ts';
 
 /** The parts of the process that a subcommand's implementation uses. */
 export interface CommandEnvironment {
@@ -85,9 +85,11 @@ export function defineCommand<Table>(definition: CommandDefinition<Table>): Subc
   const { name, brief, fullDescription, positional, flags, load } = definition;
   const loader = async () => {
     const body = await load();
-    type Given = FlagsOf<Table> & CommandFlags;
-    return function (this: CliContext, given: Given, ...rest: [string, ...string[]]) {
-      return runCommand(name, given, this.startup, (context) => body(given, context, ...rest));
+    type ParsedFlags = FlagsOf<Table> & CommandFlags;
+    return function (this: CliContext, flagValues: ParsedFlags, ...rest: [string, ...string[]]) {
+      return runCommand(name, flagValues, this.startup, (context) =>
+        body(flagValues, context, ...rest),
+      );
     };
   };
   const parameters = { positional, flags: { ...commandFlags, ...flags } };
@@ -98,16 +100,16 @@ export function defineCommand<Table>(definition: CommandDefinition<Table>): Subc
 
 /** Runs one subcommand and sets the exit code. Never throws. */
 async function runCommand(
-  verb: string,
+  commandName: string,
   { json, debug, reporter = [], jarSha256 }: CommandFlags & { readonly jarSha256?: string },
   startup: Startup | undefined,
   body: (context: CommandContext) => Promise<CommandOutcome>,
 ): Promise<void> {
-  const ending = new AbortController();
-  const { signal } = ending;
-  const release = onEndSignal(() => ending.abort());
+  const abortController = new AbortController();
+  const { signal } = abortController;
+  const release = onTerminationSignal(() => abortController.abort());
   startup?.release();
-  if (startup?.signal.aborted === true) ending.abort();
+  if (startup?.signal.aborted === true) abortController.abort();
   const reporters: readonly Reporter[] = json ? [...reporter, { kind: 'json' }] : reporter;
   try {
     checkReporters(reporters);
@@ -120,25 +122,34 @@ async function runCommand(
     const { env: environment, stderr: progress } = process;
     const run = (): Promise<CommandOutcome> =>
       body({ signal, cwd: process.cwd(), environment, progress });
-    const outcome = await (runningUserCode.has(verb) ? withStdoutToStderr(run) : run());
-    process.exitCode = await printOutcome(await explorable(outcome), reporters, sinks());
+    const outcome = await (commandsThatRunUserCode.has(commandName)
+      ? withStdoutToStderr(run)
+      : run());
+    process.exitCode = await printOutcome(await addExploreCommands(outcome), reporters, sinks());
     if (outcome.keepRunning === undefined) return;
     await outcome.keepRunning();
     process.exitCode = exitCodes.interrupted;
   } catch (error) {
-    process.exitCode = await failed(verb, error, { debug, reporters, signal });
+    process.exitCode = await reportFailure(commandName, error, { debug, reporters, signal });
   } finally {
     release();
   }
 }
 
-async function explorable(outcome: Outcome): Promise<Outcome> {
+async function addExploreCommands(outcome: Outcome): Promise<Outcome> {
   if (!outcome.page?.counterexamples?.length) return outcome;
   const { withExploreCommands } = await import('../explore/results/exploreCommands.ts');
   return withExploreCommands(outcome, { cwd: process.cwd(), environment: process.env });
 }
 
-const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'validate', 'explore']);
+const commandsThatRunUserCode = new Set([
+  'replay',
+  'verify',
+  'mutate',
+  'coverage',
+  'validate',
+  'explore',
+]);
 
 /**
  * Keeps the output of the code under test out of the report. This also applies to worker threads.
@@ -146,8 +157,8 @@ const runningUserCode = new Set(['replay', 'verify', 'mutate', 'coverage', 'vali
 async function withStdoutToStderr<T>(work: () => Promise<T>): Promise<T> {
   const { stdout, stderr } = process;
   const write = stdout.write.bind(stdout);
-  stdout.write = (...given: unknown[]): boolean => {
-    stderr.write(...(given as Parameters<typeof stderr.write>));
+  stdout.write = (...args: unknown[]): boolean => {
+    stderr.write(...(args as Parameters<typeof stderr.write>));
     // A worker's pipe would otherwise wait for a drain event of stdout, which never comes.
     return true;
   };
@@ -163,27 +174,36 @@ function sinks(): Sinks {
   return { stdout, stderr, environment };
 }
 
-async function failed(
-  verb: string,
+async function reportFailure(
+  commandName: string,
   error: unknown,
-  o: { debug: boolean; reporters: readonly Reporter[]; signal: AbortSignal },
+  options: { debug: boolean; reporters: readonly Reporter[]; signal: AbortSignal },
 ): Promise<number> {
   // Loaded late, so that a quick subcommand costs little more than starting Node.
   const { taskError } = await import('../model/taskError.ts');
-  const { showError } = await import('../report/showError.ts');
-  const shown = taskError(verb, error);
-  const { aborted } = o.signal;
-  const exitCode = aborted ? exitCodes.interrupted : exitCodes[shown.exit];
-  const message = aborted ? 'interrupted' : shown.message;
-  const text = aborted ? 'interrupted\n' : showError(shown, o.debug);
+  const { formatError } = await import('../report/formatError.ts');
+  const failure = taskError(commandName, error);
+  const { aborted } = options.signal;
+  const exitCode = aborted ? exitCodes.interrupted : exitCodes[failure.exit];
+  const message = aborted ? 'interrupted' : failure.message;
+  const text = aborted ? 'interrupted\n' : formatError(failure, options.debug);
   process.stderr.write(text);
-  const { next } = shown;
+  const { next } = failure;
   const verdict = aborted ? 'interrupted' : 'error';
-  const report = { schema: 'bisim.error.1', verb, verdict, exitCode, message, next } as const;
-  const cases = [{ group: verb, name: verb, verdict: 'error', message, details: text }] as const;
-  const spoken = o.reporters.filter(({ kind }) => kind !== 'text');
+  const report = {
+    schema: 'bisim.error.1',
+    verb: commandName,
+    verdict,
+    exitCode,
+    message,
+    next,
+  } as const;
+  const cases = [
+    { group: commandName, name: commandName, verdict: 'error', message, details: text },
+  ] as const;
+  const nonTextReporters = options.reporters.filter(({ kind }) => kind !== 'text');
   // The text went to stderr. Every other reporter must still write its document.
   const outcome = { exitCode, report, text: '', cases };
-  await printOutcome(outcome, spoken, sinks()).catch(() => {});
+  await printOutcome(outcome, nonTextReporters, sinks()).catch(() => {});
   return exitCode;
 }

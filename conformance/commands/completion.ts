@@ -21,7 +21,7 @@ export const completionCommand = buildCommand<Record<never, never>, [Shell?], Co
       parameters: [
         {
           brief: 'bash, zsh or fish (default: bash)',
-          parse: shellNamed,
+          parse: parseShell,
           proposeCompletions: (partial: string) =>
             shells.filter((name) => name.startsWith(partial)),
           placeholder: 'SHELL',
@@ -36,7 +36,7 @@ export const completionCommand = buildCommand<Record<never, never>, [Shell?], Co
     }),
 });
 
-function shellNamed(input: string): Shell {
+function parseShell(input: string): Shell {
   const found = shells.find((name) => name === input);
   if (found !== undefined) return found;
   throw new UsageError('no-shell', `unsupported shell ${input}`, 'Use bash, zsh or fish.');
@@ -46,11 +46,11 @@ function shellNamed(input: string): Shell {
  * Returns the completions for the words typed so far, one per line. The last word may be
  * incomplete.
  */
-export async function proposals(
+export async function listCompletions(
   application: Application<CommandContext>,
-  typed: readonly string[],
+  words: readonly string[],
 ): Promise<string> {
   const { stdout, stderr, env } = process;
-  const found = await proposeCompletions(application, typed, { process: { stdout, stderr, env } });
+  const found = await proposeCompletions(application, words, { process: { stdout, stderr, env } });
   return found.map(({ completion }) => `${completion}\n`).join('');
 }

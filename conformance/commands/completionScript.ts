@@ -9,12 +9,12 @@ export type Shell = (typeof shells)[number];
  * The hidden subcommand with which a script requests completions. Its arguments are the words typed
  * so far.
  */
-export const proposeWord = '__complete';
+export const completionKeyword = '__complete';
 
 const bash = `# bash completion of bisim; to load it: eval "$(bisim completion bash)"
 _bisim_complete() {
   local IFS=$'\\n'
-  COMPREPLY=($("\${COMP_WORDS[0]}" ${proposeWord} "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
+  COMPREPLY=($("\${COMP_WORDS[0]}" ${completionKeyword} "\${COMP_WORDS[@]:1:COMP_CWORD}" 2>/dev/null))
 }
 complete -o default -F _bisim_complete bisim
 `;
@@ -23,7 +23,7 @@ const zsh = `#compdef bisim
 # zsh completion of bisim; to load it: source <(bisim completion zsh)
 _bisim_complete() {
   local -a proposals
-  proposals=("\${(@f)$("\${words[1]}" ${proposeWord} "\${(@)words[2,CURRENT]}" 2>/dev/null)}")
+  proposals=("\${(@f)$("\${words[1]}" ${completionKeyword} "\${(@)words[2,CURRENT]}" 2>/dev/null)}")
   if [[ -n "\${proposals[1]}" ]]; then compadd -- "\${proposals[@]}"; else _files; fi
 }
 compdef _bisim_complete bisim
@@ -32,7 +32,7 @@ compdef _bisim_complete bisim
 const fish = `# fish completion of bisim; to load it: bisim completion fish | source
 function __bisim_complete
   set -l typed (commandline -opc)
-  $typed[1] ${proposeWord} $typed[2..] (commandline -ct) 2>/dev/null
+  $typed[1] ${completionKeyword} $typed[2..] (commandline -ct) 2>/dev/null
 end
 complete -c bisim -a '(__bisim_complete)'
 `;

@@ -49,6 +49,6 @@ export const coverageCommand = defineCommand({
   flags,
   load: async () => {
     const { runCoverage } = await import('./runCoverage.ts');
-    return (given, context, ...paths) => runCoverage(paths, given, context);
+    return (flagValues, context, ...paths) => runCoverage(paths, flagValues, context);
   },
 });

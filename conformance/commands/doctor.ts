@@ -20,6 +20,6 @@ export const doctorCommand = defineCommand({
   flags,
   load: async () => {
     const { doctor } = await import('./doctor/doctor.ts');
-    return (given, context) => doctor({ ...context, ...given });
+    return (flagValues, context) => doctor({ ...context, ...flagValues });
   },
 });

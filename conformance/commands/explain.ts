@@ -14,6 +14,6 @@ export const explainCommand = defineCommand({
   flags: {},
   load: async () => {
     const { runExplain } = await import('./explain/runExplain.ts');
-    return (_given, context, result) => runExplain(result, context);
+    return (_flags, context, result) => runExplain(result, context);
   },
 });

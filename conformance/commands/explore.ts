@@ -51,6 +51,6 @@ export const exploreCommand = defineCommand({
   flags,
   load: async () => {
     const { runExplore } = await import('./explore/runExplore.ts');
-    return (given, context, ...paths) => runExplore(paths, given, context);
+    return (flagValues, context, ...paths) => runExplore(paths, flagValues, context);
   },
 });

@@ -26,6 +26,6 @@ export const graphCommand = defineCommand({
   flags,
   load: async () => {
     const { runGraph } = await import('./check/runGraph.ts');
-    return (given, context, spec) => runGraph(spec, given, context);
+    return (flagValues, context, spec) => runGraph(spec, flagValues, context);
   },
 });

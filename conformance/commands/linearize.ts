@@ -91,9 +91,9 @@ export const linearizeCommand = defineCommand({
   flags,
   load: async () => {
     const { linearize } = await import('../linearize/linearize.ts');
-    return (given, { signal, cwd }, ...files) => {
-      const drawn = given.reporter?.some(({ kind }) => kind === 'html') ?? false;
-      return linearize({ ...given, files, cwd, signal, drawn });
+    return (flagValues, { signal, cwd }, ...files) => {
+      const hasHtmlReporter = flagValues.reporter?.some(({ kind }) => kind === 'html') ?? false;
+      return linearize({ ...flagValues, files, cwd, signal, drawn: hasHtmlReporter });
     };
   },
 });

@@ -57,6 +57,6 @@ export const mutateCommand = defineCommand({
   flags,
   load: async () => {
     const { runMutate } = await import('./mutate/runMutate.ts');
-    return (given, context, path) => runMutate(path, given, context);
+    return (flagValues, context, path) => runMutate(path, flagValues, context);
   },
 });

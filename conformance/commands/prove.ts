@@ -77,6 +77,6 @@ export const proveCommand = defineCommand({
   flags,
   load: async () => {
     const { runProve } = await import('./prove/runProve.ts');
-    return (given, context, spec) => runProve(spec, given, context);
+    return (flagValues, context, spec) => runProve(spec, flagValues, context);
   },
 });

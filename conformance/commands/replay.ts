@@ -118,6 +118,6 @@ export const replayCommand = defineCommand({
   flags,
   load: async () => {
     const { runReplay } = await import('./runReplay.ts');
-    return (given, context, path) => runReplay(path, given, context);
+    return (flagValues, context, path) => runReplay(path, flagValues, context);
   },
 });

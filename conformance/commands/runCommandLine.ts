@@ -21,26 +21,30 @@ const help = 'Run bisim --help or bisim COMMAND --help for usage.';
 /** Messages for a command line that cannot be parsed. Each gives the next step, and none a stack trace. */
 const commandText: ApplicationText = {
   ...text_en,
-  noCommandRegisteredForInput: (given) =>
-    said(text_en.noCommandRegisteredForInput(given).replace('No command', 'no subcommand'), help),
+  noCommandRegisteredForInput: (input) =>
+    formatUsageError(
+      text_en.noCommandRegisteredForInput(input).replace('No command', 'no subcommand'),
+      help,
+    ),
   exceptionWhileParsingArguments: (exception) => {
-    if (!(exception instanceof ArgumentScannerError)) return said(messageOf(exception), help);
+    if (!(exception instanceof ArgumentScannerError))
+      return formatUsageError(messageOf(exception), help);
     let next = help;
     const text = formatMessageForArgumentScannerError(exception, {
       ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, input, exception: cause }) => {
-        next = nextOf(cause) ?? help;
+        next = adviceOf(cause) ?? help;
         return `--${name} ${input}: ${messageOf(cause)}`.replace(/^--(?=[A-Z])/, '');
       },
     });
-    return said(text, next);
+    return formatUsageError(text, next);
   },
   exceptionWhileLoadingCommandFunction: (exception) =>
-    said(`cannot load this subcommand: ${messageOf(exception)}`, 'Reinstall bisim.'),
-  exceptionWhileRunningCommand: (exception) => said(messageOf(exception), help),
-  commandErrorResult: (error) => said(messageOf(error), help),
+    formatUsageError(`cannot load this subcommand: ${messageOf(exception)}`, 'Reinstall bisim.'),
+  exceptionWhileRunningCommand: (exception) => formatUsageError(messageOf(exception), help),
+  commandErrorResult: (error) => formatUsageError(messageOf(error), help),
 };
 
-function said(message: string, next: string): string {
+function formatUsageError(message: string, next: string): string {
   return `bisim: ${message}\nnext: ${next}`;
 }
 
@@ -48,7 +52,7 @@ function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-function nextOf(error: unknown): string | undefined {
+function adviceOf(error: unknown): string | undefined {
   const { next } = error as { next?: unknown };
   return typeof next === 'string' ? next : undefined;
 }
@@ -57,8 +61,10 @@ function nextOf(error: unknown): string | undefined {
 const getCurrentVersion = async (): Promise<string> =>
   (await import('../sources/packageVersion.ts')).packageVersion();
 
-async function asksForProposals(word = ''): Promise<boolean> {
-  return word.startsWith('__') && word === (await import('./completionScript.ts')).proposeWord;
+async function isCompletionRequest(word = ''): Promise<boolean> {
+  return (
+    word.startsWith('__') && word === (await import('./completionScript.ts')).completionKeyword
+  );
 }
 
 /** A reader such as `head` may close the pipe early, which must not change the exit code. */
@@ -66,10 +72,10 @@ function ignoreClosedPipe(error: NodeJS.ErrnoException): void {
   if (error.code !== 'EPIPE') throw error;
 }
 
-export async function runCommandLine(typed: readonly string[], startup?: Startup): Promise<void> {
+export async function runCommandLine(args: readonly string[], startup?: Startup): Promise<void> {
   const application = buildApplication(
     buildRouteMap({
-      routes: await subcommandsFor(typed[0]),
+      routes: await subcommandsFor(args[0]),
       docs: {
         brief: 'Check code against TLA+ specifications',
         fullDescription:
@@ -93,12 +99,12 @@ export async function runCommandLine(typed: readonly string[], startup?: Startup
   const { stdout, stderr, env } = process;
   for (const stream of [stdout, stderr])
     stream.off('error', ignoreClosedPipe).on('error', ignoreClosedPipe);
-  const seen: StricliProcess = { stdout, stderr, env };
-  if (await asksForProposals(typed[0])) {
-    const { proposals } = await import('./completion.ts');
-    stdout.write(await proposals(application, typed.slice(1)));
-  } else await run(application, [...typed], { process: seen, startup });
+  const stricliProcess: StricliProcess = { stdout, stderr, env };
+  if (await isCompletionRequest(args[0])) {
+    const { listCompletions } = await import('./completion.ts');
+    stdout.write(await listCompletions(application, args.slice(1)));
+  } else await run(application, [...args], { process: stricliProcess, startup });
   // Stricli uses negative exit codes for an unknown command or flag. Report those as usage errors.
-  const refused = typeof seen.exitCode === 'number' && seen.exitCode !== 0;
-  if (refused) process.exitCode = exitCodes.usage;
+  const isUsageError = typeof stricliProcess.exitCode === 'number' && stricliProcess.exitCode !== 0;
+  if (isUsageError) process.exitCode = exitCodes.usage;
 }

@@ -4,29 +4,29 @@
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { bindingFiles } from '../model/bindingFiles.ts';
 import type { CoverageReport, CoveredBinding } from '../report/schemas/coverageReport.ts';
-import { columns, grouped } from '../report/columns.ts';
+import { formatColumns, formatInteger } from '../report/columns.ts';
 import { exitCodes } from '../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { makeProgress } from '../report/progress.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { type Covered, coverBinding } from '../coverage/coverBinding.ts';
+import { type BindingCoverage, coverBinding } from '../coverage/coverBinding.ts';
 import type { CommandEnvironment } from './command.ts';
 import type { CoverageFlags } from './coverage.ts';
 
-const guardsShown = 40;
-const neverShown = 40;
+const listedGuardsMax = 40;
+const listedUncoveredMax = 40;
 
 export async function runCoverage(
   paths: readonly string[],
   flags: CoverageFlags,
-  around: CommandEnvironment,
+  context: CommandEnvironment,
 ): Promise<Outcome> {
-  const begun = performance.now();
+  const startedAt = performance.now();
   const { config, trace = [], timeout, memory, ...rest } = flags;
-  refuse(paths, flags);
-  const { signal, cwd: from, environment } = around;
-  const progress = makeProgress({ sink: around.progress, environment, total: paths.length });
-  const all: Covered[] = [];
+  validateArguments(paths, flags);
+  const { signal, cwd: from, environment } = context;
+  const progress = makeProgress({ sink: context.progress, environment, total: paths.length });
+  const results: BindingCoverage[] = [];
   try {
     for (const path of paths) {
       const bound = await bindingFiles({
@@ -36,7 +36,7 @@ export async function runCoverage(
         ...(config !== undefined && { cfg: config }),
       });
       progress.started(bound.binding.name);
-      const one = await coverBinding(bound, {
+      const result = await coverBinding(bound, {
         ...rest,
         from,
         signal,
@@ -47,15 +47,18 @@ export async function runCoverage(
         onDetail: (text) => progress.detail(bound.binding.name, text),
         onWarning: (text) => progress.note(text),
       });
-      all.push(one);
+      results.push(result);
     }
   } finally {
     progress.end();
   }
-  return outcomeOf(all, { seconds: (performance.now() - begun) / 1000, aborted: signal.aborted });
+  return buildOutcome(results, {
+    seconds: (performance.now() - startedAt) / 1000,
+    aborted: signal.aborted,
+  });
 }
 
-function refuse(paths: readonly string[], { trace, config, mode }: CoverageFlags): void {
+function validateArguments(paths: readonly string[], { trace, config, mode }: CoverageFlags): void {
   if (paths.length === 0) {
     throw new UsageError(
       'no-binding',
@@ -73,14 +76,14 @@ function refuse(paths: readonly string[], { trace, config, mode }: CoverageFlags
   }
 }
 
-function outcomeOf(
-  all: readonly Covered[],
+function buildOutcome(
+  results: readonly BindingCoverage[],
   { seconds, aborted }: { readonly seconds: number; readonly aborted: boolean },
 ): Outcome {
-  const verdict = (['violation', 'unknown'] as const).find((bad) =>
-    all.some((one) => one.verdict === bad),
+  const verdict = (['violation', 'unknown'] as const).find((failing) =>
+    results.some((result) => result.verdict === failing),
   );
-  const bindings = all.map(({ covered }) => covered);
+  const bindings = results.map(({ covered }) => covered);
   const report: CoverageReport = {
     schema: 'bisim.coverage.1',
     verdict: verdict ?? 'ok',
@@ -96,14 +99,14 @@ function outcomeOf(
   return {
     exitCode: aborted ? exitCodes.interrupted : code,
     report,
-    text: bindings.map(textOf).join('\n'),
-    cases: all.map(caseOf),
+    text: bindings.map(formatCoverage).join('\n'),
+    cases: results.map(toReportCase),
     page: {
       title: 'Coverage of the spec',
       verdict: report.verdict,
-      facts: bindings.map((one) => [
-        one.binding,
-        `${one.reached} of ${one.edges} edges, ${one.statesReached} of ${one.states} states`,
+      facts: bindings.map((result) => [
+        result.binding,
+        `${result.reached} of ${result.edges} edges, ${result.statesReached} of ${result.states} states`,
       ]),
       coverage: bindings.flatMap(({ binding: group, actions }) =>
         actions.map(({ action, edges, reached }) => ({ group, action, edges, reached })),
@@ -113,7 +116,7 @@ function outcomeOf(
   };
 }
 
-function caseOf({ covered, verdict }: Covered): ReportCase {
+function toReportCase({ covered, verdict }: BindingCoverage): ReportCase {
   const { binding, model, problems } = covered;
   const [message] = problems;
   return {
@@ -127,26 +130,26 @@ function caseOf({ covered, verdict }: Covered): ReportCase {
   };
 }
 
-function textOf(covered: CoveredBinding): string {
+function formatCoverage(covered: CoveredBinding): string {
   const { binding, model, from, states, statesReached, edges, reached, never, problems } = covered;
   const actions = covered.actions.map((row) => [
     row.action,
-    `${grouped(row.reached)} of ${grouped(row.edges)} edges`,
-    row.recorded > 0 ? `${grouped(row.recorded)} recorded steps` : '',
+    `${formatInteger(row.reached)} of ${formatInteger(row.edges)} edges`,
+    row.recorded > 0 ? `${formatInteger(row.recorded)} recorded steps` : '',
     row.ignored ? 'ignored: not implemented by the code' : '',
   ]);
-  const untried = covered.guards.filter(
+  const unexercisedGuards = covered.guards.filter(
     ({ reached: taken, forbiddenIn }) => taken > 0 && forbiddenIn === 0,
   );
-  const rows = untried
-    .slice(0, guardsShown)
+  const rows = unexercisedGuards
+    .slice(0, listedGuardsMax)
     .map(({ label }) => [label, 'never false in the visited states']);
   return [
     `${binding} on ${model}, by ${from.join(', ')}`,
-    `${grouped(reached)} of ${grouped(edges)} edges, ${grouped(statesReached)} of ${grouped(states)} states`,
-    ...columns(actions),
-    ...(rows.length === 0 ? [] : ['guards never exercised', ...columns(rows)]),
-    ...(never.length === 0 ? [] : [`never: ${never.slice(0, neverShown).join(', ')}`]),
+    `${formatInteger(reached)} of ${formatInteger(edges)} edges, ${formatInteger(statesReached)} of ${formatInteger(states)} states`,
+    ...formatColumns(actions),
+    ...(rows.length === 0 ? [] : ['guards never exercised', ...formatColumns(rows)]),
+    ...(never.length === 0 ? [] : [`never: ${never.slice(0, listedUncoveredMax).join(', ')}`]),
     ...problems,
     '',
   ].join('\n');

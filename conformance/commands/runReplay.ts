@@ -10,9 +10,9 @@ import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import type { ReportPage } from '../report/reportPage.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { relativeTo, replayText } from '../replay/replayReport.ts';
-import { byCause } from '../replay/causes.ts';
+import { groupByCause } from '../replay/causes.ts';
 import { replayBinding } from '../replay/replayBinding.ts';
-import { shownFailure } from '../replay/shownFailure.ts';
+import { failureView } from '../replay/failureView.ts';
 import { originOf, type FailureOrigin } from '../report/failureOrigin.ts';
 import type { CommandEnvironment } from './command.ts';
 import type { ReplayFlags } from './replay.ts';
@@ -20,37 +20,37 @@ import type { ReplayFlags } from './replay.ts';
 export async function runReplay(
   path: string,
   flags: ReplayFlags,
-  around: CommandEnvironment,
+  context: CommandEnvironment,
 ): Promise<Outcome> {
   const { config, exec } = flags;
-  const { signal, cwd: from } = around;
-  const given = { from, ...(config !== undefined && { cfg: config }) };
+  const { signal, cwd: from } = context;
+  const fileOptions = { from, ...(config !== undefined && { cfg: config }) };
   if (exec === undefined) {
-    refuseSpec(path);
+    rejectSpecAsBinding(path);
     return replayBound(
-      await bindingFiles({ ...given, path, timeout: flags.timeout }),
+      await bindingFiles({ ...fileOptions, path, timeout: flags.timeout }),
       flags,
-      around,
+      context,
     );
   }
-  refuseGuided(flags);
+  rejectGuidedMode(flags);
   const { withAdapter } = await import('../replay/exec/withAdapter.ts');
-  const files = await specFiles({ ...given, spec: path });
-  const onOutput = flags.debug ? (text: string) => void around.progress.write(text) : undefined;
+  const files = await specFiles({ ...fileOptions, spec: path });
+  const onOutput = flags.debug ? (text: string) => void context.progress.write(text) : undefined;
   const { jar, parallel: processes } = flags;
   return withAdapter(
     { command: exec, cwd: from, files, processes, jar, signal, onOutput },
-    (bound) => replayBound(bound, { ...flags, parallel: 1 }, around),
+    (bound) => replayBound(bound, { ...flags, parallel: 1 }, context),
   );
 }
 
-function refuseSpec(path: string): void {
+function rejectSpecAsBinding(path: string): void {
   if (!path.endsWith('.tla')) return;
   const next = 'Add --exec COMMAND to run an adapter, or give the file that exports a binding.';
   throw new UsageError('no-binding', `${path} is a spec, not a binding`, next);
 }
 
-function refuseGuided({ mode }: ReplayFlags): void {
+function rejectGuidedMode({ mode }: ReplayFlags): void {
   if (mode !== 'guided') return;
   const next = 'For a model that is too large to enumerate, use --mode simulate.';
   throw new UsageError('exec-mode', '--exec cannot be combined with --mode guided', next);
@@ -59,11 +59,11 @@ function refuseGuided({ mode }: ReplayFlags): void {
 async function replayBound(
   bound: BoundModel,
   flags: ReplayFlags,
-  around: CommandEnvironment,
+  context: CommandEnvironment,
 ): Promise<Outcome> {
   const { trace, timeout, memory, budget, ...rest } = flags;
-  const { signal, cwd: from, environment } = around;
-  const progress = makeProgress({ sink: around.progress, environment, total: 1 });
+  const { signal, cwd: from, environment } = context;
+  const progress = makeProgress({ sink: context.progress, environment, total: 1 });
   const task = `replay of ${bound.binding.name}`;
   progress.started(task);
   try {
@@ -80,13 +80,13 @@ async function replayBound(
     });
     const code = flags.exec === undefined ? { binding: bound.path } : { exec: flags.exec };
     const origin = { ...originOf(bound.files), ...code, seed: report.seed };
-    return { ...outcomeOf(report, bound.path, signal.aborted), page: pageOf(report, origin) };
+    return { ...buildOutcome(report, bound.path, signal.aborted), page: buildPage(report, origin) };
   } finally {
     progress.end();
   }
 }
 
-function outcomeOf(report: ReplayReport, path: string, interrupted: boolean): Outcome {
+function buildOutcome(report: ReplayReport, path: string, interrupted: boolean): Outcome {
   const exitCode = interrupted
     ? exitCodes.interrupted
     : report.verdict === 'ok'
@@ -95,10 +95,10 @@ function outcomeOf(report: ReplayReport, path: string, interrupted: boolean): Ou
         ? exitCodes.violation
         : exitCodes.inconclusive;
   const text = `${replayText(report)}${warningText(report.warnings)}`;
-  return { exitCode, report, text, cases: casesOf(report, path) };
+  return { exitCode, report, text, cases: toReportCases(report, path) };
 }
 
-function casesOf(report: ReplayReport, path: string): ReportCase[] {
+function toReportCases(report: ReplayReport, path: string): ReportCase[] {
   const group = `replay ${report.binding}`;
   const file = relativeTo(path);
   const failed = report.failures.map((failure, i): ReportCase => ({
@@ -110,7 +110,7 @@ function casesOf(report: ReplayReport, path: string): ReportCase[] {
     details: `${failure.text}\nagain: ${failure.repeat}`,
   }));
   const { verdict, seconds, reason } = report;
-  const whole: ReportCase = {
+  const overallCase: ReportCase = {
     group,
     file,
     seconds,
@@ -118,12 +118,12 @@ function casesOf(report: ReplayReport, path: string): ReportCase[] {
     verdict: verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'skipped',
     ...(reason !== null && { message: reason }),
   };
-  const [first = whole, ...others] = failed;
+  const [first = overallCase, ...others] = failed;
   const { warnings = [] } = report;
   return warnings.length === 0 ? [first, ...others] : [{ ...first, warnings }, ...others];
 }
 
-function pageOf(report: ReplayReport, origin: FailureOrigin): ReportPage {
+function buildPage(report: ReplayReport, origin: FailureOrigin): ReportPage {
   const { binding, model, mode, verdict, paths, steps, edges, replayed, seed } = report;
   return {
     title: `Replay of ${binding}`,
@@ -144,9 +144,9 @@ function pageOf(report: ReplayReport, origin: FailureOrigin): ReportPage {
       edges: row.edges,
       reached: row.replayed,
     })),
-    counterexamples: byCause(report.failures).map(({ first }) => {
+    counterexamples: groupByCause(report.failures).map(({ first }) => {
       const title = `${first.kind}${first.action === undefined ? '' : ` ${first.action}`}`;
-      return { ...shownFailure(first, { title, repeat: first.repeat }), origin };
+      return { ...failureView(first, { title, repeat: first.repeat }), origin };
     }),
     problems: report.reason === null ? [] : [report.reason],
   };

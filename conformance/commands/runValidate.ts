@@ -7,14 +7,14 @@
 import { resolve } from 'node:path';
 import { Cache } from '../sources/cache.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { recordedFiles } from '../model/bindingFiles.ts';
+import { recordedBindingFiles } from '../model/bindingFiles.ts';
 import { specFiles } from '../model/specFiles.ts';
 import { exitCodes, type ExitCode } from '../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import type { ProgressSink } from '../report/progress.ts';
-import type { ReportPage, ShownBehaviour } from '../report/reportPage.ts';
+import type { ReportPage, BehaviourView } from '../report/reportPage.ts';
 import type { ValidateReport } from '../report/schemas/validateReport.ts';
-import { followProgress, followTrace } from '../validate/followTrace.ts';
+import { createFollowProgress, followTrace } from '../validate/followTrace.ts';
 import { rejectionLine, rejectionLines, traceLines } from '../validate/rejection.ts';
 import { coverageLines } from '../validate/traceCoverage.ts';
 import {
@@ -35,7 +35,7 @@ interface Context {
   readonly environment?: Readonly<Record<string, string | undefined>>;
 }
 
-const exits: Readonly<Record<ValidateOutcome['verdict'], ExitCode>> = {
+const exitCodeByVerdict: Readonly<Record<ValidateOutcome['verdict'], ExitCode>> = {
   ok: exitCodes.ok,
   violation: exitCodes.violation,
   error: exitCodes.violation,
@@ -50,7 +50,7 @@ export async function runValidate(
 ): Promise<Outcome> {
   const { signal, cwd, progress } = context;
   const { timeout, memory, jar, merge } = flags;
-  const bound = await heldTo(path, flags, cwd);
+  const target = await resolveTarget(path, flags, cwd);
   const options: ValidateOptions = {
     merge,
     keepRuns: true,
@@ -65,17 +65,18 @@ export async function runValidate(
     ...(flags.cache && { cache: new Cache() }),
     onProgress: (text) => progress.write(`validating ${text}\n`),
   };
-  if (flags.follow === true || files.includes('-')) return follow(bound, files, options, context);
-  const outcome = await validateTraces(bound, files, options);
+  if (flags.follow === true || files.includes('-'))
+    return followLog(target, files, options, context);
+  const outcome = await validateTraces(target, files, options);
   // An interrupted validation has no verdict. Throw, so that the command runner reports the
   // interruption.
   signal.throwIfAborted();
-  return verbOutcome(outcome, bound);
+  return buildOutcome(outcome, target);
 }
 
 /** Validates a log as it grows. Ctrl-C is the usual way to stop, so it still produces a report. */
-async function follow(
-  bound: ValidationTarget,
+async function followLog(
+  target: ValidationTarget,
   [log, ...others]: readonly string[],
   options: ValidateOptions,
   { signal, progress: sink, environment = {} }: Context,
@@ -84,17 +85,21 @@ async function follow(
     const next = 'Name one file, or - for standard input. To merge files, omit --follow.';
     throw new UsageError('follow', 'exactly one log can be followed', next);
   }
-  const progress = followProgress(log === '-' ? 'stdin' : log, { sink, environment });
+  const progress = createFollowProgress(log === '-' ? 'stdin' : log, { sink, environment });
   try {
-    const outcome = await followTrace(bound, log, { ...options, ...progress });
+    const outcome = await followTrace(target, log, { ...options, ...progress });
     const isInterrupted = signal.aborted && outcome.verdict === 'unknown';
-    return verbOutcome(outcome, bound, isInterrupted ? exitCodes.interrupted : undefined);
+    return buildOutcome(outcome, target, isInterrupted ? exitCodes.interrupted : undefined);
   } finally {
     progress.end();
   }
 }
 
-async function heldTo(path: string, flags: ValidateFlags, from: string): Promise<ValidationTarget> {
+async function resolveTarget(
+  path: string,
+  flags: ValidateFlags,
+  from: string,
+): Promise<ValidationTarget> {
   const { config, library, community, silent } = flags;
   const cfg = config === undefined ? {} : { cfg: config };
   if (path.endsWith('.tla')) {
@@ -107,45 +112,50 @@ async function heldTo(path: string, flags: ValidateFlags, from: string): Promise
     });
     return { files, ...(silent && { silent }) };
   }
-  const bound = await recordedFiles({ path, ...cfg, from });
+  const target = await recordedBindingFiles({ path, ...cfg, from });
   if (silent !== undefined) {
     const next = 'Name them in `silent` of the binding, or give the .tla in its place.';
     throw new UsageError('silent', '--silent is for a spec without a binding', next);
   }
-  const named = (library ?? []).map((folder) => resolve(from, folder));
-  const { files } = bound;
-  return { ...bound, files: { ...files, libraryPaths: [...named, ...files.libraryPaths] } };
+  const extraLibraries = (library ?? []).map((folder) => resolve(from, folder));
+  const { files } = target;
+  return {
+    ...target,
+    files: { ...files, libraryPaths: [...extraLibraries, ...files.libraryPaths] },
+  };
 }
 
-function verbOutcome(
+function buildOutcome(
   outcome: ValidateOutcome,
   { binding, files }: ValidationTarget,
-  exitCode = exits[outcome.verdict],
+  exitCode = exitCodeByVerdict[outcome.verdict],
 ): Outcome {
-  const report = reportOf(outcome, exitCode);
+  const report = buildReport(outcome, exitCode);
   const name = binding?.name ?? outcome.spec;
-  const isUnseen = binding === undefined && outcome.hidden.length > 0;
+  const hasUnrecordedVariables = binding === undefined && outcome.hidden.length > 0;
   const lines = [
     ...outcome.traces.flatMap(traceLines),
     ...outcome.problems.map((problem) => `problem: ${problem}`),
-    ...(isUnseen ? [`not compared, as no recording names it: ${outcome.hidden.join(', ')}`] : []),
+    ...(hasUnrecordedVariables
+      ? [`not compared, as no recording names it: ${outcome.hidden.join(', ')}`]
+      : []),
     ...(report.properties?.length ? [`properties checked: ${report.properties.join(', ')}`] : []),
     ...(report.uncheckedProperties?.length
       ? [`temporal properties not checked: ${report.uncheckedProperties.join(', ')}`]
       : []),
     ...coverageLines(outcome.coverage),
-    closingLine(report),
+    formatSummaryLine(report),
   ];
   return {
     exitCode: report.exitCode,
     report,
     text: `${lines.join('\n')}\n`,
-    cases: outcome.traces.map((trace) => caseOf(trace, name)),
-    page: pageOf(outcome, name, originOf(files)),
+    cases: outcome.traces.map((trace) => toReportCase(trace, name)),
+    page: buildPage(outcome, name, originOf(files)),
   };
 }
 
-function reportOf(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport {
+function buildReport(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport {
   const { matchedSteps, verdict, traces, ...rest } = outcome;
   const matched = new Map<string, number>();
   for (const { actions } of matchedSteps) {
@@ -170,7 +180,7 @@ function reportOf(outcome: ValidateOutcome, exitCode: ExitCode): ValidateReport 
   };
 }
 
-function closingLine({
+function formatSummaryLine({
   traces,
   matched,
   events,
@@ -180,30 +190,33 @@ function closingLine({
   tlc,
 }: ValidateReport): string {
   const accepted = traces.filter(({ verdict }) => verdict === 'accepted').length;
-  const inNode = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
-  const judges = [
-    ...(inNode > 0 ? [`${inNode} checked by the engine`] : []),
+  const engineCount = traces.filter(({ judgedBy }) => judgedBy === 'engine').length;
+  const checkers = [
+    ...(engineCount > 0 ? [`${engineCount} checked by the engine`] : []),
     tlc === '' ? 'TLC was not run' : `TLC ${tlc}, ${seconds.toFixed(1)} s`,
   ];
-  const how = cached ? 'from the cache' : judges.join(' · ');
+  const source = cached ? 'from the cache' : checkers.join(' · ');
   return [
     `${accepted} of ${traces.length} traces accepted`,
     `${matched} of ${events} events`,
     `${knownBad.rejected} of ${knownBad.total} corrupted copies rejected`,
-    how,
+    source,
   ].join(' · ');
 }
 
 const caseVerdicts = { accepted: 'passed', rejected: 'failed', unknown: 'skipped' } as const;
 
-function caseOf({ name, verdict, events, rejection }: ValidatedTrace, group: string): ReportCase {
-  const nothing = events === 0;
+function toReportCase(
+  { name, verdict, events, rejection }: ValidatedTrace,
+  group: string,
+): ReportCase {
+  const isEmpty = events === 0;
   const event = rejection?.event;
   return {
     group,
     name,
     verdict: caseVerdicts[verdict],
-    ...(nothing && { message: 'it holds no events: nothing was checked' }),
+    ...(isEmpty && { message: 'it holds no events: nothing was checked' }),
     ...(rejection !== undefined && {
       message: rejectionLine(rejection),
       details: rejectionLines(rejection).join('\n'),
@@ -212,7 +225,7 @@ function caseOf({ name, verdict, events, rejection }: ValidatedTrace, group: str
   };
 }
 
-function pageOf(outcome: ValidateOutcome, name: string, model: FailureOrigin): ReportPage {
+function buildPage(outcome: ValidateOutcome, name: string, model: FailureOrigin): ReportPage {
   const { verdict, spec, cfg, traces, knownBad, problems, tlc } = outcome;
   const accepted = traces.filter((trace) => trace.verdict === 'accepted').length;
   return {
@@ -224,7 +237,7 @@ function pageOf(outcome: ValidateOutcome, name: string, model: FailureOrigin): R
       ['Corrupted copies rejected', `${knownBad.rejected} of ${knownBad.total}`],
       ['TLC', tlc],
     ],
-    counterexamples: traces.flatMap((trace) => shownRejection(trace, model)),
+    counterexamples: traces.flatMap((trace) => rejectionCounterexample(trace, model)),
     problems,
   };
 }
@@ -233,18 +246,20 @@ function pageOf(outcome: ValidateOutcome, name: string, model: FailureOrigin): R
  * Builds the counterexample for a rejected trace: the state before the rejected event, and then
  * that event with its recorded values.
  */
-function shownRejection(
+function rejectionCounterexample(
   { name, rejection, run }: ValidatedTrace,
   model: FailureOrigin,
-): ShownBehaviour[] {
+): BehaviourView[] {
   if (rejection === undefined) return [];
   const { event, lastMatched, state, differences } = rejection;
-  const named = (args: Readonly<Record<string, string>>): { name: string; value: string }[] =>
+  const toArgumentList = (
+    args: Readonly<Record<string, string>>,
+  ): { name: string; value: string }[] =>
     Object.entries(args).map(([key, value]) => ({ name: key, value }));
-  const before = state === undefined ? [] : [{ ...place(lastMatched), state, changed: [] }];
+  const before = state === undefined ? [] : [{ ...describeEvent(lastMatched), state, changed: [] }];
   const recorded = Object.fromEntries(differences.map((each) => [each.variable, each.recorded]));
   const after = {
-    ...place(event),
+    ...describeEvent(event),
     state: { ...state, ...recorded },
     changed: Object.keys(recorded),
   };
@@ -253,8 +268,14 @@ function shownRejection(
   const modelSteps = rejectedSteps(rejection, run);
   return [{ title: name, reason, steps: [...before, after], origin, modelSteps }];
 
-  function place(of: typeof event): { action?: string; args: ReturnType<typeof named> } {
-    if (of === undefined) return { args: [] };
-    return { action: of.actions.join(' then '), args: named(of.args) };
+  function describeEvent(recordedEvent: typeof event): {
+    action?: string;
+    args: ReturnType<typeof toArgumentList>;
+  } {
+    if (recordedEvent === undefined) return { args: [] };
+    return {
+      action: recordedEvent.actions.join(' then '),
+      args: toArgumentList(recordedEvent.args),
+    };
   }
 }

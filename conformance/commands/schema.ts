@@ -13,6 +13,6 @@ export const schemaCommand = defineCommand({
   flags: { list: toggle('List the available schemas', false) },
   load: async () => {
     const { runSchema } = await import('./explain/runSchema.ts');
-    return (given, _context, name?: string) => runSchema(name, given.list);
+    return (flagValues, _context, name?: string) => runSchema(name, flagValues.list);
   },
 });

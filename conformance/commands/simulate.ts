@@ -37,6 +37,6 @@ export const simulateCommand = defineCommand({
   flags,
   load: async () => {
     const { runSimulate } = await import('./check/runSimulate.ts');
-    return (given, context, spec) => runSimulate(spec, given, context);
+    return (flagValues, context, spec) => runSimulate(spec, flagValues, context);
   },
 });

@@ -10,6 +10,6 @@ const flag = '--interrupt-budget';
 export function delayOptimization(): void {
   // Later versions of Node have a cheaper intermediate tier, and would print an error for this flag.
   if (!process.versions.node.startsWith('20.')) return;
-  if (process.execArgv.some((given) => given.startsWith(flag))) return;
+  if (process.execArgv.some((argument) => argument.startsWith(flag))) return;
   setFlagsFromString(`${flag}=1000000`);
 }

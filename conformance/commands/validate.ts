@@ -64,6 +64,7 @@ export const validateCommand = defineCommand({
   flags,
   load: async () => {
     const { runValidate } = await import('./runValidate.ts');
-    return (given, context, target, ...traces) => runValidate(target, traces, given, context);
+    return (flagValues, context, target, ...traces) =>
+      runValidate(target, traces, flagValues, context);
   },
 });

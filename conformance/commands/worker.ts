@@ -35,6 +35,6 @@ export const workerCommand = defineCommand({
   flags,
   load: async () => {
     const { runWorker } = await import('./check/runWorker.ts');
-    return (given, context, host) => runWorker(host, given, context);
+    return (flagValues, context, host) => runWorker(host, flagValues, context);
   },
 });

@@ -16,10 +16,10 @@ import type { CoveredBinding } from '../report/schemas/coverageReport.ts';
 import { defaultLimits } from '../runtime/limits.ts';
 import { Cache } from '../sources/cache.ts';
 import { GraphSystem } from '../system/graphSystem.ts';
-import { GraphMatch, runOf, seenSteps } from '../validate/graphTrace.ts';
+import { GraphMatch, stepsToRun, observedSteps } from '../validate/graphTrace.ts';
 import { readTraces } from '../validate/readTraces.ts';
 import {
-  rulesOf,
+  bindingRules,
   validateTraces,
   type MatchedStep,
   type ValidateOutcome,
@@ -31,30 +31,36 @@ interface CoverOptions extends ReplayBindingOptions {
   readonly cacheFolder: string;
 }
 
-export interface Covered {
+export interface BindingCoverage {
   readonly covered: CoveredBinding;
   readonly verdict: 'ok' | 'violation' | 'unknown';
 }
 
-interface Gathered {
+interface CoverageData {
   readonly model: ModelGraph;
   readonly taken: Uint8Array;
   readonly recorded: Map<string, number>;
   readonly from: string[];
   readonly problems: string[];
-  verdict: Covered['verdict'];
+  verdict: BindingCoverage['verdict'];
 }
 
-export async function coverBinding(bound: BoundModel, o: CoverOptions): Promise<Covered> {
-  const gathered = o.files.length === 0 ? await byReplay(bound, o) : await byFiles(bound, o);
-  const { model, taken, recorded, from, problems } = gathered;
-  const reached = reachedOf(model.graph, taken, {
+export async function coverBinding(
+  bound: BoundModel,
+  options: CoverOptions,
+): Promise<BindingCoverage> {
+  const collected =
+    options.files.length === 0
+      ? await collectFromReplay(bound, options)
+      : await collectFromFiles(bound, options);
+  const { model, taken, recorded, from, problems } = collected;
+  const reached = summarizeCoverage(model.graph, taken, {
     actions: Object.keys(model.facts.parameterNames),
     ignored: bound.binding.ignored ?? [],
     recorded,
   });
-  const nothing = reached.reached === 0 && recorded.size === 0;
-  if (nothing && gathered.verdict === 'ok') problems.push('no part of the spec was covered');
+  const isEmpty = reached.reached === 0 && recorded.size === 0;
+  if (isEmpty && collected.verdict === 'ok') problems.push('no part of the spec was covered');
   const covered = {
     binding: bound.binding.name,
     model: bound.files.name,
@@ -64,17 +70,18 @@ export async function coverBinding(bound: BoundModel, o: CoverOptions): Promise<
   };
   return {
     covered,
-    verdict: nothing && gathered.verdict === 'ok' ? 'violation' : gathered.verdict,
+    verdict: isEmpty && collected.verdict === 'ok' ? 'violation' : collected.verdict,
   };
 }
 
-async function byReplay(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
-  const mode = o.mode === 'simulate' || o.mode === 'simulation' ? 'tours' : o.mode;
-  const { mode: _, traces: __, files: ___, cacheFolder: ____, ...rest } = o;
+async function collectFromReplay(bound: BoundModel, options: CoverOptions): Promise<CoverageData> {
+  const mode =
+    options.mode === 'simulate' || options.mode === 'simulation' ? 'tours' : options.mode;
+  const { mode: _, traces: __, files: ___, cacheFolder: ____, ...rest } = options;
   const { report, taken, graph } = await replayBinding(bound, { ...rest, ...(mode && { mode }) });
   const model = graph!;
   const { phases = [] } = report;
-  for (const warning of report.warnings ?? []) o.onWarning?.(`warning: ${warning}`);
+  for (const warning of report.warnings ?? []) options.onWarning?.(`warning: ${warning}`);
   const problems = report.failures.map(({ text }) => text);
   if (report.reason !== null) problems.push(report.reason);
   return {
@@ -89,33 +96,34 @@ async function byReplay(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
   };
 }
 
-async function byFiles(bound: BoundModel, o: CoverOptions): Promise<Gathered> {
-  const settings: GraphSettings = settingsOf(o);
+async function collectFromFiles(bound: BoundModel, options: CoverOptions): Promise<CoverageData> {
+  const settings: GraphSettings = toGraphSettings(options);
   const model = await modelGraph(bound.files, settings);
-  const from = o.from ?? process.cwd();
-  const gathered: Gathered = {
+  const from = options.from ?? process.cwd();
+  const collected: CoverageData = {
     model,
     taken: new Uint8Array(model.graph.edgeCount),
     recorded: new Map<string, number>(),
-    from: [...o.files],
+    from: [...options.files],
     problems: [],
     verdict: 'ok',
   };
-  const events = o.files.filter((file) => isRecording(resolve(from, file)));
-  const states = o.files.filter((file) => !events.includes(file));
-  followStates(bound, states, from, gathered);
-  if (events.length > 0) await addRecordings(bound, events, { o, from, gathered });
-  return gathered;
+  const recordingFiles = options.files.filter((file) => isRecording(resolve(from, file)));
+  const stateTraceFiles = options.files.filter((file) => !recordingFiles.includes(file));
+  addStateTraces(bound, stateTraceFiles, from, collected);
+  if (recordingFiles.length > 0)
+    await addRecordings(bound, recordingFiles, { options, from, collected });
+  return collected;
 }
 
-function settingsOf(o: CoverOptions): GraphSettings {
+function toGraphSettings(options: CoverOptions): GraphSettings {
   return {
-    jar: o.jar,
-    timeoutMs: o.timeoutMs ?? defaultLimits.timeoutMs,
-    memoryMb: o.memoryMb ?? defaultLimits.memoryMb,
-    seed: o.seed ?? 1,
-    cache: o.cacheFolder,
-    signal: o.signal ?? new AbortController().signal,
+    jar: options.jar,
+    timeoutMs: options.timeoutMs ?? defaultLimits.timeoutMs,
+    memoryMb: options.memoryMb ?? defaultLimits.memoryMb,
+    seed: options.seed ?? 1,
+    cache: options.cacheFolder,
+    signal: options.signal ?? new AbortController().signal,
   };
 }
 
@@ -135,21 +143,31 @@ function isRecording(path: string): boolean {
   return /^\s*\{\s*"(bisim|clock)"/.test(head.toString('utf8'));
 }
 
-function followStates(
+function addStateTraces(
   { binding }: BoundModel,
   files: readonly string[],
   from: string,
-  gathered: Gathered,
+  collected: CoverageData,
 ): void {
-  const { model, taken, recorded, problems } = gathered;
+  const { model, taken, recorded, problems } = collected;
   const { graph, facts } = model;
   const system = new GraphSystem(graph, facts.parameterNames);
   const { variables, values, labels } = graph;
   const modelValues = modelValuesIn({ facts, values, labels });
   const { parameterNames } = facts;
-  const read = readTraceFiles(files, { from, values, variables, parameterNames, modelValues });
-  for (const [i, { trace }] of read.entries()) {
-    const match = new GraphMatch(system, runOf(seenSteps(trace, parameterNames)), rulesOf(binding));
+  const traceFiles = readTraceFiles(files, {
+    from,
+    values,
+    variables,
+    parameterNames,
+    modelValues,
+  });
+  for (const [i, { trace }] of traceFiles.entries()) {
+    const match = new GraphMatch(
+      system,
+      stepsToRun(observedSteps(trace, parameterNames)),
+      bindingRules(binding),
+    );
     // A step that does not name its action may match several edges.
     for (const edge of match.edges().flat()) {
       taken[edge] = 1;
@@ -158,8 +176,8 @@ function followStates(
     }
     const { verdict, matched } = match.result;
     if (verdict === 'accepted') continue;
-    if (gathered.verdict !== 'violation')
-      gathered.verdict = verdict === 'rejected' ? 'violation' : verdict;
+    if (collected.verdict !== 'violation')
+      collected.verdict = verdict === 'rejected' ? 'violation' : verdict;
     const problem =
       verdict === 'rejected'
         ? 'is not allowed by the model at that point'
@@ -171,21 +189,21 @@ function followStates(
 async function addRecordings(
   bound: BoundModel,
   files: readonly string[],
-  { o, from, gathered }: { o: CoverOptions; from: string; gathered: Gathered },
+  { options, from, collected }: { options: CoverOptions; from: string; collected: CoverageData },
 ): Promise<void> {
-  const { recorded, problems } = gathered;
+  const { recorded, problems } = collected;
   const validated = await validateTraces(bound, files, {
     from,
-    cache: new Cache({ folder: o.cacheFolder }),
-    ...(o.signal && { signal: o.signal }),
-    ...(o.timeoutMs !== undefined && { timeoutMs: o.timeoutMs }),
-    ...(o.jar !== undefined && { jar: { jar: o.jar } }),
+    cache: new Cache({ folder: options.cacheFolder }),
+    ...(options.signal && { signal: options.signal }),
+    ...(options.timeoutMs !== undefined && { timeoutMs: options.timeoutMs }),
+    ...(options.jar !== undefined && { jar: { jar: options.jar } }),
   });
   for (const { actions } of validated.matchedSteps)
     for (const action of actions) recorded.set(action, (recorded.get(action) ?? 0) + 1);
-  await takeEdges(bound, files, { from, gathered, validated });
+  await markRecordedEdges(bound, files, { from, collected, validated });
   if (validated.verdict === 'ok') return;
-  gathered.verdict = validated.verdict === 'violation' ? 'violation' : 'unknown';
+  collected.verdict = validated.verdict === 'violation' ? 'violation' : 'unknown';
   const rejected = validated.traces.filter(({ verdict }) => verdict !== 'accepted');
   for (const { name, matched, events } of rejected)
     problems.push(`${name}: ${matched} of ${events} events are steps of the spec`);
@@ -196,26 +214,26 @@ async function addRecordings(
  * Marks the edges that the recordings took. A model with small bounds may not contain all of their
  * steps.
  */
-async function takeEdges(
+async function markRecordedEdges(
   { binding }: BoundModel,
   files: readonly string[],
-  o: {
+  context: {
     readonly from: string;
-    readonly gathered: Gathered;
+    readonly collected: CoverageData;
     readonly validated: ValidateOutcome;
   },
 ): Promise<void> {
-  const { model, taken, problems } = o.gathered;
+  const { model, taken, problems } = context.collected;
   const { graph, facts } = model;
   const { values, labels } = graph;
   const modelValues = new Set(modelValuesIn({ facts, values, labels }));
-  const { traces } = await readTraces(files, { from: o.from, modelValues });
-  let passed = 0;
+  const { traces } = await readTraces(files, { from: context.from, modelValues });
+  let stepOffset = 0;
   const system = new GraphSystem(graph, facts.parameterNames);
   for (const [i, merged] of traces.entries()) {
-    const matched = o.validated.traces[i]?.matched ?? 0;
-    const steps = o.validated.matchedSteps.slice(passed, (passed += matched));
-    const trace = { ...merged, events: inOrder(merged.events, steps) };
+    const matched = context.validated.traces[i]?.matched ?? 0;
+    const steps = context.validated.matchedSteps.slice(stepOffset, (stepOffset += matched));
+    const trace = { ...merged, events: sortByMatchOrder(merged.events, steps) };
     // A run that overrides the constants is not a path in this graph.
     if (trace.constants.size > 0) {
       problems.push(
@@ -223,13 +241,13 @@ async function takeEdges(
       );
       continue;
     }
-    const match = new GraphMatch(system, trace, rulesOf(binding));
+    const match = new GraphMatch(system, trace, bindingRules(binding));
     // Count one edge per step, so that coverage never exceeds what a single run of the model can
     // achieve.
     for (const [edge] of match.edges()) if (edge !== undefined) taken[edge] = 1;
-    const followed = Math.max(0, match.result.matched);
-    if (followed === matched) continue;
-    const { file, line } = trace.events[followed]!;
+    const matchedInGraph = Math.max(0, match.result.matched);
+    if (matchedInGraph === matched) continue;
+    const { file, line } = trace.events[matchedInGraph]!;
     problems.push(
       `${file}:${line}: from here on the run is beyond the bounds of the model's graph`,
     );
@@ -240,15 +258,15 @@ async function takeEdges(
  * Returns the events in the order in which the spec accepted them, which may differ from their
  * timestamp order.
  */
-function inOrder(
+function sortByMatchOrder(
   events: readonly RecordedEvent[],
   steps: readonly MatchedStep[],
 ): readonly RecordedEvent[] {
-  const byPlace = new Map(events.map((event) => [`${event.file}:${event.line}`, event]));
-  return steps.map(({ file, line }) => byPlace.get(`${file}:${line}`)!);
+  const eventsByLocation = new Map(events.map((event) => [`${event.file}:${event.line}`, event]));
+  return steps.map(({ file, line }) => eventsByLocation.get(`${file}:${line}`)!);
 }
 
-type Reached = Pick<
+type CoverageSummary = Pick<
   CoveredBinding,
   'states' | 'statesReached' | 'edges' | 'reached' | 'actions' | 'guards' | 'never'
 >;
@@ -258,21 +276,21 @@ type Reached = Pick<
  * the reached states in which the guard is true and false: a guard that was never false has not
  * been tested.
  */
-export function reachedOf(
+export function summarizeCoverage(
   graph: StateGraph,
   taken: Uint8Array,
-  o: {
+  options: {
     readonly actions: readonly string[];
     readonly ignored: readonly string[];
     /** The number of steps in recorded traces, by action. */
     readonly recorded: ReadonlyMap<string, number>;
   },
-): Reached {
-  const coverage = new EdgeCoverage(graph, o.ignored);
+): CoverageSummary {
+  const coverage = new EdgeCoverage(graph, options.ignored);
   coverage.merge(taken);
-  const states = statesOf(graph, taken);
-  const statesReached = states.reduce((sum, one) => sum + one, 0);
-  const allowed = allowedIn(graph, states);
+  const states = reachedStates(graph, taken);
+  const statesReached = states.reduce((sum, flag) => sum + flag, 0);
+  const allowed = countEnablingStates(graph, states);
   const guards = coverage.labels().map(({ action, edges, replayed }, label) => ({
     label: labelText(graph, label),
     action,
@@ -281,12 +299,12 @@ export function reachedOf(
     allowedIn: allowed[label]!,
     forbiddenIn: statesReached - allowed[label]!,
   }));
-  const actions = coverage.actions(o.actions).map(({ action, edges, replayed, ignored }) => ({
+  const actions = coverage.actions(options.actions).map(({ action, edges, replayed, ignored }) => ({
     action,
     ignored: ignored === true,
     edges,
     reached: replayed,
-    recorded: o.recorded.get(action) ?? 0,
+    recorded: options.recorded.get(action) ?? 0,
   }));
   const never = [
     ...actions
@@ -294,8 +312,8 @@ export function reachedOf(
       .map(({ action, edges }) => (edges === 0 ? `${action}: never enabled in the model` : action)),
     ...guards
       .filter(({ reached, edges, action }) => {
-        const whole = actions.find((each) => each.action === action);
-        return reached === 0 && edges > 0 && (whole?.reached ?? 0) > 0;
+        const actionCoverage = actions.find((each) => each.action === action);
+        return reached === 0 && edges > 0 && (actionCoverage?.reached ?? 0) > 0;
       })
       .map(({ label }) => label),
   ];
@@ -312,7 +330,7 @@ export function reachedOf(
 }
 
 /** Returns a flag per node, which is 1 if a taken edge begins or ends there. */
-function statesOf(graph: StateGraph, taken: Uint8Array): Uint8Array {
+function reachedStates(graph: StateGraph, taken: Uint8Array): Uint8Array {
   const states = new Uint8Array(graph.nodeCount);
   for (let node = 0; node < graph.nodeCount; node += 1) {
     for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
@@ -325,7 +343,7 @@ function statesOf(graph: StateGraph, taken: Uint8Array): Uint8Array {
 }
 
 /** Counts, for each label, the reached states that have an outgoing edge with that label. */
-function allowedIn(graph: StateGraph, states: Uint8Array): Int32Array {
+function countEnablingStates(graph: StateGraph, states: Uint8Array): Int32Array {
   const counts = new Int32Array(graph.labels.length);
   for (let node = 0; node < graph.nodeCount; node += 1) {
     if (states[node] !== 1) continue;

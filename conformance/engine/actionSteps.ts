@@ -38,7 +38,7 @@ export interface ArgumentFilter {
 }
 
 /** Whether a parameter ID denotes an argument filter rather than a parameter of the spec. */
-export const isGivenId = (id: string): boolean => id.startsWith('given ');
+export const isFilterParameterId = (id: string): boolean => id.startsWith('given ');
 
 export const builtin = (name: string, args: readonly Term[], span: Span): Term => ({
   kind: 'builtin',
@@ -76,18 +76,21 @@ export function leafRoute(syntax: SpecSyntax, leaf: Leaf, params: readonly strin
 class RouteWriter {
   constructor(
     private readonly reader: TermReader,
-    private readonly given: readonly Parameter[],
+    private readonly filters: readonly Parameter[],
     private readonly route: ActionRoute,
   ) {}
 
   term(key: string): Term {
     const { path, expression, instead } = this.route;
-    const action = instead?.(this.given) ?? this.reader.term(expression);
-    return path.reduceRight((body, layer, i) => this.#around(layer, body, `${key} ${i}`), action);
+    const action = instead?.(this.filters) ?? this.reader.term(expression);
+    return path.reduceRight(
+      (body, layer, i) => this.#wrapInLayer(layer, body, `${key} ${i}`),
+      action,
+    );
   }
 
-  #around(layer: RouteLayer, body: Term, key: string): Term {
-    if (layer.kind === 'argument') return this.#checked(layer, body);
+  #wrapInLayer(layer: RouteLayer, body: Term, key: string): Term {
+    if (layer.kind === 'argument') return this.#withArgumentCheck(layer, body);
     const read = (each: Leaf['expression']): Term => this.reader.term(each);
     if (layer.kind === 'beside') {
       const conjuncts = [...layer.before.map(read), body, ...layer.after.map(read)];
@@ -114,32 +117,32 @@ class RouteWriter {
     if (term.kind === 'let') return { ...term, body };
     const exists = term as Extract<Term, { kind: 'binding' }>;
     return exists.binders
-      .flatMap((binder) => this.#narrowed(binder))
+      .flatMap((binder) => this.#narrowBinder(binder))
       .reduceRight<Term>(
         (inner, binder) => ({ ...exists, binders: [binder], args: [inner] }),
         body,
       );
   }
 
-  #checked({ index, operand, bound }: ArgumentLayer, body: Term): Term {
+  #withArgumentCheck({ index, operand, bound }: ArgumentLayer, body: Term): Term {
     const value =
       operand === undefined
         ? parameter({ ...bound!, arity: 0 }, body.span)
         : this.reader.term(operand);
-    const check = (isFinal: boolean): Term => accepts(this.given[index]!, value, isFinal);
+    const check = (isFinal: boolean): Term => accepts(this.filters[index]!, value, isFinal);
     const conjuncts = bound ? [check(true), body] : [check(false), body, check(true)];
     return builtin('$ConjList', conjuncts, body.span);
   }
 
   /** A filter narrows a set before it is enumerated, since it may be too large for that. */
-  #narrowed(binder: Binder): readonly Binder[] {
+  #narrowBinder(binder: Binder): readonly Binder[] {
     const { params, isTuple, domain } = binder;
     if (isTuple || domain === undefined) return [binder];
     return params.map((param) => {
       const layer = this.route.path.find(
         (each): each is ArgumentLayer => each.kind === 'argument' && each.bound?.id === param.id,
       );
-      const filter = layer && parameter(this.given[layer.index]!, domain.span);
+      const filter = layer && parameter(this.filters[layer.index]!, domain.span);
       const set = filter ? builtin('$Narrowed', [filter, domain], domain.span) : domain;
       return { params: [param], isTuple, domain: set };
     });
@@ -152,9 +155,9 @@ export function actionSteps(
   { params, routes }: Action,
   number: number,
 ): ActionSteps {
-  const given = params.map((name, i) => ({ id: `given ${number} ${i}`, name, arity: 0 }));
+  const filters = params.map((name, i) => ({ id: `given ${number} ${i}`, name, arity: 0 }));
   const terms = routes.map((route, i) =>
-    new RouteWriter(reader, given, route).term(`${number} ${i}`),
+    new RouteWriter(reader, filters, route).term(`${number} ${i}`),
   );
-  return { given, term: builtin('$DisjList', terms, terms[0]!.span) };
+  return { given: filters, term: builtin('$DisjList', terms, terms[0]!.span) };
 }

@@ -7,7 +7,7 @@ import type { Cfg } from '../spec/cfg.ts';
 import { cfgTokens } from '../tlc/cfgTokens.ts';
 import type { Declared } from './compile/compiler.ts';
 import { formOf } from './compile/setForm.ts';
-import { UnsupportedError } from './refused.ts';
+import { UnsupportedError } from './errors.ts';
 import type { Operator, Term, TermReader } from './term.ts';
 
 /** A subformula, with the INSTANCEs that enclose it, innermost last. */
@@ -46,30 +46,34 @@ export interface Behaviour {
 }
 
 /** TLC parses these operators, but fails when it has to evaluate one. */
-const unknownToTlc: ReadonlySet<string> = new Set(['$TemporalExists', '$TemporalForall', '-+->']);
+const unsupportedByTlc: ReadonlySet<string> = new Set([
+  '$TemporalExists',
+  '$TemporalForall',
+  '-+->',
+]);
 const temporalOperators: ReadonlySet<string> = new Set([
   '[]',
   '<>',
   '~>',
   '$WF',
   '$SF',
-  ...unknownToTlc,
+  ...unsupportedByTlc,
 ]);
 
-function speaksOf(names: ReadonlySet<string>, term: Term, seen = new Set<string>()): boolean {
-  const any = (terms: readonly Term[]): boolean =>
-    terms.some((each) => speaksOf(names, each, seen));
-  if (term.kind === 'let' || term.kind === 'instance') return speaksOf(names, term.body, seen);
+function usesOperator(names: ReadonlySet<string>, term: Term, seen = new Set<string>()): boolean {
+  const anyUses = (terms: readonly Term[]): boolean =>
+    terms.some((each) => usesOperator(names, each, seen));
+  if (term.kind === 'let' || term.kind === 'instance') return usesOperator(names, term.body, seen);
   if (term.kind === 'builtin' || term.kind === 'binding')
-    return names.has(term.name) || any(term.args);
+    return names.has(term.name) || anyUses(term.args);
   if (term.kind !== 'call') return false;
-  if (any(term.args)) return true;
+  if (anyUses(term.args)) return true;
   if (seen.has(term.operator.id)) return false;
   seen.add(term.operator.id);
-  return speaksOf(names, term.operator.body, seen);
+  return usesOperator(names, term.operator.body, seen);
 }
 
-export const isTemporal = (term: Term): boolean => speaksOf(temporalOperators, term);
+export const isTemporal = (term: Term): boolean => usesOperator(temporalOperators, term);
 
 /** Returns an operator's body, which the cfg may have replaced with another definition. */
 type BodyOf = (operator: Operator) => Term;
@@ -80,70 +84,71 @@ export const keepsOwnBody = ({ id }: Operator, { moduleOverrides }: Declared): b
 
 /** Splits a formula into its conjuncts, expanding the names of temporal formulas. */
 function conjuncts({ term, instances }: Part, bodyOf: BodyOf): readonly Part[] {
-  const into = (inner: Term): readonly Part[] => conjuncts({ term: inner, instances }, bodyOf);
+  const recurse = (inner: Term): readonly Part[] => conjuncts({ term: inner, instances }, bodyOf);
   if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
-    return term.args.flatMap(into);
+    return term.args.flatMap(recurse);
   if (term.kind === 'instance')
     return conjuncts({ term: term.body, instances: [...instances, term] }, bodyOf);
   const isName = term.kind === 'call' && term.args.length === 0;
-  if (isName && isTemporal(term)) return into(bodyOf(term.operator));
+  if (isName && isTemporal(term)) return recurse(bodyOf(term.operator));
   return [{ term, instances }];
 }
 
 /** Returns the operand of `[]`, or undefined for any other formula. */
-const always = ({ term, instances }: Part): Part | undefined =>
+const alwaysOperand = ({ term, instances }: Part): Part | undefined =>
   term.kind === 'builtin' && term.name === '[]' ? { term: term.args[0]!, instances } : undefined;
 
-const isStep = ({ term }: Part): boolean => term.kind === 'builtin' && term.name === '$SquareAct';
+const isBoxedAction = ({ term }: Part): boolean =>
+  term.kind === 'builtin' && term.name === '$SquareAct';
 
 /**
- * Extracts each `[]P` (or, with `ofSteps`, each `[][A]_v`) nested in \A, LET and calls, without its
+ * Extracts each `[]P` (or, with `forSteps`, each `[][A]_v`) nested in \A, LET and calls, without its
  * `[]`. Unlike liveness, these also apply to unfair behaviours and to the step that violates a
  * constraint.
  */
 function nestedSafety(
   term: Term,
-  ofSteps: boolean,
+  forSteps: boolean,
   declared: Declared,
   callers: readonly string[] = [],
 ): Term[] {
   if (!isTemporal(term)) return [];
-  const within = (inner: Term): Term[] => nestedSafety(inner, ofSteps, declared, callers);
+  const recurse = (inner: Term): Term[] => nestedSafety(inner, forSteps, declared, callers);
   if (term.kind === 'let' || term.kind === 'instance')
-    return within(term.body).map((body) => ({ ...term, body }));
+    return recurse(term.body).map((body) => ({ ...term, body }));
   if (term.kind === 'binding' && term.name === '$BoundedForall')
-    return within(term.args[0]!).map((body) => ({ ...term, args: [body] }));
+    return recurse(term.args[0]!).map((body) => ({ ...term, args: [body] }));
   if (term.kind === 'call' && !callers.includes(term.operator.id)) {
     if (declared.values.has(term.operator.id)) return [];
     const operator = declared.operators.get(term.operator.id) ?? term.operator;
-    const bodies = nestedSafety(operator.body, ofSteps, declared, [...callers, term.operator.id]);
+    const bodies = nestedSafety(operator.body, forSteps, declared, [...callers, term.operator.id]);
     if (term.args.length === 0) return bodies;
     return bodies.map((body, i) => ({
       ...term,
-      operator: { ...operator, id: `${operator.id} ${ofSteps ? 'step' : 'invariant'} ${i}`, body },
+      operator: { ...operator, id: `${operator.id} ${forSteps ? 'step' : 'invariant'} ${i}`, body },
     }));
   }
   if (term.kind === 'builtin' && (term.name === '\\land' || term.name === '$ConjList'))
-    return term.args.flatMap(within);
-  const inner = always({ term, instances: [] });
-  return inner && !isTemporal(inner.term) && isStep(inner) === ofSteps ? [inner.term] : [];
+    return term.args.flatMap(recurse);
+  const inner = alwaysOperand({ term, instances: [] });
+  return inner && !isTemporal(inner.term) && isBoxedAction(inner) === forSteps ? [inner.term] : [];
 }
 
-class Reading {
+class PropertyClassifier {
   readonly invariants: Property[] = [];
   readonly beginnings: Property[] = [];
   readonly steps: Property[] = [];
   readonly temporal: Property[] = [];
 
   property(name: string, term: Term, bodyOf: BodyOf): void {
-    if (speaksOf(unknownToTlc, term))
+    if (usesOperator(unsupportedByTlc, term))
       throw new UnsupportedError(`the temporal formula ${name}`, term.span);
     for (const part of conjuncts({ term, instances: [] }, bodyOf)) {
-      const inner = always(part);
+      const inner = alwaysOperand(part);
       if (inner === undefined) {
         if (isTemporal(part.term)) this.temporal.push({ name, ...part });
         else this.beginnings.push({ name, ...part });
-      } else if (isStep(inner)) this.steps.push({ name, ...inner });
+      } else if (isBoxedAction(inner)) this.steps.push({ name, ...inner });
       else if (isTemporal(inner.term)) this.temporal.push({ name, ...part });
       else this.invariants.push({ name, ...inner });
     }
@@ -167,7 +172,10 @@ export function typedModelValue({ constants }: Cfg): string | undefined {
  * Describes a SYMMETRY that TLC would reject. TLC accepts only an operator application whose value
  * is an explicitly enumerated set.
  */
-function oddSymmetry(symmetry: Property | undefined, declared: Declared): string | undefined {
+function unsupportedSymmetry(
+  symmetry: Property | undefined,
+  declared: Declared,
+): string | undefined {
   if (symmetry === undefined) return undefined;
   const { term, name } = symmetry;
   return 'args' in term && formOf(term, declared) === 'listed'
@@ -186,63 +194,63 @@ export function readBehaviour(
       throw new UnsupportedError(`a value substituted for ${operator.name}`, operator.span);
     return (declared.operators.get(operator.id) ?? operator).body;
   };
-  const named = (name: string): Term => {
+  const resolveName = (name: string): Term => {
     const operator = reader.named(name);
     if (operator === undefined) throw new UnsupportedError(`${name}, which the cfg names`);
     return keepsOwnBody(operator, declared) ? operator.body : bodyOf(operator);
   };
-  const claims = (names: readonly string[]): readonly Property[] =>
-    names.map((name) => ({ name, term: named(name), instances: [] }));
-  const reading = new Reading();
-  for (const name of cfg.properties) reading.property(name, named(name), bodyOf);
+  const toProperties = (names: readonly string[]): readonly Property[] =>
+    names.map((name) => ({ name, term: resolveName(name), instances: [] }));
+  const classifier = new PropertyClassifier();
+  for (const name of cfg.properties) classifier.property(name, resolveName(name), bodyOf);
   const { initial, next, fairness, beyond } =
     hasHost && declared.variables.size === 0
       ? { initial: [], next: undefined, fairness: [], beyond: [] }
-      : dynamics(named, bodyOf, cfg);
-  const isLivenessChecked = hasHost && reading.temporal.length > 0;
-  const safetyIn = <T extends Part>(parts: readonly T[], ofSteps: boolean): T[] =>
+      : readSpecification(resolveName, bodyOf, cfg);
+  const isLivenessChecked = hasHost && classifier.temporal.length > 0;
+  const safetyIn = <T extends Part>(parts: readonly T[], forSteps: boolean): T[] =>
     (isLivenessChecked ? parts : []).flatMap((part) =>
-      nestedSafety(part.term, ofSteps, declared).map((term) => ({ ...part, term })),
+      nestedSafety(part.term, forSteps, declared).map((term) => ({ ...part, term })),
     );
   // TLC rejects safety formulas among the fairness conditions too. As assumptions, they could rule
   // out every behaviour.
-  const [assumed] = [...safetyIn(fairness, false), ...safetyIn(fairness, true)];
-  if (assumed !== undefined)
+  const [safetyAssumption] = [...safetyIn(fairness, false), ...safetyIn(fairness, true)];
+  if (safetyAssumption !== undefined)
     throw new UnsupportedError(
       'liveness under a specification with a further safety formula',
-      assumed.term.span,
+      safetyAssumption.term.span,
     );
-  const [symmetry] = claims(cfg.symmetry ? [cfg.symmetry] : []);
+  const [symmetry] = toProperties(cfg.symmetry ? [cfg.symmetry] : []);
   return {
     initial,
     next,
-    temporal: reading.temporal,
+    temporal: classifier.temporal,
     invariants: [
-      ...claims(cfg.invariants),
-      ...reading.invariants,
-      ...safetyIn(reading.temporal, false),
+      ...toProperties(cfg.invariants),
+      ...classifier.invariants,
+      ...safetyIn(classifier.temporal, false),
     ],
-    beginnings: reading.beginnings,
-    view: claims(cfg.view ? [cfg.view] : [])[0],
+    beginnings: classifier.beginnings,
+    view: toProperties(cfg.view ? [cfg.view] : [])[0],
     symmetry,
     beyond: [
       ...beyond,
       hasHost ? undefined : cfg.postcondition,
       typedModelValue(cfg),
-      oddSymmetry(symmetry, declared),
+      unsupportedSymmetry(symmetry, declared),
     ].filter((each) => each !== undefined),
-    postconditions: hasHost ? claims(cfg.postcondition?.split(' ') ?? []) : [],
+    postconditions: hasHost ? toProperties(cfg.postcondition?.split(' ') ?? []) : [],
     fairness,
-    steps: [...reading.steps, ...safetyIn(reading.temporal, true)],
-    constraints: claims(cfg.constraints),
-    stepConstraints: claims(cfg.actionConstraints),
+    steps: [...classifier.steps, ...safetyIn(classifier.temporal, true)],
+    constraints: toProperties(cfg.constraints),
+    stepConstraints: toProperties(cfg.actionConstraints),
   };
 }
 
 const isNext = (term: Term): boolean => term.kind === 'call' && isNextName(term.operator.name);
 
-function dynamics(
-  named: (name: string) => Term,
+function readSpecification(
+  resolveName: (name: string) => Term,
   bodyOf: BodyOf,
   cfg: Cfg,
 ): Pick<Behaviour, 'initial' | 'next' | 'fairness' | 'beyond'> {
@@ -250,22 +258,22 @@ function dynamics(
     const [initial, next] = [cfg.init, cfg.next].map((name) => {
       if (name === undefined)
         throw new UnsupportedError('a cfg without SPECIFICATION, INIT and NEXT');
-      return { term: named(name), instances: [] };
+      return { term: resolveName(name), instances: [] };
     });
     return { initial: [initial!], next, fairness: [], beyond: [] };
   }
   const initial: Part[] = [];
   const beyond: string[] = [];
   let next: Part | undefined;
-  const parts = conjuncts({ term: named(cfg.specification), instances: [] }, bodyOf);
+  const parts = conjuncts({ term: resolveName(cfg.specification), instances: [] }, bodyOf);
   for (const part of parts) {
-    const inner = always(part);
+    const inner = alwaysOperand(part);
     if (inner === undefined) {
       if (!isTemporal(part.term)) initial.push(part);
       continue;
     }
     // As in TLC, further temporal conjuncts do not restrict the search: see spec/requirements.ts.
-    if (!isStep(inner)) continue;
+    if (!isBoxedAction(inner)) continue;
     const action = (inner.term as Extract<Term, { kind: 'builtin' }>).args[0]!;
     if (next !== undefined) beyond.push('a specification with a second [][A]_v');
     if (next === undefined || (isNext(action) && !isNext(next.term)))
@@ -273,8 +281,11 @@ function dynamics(
   }
   // Without a [][Next]_v, the next-state relation must be inside a temporal conjunct of a form that
   // is not recognized here.
-  const unread = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
-  if (unread !== undefined) throw new UnsupportedError('this form of specification', unread.term.span);
-  const fairness = parts.filter((part) => isTemporal(part.term) && !isStep(always(part) ?? part));
+  const unrecognized = next === undefined ? parts.find(({ term }) => isTemporal(term)) : undefined;
+  if (unrecognized !== undefined)
+    throw new UnsupportedError('this form of specification', unrecognized.term.span);
+  const fairness = parts.filter(
+    (part) => isTemporal(part.term) && !isBoxedAction(alwaysOperand(part) ?? part),
+  );
   return { initial, next, fairness, beyond };
 }

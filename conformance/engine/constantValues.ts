@@ -3,25 +3,28 @@
 //
 // Invariant: it returns either the values that TLC would compute, or undefined.
 
-import type { ConstantsBy } from '../spec/arguments.ts';
+import type { ConstantEvaluator } from '../spec/arguments.ts';
 import { formatCfg } from '../spec/cfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
-import { isForTlc } from './refused.ts';
+import { shouldFallBackToTlc } from './errors.ts';
 import { textOf } from './tlaValues.ts';
 import { within } from './value/budget.ts';
 
-const msMax = 2_000;
+const timeoutMs = 2_000;
 
-export const constantValues: ConstantsBy = async (o, names) => {
+export const constantValues: ConstantEvaluator = async (options, names) => {
   const { readConstants } = await import('./readProgram.ts');
-  const source = { ...o, cfgText: formatCfg(o.cfg) };
-  const syntax = await loadSyntax(o);
+  const source = { ...options, cfgText: formatCfg(options.cfg) };
+  const syntax = await loadSyntax(options);
   try {
-    const find = await readConstants(source, syntax, names);
-    const budget = { until: performance.now() + msMax, heapMax: Infinity };
-    return within(budget, () => new Map([...find()].map(([name, each]) => [name, textOf(each)])));
+    const evaluate = await readConstants(source, syntax, names);
+    const budget = { until: performance.now() + timeoutMs, heapMax: Infinity };
+    return within(
+      budget,
+      () => new Map([...evaluate()].map(([name, each]) => [name, textOf(each)])),
+    );
   } catch (error) {
-    if (isForTlc(error) || error instanceof RangeError) return undefined;
+    if (shouldFallBackToTlc(error) || error instanceof RangeError) return undefined;
     throw error;
   }
 };

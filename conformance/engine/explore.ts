@@ -2,11 +2,11 @@
 // TLC does. Every violation that it finds, TLC finds too.
 
 import { Int32List } from '../value/int32List.ts';
-import { classesOf } from './classes.ts';
-import { expansionOf, withPlace, type Program } from './program.ts';
-import { UnsupportedError } from './refused.ts';
-import { StateTable, type Numbered } from './stateTable.ts';
-import { runYielding, type Limits } from './turns.ts';
+import { createClassFilter } from './equivalenceClasses.ts';
+import { expansionEvaluation, withErrorPosition, type Program } from './program.ts';
+import { UnsupportedError } from './errors.ts';
+import { StateTable, type ValueInterner } from './stateTable.ts';
+import { runYielding, type Limits } from './runYielding.ts';
 import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 
@@ -14,8 +14,8 @@ import { variableBit } from './variableBit.ts';
  * A property cache gets this many entries for free. Beyond that, it must have one hit for each
  * further entry.
  */
-const trialMax = 2_000;
-const keptMax = 200_000;
+const freeCacheEntries = 2_000;
+const cacheEntriesMax = 200_000;
 
 /**
  * Caches the values of variables on which a property has held. Most properties read few variables,
@@ -24,39 +24,44 @@ const keptMax = 200_000;
  */
 class PropertyCache {
   readonly #variables: readonly number[];
-  readonly #isOfSteps: boolean;
+  readonly #isActionProperty: boolean;
   readonly #row: Value[] = [];
   /** Undefined once caching has proved not worthwhile. */
   #table: StateTable | undefined;
-  #spared = 0;
+  #hits = 0;
 
-  constructor(reads: number, o: { width: number; isOfSteps: boolean; numbered: Numbered }) {
-    const all = Array.from({ length: o.width }, (_, i) => i);
+  constructor(
+    reads: number,
+    options: { width: number; isActionProperty: boolean; interner: ValueInterner },
+  ) {
+    const all = Array.from({ length: options.width }, (_, i) => i);
     this.#variables = all.filter((i) => (reads & variableBit(i)) !== 0);
-    this.#isOfSteps = o.isOfSteps;
-    const width = this.#variables.length * (o.isOfSteps ? 2 : 1);
-    if (this.#variables.length < o.width) this.#table = new StateTable(width, o.numbered);
+    this.#isActionProperty = options.isActionProperty;
+    const width = this.#variables.length * (options.isActionProperty ? 2 : 1);
+    if (this.#variables.length < options.width)
+      this.#table = new StateTable(width, options.interner);
   }
 
   /** Records the values that the property reads, and returns whether they were already recorded. */
-  was(now: readonly Value[], next: readonly Value[]): boolean {
+  checkAndRecord(now: readonly Value[], next: readonly Value[]): boolean {
     const table = this.#table;
     if (table === undefined) return false;
     const variables = this.#variables;
     const row = this.#row;
     for (let i = 0; i < variables.length; i++) row[i] = next[variables[i]!]!;
-    if (this.#isOfSteps)
+    if (this.#isActionProperty)
       for (let i = 0; i < variables.length; i++) row[variables.length + i] = now[variables[i]!]!;
     if (table.add(row) < 0) {
-      this.#spared++;
+      this.#hits++;
       return true;
     }
-    if (table.size > Math.min(keptMax, trialMax + this.#spared)) this.#table = undefined;
+    if (table.size > Math.min(cacheEntriesMax, freeCacheEntries + this.#hits))
+      this.#table = undefined;
     return false;
   }
 }
 
-export interface Explored {
+export interface EngineSearchResult {
   readonly verdict: 'ok' | 'deadlock' | 'violated';
   /** The violated property. */
   readonly property?: string;
@@ -75,9 +80,9 @@ export interface Explored {
 }
 
 /** Thrown to end the search at a violation or deadlock. */
-class Found extends Error {
+class ViolationFound extends Error {
   constructor(
-    readonly verdict: Exclude<Explored['verdict'], 'ok'>,
+    readonly verdict: Exclude<EngineSearchResult['verdict'], 'ok'>,
     readonly property: string | undefined,
     /**
      * The index of the last state of the trace that is in the state table, or -1. `last` is one
@@ -104,12 +109,12 @@ export interface ExploreOptions {
 }
 
 /** The search yields after expanding this many states, so that the caller can check its limits. */
-const statesATurn = 32;
+const statesPerYield = 32;
 const bitsMax = 31;
 
-const several = { isOneOfSeveral: true } as const;
+const oneOfSeveral = { isOneOfSeveral: true } as const;
 
-class Search {
+class BreadthFirstSearch {
   readonly #program: Program;
   readonly #states: StateTable;
   readonly #parents = new Int32List();
@@ -117,52 +122,58 @@ class Search {
   #isFirstOfClass: (() => boolean) | undefined;
   #generated = 0;
   #depth = 0;
-  #from = -1;
+  #current = -1;
   readonly #now: Value[] = [];
   /**
    * A bit for each action property that was already evaluated on a step from the current state that
    * leaves its variables unchanged.
    */
-  #asked = 0;
-  readonly #invariantsAsked: readonly PropertyCache[];
-  readonly #stepsAsked: readonly PropertyCache[];
+  #checkedUnchanged = 0;
+  readonly #invariantCaches: readonly PropertyCache[];
+  readonly #actionPropertyCaches: readonly PropertyCache[];
   /**
    * Whether the state just found is in the state table, so that its values are already interned.
    */
-  #isNumbered = false;
+  #isInterned = false;
   readonly #isWholeLevel: boolean;
-  #wrong: Found | undefined;
+  #firstViolation: ViolationFound | undefined;
 
   constructor(program: Program, { isWholeLevel = false }: ExploreOptions) {
     this.#program = program;
     this.#isWholeLevel = isWholeLevel;
     const width = program.variables.length;
     this.#states = new StateTable(width);
-    const { numbered } = this.#states;
-    const asked = (claims: Program['steps'], isOfSteps: boolean): PropertyCache[] =>
-      claims.map(({ reads }) => new PropertyCache(reads, { width, isOfSteps, numbered }));
-    this.#invariantsAsked = asked(program.invariants, false);
-    this.#stepsAsked = asked(program.steps, true);
+    const { interner } = this.#states;
+    const createCaches = (
+      properties: Program['steps'],
+      isActionProperty: boolean,
+    ): PropertyCache[] =>
+      properties.map(
+        ({ reads }) => new PropertyCache(reads, { width, isActionProperty, interner }),
+      );
+    this.#invariantCaches = createCaches(program.invariants, false);
+    this.#actionPropertyCaches = createCaches(program.steps, true);
   }
 
   /** Runs the search, yielding periodically so that the caller can check its limits. */
-  *run(o: ExploreOptions): Generator<void, Explored> {
+  *run(options: ExploreOptions): Generator<void, EngineSearchResult> {
     try {
-      yield* this.#all(o);
+      yield* this.#searchAll(options);
       const counts = this.#counts();
-      o.onComplete?.(this.#states);
+      options.onComplete?.(this.#states);
       return { verdict: 'ok', ...counts, trace: [] };
     } catch (error) {
-      if (!(error instanceof Found)) throw withPlace(error, this.#program, expansionOf(this.#now));
-      const { verdict, property, from, last } = this.#wrong ?? error;
+      if (!(error instanceof ViolationFound))
+        throw withErrorPosition(error, this.#program, expansionEvaluation(this.#now));
+      const { verdict, property, from, last } = this.#firstViolation ?? error;
       const trace = [...this.#trace(from), ...(last === undefined ? [] : [last])];
-      const isOther = error.verdict !== verdict || error.property !== property;
-      const found = { verdict, ...(property && { property }), ...(isOther && several) };
+      const isDifferent = error.verdict !== verdict || error.property !== property;
+      const found = { verdict, ...(property && { property }), ...(isDifferent && oneOfSeveral) };
       return { ...found, ...this.#counts(), trace };
     }
   }
 
-  #counts(): Pick<Explored, 'distinct' | 'generated' | 'depth'> {
+  #counts(): Pick<EngineSearchResult, 'distinct' | 'generated' | 'depth'> {
     return { distinct: this.#states.size, generated: this.#generated, depth: this.#depth };
   }
 
@@ -176,60 +187,63 @@ class Search {
     return states;
   }
 
-  *#all({ checkDeadlock, onProgress }: ExploreOptions): Generator<void> {
+  *#searchAll({ checkDeadlock, onProgress }: ExploreOptions): Generator<void> {
     const program = this.#program;
     for (const { name, holds } of program.assumptions)
-      if (!holds()) throw new Found('violated', name || 'ASSUME', -1, undefined);
-    this.#isFirstOfClass = classesOf(program);
-    program.init(() => this.#first());
+      if (!holds()) throw new ViolationFound('violated', name || 'ASSUME', -1, undefined);
+    this.#isFirstOfClass = createClassFilter(program);
+    program.init(() => this.#visitInitial());
     const now = this.#now;
-    const found = (): void => this.#take();
-    for (let state = 0, level = 0; state < this.#states.size; state++) {
-      if (state === level) {
-        if (this.#wrong !== undefined) throw this.#wrong;
+    const onSuccessor = (): void => this.#visitSuccessor();
+    for (let state = 0, levelEnd = 0; state < this.#states.size; state++) {
+      if (state === levelEnd) {
+        if (this.#firstViolation !== undefined) throw this.#firstViolation;
         this.#depth++;
-        level = this.#states.size;
+        levelEnd = this.#states.size;
       }
-      if (state % statesATurn === 0) {
+      if (state % statesPerYield === 0) {
         onProgress?.(this.#states.size, this.#depth);
         yield;
       }
       this.#states.read(state, now);
-      this.#from = state;
-      this.#asked = 0;
+      this.#current = state;
+      this.#checkedUnchanged = 0;
       const before = this.#generated;
-      program.step(now, found);
+      program.step(now, onSuccessor);
       if (checkDeadlock && this.#generated === before)
-        this.#tell(new Found('deadlock', undefined, state, undefined));
+        this.#report(new ViolationFound('deadlock', undefined, state, undefined));
     }
-    if (this.#wrong !== undefined) throw this.#wrong;
+    if (this.#firstViolation !== undefined) throw this.#firstViolation;
   }
 
-  #first(): void {
+  #visitInitial(): void {
     const { constraints, beginnings } = this.#program;
     this.#generated++;
-    const isInside = constraints.every(({ holds }) => holds());
-    if (isInside && this.#isKnown()) return;
-    if (this.#ask(this.#program.invariants)) this.#ask(beginnings);
+    const satisfiesConstraints = constraints.every(({ holds }) => holds());
+    if (satisfiesConstraints && this.#checkAndAddState()) return;
+    if (this.#checkStatePredicates(this.#program.invariants))
+      this.#checkStatePredicates(beginnings);
   }
 
-  #take(): void {
+  #visitSuccessor(): void {
     const { constraints, stepConstraints, invariants, steps } = this.#program;
     this.#generated++;
-    let isInside = true;
-    for (let i = 0; i < constraints.length && isInside; i++) isInside = constraints[i]!.holds();
-    for (let i = 0; i < stepConstraints.length && isInside; i++)
-      isInside = stepConstraints[i]!.holds();
-    const isKnown = isInside && this.#isKnown();
-    this.#isNumbered = isInside && this.#isFirstOfClass === undefined;
-    const changed = this.#changes();
+    let satisfiesConstraints = true;
+    for (let i = 0; i < constraints.length && satisfiesConstraints; i++)
+      satisfiesConstraints = constraints[i]!.holds();
+    for (let i = 0; i < stepConstraints.length && satisfiesConstraints; i++)
+      satisfiesConstraints = stepConstraints[i]!.holds();
+    const isKnown = satisfiesConstraints && this.#checkAndAddState();
+    this.#isInterned = satisfiesConstraints && this.#isFirstOfClass === undefined;
+    const changed = this.#changedVariables();
     // Only invariants that read a changed variable need checking, because the predecessor satisfies
     // them all.
-    if (isKnown || this.#ask(invariants, changed)) this.#askSteps(steps, changed);
+    if (isKnown || this.#checkStatePredicates(invariants, changed))
+      this.#checkActionProperties(steps, changed);
   }
 
   /** Returns a bit for each variable that the step may have changed. */
-  #changes(): number {
+  #changedVariables(): number {
     const now = this.#now;
     const { next } = this.#program;
     let changed = 0;
@@ -238,10 +252,10 @@ class Search {
   }
 
   /** Adds the state just found unless it is known, and returns whether it was known. */
-  #isKnown(): boolean {
+  #checkAndAddState(): boolean {
     if (this.#isFirstOfClass?.() === false) return true;
     if (this.#states.add(this.#program.next) < 0) return true;
-    this.#parents.push(this.#from);
+    this.#parents.push(this.#current);
     return false;
   }
 
@@ -249,12 +263,12 @@ class Search {
    * Checks state predicates in order and, like TLC, stops at the first that is false. Skips those
    * that read only unchanged variables, since they still hold.
    */
-  #ask(claims: Program['invariants'], changed = -1): boolean {
-    for (let i = 0; i < claims.length; i++) {
-      const claim = claims[i]!;
-      if ((claim.reads & changed) === 0 && changed !== -1) continue;
-      if (this.#hasHeld(this.#invariantsAsked, i)) continue;
-      if (!claim.holds()) return this.#broken(claim.name);
+  #checkStatePredicates(properties: Program['invariants'], changed = -1): boolean {
+    for (let i = 0; i < properties.length; i++) {
+      const property = properties[i]!;
+      if ((property.reads & changed) === 0 && changed !== -1) continue;
+      if (this.#isCachedAsTrue(this.#invariantCaches, i)) continue;
+      if (!property.holds()) return this.#reportViolatedProperty(property.name);
     }
     return true;
   }
@@ -263,15 +277,15 @@ class Search {
    * Checks action properties. All steps from one state that leave a property's variables unchanged
    * give the same result, so only the first of them is evaluated.
    */
-  #askSteps(claims: Program['steps'], changed: number): void {
-    for (let i = 0; i < claims.length; i++) {
-      const claim = claims[i]!;
-      if ((claim.reads & changed) === 0 && i < bitsMax) {
-        if ((this.#asked & (1 << i)) !== 0) continue;
-        this.#asked |= 1 << i;
+  #checkActionProperties(properties: Program['steps'], changed: number): void {
+    for (let i = 0; i < properties.length; i++) {
+      const property = properties[i]!;
+      if ((property.reads & changed) === 0 && i < bitsMax) {
+        if ((this.#checkedUnchanged & (1 << i)) !== 0) continue;
+        this.#checkedUnchanged |= 1 << i;
       }
-      if (this.#hasHeld(this.#stepsAsked, i)) continue;
-      if (!claim.holds()) return void this.#broken(claim.name);
+      if (this.#isCachedAsTrue(this.#actionPropertyCaches, i)) continue;
+      if (!property.holds()) return void this.#reportViolatedProperty(property.name);
     }
   }
 
@@ -279,37 +293,41 @@ class Search {
    * Whether the cache shows that the property holds. The cache records evaluations, not results, so
    * it is valid only until the first violation.
    */
-  #hasHeld(all: readonly PropertyCache[], claim: number): boolean {
-    if (!this.#isNumbered || this.#wrong !== undefined) return false;
-    return all[claim]!.was(this.#now, this.#program.next);
+  #isCachedAsTrue(caches: readonly PropertyCache[], index: number): boolean {
+    if (!this.#isInterned || this.#firstViolation !== undefined) return false;
+    return caches[index]!.checkAndRecord(this.#now, this.#program.next);
   }
 
-  #broken(name: string): false {
-    this.#tell(new Found('violated', name, this.#from, [...this.#program.next]));
+  #reportViolatedProperty(name: string): false {
+    this.#report(new ViolationFound('violated', name, this.#current, [...this.#program.next]));
     return false;
   }
 
-  #tell(found: Found): void {
-    const first = this.#wrong;
-    const isOther =
-      first !== undefined && (first.verdict !== found.verdict || first.property !== found.property);
-    if (!this.#isWholeLevel || isOther) throw found;
-    this.#wrong ??= found;
+  #report(violation: ViolationFound): void {
+    const first = this.#firstViolation;
+    const isDifferent =
+      first !== undefined &&
+      (first.verdict !== violation.verdict || first.property !== violation.property);
+    if (!this.#isWholeLevel || isDifferent) throw violation;
+    this.#firstViolation ??= violation;
   }
 }
 
-function searchOf(program: Program, o: ExploreOptions): Generator<void, Explored> {
-  const [beyond] = program.behaviour.beyond;
-  if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
-  return new Search(program, o).run(o);
+function startSearch(
+  program: Program,
+  options: ExploreOptions,
+): Generator<void, EngineSearchResult> {
+  const [unsupported] = program.behaviour.beyond;
+  if (unsupported !== undefined) throw new UnsupportedError(`${unsupported}, which the cfg names`);
+  return new BreadthFirstSearch(program, options).run(options);
 }
 
 /**
  * Searches the model synchronously. Throws `UnsupportedError` if the cfg needs an unsupported
  * feature, such as a postcondition.
  */
-export function explore(program: Program, o: ExploreOptions): Explored {
-  const search = searchOf(program, o);
+export function explore(program: Program, options: ExploreOptions): EngineSearchResult {
+  const search = startSearch(program, options);
   for (;;) {
     const { done, value } = search.next();
     if (done === true) return value;
@@ -317,5 +335,7 @@ export function explore(program: Program, o: ExploreOptions): Explored {
 }
 
 /** Like `explore`, but yields to the event loop periodically and enforces the limits. */
-export const exploreInTurns = (program: Program, o: ExploreOptions & Limits): Promise<Explored> =>
-  runYielding(searchOf(program, o), o);
+export const exploreYielding = (
+  program: Program,
+  options: ExploreOptions & Limits,
+): Promise<EngineSearchResult> => runYielding(startSearch(program, options), options);

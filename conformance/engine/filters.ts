@@ -2,7 +2,7 @@
 // wrong type is a mismatch, never an evaluation error.
 
 import type { ArgumentFilter } from './actionSteps.ts';
-import { isEvaluationFailure, EvaluationError, UnsupportedError } from './refused.ts';
+import { isEvaluationFailure, EvaluationError, UnsupportedError } from './errors.ts';
 import { asSet, elements, isIn } from './value/sets.ts';
 import { Composite, emptySet, equal, setOf, type Value } from './value/value.ts';
 

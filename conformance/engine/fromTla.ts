@@ -27,38 +27,38 @@ interface Shape extends Places {
 }
 
 /** A node of the trie that caches record shapes by their sequence of field names. */
-interface Branch {
+interface ShapeTrieNode {
   shape: Shape | undefined;
-  readonly next: Map<string, Branch>;
+  readonly next: Map<string, ShapeTrieNode>;
 }
 
 /**
  * Limit on cached trie nodes and field names. The cache is reset at the limit, since field names
  * can be data.
  */
-const keptMax = 100_000;
-const root: Branch = { shape: undefined, next: new Map() };
-let kept = 0;
+const cacheSizeMax = 100_000;
+const root: ShapeTrieNode = { shape: undefined, next: new Map() };
+let cacheSize = 0;
 
-function branchOf(names: readonly string[]): Branch {
-  if (kept > keptMax) {
+function findTrieNode(names: readonly string[]): ShapeTrieNode {
+  if (cacheSize > cacheSizeMax) {
     root.next.clear();
-    kept = 0;
+    cacheSize = 0;
   }
-  let branch = root;
+  let node = root;
   for (const name of names) {
-    let next = branch.next.get(name);
+    let next = node.next.get(name);
     if (next === undefined) {
-      branch.next.set(name, (next = { shape: undefined, next: new Map() }));
-      kept++;
+      node.next.set(name, (next = { shape: undefined, next: new Map() }));
+      cacheSize++;
     }
-    branch = next;
+    node = next;
   }
-  return branch;
+  return node;
 }
 
 function newShape(names: readonly string[]): Shape {
-  kept += names.length;
+  cacheSize += names.length;
   const keys = names.map(string);
   const { domain } = setOf([...keys]);
   return { names, domain, places: keys.map((key) => domain.at(key)) };
@@ -66,7 +66,7 @@ function newShape(names: readonly string[]): Shape {
 
 /** Returns the shape for these field names, and remembers it as its domain's most recent shape. */
 function shapeOf(names: readonly string[]): Shape {
-  const shape = (branchOf(names).shape ??= newShape(names));
+  const shape = (findTrieNode(names).shape ??= newShape(names));
   shape.domain.shape = shape;
   return shape;
 }
@@ -77,151 +77,167 @@ type Fields = Readonly<Record<string, TlaValue>>;
  * Converts a value. Throws `ValueError` for anything that is not a TLA+ value, such as a function,
  * a cycle or a fraction.
  *
- * `like` is a hint whose equal parts are reused, and may be any value. `was` is the input that
- * `like` was just converted from, if known: parts that are the same object in both inputs are not
+ * `hint` is a hint whose equal parts are reused, and may be any value. `previousInput` is the input that
+ * `hint` was just converted from, if known: parts that are the same object in both inputs are not
  * converted again.
  */
-export function fromTla(value: TlaValue, like?: Value, was?: TlaValue): Value {
-  return read(value, like, was, 0);
+export function fromTla(value: TlaValue, hint?: Value, previousInput?: TlaValue): Value {
+  return convert(value, hint, previousInput, 0);
 }
 
 /**
  * Kept short so that V8 inlines it into the loops that call it, because most values are scalars.
  */
-function read(value: TlaValue, like: Value | undefined, was: unknown, depth: number): Value {
-  if (typeof value !== 'object') return simple(value, like);
-  return was !== undefined && value === was ? like! : composite(value, like, was, depth + 1);
+function convert(
+  value: TlaValue,
+  hint: Value | undefined,
+  previousInput: unknown,
+  depth: number,
+): Value {
+  if (typeof value !== 'object') return convertScalar(value, hint);
+  return previousInput !== undefined && value === previousInput
+    ? hint!
+    : convertComposite(value, hint, previousInput, depth + 1);
 }
 
 /** Whether the value is a scalar that equals the hint, as most of a state does. */
-function isLeaf(value: TlaValue, like: Value): boolean {
-  if (typeof value === 'string') return (like as Atom).text === value && !(like as Atom).isModel;
-  if (typeof value === 'number') return typeof like === 'number' && like === value;
-  return value === true ? like === true : value === false && like === false;
+function isUnchangedScalar(value: TlaValue, hint: Value): boolean {
+  if (typeof value === 'string') return (hint as Atom).text === value && !(hint as Atom).isModel;
+  if (typeof value === 'number') return typeof hint === 'number' && hint === value;
+  return value === true ? hint === true : value === false && hint === false;
 }
 
-function simple(value: Exclude<TlaValue, object>, like: Value | undefined): Value {
-  if (like !== undefined && isLeaf(value, like)) return like;
+function convertScalar(value: Exclude<TlaValue, object>, hint: Value | undefined): Value {
+  if (hint !== undefined && isUnchangedScalar(value, hint)) return hint;
   if (typeof value === 'string') return string(value);
   if (typeof value === 'number' && value === (value | 0)) return value + 0;
   if (typeof value === 'boolean') return value;
-  return noValue(typeof value === 'function' ? 'a function' : String(value));
+  return throwNotAValue(typeof value === 'function' ? 'a function' : String(value));
 }
 
 /**
  * Deeper values are rare, and are checked against their ancestors for cycles. With only the depth
  * limit, the siblings of a cycle would be converted a thousand times.
  */
-const usualDepthMax = 12;
-const holders: object[] = [];
+const cycleCheckDepth = 12;
+const ancestors: object[] = [];
 
 function isCyclic(value: object, depth: number): boolean {
-  holders.length = depth - usualDepthMax - 1;
-  if (depth > depthMax + 1 || holders.includes(value)) return true;
-  holders.push(value);
+  ancestors.length = depth - cycleCheckDepth - 1;
+  if (depth > depthMax + 1 || ancestors.includes(value)) return true;
+  ancestors.push(value);
   return false;
 }
 
-function composite(
+function convertComposite(
   value: (TlaValue & object) | null,
-  like: Value | undefined,
-  was: unknown,
+  hint: Value | undefined,
+  previousInput: unknown,
   depth: number,
 ): Value {
-  if (value === null) return noValue('null');
-  if (depth > usualDepthMax && isCyclic(value, depth))
-    return noValue('a value that contains itself, or is nested too deep');
-  if (Array.isArray(value)) return sequence(value as readonly TlaValue[], like, was, depth);
+  if (value === null) return throwNotAValue('null');
+  if (depth > cycleCheckDepth && isCyclic(value, depth))
+    return throwNotAValue('a value that contains itself, or is nested too deep');
+  if (Array.isArray(value))
+    return convertSequence(value as readonly TlaValue[], hint, previousInput, depth);
   // Reading the constructor is much cheaper than reading the prototype.
   const { constructor } = value;
-  if (constructor === Object) return record(value as Fields, like, was, depth);
+  if (constructor === Object) return convertRecord(value as Fields, hint, previousInput, depth);
   if (constructor === Set && (value as ReadonlySet<TlaValue>).size === 0) return emptySet;
-  if (value instanceof Set) return set(value as ReadonlySet<TlaValue>, like, depth);
-  if (value instanceof Map) return map(value as ReadonlyMap<TlaValue, TlaValue>, like, depth);
+  if (value instanceof Set) return convertSet(value as ReadonlySet<TlaValue>, hint, depth);
+  if (value instanceof Map)
+    return convertMap(value as ReadonlyMap<TlaValue, TlaValue>, hint, depth);
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== Object.prototype && prototype !== null) {
     if (isModelValue(value)) return model(value.name);
     if (Object.getPrototypeOf(prototype) !== null)
-      return noValue(`an object of class ${value.constructor.name}`);
+      return throwNotAValue(`an object of class ${value.constructor.name}`);
   }
-  return record(value as Fields, like, was, depth);
+  return convertRecord(value as Fields, hint, previousInput, depth);
 }
 
-function sequence(
-  all: readonly TlaValue[],
-  like: Value | undefined,
-  was: unknown,
+function convertSequence(
+  input: readonly TlaValue[],
+  hint: Value | undefined,
+  previousInput: unknown,
   depth: number,
 ): Value {
-  if (all.length === 0) return emptyTuple;
-  const known = like instanceof Fcn && like.domain.isSequence ? like.values : [];
-  const before: readonly unknown[] = Array.isArray(was) ? was : [];
-  let values = known.length === all.length ? undefined : new Array<Value>(all.length);
-  for (let i = 0; i < all.length; i++) {
-    const there = i < known.length ? known[i] : undefined;
-    const each = all[i]!;
+  if (input.length === 0) return emptyTuple;
+  const previous = hint instanceof Fcn && hint.domain.isSequence ? hint.values : [];
+  const previousItems: readonly unknown[] = Array.isArray(previousInput) ? previousInput : [];
+  let values = previous.length === input.length ? undefined : new Array<Value>(input.length);
+  for (let i = 0; i < input.length; i++) {
+    const hintValue = i < previous.length ? previous[i] : undefined;
+    const each = input[i]!;
     const value =
-      there !== undefined && isLeaf(each, there)
-        ? there
-        : read(each, there, i < before.length ? before[i] : undefined, depth);
-    if (values === undefined && !isIdentical(value, there)) values = known.slice();
+      hintValue !== undefined && isUnchangedScalar(each, hintValue)
+        ? hintValue
+        : convert(each, hintValue, i < previousItems.length ? previousItems[i] : undefined, depth);
+    if (values === undefined && !isIdentical(value, hintValue)) values = previous.slice();
     if (values !== undefined) values[i] = value;
   }
-  return values === undefined ? like! : tuple(values);
+  return values === undefined ? hint! : tuple(values);
 }
 
 /** Larger collections are not searched linearly for a value that has moved. */
-const fewMax = 64;
+const linearSearchMax = 64;
 
-const placeIn = (values: readonly Value[], value: Value): number =>
-  values.length > fewMax ? -1 : values.indexOf(value);
+const boundedIndexOf = (values: readonly Value[], value: Value): number =>
+  values.length > linearSearchMax ? -1 : values.indexOf(value);
 
 /**
  * The elements of each set in their input order, because the next version of the set will mostly
  * have the same order.
  */
-const orders = new WeakMap<SetValue, readonly Value[]>();
+const inputOrders = new WeakMap<SetValue, readonly Value[]>();
 
-function set(all: ReadonlySet<TlaValue>, like: Value | undefined, depth: number): Value {
-  if (all.size === 0) return emptySet;
-  const known = like instanceof SetValue ? like : undefined;
-  const order = (known && orders.get(known)) ?? known?.items ?? [];
-  const given: Value[] = [];
+function convertSet(input: ReadonlySet<TlaValue>, hint: Value | undefined, depth: number): Value {
+  if (input.size === 0) return emptySet;
+  const previous = hint instanceof SetValue ? hint : undefined;
+  const order = (previous && inputOrders.get(previous)) ?? previous?.items ?? [];
+  const converted: Value[] = [];
   let next = 0;
-  let isSame = order.length === all.size;
-  for (const each of all) {
-    let value = read(each, order[next], undefined, depth);
+  let isSame = order.length === input.size;
+  for (const each of input) {
+    let value = convert(each, order[next], undefined, depth);
     if (value !== order[next]) {
       isSame = false;
-      const at = known?.find(value) ?? -1;
-      if (at >= 0) next = Math.max(next, placeIn(order, (value = known!.items[at]!)));
+      const at = previous?.find(value) ?? -1;
+      if (at >= 0) next = Math.max(next, boundedIndexOf(order, (value = previous!.items[at]!)));
     }
     if (value === order[next]) next++;
-    given.push(value);
+    converted.push(value);
   }
-  if (isSame && known !== undefined) return known;
-  const made = setOf([...given]);
-  if (given.length > 1 && made.items.length === given.length) orders.set(made, given);
+  if (isSame && previous !== undefined) return previous;
+  const result = setOf([...converted]);
+  if (converted.length > 1 && result.items.length === converted.length)
+    inputOrders.set(result, converted);
   // The set may equal the hint although its elements came in another order.
-  return known !== undefined && hashOf(known) === hashOf(made) && known.same(made) ? known : made;
+  return previous !== undefined && hashOf(previous) === hashOf(result) && previous.same(result)
+    ? previous
+    : result;
 }
 
-function map(all: ReadonlyMap<TlaValue, TlaValue>, like: Value | undefined, depth: number): Value {
-  if (all.size === 0) return emptyTuple;
-  const known = like instanceof Fcn && like.domain.size === all.size ? like : undefined;
-  const keys = known?.domain.keys ?? [];
+function convertMap(
+  input: ReadonlyMap<TlaValue, TlaValue>,
+  hint: Value | undefined,
+  depth: number,
+): Value {
+  if (input.size === 0) return emptyTuple;
+  const previous = hint instanceof Fcn && hint.domain.size === input.size ? hint : undefined;
+  const keys = previous?.domain.keys ?? [];
   const pairs: (readonly [Value, Value])[] = [];
-  let isSame = known !== undefined;
-  for (const [from, to] of all) {
-    const key = read(from, keys[pairs.length], undefined, depth);
-    const at = keys[pairs.length] === key ? pairs.length : placeIn(keys, key);
-    const value = read(to, at < 0 ? undefined : known!.values[at], undefined, depth);
-    if (at < 0 || value !== known!.values[at]) isSame = false;
+  let isSame = previous !== undefined;
+  for (const [from, to] of input) {
+    const key = convert(from, keys[pairs.length], undefined, depth);
+    const at = keys[pairs.length] === key ? pairs.length : boundedIndexOf(keys, key);
+    const value = convert(to, at < 0 ? undefined : previous!.values[at], undefined, depth);
+    if (at < 0 || value !== previous!.values[at]) isSame = false;
     pairs.push([key, value]);
   }
-  if (isSame) return known!;
-  const made = fromPairs(pairs);
-  if (made.domain.size === pairs.length) return made;
+  if (isSame) return previous!;
+  const result = fromPairs(pairs);
+  if (result.domain.size === pairs.length) return result;
   throw new ValueError(
     'duplicate-key',
     'a function has the same argument twice',
@@ -233,63 +249,72 @@ function map(all: ReadonlyMap<TlaValue, TlaValue>, like: Value | undefined, dept
  * Converts a record. The fast path assumes that it has the same fields, in the same order, as the
  * most recent record over the hint's domain.
  */
-function record(fields: Fields, like: Value | undefined, was: unknown, depth: number): Value {
-  if (!(like instanceof Fcn) || like.domain.shape === undefined)
-    return anyRecord(fields, like, [], depth);
-  const { domain, values: known } = like;
-  const { names, places } = like.domain.shape;
+function convertRecord(
+  fields: Fields,
+  hint: Value | undefined,
+  previousInput: unknown,
+  depth: number,
+): Value {
+  if (!(hint instanceof Fcn) || hint.domain.shape === undefined)
+    return convertAnyRecord(fields, hint, [], depth);
+  const { domain, values: previous } = hint;
+  const { names, places } = hint.domain.shape;
   let values: Value[] | undefined;
   let count = 0;
-  let hasOthers = false;
+  let hasOtherFields = false;
   // `for…in` is the fastest way to read the fields of objects of many different shapes.
   for (const name in fields) {
-    hasOthers = count === names.length || names[count] !== name;
-    if (hasOthers) break;
+    hasOtherFields = count === names.length || names[count] !== name;
+    if (hasOtherFields) break;
     const at = places[count++]!;
     const field = fields[name]!;
-    const there = known[at]!;
-    if (isLeaf(field, there)) continue;
-    const value = read(field, there, fieldOf(was, name), depth);
-    if (!isIdentical(value, there)) (values ??= known.slice())[at] = value;
+    const hintValue = previous[at]!;
+    if (isUnchangedScalar(field, hintValue)) continue;
+    const value = convert(field, hintValue, fieldOf(previousInput, name), depth);
+    if (!isIdentical(value, hintValue)) (values ??= previous.slice())[at] = value;
   }
-  if (hasOthers || count < names.length)
-    return anyRecord(fields, like, picked(values ?? known, places.slice(0, count)), depth);
-  return values === undefined ? like : new Fcn(domain, values);
+  if (hasOtherFields || count < names.length)
+    return convertAnyRecord(fields, hint, pick(values ?? previous, places.slice(0, count)), depth);
+  return values === undefined ? hint : new Fcn(domain, values);
 }
 
-const picked = (values: readonly Value[], places: readonly number[]): readonly Value[] =>
+const pick = (values: readonly Value[], places: readonly number[]): readonly Value[] =>
   places.map((at) => values[at]!);
 
 /**
- * The slow path for records of any shape. `first` has the values of the leading fields that are
+ * The slow path for records of any shape. `leadingValues` has the values of the leading fields that are
  * already converted; converting them again would double the time at each level of nesting.
  */
-function anyRecord(
+function convertAnyRecord(
   fields: Fields,
-  like: Value | undefined,
-  first: readonly Value[],
+  hint: Value | undefined,
+  leadingValues: readonly Value[],
   depth: number,
 ): Value {
   const names = Object.keys(fields);
   if (names.length === 0) return emptyTuple;
   const { domain, places } = shapeOf(names);
-  const known = like instanceof Fcn && like.domain === domain ? like.values : undefined;
-  let values = known === undefined ? new Array<Value>(names.length) : undefined;
+  const previous = hint instanceof Fcn && hint.domain === domain ? hint.values : undefined;
+  let values = previous === undefined ? new Array<Value>(names.length) : undefined;
   for (let i = 0; i < names.length; i++) {
     const at = places[i]!;
     const value =
-      i < first.length ? first[i]! : read(fields[names[i]!]!, known?.[at], undefined, depth);
-    if (values === undefined && value !== known![at]) values = known!.slice();
+      i < leadingValues.length
+        ? leadingValues[i]!
+        : convert(fields[names[i]!]!, previous?.[at], undefined, depth);
+    if (values === undefined && value !== previous![at]) values = previous!.slice();
     if (values !== undefined) values[at] = value;
   }
-  return values === undefined ? like! : new Fcn(domain, values);
+  return values === undefined ? hint! : new Fcn(domain, values);
 }
 
-const fieldOf = (was: unknown, name: string): unknown =>
-  (was as Fields | undefined)?.constructor === Object ? (was as Fields)[name] : undefined;
+const fieldOf = (previousInput: unknown, name: string): unknown =>
+  (previousInput as Fields | undefined)?.constructor === Object
+    ? (previousInput as Fields)[name]
+    : undefined;
 
-function noValue(what: string): never {
+function throwNotAValue(description: string): never {
   const next =
     'Use booleans, integers of 32 bits, strings, arrays, objects, Map, Set, modelValue().';
-  throw new ValueError('not-a-value', `${what} is not a TLA+ value`, next);
+  throw new ValueError('not-a-value', `${description} is not a TLA+ value`, next);
 }

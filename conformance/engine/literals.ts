@@ -4,28 +4,28 @@ import { fromPairs } from './value/functions.ts';
 import { elements } from './value/sets.ts';
 import { Atom, FcnLike, model, setOf, string, type Domain, type Value } from './value/value.ts';
 
-type Plain =
+type PlainValue =
   | number
   | boolean
   | string
   | { readonly model: string }
-  | { readonly set: readonly Plain[] }
-  | { readonly pairs: readonly (readonly [Plain, Plain])[] };
+  | { readonly set: readonly PlainValue[] }
+  | { readonly pairs: readonly (readonly [PlainValue, PlainValue])[] };
 
-function plain(value: Value): Plain {
+function encodeValue(value: Value): PlainValue {
   if (typeof value !== 'object') return value;
   if (value instanceof Atom) return value.isModel ? { model: value.text } : value.text;
-  if (!(value instanceof FcnLike)) return { set: elements(value).map(plain) };
+  if (!(value instanceof FcnLike)) return { set: elements(value).map(encodeValue) };
   const { domain, values } = value.made();
-  return { pairs: domain.keys.map((key, i) => [plain(key), plain(values[i]!)]) };
+  return { pairs: domain.keys.map((key, i) => [encodeValue(key), encodeValue(values[i]!)]) };
 }
 
-function valueOf(made: Plain): Value {
-  if (typeof made === 'string') return string(made);
-  if (typeof made !== 'object') return made;
-  if ('model' in made) return model(made.model);
-  if ('set' in made) return setOf(made.set.map(valueOf));
-  return fromPairs(made.pairs.map(([key, to]) => [valueOf(key), valueOf(to)]));
+function decodeValue(encoded: PlainValue): Value {
+  if (typeof encoded === 'string') return string(encoded);
+  if (typeof encoded !== 'object') return encoded;
+  if ('model' in encoded) return model(encoded.model);
+  if ('set' in encoded) return setOf(encoded.set.map(decodeValue));
+  return fromPairs(encoded.pairs.map(([key, to]) => [decodeValue(key), decodeValue(to)]));
 }
 
 interface Literals {
@@ -34,17 +34,20 @@ interface Literals {
 }
 
 export interface PlainLiterals {
-  readonly literals: readonly Plain[];
-  readonly objects: readonly (readonly Plain[])[];
+  readonly literals: readonly PlainValue[];
+  readonly objects: readonly (readonly PlainValue[])[];
 }
 
 export function encodeLiterals({ literals, objects }: Literals): PlainLiterals {
-  return { literals: literals.map(plain), objects: objects.map(({ keys }) => keys.map(plain)) };
+  return {
+    literals: literals.map(encodeValue),
+    objects: objects.map(({ keys }) => keys.map(encodeValue)),
+  };
 }
 
 export function decodeLiterals({ literals, objects }: PlainLiterals): Literals {
   return {
-    literals: literals.map(valueOf),
-    objects: objects.map((keys) => setOf(keys.map(valueOf)).domain),
+    literals: literals.map(decodeValue),
+    objects: objects.map((keys) => setOf(keys.map(decodeValue)).domain),
   };
 }

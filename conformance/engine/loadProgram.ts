@@ -5,14 +5,14 @@ import { setImmediate } from 'node:timers/promises';
 import { deserialize, serialize } from 'node:v8';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { Cache, cacheKey } from '../sources/cache.ts';
-import { hashRooms } from '../sources/toolkitRooms.ts';
-import { contentKey, hasContent } from '../spec/contentKey.ts';
+import { hashToolkitSources } from '../sources/toolkitHash.ts';
+import { contentKey, isContentUnchanged } from '../spec/contentKey.ts';
 import type { Requirement } from '../spec/requirements.ts';
 import type { SpecSource } from '../spec/loadSpec.ts';
 import type { Action } from './actionSteps.ts';
 import { startProgram, fromBytes, toBytes, type Program, type ProgramHost } from './program.ts';
-import type { ReadProgram } from './readProgram.ts';
-import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
+import type { ProgramWithSource } from './readProgram.ts';
+import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
 
 export interface ModelSource extends SpecSource {
   /** The cfg's text. */
@@ -31,7 +31,7 @@ export interface ModelSource extends SpecSource {
   readonly stringOrder?: readonly string[];
 }
 
-interface Kept {
+interface CachedProgram {
   /** The serialized `CompiledSpec`. */
   readonly written: Uint8Array;
   /** The variant that tracks source positions. It is compressed, because it is rarely needed. */
@@ -42,48 +42,54 @@ interface Kept {
 }
 
 /** Throws `UnsupportedError` for constructs that the engine does not implement. */
-export async function loadProgram(o: ModelSource): Promise<Program> {
-  const content = await contentKey(o);
-  const engine = [hashRooms('engine', 'sources'), process.version, process.arch];
-  const key = cacheKey([content, 'program', ...engine, o.cfgText, String(o.isOracle === true)]);
+export async function loadProgram(source: ModelSource): Promise<Program> {
+  const content = await contentKey(source);
+  const engineVersion = [hashToolkitSources('engine', 'sources'), process.version, process.arch];
+  const key = cacheKey([
+    content,
+    'program',
+    ...engineVersion,
+    source.cfgText,
+    String(source.isOracle === true),
+  ]);
   const cache = new Cache({ warn: () => undefined });
-  const kept = o.actions === undefined ? await cache.get(key, { isCode: true }) : undefined;
-  if (kept !== undefined) return restored(deserialize(kept) as Kept);
+  const cached = source.actions === undefined ? await cache.get(key, { isCode: true }) : undefined;
+  if (cached !== undefined) return restoreProgram(deserialize(cached) as CachedProgram);
   const { loadSyntax } = await import('../spec/loadSpec.ts');
   const { readProgram } = await import('./readProgram.ts');
-  const read = await readProgram(o, await loadSyntax(o, content));
+  const compiledProgram = await readProgram(source, await loadSyntax(source, content));
   // If caching fails, the program is compiled again next time.
-  if (o.actions === undefined && (await hasContent(o, content)))
-    keep(cache, key, read).catch(() => undefined);
-  return read.program;
+  if (source.actions === undefined && (await isContentUnchanged(source, content)))
+    storeProgram(cache, key, compiledProgram).catch(() => undefined);
+  return compiledProgram.program;
 }
 
 /**
  * Caches the program. It lets the caller run first, so that V8's code cache covers the functions
  * that were run.
  */
-async function keep(
+async function storeProgram(
   cache: Cache,
   key: string,
-  { program, written, noting, rules }: ReadProgram,
+  { program, written, noting, rules }: ProgramWithSource,
 ): Promise<void> {
   await setImmediate();
-  const kept: Kept = {
+  const cached: CachedProgram = {
     written: toBytes(written),
     noting: deflateRawSync(toBytes(noting()), { level: 1 }),
     rules,
     compiled: program.compiled(),
   };
-  await cache.put(key, serialize(kept));
+  await cache.put(key, serialize(cached));
 }
 
-function restored({ written, noting, rules, compiled }: Kept): Program {
-  const order = new MetOrder(rules);
-  const again = (): Program =>
-    startProgram(fromBytes(inflateRawSync(noting)), { order, noting: again });
+function restoreProgram({ written, noting, rules, compiled }: CachedProgram): Program {
+  const order = new FirstSeenOrder(rules);
+  const startTracking = (): Program =>
+    startProgram(fromBytes(inflateRawSync(noting)), { order, noting: startTracking });
   return startProgram(fromBytes(written), {
     order,
-    noting: again,
+    noting: startTracking,
     compiled: Buffer.from(compiled),
   });
 }

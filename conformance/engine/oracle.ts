@@ -3,8 +3,8 @@
 // constraints.
 
 import type { Span } from '../spec/syntax.ts';
-import type { Allowed, Program, Reason } from './program.ts';
-import { LimitReached } from './refused.ts';
+import type { AllowedStep, Program, Reason } from './program.ts';
+import { LimitReached } from './errors.ts';
 import { textOf } from './tlaValues.ts';
 import type { Value } from './value/value.ts';
 
@@ -16,19 +16,19 @@ export interface Refusal {
   readonly at: Span;
 }
 
-export interface Called {
+export interface ActionLabel {
   readonly action?: string | undefined;
   /** The arguments as TLA+ text, if they are known. */
   readonly args?: readonly string[] | undefined;
 }
 
-export const falseIn = ({ conjuncts, held }: Reason): readonly Span[] =>
+export const falseConjunctSpans = ({ conjuncts, held }: Reason): readonly Span[] =>
   conjuncts.filter((_, i) => held[i] !== true);
 
-export const calledText = ({ action, args }: Allowed): string =>
+export const formatActionCall = ({ action, args }: AllowedStep): string =>
   args.length === 0 ? action : `${action}(${args.map(textOf).join(', ')})`;
 
-export const isOf = (reason: Reason, { action, args }: Called): boolean =>
+export const matchesActionLabel = (reason: Reason, { action, args }: ActionLabel): boolean =>
   reason.action === action &&
   (args === undefined || reason.args.map(textOf).join() === args.join());
 
@@ -40,7 +40,8 @@ export function nearestReason(reasons: readonly Reason[]): Reason | undefined {
   const firstFalse = ({ conjuncts, held }: Reason): number =>
     conjuncts.findIndex((_, i) => held[i] !== true);
   return reasons.toSorted(
-    (a, b) => falseIn(a).length - falseIn(b).length || firstFalse(a) - firstFalse(b),
+    (a, b) =>
+      falseConjunctSpans(a).length - falseConjunctSpans(b).length || firstFalse(a) - firstFalse(b),
   )[0];
 }
 
@@ -55,17 +56,17 @@ export class Oracle {
    * Returns the action that allows the step, or undefined. A state lists its values in the order of
    * the program's variables.
    */
-  allows(before: readonly Value[], after: readonly Value[]): Allowed | undefined {
+  allows(before: readonly Value[], after: readonly Value[]): AllowedStep | undefined {
     return this.#program.judge(before, after);
   }
 
   /** Explains why no action allows the step. */
-  against(before: readonly Value[], after: readonly Value[]): Refusal {
+  explainRefusal(before: readonly Value[], after: readonly Value[]): Refusal {
     const nearest = nearestReason(this.#reasons(before, after));
     // Every quantifier of Next had an empty set, or the evaluation ran out of time.
     if (!nearest) return { action: 'Next', args: [], at: this.#program.behaviour.next! };
     const { action, args, conjuncts } = nearest;
-    return { action, args, at: falseIn(nearest)[0] ?? conjuncts[0]! };
+    return { action, args, at: falseConjunctSpans(nearest)[0] ?? conjuncts[0]! };
   }
 
   /**

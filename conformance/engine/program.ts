@@ -12,8 +12,8 @@ import {
   isEvaluationFailure,
   LimitReached,
   EvaluationError,
-  reasonOf,
-} from './refused.ts';
+  evaluationErrorMessage,
+} from './errors.ts';
 import { factoryText, runtime } from './runtime.ts';
 import type { Formula } from './temporal/tableau.ts';
 import { within } from './value/budget.ts';
@@ -91,8 +91,8 @@ export interface CompiledSpec extends CompiledCode {
   readonly readOnly: readonly boolean[];
 }
 
-export function toBytes(written: CompiledSpec): Buffer {
-  return serialize({ ...written, ...encodeLiterals(written) });
+export function toBytes(compiledSpec: CompiledSpec): Buffer {
+  return serialize({ ...compiledSpec, ...encodeLiterals(compiledSpec) });
 }
 
 export function fromBytes(bytes: Uint8Array): CompiledSpec {
@@ -105,7 +105,7 @@ export type State = readonly Value[];
 /** Undefined for a variable whose value is not known. */
 export type PartialState = readonly (Value | undefined)[];
 
-interface Test extends CompiledProperty {
+interface EvaluableProperty extends CompiledProperty {
   /** Evaluated on the step that a search has just found, or that was given to `setStep`. */
   readonly holds: () => boolean;
 }
@@ -117,12 +117,12 @@ interface TemporalFormulas {
   readonly properties: readonly Formula[];
 }
 
-export interface Allowed {
+export interface AllowedStep {
   readonly action: string;
   readonly args: readonly Value[];
 }
 
-export interface Reason extends Allowed, Leaf {
+export interface Reason extends AllowedStep, Leaf {
   /** Which conjuncts hold, as far as they were reached. */
   readonly held: readonly boolean[];
 }
@@ -160,7 +160,7 @@ export interface Program {
    * Returns the action that leads from one state to the other, or undefined. With `only`, no other
    * action counts.
    */
-  judge(now: readonly Value[], next: readonly Value[], only?: string): Allowed | undefined;
+  judge(now: readonly Value[], next: readonly Value[], only?: string): AllowedStep | undefined;
   /** Sets the two states on which properties are evaluated, outside a search. */
   setStep(now: readonly Value[], next: readonly Value[]): void;
   /** The names of the actions that `judge` can return. */
@@ -169,15 +169,15 @@ export interface Program {
   reasons(now: readonly Value[], next: readonly Value[]): readonly Reason[];
   /** The state that was just found. The array is reused. */
   readonly next: Value[];
-  readonly invariants: readonly Test[];
+  readonly invariants: readonly EvaluableProperty[];
   /** Properties that are checked only in initial states. */
-  readonly beginnings: readonly Test[];
-  readonly steps: readonly Test[];
-  readonly constraints: readonly Test[];
-  readonly stepConstraints: readonly Test[];
-  readonly assumptions: readonly Test[];
+  readonly beginnings: readonly EvaluableProperty[];
+  readonly steps: readonly EvaluableProperty[];
+  readonly constraints: readonly EvaluableProperty[];
+  readonly stepConstraints: readonly EvaluableProperty[];
+  readonly assumptions: readonly EvaluableProperty[];
   /** Empty without a host. */
-  readonly postconditions: readonly Test[];
+  readonly postconditions: readonly EvaluableProperty[];
   /** Only with a host. The properties are those that `behaviour.temporal` names. */
   temporal(): TemporalFormulas;
   /** Evaluates the cfg's VIEW, if it has one, in the state `next`. */
@@ -205,43 +205,43 @@ export interface StartOptions {
   readonly compiled?: Buffer | undefined;
 }
 
-type Made = Readonly<Record<string, (...args: unknown[]) => unknown>>;
-type Make = (...given: readonly unknown[]) => Made;
+type CompiledFunctions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
+type ProgramFactory = (...args: readonly unknown[]) => CompiledFunctions;
 
 /** Adds the action's name and location to an evaluation error or an exceeded limit. */
-function placed(error: unknown, leaf: Leaf | undefined): unknown {
+function withActionContext(error: unknown, leaf: Leaf | undefined): unknown {
   if (leaf === undefined) return error;
-  const place = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
-  if (error instanceof LimitReached) return new LimitReached(`${place}: ${error.message}`);
+  const location = `${leaf.action} (${leaf.span.module}.tla:${leaf.span.line})`;
+  if (error instanceof LimitReached) return new LimitReached(`${location}: ${error.message}`);
   if (!isEvaluationFailure(error)) return error;
-  return new EvaluationError(`${place} has no value: ${reasonOf(error)}`);
+  return new EvaluationError(`${location} has no value: ${evaluationErrorMessage(error)}`);
 }
 
-function judges(
-  made: Made,
+function createStepCheckers(
+  functions: CompiledFunctions,
   { allowing, refusing }: CompiledSpec,
 ): Pick<Program, 'judge' | 'judged' | 'reasons'> {
-  const set = made['setStep']!;
-  const tried = (): Leaf | undefined => allowing[made['lastTried']!() as number];
+  const set = functions['setStep']!;
+  const lastTriedLeaf = (): Leaf | undefined => allowing[functions['lastTried']!() as number];
   return {
     judged: new Set(allowing.map(({ action }) => action)),
     judge: (now, next, only) => {
       set(now, next);
       const leaves = only === undefined ? undefined : allowing.map(({ action }) => action === only);
       try {
-        const args = made['allowing']!(leaves) as readonly Value[] | undefined;
-        return args && { action: tried()!.action, args };
+        const args = functions['allowing']!(leaves) as readonly Value[] | undefined;
+        return args && { action: lastTriedLeaf()!.action, args };
       } catch (error) {
-        throw placed(error, tried());
+        throw withActionContext(error, lastTriedLeaf());
       }
     },
     reasons: (now, next) => {
       set(now, next);
       const all: Reason[] = [];
-      const short = (leaf: number, args: readonly Value[], held: readonly boolean[]): void => {
+      const addReason = (leaf: number, args: readonly Value[], held: readonly boolean[]): void => {
         all.push({ ...refusing[leaf]!, args, held });
       };
-      made['refusing']!(short);
+      functions['refusing']!(addReason);
       return all;
     },
   };
@@ -251,72 +251,74 @@ function judges(
  * Runs compiled code, and returns its functions by name. They store the states that they find in
  * `next`.
  */
-export function started(
+export function instantiateCode(
   { text: body, literals, objects }: CompiledCode,
   { order, host, compiled, next = [] }: Omit<StartOptions, 'noting'> & { readonly next?: Value[] },
-): { readonly made: Made; readonly script: Script } {
+): { readonly made: CompiledFunctions; readonly script: Script } {
   const script = new Script(factoryText(body), { ...(compiled && { cachedData: compiled }) });
-  const make = script.runInThisContext() as Make;
-  return { made: make(runtime, literals, objects, next, order, host), script };
+  const factory = script.runInThisContext() as ProgramFactory;
+  return { made: factory(runtime, literals, objects, next, order, host), script };
 }
 
-export function startProgram(written: CompiledSpec, o: StartOptions): Program {
+export function startProgram(compiledSpec: CompiledSpec, options: StartOptions): Program {
   const next: Value[] = [];
-  const { made, script } = started(written, { ...o, next });
-  const actions = Object.keys(made).flatMap((name) => (/^action\d/.test(name) ? made[name]! : []));
+  const { made: functions, script } = instantiateCode(compiledSpec, { ...options, next });
+  const actions = Object.keys(functions).flatMap((name) =>
+    /^action\d/.test(name) ? functions[name]! : [],
+  );
   let temporal: TemporalFormulas | undefined;
-  const tests = (kind: PropertyKind): readonly Test[] =>
-    written.claims[kind].map((claim, i) => ({
-      ...claim,
-      holds: made[`${kind}${i}`] as () => boolean,
+  const bindProperties = (kind: PropertyKind): readonly EvaluableProperty[] =>
+    compiledSpec.claims[kind].map((property, i) => ({
+      ...property,
+      holds: functions[`${kind}${i}`] as () => boolean,
     }));
   return {
-    variables: written.variables,
-    behaviour: written.behaviour,
+    variables: compiledSpec.variables,
+    behaviour: compiledSpec.behaviour,
     next,
     init: (found, known = []) => {
-      made['listen']!(found);
-      made['set']!([]);
-      made['assign']!(known);
-      made['init']!();
+      functions['listen']!(found);
+      functions['set']!([]);
+      functions['assign']!(known);
+      functions['init']!();
     },
     step: (now, found) => {
-      made['listen']!(found);
-      made['set']!(now);
-      made['step']!();
+      functions['listen']!(found);
+      functions['set']!(now);
+      functions['step']!();
     },
     act: (action, now, filters, found) => {
-      made['listen']!(found);
-      made['set']!(now);
+      functions['listen']!(found);
+      functions['set']!(now);
       actions[action]!(...filters);
     },
     probe: ({ action, filters }, { now, known }, listener, found) => {
-      made['setListener']!(listener);
-      made['listen']!(found);
-      made['set']!(now);
-      made['assign']!(known);
+      functions['setListener']!(listener);
+      functions['listen']!(found);
+      functions['set']!(now);
+      functions['assign']!(known);
       actions[action]!(...filters);
     },
-    guards: written.guards,
-    readOnly: written.readOnly,
-    watchGuards: (evaluated) => void made['watch']!(evaluated),
-    setStep: (now, after) => void made['setStep']!(now, after),
-    ...judges(made, written),
-    invariants: tests('invariants'),
-    beginnings: tests('beginnings'),
-    steps: tests('steps'),
-    constraints: tests('constraints'),
-    stepConstraints: tests('stepConstraints'),
-    assumptions: tests('assumptions'),
-    postconditions: tests('postconditions'),
-    temporal: () => (temporal ??= made['temporal']!() as TemporalFormulas),
-    view: written.behaviour.hasView ? (made['view'] as () => Value) : undefined,
+    guards: compiledSpec.guards,
+    readOnly: compiledSpec.readOnly,
+    watchGuards: (evaluated) => void functions['watch']!(evaluated),
+    setStep: (now, after) => void functions['setStep']!(now, after),
+    ...createStepCheckers(functions, compiledSpec),
+    invariants: bindProperties('invariants'),
+    beginnings: bindProperties('beginnings'),
+    steps: bindProperties('steps'),
+    constraints: bindProperties('constraints'),
+    stepConstraints: bindProperties('stepConstraints'),
+    assumptions: bindProperties('assumptions'),
+    postconditions: bindProperties('postconditions'),
+    temporal: () => (temporal ??= functions['temporal']!() as TemporalFormulas),
+    view: compiledSpec.behaviour.hasView ? (functions['view'] as () => Value) : undefined,
     symmetry:
-      written.behaviour.symmetryOperands === undefined
+      compiledSpec.behaviour.symmetryOperands === undefined
         ? undefined
-        : (made['symmetry'] as () => Value),
-    noting: o.noting,
-    place: () => written.places[made['place']!() as number],
+        : (functions['symmetry'] as () => Value),
+    noting: options.noting,
+    place: () => compiledSpec.places[functions['place']!() as number],
     compiled: () => script.createCachedData(),
   };
 }
@@ -334,9 +336,9 @@ export function* falseAssumption({ assumptions }: Program): Generator<void, Span
  * A non-terminating evaluation is repeated for this long, and reported at the position that it has
  * reached by then.
  */
-const againMs = 300;
-const briefly = (work: () => void): void =>
-  within({ until: performance.now() + againMs, heapMax: Infinity }, work);
+const relocateTimeoutMs = 300;
+const withShortTimeout = (work: () => void): void =>
+  within({ until: performance.now() + relocateTimeoutMs, heapMax: Infinity }, work);
 
 /** Must be repeatable, because `locateError` runs it again on another program. */
 export type Evaluation<T = unknown> = (program: Program) => T;
@@ -352,47 +354,50 @@ export function locateError(
 ): { readonly span: Span | undefined; readonly message: string } {
   const tracking = program.noting();
   try {
-    if (error instanceof LimitReached) briefly(() => evaluate(tracking));
+    if (error instanceof LimitReached) withShortTimeout(() => evaluate(tracking));
     else evaluate(tracking);
   } catch {
     const span = tracking.place();
     if (span?.line)
       return {
         span,
-        message: `${span.module}.tla:${span.line}:${span.column}: ${reasonOf(error)}`,
+        message: `${span.module}.tla:${span.line}:${span.column}: ${evaluationErrorMessage(error)}`,
       };
   }
-  return { span: undefined, message: reasonOf(error) };
+  return { span: undefined, message: evaluationErrorMessage(error) };
 }
 
 /** Adds a position to an evaluation error or an exceeded limit. */
-export function withPlace(error: unknown, program: Program, evaluate: Evaluation): unknown {
-  const o = { cause: error };
+export function withErrorPosition(error: unknown, program: Program, evaluate: Evaluation): unknown {
+  const errorOptions = { cause: error };
   if (error instanceof LimitReached || isEvaluationFailure(error)) {
-    const Kind = [LimitReached, AssertFailed].find((each) => error instanceof each);
-    return new (Kind ?? EvaluationError)(locateError(error, program, evaluate).message, o);
+    const ErrorClass = [LimitReached, AssertFailed].find((each) => error instanceof each);
+    return new (ErrorClass ?? EvaluationError)(
+      locateError(error, program, evaluate).message,
+      errorOptions,
+    );
   }
   if (!(error instanceof RangeError)) return error;
   // An array or a map has exceeded its maximum size.
-  return new LimitReached(`the search exceeded a size limit: ${error.message}`, o);
+  return new LimitReached(`the search exceeded a size limit: ${error.message}`, errorOptions);
 }
 
 /**
  * Returns an evaluation of everything that a search may evaluate when it expands `now`, or when it
  * finds the initial states if `now` is empty.
  */
-export function expansionOf(now: State): Evaluation {
-  const isFirst = now.length === 0;
+export function expansionEvaluation(now: State): Evaluation {
+  const isInitial = now.length === 0;
   return (program) => {
     const { assumptions, beginnings, constraints, stepConstraints, invariants, steps } = program;
-    const claims = isFirst
+    const properties = isInitial
       ? [...constraints, ...invariants, ...beginnings]
       : [...constraints, ...stepConstraints, ...invariants, ...steps];
-    const ask = (): void => claims.forEach(({ holds }) => holds());
-    briefly(() => {
-      if (!isFirst) return program.step(now, ask);
+    const evaluateProperties = (): void => properties.forEach(({ holds }) => holds());
+    withShortTimeout(() => {
+      if (!isInitial) return program.step(now, evaluateProperties);
       assumptions.forEach(({ holds }) => holds());
-      program.init(ask);
+      program.init(evaluateProperties);
     });
   };
 }

@@ -9,28 +9,31 @@ import { moduleTexts, specOrder, type ModuleTexts } from '../tlc/stringOrder/spe
 import type { Action } from './actionSteps.ts';
 import { Lasso } from './lasso.ts';
 import type { ModelSource } from './loadProgram.ts';
-import { started, startProgram, type Program, type CompiledSpec } from './program.ts';
-import { UnsupportedError } from './refused.ts';
-import type { Instead } from './term.ts';
+import { instantiateCode, startProgram, type Program, type CompiledSpec } from './program.ts';
+import { UnsupportedError } from './errors.ts';
+import type { DefinitionReplacements } from './term.ts';
 import { parseState } from './tlaValues.ts';
-import { MetOrder, type OrderRules } from './value/tlcOrder.ts';
+import { FirstSeenOrder, type OrderRules } from './value/tlcOrder.ts';
 import type { Value } from './value/value.ts';
 import { writeConstants, writeProgram, writeProperties, type WriteOptions } from './write.ts';
 
-export async function orderRules(o: ModelSource): Promise<OrderRules> {
-  const jar = await getJar(o.jar);
-  return { words: o.stringOrder ?? specOrder(o, o.cfgText, jar), isDomainFirst: jar.rolling };
+export async function orderRules(source: ModelSource): Promise<OrderRules> {
+  const jar = await getJar(source.jar);
+  return {
+    words: source.stringOrder ?? specOrder(source, source.cfgText, jar),
+    isDomainFirst: jar.rolling,
+  };
 }
 
 /** Evaluates constants under the cfg. Throws `UnsupportedError` or `EvaluationError` if it cannot. */
 export async function readConstants(
-  o: ModelSource,
+  source: ModelSource,
   syntax: SpecSyntax,
   constants: readonly string[],
 ): Promise<() => ReadonlyMap<string, Value>> {
-  const order = new MetOrder(await orderRules(o));
-  const written = writeConstants(syntax, parseCfg(o.cfgText), constants);
-  const { made } = started(written, { order });
+  const order = new FirstSeenOrder(await orderRules(source));
+  const compiled = writeConstants(syntax, parseCfg(source.cfgText), constants);
+  const { made } = instantiateCode(compiled, { order });
   return () => new Map(constants.map((name, i) => [name, made[`constant${i}`]!() as Value]));
 }
 
@@ -39,13 +42,15 @@ export async function readConstants(
  * `UnsupportedError` or `EvaluationError` if it cannot decide.
  */
 export async function readProperties(
-  o: ModelSource,
+  source: ModelSource,
   syntax: SpecSyntax,
 ): Promise<(states: readonly Readonly<Record<string, string>>[], loopStart: number) => boolean> {
-  const written = writeProperties(syntax, parseCfg(o.cfgText));
-  const { made } = started(written, { order: new MetOrder(await orderRules(o)) });
+  const compiled = writeProperties(syntax, parseCfg(source.cfgText));
+  const { made } = instantiateCode(compiled, {
+    order: new FirstSeenOrder(await orderRules(source)),
+  });
   return (states, loopStart) => {
-    const rows = states.map((state) => parseState(written.variables, state));
+    const rows = states.map((state) => parseState(compiled.variables, state));
     return made['holds']!(new Lasso(rows, loopStart, made['setStep']!)) === true;
   };
 }
@@ -54,22 +59,22 @@ export async function readProperties(
  * Returns the assumptions that TLC checks, which excludes AXIOMs. SANY exports both alike, so the
  * source text is used to tell them apart.
  */
-export function assumedIn(
+export function checkedAssumptions(
   syntax: SpecSyntax,
   texts: ModuleTexts,
-  isVariant: boolean,
+  isModified: boolean,
 ): readonly Definition[] {
   return syntax.assumptions.filter(({ span }) => {
     const text = texts(span.module) ?? '';
     if (!text.includes('AXIOM')) return true;
     // The positions in a modified spec do not match its source text.
-    if (isVariant) throw new UnsupportedError(`a changed spec with an AXIOM in ${span.module}`);
+    if (isModified) throw new UnsupportedError(`a changed spec with an AXIOM in ${span.module}`);
     return text.split('\n')[span.line - 1]?.startsWith('AXIOM', span.column - 1) !== true;
   });
 }
 
 /** A program together with the compiled data that it was started from. */
-export interface ReadProgram {
+export interface ProgramWithSource {
   readonly program: Program;
   /** The actions that `program` has. */
   readonly actions: readonly Action[];
@@ -78,7 +83,7 @@ export interface ReadProgram {
   readonly noting: () => CompiledSpec;
   readonly rules: OrderRules;
   /** Compiles further actions of the same model, without its properties. */
-  readonly withActions: (o: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
+  readonly withActions: (options: Pick<WriteOptions, 'actions' | 'probes'>) => Program;
 }
 
 /**
@@ -86,40 +91,40 @@ export interface ReadProgram {
  * implement. The last argument replaces definitions of the spec, as in a mutant.
  */
 export async function readProgram(
-  o: ModelSource,
+  source: ModelSource,
   syntax: SpecSyntax,
-  instead?: Instead,
-): Promise<ReadProgram> {
-  const texts = moduleTexts(o, await getJar(o.jar));
-  const rules = await orderRules(o);
-  const assumed = assumedIn(syntax, texts, instead !== undefined);
-  const cfg = parseCfg(o.cfgText);
-  const { host } = o;
-  const order = host?.order ?? new MetOrder(rules);
-  const write = (isNoting: boolean, changes: Partial<WriteOptions>): CompiledSpec =>
+  replacements?: DefinitionReplacements,
+): Promise<ProgramWithSource> {
+  const texts = moduleTexts(source, await getJar(source.jar));
+  const rules = await orderRules(source);
+  const assumed = checkedAssumptions(syntax, texts, replacements !== undefined);
+  const cfg = parseCfg(source.cfgText);
+  const { host } = source;
+  const order = host?.order ?? new FirstSeenOrder(rules);
+  const compile = (tracksPosition: boolean, changes: Partial<WriteOptions>): CompiledSpec =>
     writeProgram(syntax, cfg, {
-      isOracle: o.isOracle === true && !isNoting,
+      isOracle: source.isOracle === true && !tracksPosition,
       hasHost: host !== undefined,
-      instead,
-      isNoting,
-      actions: o.actions,
-      reportsGuards: o.reportsGuards === true,
-      requirements: o.requirements,
+      replacements,
+      isNoting: tracksPosition,
+      actions: source.actions,
+      reportsGuards: source.reportsGuards === true,
+      requirements: source.requirements,
       assumed,
       ...changes,
     });
-  const start = (written: CompiledSpec, changes: Partial<WriteOptions>): Program =>
-    startProgram(written, { order, host, noting: () => start(write(true, changes), changes) });
-  const written = write(false, {});
+  const start = (compiled: CompiledSpec, changes: Partial<WriteOptions>): Program =>
+    startProgram(compiled, { order, host, noting: () => start(compile(true, changes), changes) });
+  const compiled = compile(false, {});
   return {
-    program: start(written, {}),
-    actions: o.actions ?? [],
-    written,
-    noting: () => write(true, {}),
+    program: start(compiled, {}),
+    actions: source.actions ?? [],
+    written: compiled,
+    noting: () => compile(true, {}),
     rules,
     withActions: (options) => {
       const changes = { ...options, omitsNext: true, requirements: [], assumed: [] };
-      return start(write(false, changes), changes);
+      return start(compile(false, changes), changes);
     },
   };
 }

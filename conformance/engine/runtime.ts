@@ -5,7 +5,7 @@ import * as arithmetic from './value/arithmetic.ts';
 import * as bags from './value/bags.ts';
 import * as folds from './value/folds.ts';
 import * as functions from './value/functions.ts';
-import * as given from './value/given.ts';
+import * as given from './value/helpers.ts';
 import { Moved } from './value/moved.ts';
 import { Recent } from './value/recent.ts';
 import * as sets from './value/sets.ts';

@@ -7,48 +7,48 @@ import { mix } from './value/hash.ts';
 import { Composite, hashOf, type Value } from './value/value.ts';
 
 /** Interns values: equal values get the same ID. */
-export class Numbered {
+export class ValueInterner {
   readonly values: Value[] = [];
-  readonly #plain = new Map<Value, number>();
+  readonly #scalarIds = new Map<Value, number>();
   #slots = new Int32Array(1 << 12);
-  #composites = 0;
+  #compositeCount = 0;
   /**
    * Marks the values whose cached ID belongs to this table. The table itself is not used as the
    * mark, because a value that all searches share would then keep the table and its contents alive.
    */
-  readonly #mark = {};
+  readonly #ownerMark = {};
 
-  of(value: Value): number {
+  intern(value: Value): number {
     if (!(value instanceof Composite)) {
-      let id = this.#plain.get(value);
-      if (id === undefined) this.#plain.set(value, (id = this.#add(value)));
+      let id = this.#scalarIds.get(value);
+      if (id === undefined) this.#scalarIds.set(value, (id = this.#add(value)));
       return id;
     }
-    if (value.owner === this.#mark) return value.id;
-    return this.#composite(value);
+    if (value.owner === this.#ownerMark) return value.id;
+    return this.#internComposite(value);
   }
 
   #add(value: Value): number {
     return this.values.push(value) - 1;
   }
 
-  #composite(value: Composite): number {
+  #internComposite(value: Composite): number {
     const mask = this.#slots.length - 1;
     let slot = mix(0, hashOf(value)) & mask;
     for (let id = this.#slots[slot]!; id !== 0; id = this.#slots[slot]!) {
-      const known = this.values[id - 1] as Composite;
-      if (known.hash === value.hash && known.same(value)) {
+      const candidate = this.values[id - 1] as Composite;
+      if (candidate.hash === value.hash && candidate.same(value)) {
         value.id = id - 1;
-        value.owner = this.#mark;
+        value.owner = this.#ownerMark;
         return id - 1;
       }
       slot = (slot + 1) & mask;
     }
     const id = this.#add(value);
     value.id = id;
-    value.owner = this.#mark;
+    value.owner = this.#ownerMark;
     this.#slots[slot] = id + 1;
-    if (++this.#composites * 2 > this.#slots.length) this.#grow();
+    if (++this.#compositeCount * 2 > this.#slots.length) this.#grow();
     return id;
   }
 
@@ -66,14 +66,14 @@ export class Numbered {
 }
 
 export class StateTable {
-  readonly numbered: Numbered;
+  readonly interner: ValueInterner;
   readonly #width: number;
   #rows: Int32Array;
   #slots = new Int32Array(1 << 12);
   #size = 0;
 
-  constructor(width: number, numbered = new Numbered()) {
-    this.numbered = numbered;
+  constructor(width: number, interner = new ValueInterner()) {
+    this.interner = interner;
     this.#width = width;
     this.#rows = new Int32Array(Math.max(1, width) << 10);
   }
@@ -89,7 +89,7 @@ export class StateTable {
     const start = this.#size * width;
     let hash = 0;
     for (let i = 0; i < width; i++) {
-      const id = this.numbered.of(values[i]!);
+      const id = this.interner.intern(values[i]!);
       this.#rows[start + i] = id;
       hash = mix(id, hash);
     }
@@ -138,6 +138,6 @@ export class StateTable {
 
   read(state: number, into: Value[]): void {
     const start = state * this.#width;
-    for (let i = 0; i < this.#width; i++) into[i] = this.numbered.values[this.#rows[start + i]!]!;
+    for (let i = 0; i < this.#width; i++) into[i] = this.interner.values[this.#rows[start + i]!]!;
   }
 }

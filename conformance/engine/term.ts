@@ -5,7 +5,7 @@
 
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from '../spec/syntax.ts';
-import { UnsupportedError } from './refused.ts';
+import { UnsupportedError } from './errors.ts';
 
 export interface Parameter {
   readonly id: string;
@@ -32,11 +32,11 @@ export interface Binder {
   readonly domain: Term | undefined;
 }
 
-interface Placed {
+interface HasSpan {
   readonly span: Span;
 }
 
-export type Term = Placed &
+export type Term = HasSpan &
   (
     | { readonly kind: 'number'; readonly value: number }
     | { readonly kind: 'string'; readonly value: string }
@@ -68,7 +68,7 @@ export type Term = Placed &
   );
 
 /** Maps the ID of a definition to the definition that replaces it. */
-export type Instead = ReadonlyMap<string, Definition>;
+export type DefinitionReplacements = ReadonlyMap<string, Definition>;
 
 export class TermReader {
   readonly #operators = new Map<string, Operator>();
@@ -76,7 +76,7 @@ export class TermReader {
 
   constructor(
     readonly syntax: SpecSyntax,
-    readonly instead: Instead = new Map(),
+    readonly replacements: DefinitionReplacements = new Map(),
   ) {}
 
   /** Looks up an operator by its name in the root module. */
@@ -86,27 +86,27 @@ export class TermReader {
   }
 
   operator(definition: Definition): Operator {
-    const known = this.#operators.get(definition.id);
-    if (known !== undefined) return known;
+    const cached = this.#operators.get(definition.id);
+    if (cached !== undefined) return cached;
     let body: Term | undefined;
     const { id, name } = definition;
     // A replaced definition keeps its own ID and name, so existing references to it remain valid.
-    const said = this.instead.get(id) ?? definition;
-    const { span } = said;
-    const params = said.params.map((each) => this.#parameter(each));
-    const read = (): Term => {
-      const element = said.instance ?? said.body;
+    const effective = this.replacements.get(id) ?? definition;
+    const { span } = effective;
+    const params = effective.params.map((each) => this.#parameter(each));
+    const readBody = (): Term => {
+      const element = effective.instance ?? effective.body;
       if (element === undefined) throw new UnsupportedError(`${name}, which has no body`, span);
       return this.term(element);
     };
     const operator: Operator = {
       id,
       name,
-      module: this.#moduleOf(said),
+      module: this.#moduleOf(effective),
       span,
       params,
       get body() {
-        return (body ??= read());
+        return (body ??= readBody());
       },
     };
     this.#operators.set(id, operator);
@@ -139,7 +139,7 @@ export class TermReader {
       case 'AtNode':
         return { kind: 'at', span };
       case 'LabelNode':
-        return this.term(this.#only(element, 'body', span));
+        return this.term(this.#requireChild(element, 'body', span));
       case 'SubstInNode':
         return this.#instance(element, span);
       case 'CallWithBody':
@@ -151,7 +151,7 @@ export class TermReader {
     }
   }
 
-  #only(element: XmlElement, name: string, span: Span): XmlElement {
+  #requireChild(element: XmlElement, name: string, span: Span): XmlElement {
     const found = child(element, name)?.children[0];
     if (found === undefined) throw new UnsupportedError(`${element.name} without ${name}`, span);
     return found;
@@ -163,7 +163,7 @@ export class TermReader {
     throw new UnsupportedError(`the number ${value}, which has more than 32 bits`, span);
   }
 
-  #defined(reference: XmlElement | undefined, span: Span): Definition {
+  #resolve(reference: XmlElement | undefined, span: Span): Definition {
     const found = reference && this.syntax.definition(childText(reference, 'UID'));
     if (found === undefined) throw new UnsupportedError('a name without a definition', span);
     return found;
@@ -174,7 +174,7 @@ export class TermReader {
    * substitutions then apply as in any other call.
    */
   #argument(element: XmlElement, span: Span): Term {
-    const found = this.#defined(child(element, 'argument')?.children[0], span);
+    const found = this.#resolve(child(element, 'argument')?.children[0], span);
     const { name, arity } = found;
     if (name === 'LAMBDA') return { kind: 'operator', operator: this.operator(found), span };
     const id = `lambda ${++this.#lambdas}`;
@@ -186,12 +186,12 @@ export class TermReader {
       args: [],
       span,
     }));
-    const body = this.#applied(found, args, span);
+    const body = this.#apply(found, args, span);
     const operator = { id, name: 'LAMBDA', module: span.module, params, span, body };
     return { kind: 'operator', operator, span };
   }
 
-  #applied(definition: Definition, args: readonly Term[], span: Span): Term {
+  #apply(definition: Definition, args: readonly Term[], span: Span): Term {
     const { id, name, kind } = definition;
     if (kind === 'operator')
       return { kind: 'call', operator: this.operator(definition), args, span };
@@ -202,36 +202,51 @@ export class TermReader {
 
   /** A call of one part of an operator's body: see spec/requirements.ts. */
   #callWithBody({ children: [call, part] }: XmlElement, span: Span): Term {
-    const whole = this.term(call!);
-    if (whole.kind !== 'call') throw new UnsupportedError('this form of call', span);
-    const operator = { ...whole.operator, id: `lambda ${++this.#lambdas}`, body: this.term(part!) };
-    return { ...whole, operator, span };
+    const callTerm = this.term(call!);
+    if (callTerm.kind !== 'call') throw new UnsupportedError('this form of call', span);
+    const operator = {
+      ...callTerm.operator,
+      id: `lambda ${++this.#lambdas}`,
+      body: this.term(part!),
+    };
+    return { ...callTerm, operator, span };
   }
 
   #let(element: XmlElement, span: Span): Term {
     const references = child(element, 'opDefs')?.children ?? [];
     const operators = references
       .filter(({ name }) => name === 'UserDefinedOpKindRef')
-      .map((each) => this.operator(this.#defined(each, span)));
-    return { kind: 'let', operators, body: this.term(this.#only(element, 'body', span)), span };
+      .map((each) => this.operator(this.#resolve(each, span)));
+    return {
+      kind: 'let',
+      operators,
+      body: this.term(this.#requireChild(element, 'body', span)),
+      span,
+    };
   }
 
   #instance(element: XmlElement, span: Span): Term {
-    const given = new Map<string, Term>();
+    const substitutions = new Map<string, Term>();
     for (const { children } of child(element, 'substs')?.children ?? []) {
-      const [declared, by] = children;
-      if (declared && by) given.set(childText(declared, 'UID'), this.term(by));
+      const [declared, substitute] = children;
+      if (declared && substitute)
+        substitutions.set(childText(declared, 'UID'), this.term(substitute));
     }
-    return { kind: 'instance', given, body: this.term(this.#only(element, 'body', span)), span };
+    return {
+      kind: 'instance',
+      given: substitutions,
+      body: this.term(this.#requireChild(element, 'body', span)),
+      span,
+    };
   }
 
   #application(element: XmlElement, span: Span): Term {
-    const definition = this.#defined(child(element, 'operator')?.children[0], span);
+    const definition = this.#resolve(child(element, 'operator')?.children[0], span);
     const args = this.syntax.operands(element).map((each) => this.term(each));
     // A subexpression that is named by a label or a position.
     if (definition.name === '$Nop' && args.length === 1) return args[0]!;
     const symbols = child(element, 'boundSymbols');
-    if (symbols === undefined) return this.#applied(definition, args, span);
+    if (symbols === undefined) return this.#apply(definition, args, span);
     const binders = symbols.children.map((each) => this.#binder(each));
     return { kind: 'binding', name: definition.name, binders, args, span };
   }

@@ -17,7 +17,7 @@ export class ValueIds {
    * Identifies this converter in a value's `owner`. Using the table itself would let the program's
    * constants keep it alive.
    */
-  readonly #mark = {};
+  readonly #ownerToken = {};
   readonly #values = new Map<ValueId, Value>();
 
   constructor(table: ValueTable) {
@@ -37,14 +37,14 @@ export class ValueIds {
     if (typeof value === 'boolean') return value ? store.trueId : store.falseId;
     if (value instanceof Atom)
       return value.isModel ? store.model(modelValue(value.text)) : store.string(value.text);
-    if (value.owner !== this.#mark) {
-      value.id = this.#composite(value);
-      value.owner = this.#mark;
+    if (value.owner !== this.#ownerToken) {
+      value.id = this.#internComposite(value);
+      value.owner = this.#ownerToken;
     }
     return value.id;
   }
 
-  #composite(value: Composite): ValueId {
+  #internComposite(value: Composite): ValueId {
     const { store } = this.#table;
     const base = store.stackTop;
     if (!(value instanceof FcnLike)) {

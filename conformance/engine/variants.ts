@@ -9,11 +9,11 @@ import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import { SpecError } from '../spec/specError.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
 import type { Program } from './program.ts';
-import { readProgram, type ReadProgram } from './readProgram.ts';
-import { UnsupportedError } from './refused.ts';
-import type { Instead } from './term.ts';
+import { readProgram, type ProgramWithSource } from './readProgram.ts';
+import { UnsupportedError } from './errors.ts';
+import type { DefinitionReplacements } from './term.ts';
 
-export interface Piece {
+export interface DefinitionEdit {
   readonly name: string;
   /**
    * The column at which the definition starts. `end` is the offset at which it ends in the original
@@ -32,7 +32,7 @@ interface Range {
 }
 
 /** Returns the ranges of the module's top-level definitions, in source order. */
-function outermost(syntax: SpecSyntax, module: string, text: string): readonly Range[] {
+function topLevelRanges(syntax: SpecSyntax, module: string, text: string): readonly Range[] {
   const starts = [0];
   for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) starts.push(at + 1);
   const rangeOf = ({ name, span }: Definition): Range => ({
@@ -53,19 +53,23 @@ function outermost(syntax: SpecSyntax, module: string, text: string): readonly R
 }
 
 /** Returns the definition that an edit changes, or undefined unless it lies within exactly one. */
-function changedPiece(
+function findEdit(
   syntax: SpecSyntax,
   module: string,
   { before, after }: { readonly before: string; readonly after: string },
-): Piece | undefined {
+): DefinitionEdit | undefined {
   if (before === after) return undefined;
-  const most = Math.min(before.length, after.length);
+  const shorterLength = Math.min(before.length, after.length);
   let start = 0;
-  while (start < most && before[start] === after[start]) start++;
-  let same = 0;
-  while (same < most - start && before.at(-1 - same) === after.at(-1 - same)) same++;
-  const end = before.length - same;
-  const ranges = outermost(syntax, module, before);
+  while (start < shorterLength && before[start] === after[start]) start++;
+  let suffixLength = 0;
+  while (
+    suffixLength < shorterLength - start &&
+    before.at(-1 - suffixLength) === after.at(-1 - suffixLength)
+  )
+    suffixLength++;
+  const end = before.length - suffixLength;
+  const ranges = topLevelRanges(syntax, module, before);
   const found = ranges.findLast((each) => each.start <= start);
   if (found === undefined || !before.startsWith(found.name, found.start)) return undefined;
   // The edit may include whitespace after the definition.
@@ -84,8 +88,8 @@ export interface Variant {
   readonly after: string;
 }
 
-export interface ReadVariant {
-  readonly read: ReadProgram;
+export interface LoadedVariant {
+  readonly read: ProgramWithSource;
   /** The syntax tree that contains all variants of the batch. */
   readonly syntax: SpecSyntax;
 }
@@ -95,24 +99,24 @@ const prefix = 'BisimVariant';
  * SANY reports one error per run. If it rejects more variants than this, the whole batch is
  * rejected.
  */
-const refusedMax = 3;
+const rejectedMax = 3;
 /** The number of variants that are parsed in one run. */
-const togetherMax = 48;
+const batchSize = 48;
 
 const nameOf = (index: number, name: string): string => `${prefix}${index}_${name}`;
 const moduleName = ({ file }: Variant): string => basename(file, '.tla');
 
-interface Placed extends Piece {
+interface NumberedEdit extends DefinitionEdit {
   readonly variant: Variant;
   readonly index: number;
 }
 
 /** Returns the module's text with each edited definition inserted after its original. */
-function together(text: string, pieces: readonly Placed[]): string {
+function insertEdits(text: string, edits: readonly NumberedEdit[]): string {
   const parts: string[] = [];
   let at = 0;
-  for (const piece of [...pieces].sort((a, b) => a.end - b.end)) {
-    const { name, column, end, text: changed, index } = piece;
+  for (const edit of [...edits].sort((a, b) => a.end - b.end)) {
+    const { name, column, end, text: changed, index } = edit;
     parts.push(text.slice(at, end), '\n', nameOf(index, name), '\n');
     // Columns matter in TLA+, so the text after the name keeps its column.
     parts.push(' '.repeat(column + name.length), changed.slice(name.length), '\n');
@@ -122,11 +126,11 @@ function together(text: string, pieces: readonly Placed[]): string {
   return parts.join('') + text.slice(at);
 }
 
-function modulesOf(pieces: readonly Placed[]): SpecSource['modules'] {
-  const names = new Set(pieces.map(({ variant }) => moduleName(variant)));
+function modulesOf(edits: readonly NumberedEdit[]): SpecSource['modules'] {
+  const names = new Set(edits.map(({ variant }) => moduleName(variant)));
   return [...names].map((name) => {
-    const all = pieces.filter(({ variant }) => moduleName(variant) === name);
-    return { name, text: together(all[0]!.variant.before, all) };
+    const all = edits.filter(({ variant }) => moduleName(variant) === name);
+    return { name, text: insertEdits(all[0]!.variant.before, all) };
   });
 }
 
@@ -134,12 +138,12 @@ function modulesOf(pieces: readonly Placed[]): SpecSource['modules'] {
  * Returns the edited definitions by variant number, and then by the id of the definition that they
  * replace.
  */
-function standIns(syntax: SpecSyntax): ReadonlyMap<number, Instead> {
+function findReplacements(syntax: SpecSyntax): ReadonlyMap<number, DefinitionReplacements> {
   const found = new Map<number, Map<string, Definition>>();
   const all = [...syntax.definitions].filter(({ kind }) => kind === 'operator');
-  const own = new RegExp(`^(.*!)?${prefix}(\\d+)_(.+)$`);
+  const variantName = new RegExp(`^(.*!)?${prefix}(\\d+)_(.+)$`);
   for (const each of all) {
-    const [, instance = '', index, name] = own.exec(each.name) ?? [];
+    const [, instance = '', index, name] = variantName.exec(each.name) ?? [];
     if (index === undefined) continue;
     // Takes the nearest preceding definition, because a LET elsewhere may use the same name.
     const [original] = all
@@ -151,65 +155,67 @@ function standIns(syntax: SpecSyntax): ReadonlyMap<number, Instead> {
       )
       .sort((a, b) => b.span.line - a.span.line);
     if (original === undefined) continue;
-    const of = found.get(Number(index)) ?? new Map<string, Definition>();
-    found.set(Number(index), of.set(original.id, each));
+    const replacements = found.get(Number(index)) ?? new Map<string, Definition>();
+    found.set(Number(index), replacements.set(original.id, each));
   }
   return found;
 }
 
-class ReadTogether {
-  readonly #o: SpecSource;
+class VariantBatch {
+  readonly #source: SpecSource;
   readonly #variants: readonly Variant[];
   readonly #syntax: SpecSyntax;
-  readonly #instead: ReadonlyMap<number, Instead>;
+  readonly #replacements: ReadonlyMap<number, DefinitionReplacements>;
 
-  private constructor(o: SpecSource, variants: readonly Variant[], syntax: SpecSyntax) {
-    this.#o = o;
+  private constructor(spec: SpecSource, variants: readonly Variant[], syntax: SpecSyntax) {
+    this.#source = spec;
     this.#variants = variants;
     this.#syntax = syntax;
-    this.#instead = standIns(syntax);
+    this.#replacements = findReplacements(syntax);
   }
 
-  static async read(o: SpecSource, variants: readonly Variant[]): Promise<ReadTogether> {
-    const original = await loadSyntax(o);
-    let pieces: readonly Placed[] = variants.flatMap((variant, index): readonly Placed[] => {
-      const piece = changedPiece(original, moduleName(variant), variant);
-      return piece === undefined ? [] : [{ ...piece, variant, index }];
-    });
-    for (let tries = 0; pieces.length > 0 && tries <= refusedMax; tries++) {
-      const modules = modulesOf(pieces);
-      const source = { ...o, modules: [...(o.modules ?? []), ...(modules ?? [])] };
+  static async read(spec: SpecSource, variants: readonly Variant[]): Promise<VariantBatch> {
+    const original = await loadSyntax(spec);
+    let edits: readonly NumberedEdit[] = variants.flatMap(
+      (variant, index): readonly NumberedEdit[] => {
+        const edit = findEdit(original, moduleName(variant), variant);
+        return edit === undefined ? [] : [{ ...edit, variant, index }];
+      },
+    );
+    for (let tries = 0; edits.length > 0 && tries <= rejectedMax; tries++) {
+      const modules = modulesOf(edits);
+      const source = { ...spec, modules: [...(spec.modules ?? []), ...(modules ?? [])] };
       try {
-        return new ReadTogether(o, variants, await loadSyntax(source));
+        return new VariantBatch(spec, variants, await loadSyntax(source));
       } catch (error) {
         if (!(error instanceof SpecError)) throw error;
-        pieces = without(pieces, modules, error);
+        edits = withoutRejected(edits, modules, error);
       }
     }
-    return new ReadTogether(o, variants, original);
+    return new VariantBatch(spec, variants, original);
   }
 
-  async read(index: number, cfgText: string): Promise<ReadVariant> {
-    const instead = this.#instead.get(index);
+  async read(index: number, cfgText: string): Promise<LoadedVariant> {
+    const replacements = this.#replacements.get(index);
     const variant = this.#variants[index];
-    if (instead === undefined || variant === undefined)
+    if (replacements === undefined || variant === undefined)
       throw new UnsupportedError('a change of more than one definition');
     const modules = [
-      ...(this.#o.modules ?? []),
+      ...(this.#source.modules ?? []),
       { name: moduleName(variant), text: variant.after },
     ];
-    const source = { ...this.#o, modules, cfgText };
-    return { read: await readProgram(source, this.#syntax, instead), syntax: this.#syntax };
+    const source = { ...this.#source, modules, cfgText };
+    return { read: await readProgram(source, this.#syntax, replacements), syntax: this.#syntax };
   }
 }
 
 export class Variants {
-  readonly #o: SpecSource;
+  readonly #source: SpecSource;
   readonly #variants: readonly Variant[];
-  readonly #read: (Promise<ReadTogether> | undefined)[] = [];
+  readonly #batches: (Promise<VariantBatch> | undefined)[] = [];
 
-  constructor(o: SpecSource, variants: readonly Variant[]) {
-    this.#o = o;
+  constructor(spec: SpecSource, variants: readonly Variant[]) {
+    this.#source = spec;
     this.#variants = variants;
   }
 
@@ -222,24 +228,27 @@ export class Variants {
   }
 
   /** Like `program`, for callers that compile more of the variant. */
-  async read(index: number, cfgText: string): Promise<ReadVariant> {
-    const run = Math.floor(index / togetherMax);
-    const start = run * togetherMax;
-    const some = this.#variants.slice(start, start + togetherMax);
-    const read = await (this.#read[run] ??= ReadTogether.read(this.#o, some));
+  async read(index: number, cfgText: string): Promise<LoadedVariant> {
+    const batchIndex = Math.floor(index / batchSize);
+    const start = batchIndex * batchSize;
+    const batchVariants = this.#variants.slice(start, start + batchSize);
+    const read = await (this.#batches[batchIndex] ??= VariantBatch.read(
+      this.#source,
+      batchVariants,
+    ));
     return read.read(index - start, cfgText);
   }
 }
 
 /** Drops the edit in which SANY found an error, or all edits if the error does not identify one. */
-function without(
-  pieces: readonly Placed[],
+function withoutRejected(
+  edits: readonly NumberedEdit[],
   modules: SpecSource['modules'],
   { location }: SpecError,
-): readonly Placed[] {
+): readonly NumberedEdit[] {
   const module = modules?.find(({ name }) => `${name}.tla` === location?.file);
   if (module === undefined || location === undefined) return [];
   const before = module.text.split('\n').slice(0, location.line).join('\n');
   const last = [...before.matchAll(new RegExp(`^${prefix}(\\d+)_`, 'gm'))].at(-1)?.[1];
-  return last === undefined ? [] : pieces.filter(({ index }) => index !== Number(last));
+  return last === undefined ? [] : edits.filter(({ index }) => index !== Number(last));
 }

@@ -1,6 +1,6 @@
 // Compiles a spec and its cfg to the source text of a JavaScript program.
 
-import { type Requirement, furtherRestriction } from '../spec/requirements.ts';
+import { type Requirement, findExtraSafetyConjunct } from '../spec/requirements.ts';
 import { actionSteps, builtin, type Action, type ActionSteps } from './actionSteps.ts';
 import {
   keepsOwnBody,
@@ -14,15 +14,15 @@ import { Compiler, type Declared } from './compile/compiler.ts';
 import { UnchangedAnalysis } from './compile/unchanged.ts';
 import { StepCheckCompiler } from './compile/stepCheck.ts';
 import { Guards, type Instrumentation } from './compile/probes.ts';
-import { outermost, withNames, type Named, type Scope } from './compile/scope.ts';
-import { composed, enabled, Steps } from './compile/steps.ts';
+import { rootScope, withNames, type ScopeEntry, type Scope } from './compile/scope.ts';
+import { compileComposition, compileEnabled, SearchCompiler } from './compile/steps.ts';
 import { temporalFormula } from './compile/temporal.ts';
 import { parseValue } from './tlaValues.ts';
 import { runtime } from './runtime.ts';
-import { UnsupportedError } from './refused.ts';
+import { UnsupportedError } from './errors.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { Definition, SpecSyntax } from '../spec/syntax.ts';
-import { TermReader, type Instead, type Operator, type Term } from './term.ts';
+import { TermReader, type DefinitionReplacements, type Operator, type Term } from './term.ts';
 import type { Value } from './value/value.ts';
 import { variableBit } from './variableBit.ts';
 import type { PropertyKind, CompiledCode, Leaf, CompiledSpec } from './program.ts';
@@ -44,22 +44,23 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
   const variables = syntax.visible
     .filter(({ kind }) => kind === 'variable')
     .sort((a, b) => Number(a.id) - Number(b.id));
-  const given = new Map<string, Value>();
+  const values = new Map<string, Value>();
   const operators = new Map<string, Operator>();
   const moduleOverrides = new Set<string>();
   for (const { name, kind, value, at, module } of cfg.constants) {
-    if (at !== undefined) throw new UnsupportedError(`the cfg's override of ${name} for particular arguments`);
-    const by = kind === '<-' ? reader.named(value) : undefined;
+    if (at !== undefined)
+      throw new UnsupportedError(`the cfg's override of ${name} for particular arguments`);
+    const replacement = kind === '<-' ? reader.named(value) : undefined;
     // TLC ignores a name that the spec does not declare.
     const targets =
       module === undefined ? [syntax.named(name) ?? []].flat() : definedIn(reader, module, name);
     for (const { id } of targets) {
       // An override in the root module takes precedence.
-      if (module !== undefined && (given.has(id) || operators.has(id))) continue;
+      if (module !== undefined && (values.has(id) || operators.has(id))) continue;
       moduleOverrides[module === undefined ? 'delete' : 'add'](id);
-      given.delete(id);
-      if (by !== undefined) operators.set(id, by);
-      else if (kind === '=') given.set(id, parseValue(value));
+      values.delete(id);
+      if (replacement !== undefined) operators.set(id, replacement);
+      else if (kind === '=') values.set(id, parseValue(value));
       else throw new UnsupportedError(`${value}, which the cfg names`);
     }
   }
@@ -67,45 +68,45 @@ export function declaredIn(reader: TermReader, syntax: SpecSyntax, cfg: Cfg) {
     names: variables.map(({ name }) => name),
     declared: {
       variables: new Map(variables.map(({ id }, i) => [id, i])),
-      values: given,
+      values,
       operators,
       moduleOverrides,
     },
   };
 }
 
-export class Writer {
+export class ProgramWriter {
   readonly c: Compiler;
-  readonly #count: number;
+  readonly #variableCount: number;
 
   constructor(c: Compiler, count: number) {
     this.c = c;
-    this.#count = count;
+    this.#variableCount = count;
   }
 
-  #within({ instances }: Part, scope: Scope): Scope {
-    return instances.reduce((inside, each) => this.c.given(each, inside), scope);
+  #enterInstances({ instances }: Part, scope: Scope): Scope {
+    return instances.reduce((inside, each) => this.c.enterInstance(each, inside), scope);
   }
 
   /** Defines a function that returns an expression. */
-  returning(name: string, expression: () => string, params: readonly string[] = []): string {
+  defineExpression(name: string, expression: () => string, params: readonly string[] = []): string {
     const { code } = this.c;
-    code.functionNamed(name, params, () => code.add(`return ${expression()};`));
+    code.defineFunction(name, params, () => code.add(`return ${expression()};`));
     return name;
   }
 
   test(name: string, part: Part, isNext: boolean): void {
-    this.returning(name, () =>
-      this.c.truth(part.term, this.#within(part, { ...outermost, isNext })),
+    this.defineExpression(name, () =>
+      this.c.truth(part.term, this.#enterInstances(part, { ...rootScope, isNext })),
     );
   }
 
   /**
    * Defines a function for the value of a VIEW or a SYMMETRY in the next state, if the cfg has one.
    */
-  value(name: string, claim: Property | undefined): void {
-    this.returning(name, () =>
-      claim ? this.c.value(claim.term, { ...outermost, isNext: true }) : '',
+  value(name: string, property: Property | undefined): void {
+    this.defineExpression(name, () =>
+      property ? this.c.value(property.term, { ...rootScope, isNext: true }) : '',
     );
   }
 
@@ -113,29 +114,32 @@ export class Writer {
     name: string,
     parts: readonly Part[],
     isNext: boolean,
-    how: 'all' | 'completions' = 'all',
+    method: 'all' | 'completions' = 'all',
   ): void {
     const { c } = this;
-    const steps = new Steps(c);
-    const searching = { ...outermost, isNext, isSearching: true };
-    c.code.functionNamed(name, [], () => {
+    const steps = new SearchCompiler(c);
+    const searching = { ...rootScope, isNext, isSearching: true };
+    c.code.defineFunction(name, [], () => {
       const [part, ...others] = parts;
       if (part === undefined)
         throw new UnsupportedError('a specification without an initial predicate');
-      if (others.length === 0) return steps[how](part.term, this.#within(part, searching));
+      if (others.length === 0)
+        return steps[method](part.term, this.#enterInstances(part, searching));
       if (parts.some(({ instances }) => instances.length > 0))
         throw new UnsupportedError('initial predicates of several modules');
       const args = parts.map(({ term }) => term);
       const all: Term = { kind: 'builtin', name: '$ConjList', args, span: part.term.span };
-      steps[how](all, searching);
+      steps[method](all, searching);
     });
   }
 
   temporal({ fairness, temporal }: Behaviour): string {
     const { c } = this;
     const formulas = (parts: readonly Part[]): string =>
-      parts.map((part) => temporalFormula(c, part.term, this.#within(part, outermost))).join(', ');
-    c.code.functionNamed('temporal', [], () => {
+      parts
+        .map((part) => temporalFormula(c, part.term, this.#enterInstances(part, rootScope)))
+        .join(', ');
+    c.code.defineFunction('temporal', [], () => {
       c.code.add('const atoms = [];');
       c.code.add(
         `return { atoms, fairness: [${formulas(fairness)}], properties: [${formulas(temporal)}] };`,
@@ -151,17 +155,17 @@ export class Writer {
     probes?: Instrumentation,
   ): readonly string[] {
     const { c } = this;
-    const steps = new Steps(c, undefined, guards, probes);
-    return all.map(({ given, term }, number) => {
-      const js = given.map(() => c.code.fresh('p'));
-      const names = given.map(({ id }, i): [string, Named] => [
+    const steps = new SearchCompiler(c, undefined, guards, probes);
+    return all.map(({ given: filters, term }, number) => {
+      const js = filters.map(() => c.code.fresh('p'));
+      const names = filters.map(({ id }, i): [string, ScopeEntry] => [
         id,
         { kind: 'value', js: js[i]!, isNext: false, isRigid: true },
       ]);
-      const scope = withNames({ ...outermost, isSearching: true }, names);
+      const scope = withNames({ ...rootScope, isSearching: true }, names);
       // An explanation may prescribe parts of the next state.
       const search = probes === undefined ? 'all' : 'completions';
-      c.code.functionNamed(`action${number}`, js, () => steps[search](term, scope));
+      c.code.defineFunction(`action${number}`, js, () => steps[search](term, scope));
       return `action${number}`;
     });
   }
@@ -173,9 +177,9 @@ export class Writer {
   judge(name: string, next: Part | undefined, isReason: boolean): readonly Leaf[] {
     const { c } = this;
     const stepCheck = new StepCheckCompiler(c);
-    c.code.functionNamed(name, [isReason ? 'report' : 'only'], () => {
+    c.code.defineFunction(name, [isReason ? 'report' : 'only'], () => {
       if (next === undefined) return;
-      const scope = this.#within(next, outermost);
+      const scope = this.#enterInstances(next, rootScope);
       if (isReason) stepCheck.writeExplanation(next.term, scope);
       else stepCheck.writeMatch(next.term, scope);
     });
@@ -184,10 +188,10 @@ export class Writer {
 
   finish(exported: readonly string[]): CompiledCode {
     const { c } = this;
-    const places = Array.from({ length: this.#count }, (_, i) => i);
+    const indexes = Array.from({ length: this.#variableCount }, (_, i) => i);
     const list = (letter: string): string =>
-      places.map((i) => `${letter}${i}`).join(', ') || letter;
-    const assign = (line: (i: number) => string): string => places.map(line).join(' ');
+      indexes.map((i) => `${letter}${i}`).join(', ') || letter;
+    const assign = (line: (i: number) => string): string => indexes.map(line).join(' ');
     const text = [
       '"use strict";',
       `const { ${Object.keys(runtime).join(', ')} } = runtime;`,
@@ -220,22 +224,22 @@ export class Writer {
   }
 }
 
-const nowhere = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
+const noSpan = { module: '', line: 0, column: 0, endLine: 0, endColumn: 0 };
 
 function compilerFor(syntax: SpecSyntax, declared: Declared): Compiler {
   const c = new Compiler(declared);
   c.isVariable = (id) => syntax.definition(id)?.kind === 'variable';
-  c.composed = (actions, scope) => composed(c, actions, scope);
-  c.enabled = (action, scope) => enabled(c, action, scope);
+  c.composed = (actions, scope) => compileComposition(c, actions, scope);
+  c.enabled = (action, scope) => compileEnabled(c, action, scope);
   return c;
 }
 
 /** Creates the objects needed to compile any part of a spec under a cfg. */
-export function writerFor(syntax: SpecSyntax, cfg: Cfg, instead?: Instead) {
-  const reader = new TermReader(syntax, instead);
+export function writerFor(syntax: SpecSyntax, cfg: Cfg, replacements?: DefinitionReplacements) {
+  const reader = new TermReader(syntax, replacements);
   const { names: variables, declared } = declaredIn(reader, syntax, cfg);
   const c = compilerFor(syntax, declared);
-  return { reader, variables, c, writer: new Writer(c, variables.length) };
+  return { reader, variables, c, writer: new ProgramWriter(c, variables.length) };
 }
 
 /**
@@ -252,9 +256,9 @@ export function writeConstants(
     const { id = '', kind } = syntax.named(name) ?? {};
     const operator = kind === 'operator' ? reader.named(name) : undefined;
     const term: Term = operator
-      ? { kind: 'call', operator, args: [], span: nowhere }
-      : { kind: 'constant', id, name, args: [], span: nowhere };
-    return writer.returning(`constant${i}`, () => c.value(term, outermost));
+      ? { kind: 'call', operator, args: [], span: noSpan }
+      : { kind: 'constant', id, name, args: [], span: noSpan };
+    return writer.defineExpression(`constant${i}`, () => c.value(term, rootScope));
   });
   return writer.finish(exported);
 }
@@ -273,9 +277,9 @@ export function writeProperties(syntax: SpecSyntax, cfg: Cfg) {
     return { kind: 'call', operator, args: [], span: operator.span };
   });
   c.code.outside('var lasso;');
-  c.code.functionNamed('holds', ['behaviour'], () => {
+  c.code.defineFunction('holds', ['behaviour'], () => {
     c.code.add('lasso = behaviour;');
-    c.code.add(`return ${c.truth(builtin('$ConjList', args, nowhere), outermost)};`);
+    c.code.add(`return ${c.truth(builtin('$ConjList', args, noSpan), rootScope)};`);
   });
   return { ...writer.finish(['holds']), variables };
 }
@@ -287,7 +291,7 @@ export function writeAlias(syntax: SpecSyntax, cfg: Cfg) {
   if (operator?.params.length !== 0)
     throw new UnsupportedError(`${cfg.alias}, which the cfg names`);
   c.hasHost = true;
-  writer.returning('alias', () => c.calls.call(operator, [], outermost));
+  writer.defineExpression('alias', () => c.calls.call(operator, [], rootScope));
   return { ...writer.finish(['alias']), variables };
 }
 
@@ -309,13 +313,13 @@ export function writeTerm(
   { mode, params = [] }: TermOptions,
 ): CompiledCode {
   const c = compilerFor(syntax, declared);
-  const writer = new Writer(c, declared.variables.size);
+  const writer = new ProgramWriter(c, declared.variables.size);
   const js = params.map(() => c.code.fresh('p'));
   const scope = withNames(
-    outermost,
+    rootScope,
     params.map((id, i) => [id, { kind: 'value', js: js[i]!, isNext: false, isRigid: true }]),
   );
-  if (mode === 'value') writer.returning('run', () => c.value(term, scope), js);
+  if (mode === 'value') writer.defineExpression('run', () => c.value(term, scope), js);
   else writer.search('run', [{ term, instances: [] }], mode === 'init');
   return writer.finish(['run']);
 }
@@ -324,13 +328,17 @@ export function writeTerm(
  * State predicates are evaluated in the next state, because that is where a search stores the state
  * that it has just found.
  */
-const ofNext: ReadonlySet<string> = new Set(['invariants', 'beginnings', 'constraints']);
+const statePredicateKinds: ReadonlySet<string> = new Set([
+  'invariants',
+  'beginnings',
+  'constraints',
+]);
 
 export interface WriteOptions {
   readonly isOracle: boolean;
   readonly hasHost: boolean;
   /** The definitions that a variant of the spec replaces. */
-  readonly instead: Instead | undefined;
+  readonly replacements: DefinitionReplacements | undefined;
   /** Compiles the slower variant that tracks its source position, to locate errors. */
   readonly isNoting: boolean;
   /** The actions that `Program.act` runs. */
@@ -344,42 +352,47 @@ export interface WriteOptions {
   readonly assumed: readonly Definition[];
 }
 
-const partsOf = (term: Term): readonly Term[] =>
-  term.kind === 'builtin' && term.name === '$ConjList' ? term.args.flatMap(partsOf) : [term];
+const conjunctsOf = (term: Term): readonly Term[] =>
+  term.kind === 'builtin' && term.name === '$ConjList' ? term.args.flatMap(conjunctsOf) : [term];
 
-const operandsOf = (term: Term): number => ('args' in term ? term.args.length : 0);
+const operandCount = (term: Term): number => ('args' in term ? term.args.length : 0);
 
 function readsOf({ analysis }: Compiler, { term, instances }: Property): number {
-  const given = instances.flatMap((each) => [...each.given.values()]);
-  return [term, ...given].reduce((bits, each) => bits | analysis.needs(each).variables, 0);
+  const substituted = instances.flatMap((each) => [...each.given.values()]);
+  return [term, ...substituted].reduce(
+    (bits, each) => bits | analysis.dependencies(each).variables,
+    0,
+  );
 }
 
 export function writeProgram(
   syntax: SpecSyntax,
   cfg: Cfg,
-  { isOracle, instead, isNoting, requirements, assumed, ...o }: WriteOptions,
+  { isOracle, replacements, isNoting, requirements, assumed, ...options }: WriteOptions,
 ): CompiledSpec {
-  const { reader, variables, c, writer } = writerFor(syntax, cfg, instead);
-  const behaviour = readBehaviour(reader, cfg, c.declared, o.hasHost);
+  const { reader, variables, c, writer } = writerFor(syntax, cfg, replacements);
+  const behaviour = readBehaviour(reader, cfg, c.declared, options.hasHost);
   // An oracle cannot fall back to TLC, so it treats such a value as TLA+ defines it.
   const typed = typedModelValue(cfg);
-  if (typed !== undefined && o.actions?.length)
+  if (typed !== undefined && options.actions?.length)
     throw new UnsupportedError(`${typed}, which the cfg names`);
-  c.hasHost = o.hasHost;
-  c.isInTlcOrder = o.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
-  if (isNoting) c.places = [];
-  if (o.hasHost && variables.length === 0) c.code.functionNamed('init', [], () => undefined);
-  else writer.search('init', behaviour.initial, true, o.actions ? 'completions' : 'all');
-  if (behaviour.next !== undefined && !o.omitsNext) writer.search('step', [behaviour.next], false);
-  else c.code.functionNamed('step', [], () => undefined);
-  const judged = isOracle ? behaviour.next : undefined;
-  const allowing = writer.judge('allowing', judged, false);
-  const refusing = writer.judge('refusing', judged, true);
+  c.hasHost = options.hasHost;
+  c.isInTlcOrder =
+    options.hasHost || behaviour.view !== undefined || behaviour.symmetry !== undefined;
+  if (isNoting) c.trackedSpans = [];
+  if (options.hasHost && variables.length === 0) c.code.defineFunction('init', [], () => undefined);
+  else writer.search('init', behaviour.initial, true, options.actions ? 'completions' : 'all');
+  if (behaviour.next !== undefined && !options.omitsNext)
+    writer.search('step', [behaviour.next], false);
+  else c.code.defineFunction('step', [], () => undefined);
+  const checkedNext = isOracle ? behaviour.next : undefined;
+  const allowing = writer.judge('allowing', checkedNext, false);
+  const refusing = writer.judge('refusing', checkedNext, true);
   const assumptions = assumed.flatMap(({ body, name }) =>
     // Each conjunct is compiled separately, so that the false one can be reported.
     body === undefined
       ? []
-      : partsOf(reader.term(body)).map((term) => ({ name, term, instances: [] })),
+      : conjunctsOf(reader.term(body)).map((term) => ({ name, term, instances: [] })),
   );
   const { invariants, beginnings, constraints, stepConstraints } = behaviour;
   const steps =
@@ -388,50 +401,50 @@ export function writeProgram(
       term: reader.term(expression),
       instances: [],
     })) ?? behaviour.steps;
-  const guards = o.reportsGuards ? new Guards() : undefined;
-  const terms = (o.actions ?? []).map((action, i) => actionSteps(reader, action, i));
-  const actions = writer.actions(terms, guards, o.probes);
+  const guards = options.reportsGuards ? new Guards() : undefined;
+  const terms = (options.actions ?? []).map((action, i) => actionSteps(reader, action, i));
+  const actions = writer.actions(terms, guards, options.probes);
   writer.value('view', behaviour.view);
   writer.value('symmetry', behaviour.symmetry);
   const exported = ['init', 'step', 'allowing', 'refusing', 'view', 'symmetry', ...actions];
-  if (o.hasHost && behaviour.temporal.length > 0) exported.push(writer.temporal(behaviour));
-  const written = (
+  if (options.hasHost && behaviour.temporal.length > 0) exported.push(writer.temporal(behaviour));
+  const compileProperties = (
     kind: PropertyKind,
-    claims: readonly Property[],
+    properties: readonly Property[],
   ): CompiledSpec['claims'][PropertyKind] =>
-    claims.map((claim, i) => {
+    properties.map((property, i) => {
       exported.push(`${kind}${i}`);
-      writer.test(`${kind}${i}`, claim, ofNext.has(kind));
-      return { name: claim.name, reads: readsOf(c, claim), span: claim.term.span };
+      writer.test(`${kind}${i}`, property, statePredicateKinds.has(kind));
+      return { name: property.name, reads: readsOf(c, property), span: property.term.span };
     });
-  const claims = {
-    invariants: written('invariants', invariants),
-    beginnings: written('beginnings', beginnings),
-    steps: written('steps', steps),
-    constraints: written('constraints', constraints),
-    stepConstraints: written('stepConstraints', stepConstraints),
-    assumptions: written('assumptions', assumptions),
-    postconditions: written('postconditions', behaviour.postconditions),
+  const properties = {
+    invariants: compileProperties('invariants', invariants),
+    beginnings: compileProperties('beginnings', beginnings),
+    steps: compileProperties('steps', steps),
+    constraints: compileProperties('constraints', constraints),
+    stepConstraints: compileProperties('stepConstraints', stepConstraints),
+    assumptions: compileProperties('assumptions', assumptions),
+    postconditions: compileProperties('postconditions', behaviour.postconditions),
   };
   const { beyond, temporal, next, view, symmetry } = behaviour;
-  const has = {
+  const features = {
     hasView: view !== undefined,
-    symmetryOperands: symmetry && operandsOf(symmetry.term),
+    symmetryOperands: symmetry && operandCount(symmetry.term),
   };
   return {
     ...writer.finish(exported),
     variables,
-    claims,
+    claims: properties,
     allowing,
     refusing,
     behaviour: {
       beyond,
       temporal: temporal.map(({ name }) => name),
-      restriction: isOracle ? furtherRestriction(syntax, cfg) : undefined,
+      restriction: isOracle ? findExtraSafetyConjunct(syntax, cfg) : undefined,
       next: next?.term.span,
-      ...has,
+      ...features,
     },
-    places: c.places ?? [],
+    places: c.trackedSpans ?? [],
     guards: guards?.spans ?? [],
     readOnly: terms.map(({ term }) => new UnchangedAnalysis(c).isReadOnly(term)),
   };

@@ -1,7 +1,7 @@
 // The API between the explorer's page and a model. The server implements it over HTTP, and an
 // offline page implements it locally. All data is JSON, and values are TLA+ text.
 
-import type { ShownStep } from '../report/reportPage.ts';
+import type { StepView } from '../report/reportPage.ts';
 import type { Span } from '../spec/syntax.ts';
 import type { StateText } from '../value/stepText.ts';
 
@@ -41,7 +41,7 @@ export interface Overview {
 }
 
 /** A step without its state, so that long paths stay small. */
-export interface PathStep extends Omit<ShownStep, 'state' | 'changes' | 'apart'> {
+export interface PathStep extends Omit<StepView, 'state' | 'changes' | 'apart'> {
   readonly node: NodeId;
   readonly key: StepKey;
   /**
@@ -60,7 +60,7 @@ export interface Path {
 
 export interface FalseGuard {
   readonly span: Span;
-  readonly args: ShownStep['args'];
+  readonly args: StepView['args'];
 }
 
 export interface ActionStatus {
@@ -75,7 +75,7 @@ export interface ActionStatus {
 
 export interface NodeView {
   /** Undefined at the root, whose only action is the initial predicate. */
-  readonly step?: ShownStep | undefined;
+  readonly step?: StepView | undefined;
   /** The binding's view of the code. `step.apart` lists its differences from the model. */
   readonly code?: { readonly state?: StateText; readonly error?: string } | undefined;
   readonly invariants: readonly {
@@ -90,7 +90,7 @@ export interface NodeView {
   readonly unchecked?: string | undefined;
 }
 
-export interface Successor extends Omit<ShownStep, 'state' | 'apart'> {
+export interface Successor extends Omit<StepView, 'state' | 'apart'> {
   readonly key: StepKey;
 }
 

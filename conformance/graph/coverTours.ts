@@ -23,30 +23,30 @@ interface CoverOptions {
  */
 const tourLengthMin = 30;
 const tourBeyondDepth = 10;
-const rowsMax = 20_000_000;
+const subpathsMax = 20_000_000;
 
 function tourLength(graph: StateGraph): number {
   const deepest = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
   return Math.max(tourLengthMin, deepest + tourBeyondDepth);
 }
 
-export function* coverTours(graph: StateGraph, o: CoverOptions): Generator<Path, void, void> {
-  const { coverage, seed, maxLength = tourLength(graph) } = o;
+export function* coverTours(graph: StateGraph, options: CoverOptions): Generator<Path, void, void> {
+  const { coverage, seed, maxLength = tourLength(graph) } = options;
   if (coverage !== 'path') {
     const states = coverage === 'state';
     yield* edgeTours(graph, { maxLength, seed, states });
     return;
   }
-  let rows = rowsOfOne(graph);
-  yield* shortRows(graph, rows);
-  for (let length = 2; length < (o.inRow ?? 2); length += 1) {
-    rows = longerRows(graph, rows);
-    yield* shortRows(graph, rows);
+  let lineGraph = lineGraphOf(graph);
+  yield* deadEndPaths(graph, lineGraph);
+  for (let length = 2; length < (options.inRow ?? 2); length += 1) {
+    lineGraph = extendLineGraph(graph, lineGraph);
+    yield* deadEndPaths(graph, lineGraph);
   }
-  const deepest = pathTree(rows.graph).depth.reduce((a, b) => Math.max(a, b), 0);
+  const deepest = pathTree(lineGraph.graph).depth.reduce((a, b) => Math.max(a, b), 0);
   const longest = Math.max(maxLength, deepest + tourBeyondDepth);
-  for (const tour of edgeTours(rows.graph, { maxLength: longest, seed })) {
-    yield pathOf(graph, rows, tour);
+  for (const tour of edgeTours(lineGraph.graph, { maxLength: longest, seed })) {
+    yield toStateGraphPath(graph, lineGraph, tour);
   }
 }
 
@@ -54,30 +54,30 @@ export function* coverTours(graph: StateGraph, o: CoverOptions): Generator<Path,
  * An iterated line graph. Each node is a subpath of k consecutive edges of the state graph, and
  * each edge is a subpath of k + 1.
  */
-interface Rows {
+interface LineGraph {
   readonly graph: StateGraph;
   /** The last state graph edge of each subpath. */
-  readonly last: Int32Array;
+  readonly lastEdge: Int32Array;
   /** All state graph edges of a subpath, from first to last. */
-  edgesOf(row: number): readonly number[];
+  edgesOf(subpath: number): readonly number[];
 }
 
-function rowsOfOne(graph: StateGraph): Rows {
-  const last = Int32Array.from({ length: graph.edgeCount }, (_, edge) => edge);
+function lineGraphOf(graph: StateGraph): LineGraph {
+  const lastEdge = Int32Array.from({ length: graph.edgeCount }, (_, edge) => edge);
   const initial: number[] = [];
   for (const node of new Set(graph.initial)) {
     const end = graph.edgeOffset[node + 1]!;
     for (let edge = graph.edgeOffset[node]!; edge < end; edge += 1) initial.push(edge);
   }
-  const next = (row: number): [number, number] => span(graph, graph.edgeTarget[row]!);
+  const next = (subpath: number): [number, number] => edgeRange(graph, graph.edgeTarget[subpath]!);
   return {
-    graph: rowGraph(graph, { count: graph.edgeCount, initial, next }),
-    last,
-    edgesOf: (row) => [row],
+    graph: buildSubpathGraph(graph, { count: graph.edgeCount, initial, next }),
+    lastEdge,
+    edgesOf: (subpath) => [subpath],
   };
 }
 
-function span(graph: StateGraph, node: number): [number, number] {
+function edgeRange(graph: StateGraph, node: number): [number, number] {
   return [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
 }
 
@@ -85,40 +85,40 @@ function span(graph: StateGraph, node: number): [number, number] {
  * Builds the line graph for subpaths that are one edge longer. Its nodes are the edges of the given
  * line graph.
  */
-function longerRows(graph: StateGraph, rows: Rows): Rows {
-  const { graph: before } = rows;
-  const last = before.edgeTarget.map((row) => rows.last[row]!);
-  const first = new Int32Array(before.edgeCount);
-  for (let row = 0; row < before.nodeCount; row += 1)
-    first.fill(row, before.edgeOffset[row], before.edgeOffset[row + 1]);
+function extendLineGraph(graph: StateGraph, lineGraph: LineGraph): LineGraph {
+  const { graph: shorter } = lineGraph;
+  const lastEdge = shorter.edgeTarget.map((subpath) => lineGraph.lastEdge[subpath]!);
+  const first = new Int32Array(shorter.edgeCount);
+  for (let subpath = 0; subpath < shorter.nodeCount; subpath += 1)
+    first.fill(subpath, shorter.edgeOffset[subpath], shorter.edgeOffset[subpath + 1]);
   const initial: number[] = [];
-  for (const row of before.initial) {
-    const [begin, end] = span(before, row);
+  for (const subpath of shorter.initial) {
+    const [begin, end] = edgeRange(shorter, subpath);
     for (let edge = begin; edge < end; edge += 1) initial.push(edge);
   }
-  const next = (edge: number): [number, number] => span(before, before.edgeTarget[edge]!);
+  const next = (edge: number): [number, number] => edgeRange(shorter, shorter.edgeTarget[edge]!);
   return {
-    graph: rowGraph(graph, { count: before.edgeCount, initial, next }),
-    last,
-    edgesOf: (edge) => [...rows.edgesOf(first[edge]!), last[edge]!],
+    graph: buildSubpathGraph(graph, { count: shorter.edgeCount, initial, next }),
+    lastEdge,
+    edgesOf: (edge) => [...lineGraph.edgesOf(first[edge]!), lastEdge[edge]!],
   };
 }
 
-function rowGraph(
+function buildSubpathGraph(
   graph: StateGraph,
-  o: {
+  options: {
     readonly count: number;
     readonly initial: readonly number[];
-    readonly next: (row: number) => [number, number];
+    readonly next: (subpath: number) => [number, number];
   },
 ): StateGraph {
-  const edgeOffset = new Int32Array(o.count + 1);
-  for (let row = 0; row < o.count; row += 1) {
-    const [begin, end] = o.next(row);
-    edgeOffset[row + 1] = edgeOffset[row]! + end - begin;
+  const edgeOffset = new Int32Array(options.count + 1);
+  for (let subpath = 0; subpath < options.count; subpath += 1) {
+    const [begin, end] = options.next(subpath);
+    edgeOffset[subpath + 1] = edgeOffset[subpath]! + end - begin;
   }
-  const edgeCount = edgeOffset[o.count]!;
-  if (edgeCount > rowsMax) {
+  const edgeCount = edgeOffset[options.count]!;
+  if (edgeCount > subpathsMax) {
     throw new GraphError(
       'too-large',
       `the graph has ${edgeCount} paths of that many edges`,
@@ -126,15 +126,15 @@ function rowGraph(
     );
   }
   const edgeTarget = new Int32Array(edgeCount);
-  for (let row = 0; row < o.count; row += 1) {
-    const [begin, end] = o.next(row);
-    for (let each = begin; each < end; each += 1)
-      edgeTarget[edgeOffset[row]! + each - begin] = each;
+  for (let subpath = 0; subpath < options.count; subpath += 1) {
+    const [begin, end] = options.next(subpath);
+    for (let target = begin; target < end; target += 1)
+      edgeTarget[edgeOffset[subpath]! + target - begin] = target;
   }
   return {
     ...graph,
-    nodeCount: o.count,
-    initial: Int32Array.from(o.initial),
+    nodeCount: options.count,
+    initial: Int32Array.from(options.initial),
     edgeOffset,
     edgeTarget,
     edgeLabel: new Int32Array(edgeCount),
@@ -147,22 +147,23 @@ function rowGraph(
  * Yields the subpaths that start in an initial state and cannot be extended. No tour of longer
  * subpaths would include them.
  */
-function* shortRows(graph: StateGraph, rows: Rows): Generator<Path, void, void> {
-  for (const row of rows.graph.initial) {
-    const [begin, end] = span(rows.graph, row);
-    if (begin === end) yield pathOf(graph, rows, { start: row, edges: new Int32Array(0) });
+function* deadEndPaths(graph: StateGraph, lineGraph: LineGraph): Generator<Path, void, void> {
+  for (const subpath of lineGraph.graph.initial) {
+    const [begin, end] = edgeRange(lineGraph.graph, subpath);
+    if (begin === end)
+      yield toStateGraphPath(graph, lineGraph, { start: subpath, edges: new Int32Array(0) });
   }
 }
 
-function pathOf(graph: StateGraph, rows: Rows, tour: Path): Path {
-  const edges = [...rows.edgesOf(tour.start)];
-  for (const edge of tour.edges) edges.push(rows.last[rows.graph.edgeTarget[edge]!]!);
-  return { start: sourceOf(graph, edges[0]!), edges: Int32Array.from(edges) };
+function toStateGraphPath(graph: StateGraph, lineGraph: LineGraph, tour: Path): Path {
+  const edges = [...lineGraph.edgesOf(tour.start)];
+  for (const edge of tour.edges) edges.push(lineGraph.lastEdge[lineGraph.graph.edgeTarget[edge]!]!);
+  return { start: initialSourceOf(graph, edges[0]!), edges: Int32Array.from(edges) };
 }
 
-function sourceOf(graph: StateGraph, edge: number): number {
+function initialSourceOf(graph: StateGraph, edge: number): number {
   for (const node of graph.initial) {
-    const [begin, end] = span(graph, node);
+    const [begin, end] = edgeRange(graph, node);
     if (edge >= begin && edge < end) return node;
   }
   throw new TypeError('the first edge of a tour does not start in an initial state');

@@ -57,31 +57,31 @@ export interface GraphCounts {
  * 0 even if a full disk or a dead reader truncated its dump, so only the counts reveal the loss.
  */
 export function assertComplete(graph: StateGraph, counts: GraphCounts): void {
-  const next =
+  const advice =
     'free some disk space and run TLC again; the graph of a stopped or failed run is incomplete';
   if (counts.queue !== 0) {
     throw new GraphError(
       'wrong-count',
       `TLC stopped with ${counts.queue} states on its queue`,
-      next,
+      advice,
     );
   }
   if (graph.nodeCount !== counts.distinct) {
     throw new GraphError(
       'wrong-count',
       `the dump has ${graph.nodeCount} states, TLC found ${counts.distinct}`,
-      next,
+      advice,
     );
   }
   const expected = counts.generated - (counts.initial ?? graph.initial.length);
-  const wrong = counts.constrained
+  const isEdgeCountWrong = counts.constrained
     ? graph.rawEdgeCount > expected
     : graph.rawEdgeCount !== expected;
-  if (wrong) {
+  if (isEdgeCountWrong) {
     throw new GraphError(
       'wrong-count',
       `the dump has ${graph.rawEdgeCount} edges, TLC generated ${expected} successor states`,
-      next,
+      advice,
     );
   }
 }

@@ -7,7 +7,7 @@ import type { ValueTable } from '../value/table.ts';
 import type { EdgeLabel, StateGraph } from './graph.ts';
 import { GraphError } from './graphError.ts';
 
-const cutShort = 'the dump is incomplete: free some disk space and run TLC again';
+const incompleteDumpAdvice = 'the dump is incomplete: free some disk space and run TLC again';
 
 export class GraphBuilder {
   readonly values: ValueTable;
@@ -16,12 +16,12 @@ export class GraphBuilder {
   private rows: Int32Array;
   private defined: Uint8Array = new Uint8Array(1024);
   private definedCount = 0;
-  private namedCount = 0;
+  private referencedCount = 0;
   private readonly initial = new Int32List(16);
   private readonly sources = new Int32List();
   private readonly targets = new Int32List();
   private readonly edgeLabels = new Int32List();
-  private readonly labelNumbers = new Map<string, number>();
+  private readonly labelIndexes = new Map<string, number>();
 
   constructor(variables: readonly string[], values: ValueTable) {
     this.variables = variables;
@@ -33,44 +33,44 @@ export class GraphBuilder {
   label(label: EdgeLabel): number {
     const parts = label.args.map((argument) => this.values.intern(argument));
     const key = JSON.stringify([label.action, ...parts]);
-    const known = this.labelNumbers.get(key);
+    const known = this.labelIndexes.get(key);
     if (known !== undefined) return known;
     const number = this.labels.length;
     const args = parts.map((id) => this.values.value(id));
     this.labels.push(Object.freeze({ action: label.action, args: Object.freeze(args) }));
-    this.labelNumbers.set(key, number);
+    this.labelIndexes.set(key, number);
     return number;
   }
 
-  edge(source: number, label: number, target: number): void {
+  addEdge(source: number, label: number, target: number): void {
     this.sources.push(source);
     this.edgeLabels.push(label);
     this.targets.push(target);
-    const named = (source > target ? source : target) + 1;
-    if (named > this.namedCount) this.namedCount = named;
+    const referenced = (source > target ? source : target) + 1;
+    if (referenced > this.referencedCount) this.referencedCount = referenced;
   }
 
   /** Sets the state of `node`. `row` holds its value IDs, in the order of the variables. */
-  state(node: number, row: Int32Array, initial: boolean): void {
+  addState(node: number, row: Int32Array, initial: boolean): void {
     const width = this.variables.length;
     if (node >= this.defined.length) this.grow(node + 1);
     const start = node * width;
     if (this.defined[node] === 1) {
       for (let i = 0; i < width; i++)
-        if (this.rows[start + i] !== row[i]) this.refuseDuplicate(node);
+        if (this.rows[start + i] !== row[i]) this.failFingerprintCollision(node);
       return;
     }
     for (let i = 0; i < width; i++) this.rows[start + i] = row[i]!;
     this.defined[node] = 1;
     this.definedCount++;
-    if (node >= this.namedCount) this.namedCount = node + 1;
+    if (node >= this.referencedCount) this.referencedCount = node + 1;
     if (initial) this.initial.push(node);
   }
 
-  finish(mayStandStill = false): StateGraph {
+  finish(allowNoEdges = false): StateGraph {
     this.check();
-    const edges = this.compressed();
-    if (edges.edgeTarget.length === 0 && !mayStandStill) {
+    const edges = this.compressEdges();
+    if (edges.edgeTarget.length === 0 && !allowNoEdges) {
       throw new GraphError(
         'no-edges',
         'the graph has no edges: nothing would be tested',
@@ -102,7 +102,7 @@ export class GraphBuilder {
     this.rows = rows;
   }
 
-  private refuseDuplicate(node: number): never {
+  private failFingerprintCollision(node: number): never {
     throw new GraphError(
       'duplicate-node',
       `two different states of the dump have the same fingerprint (node ${node})`,
@@ -112,23 +112,27 @@ export class GraphBuilder {
 
   private check(): void {
     if (this.definedCount === 0) {
-      throw new GraphError('no-states', 'the dump holds no states', cutShort);
+      throw new GraphError('no-states', 'the dump holds no states', incompleteDumpAdvice);
     }
-    if (this.namedCount !== this.definedCount) {
-      const missing = this.namedCount - this.definedCount;
-      throw new GraphError('undefined-node', `${missing} states have edges but no label`, cutShort);
+    if (this.referencedCount !== this.definedCount) {
+      const missing = this.referencedCount - this.definedCount;
+      throw new GraphError(
+        'undefined-node',
+        `${missing} states have edges but no label`,
+        incompleteDumpAdvice,
+      );
     }
     if (this.initial.length === 0) {
-      throw new GraphError('no-initial', 'the dump has no initial state', cutShort);
+      throw new GraphError('no-initial', 'the dump has no initial state', incompleteDumpAdvice);
     }
-    this.refuseEqualStates();
+    this.checkStatesDistinct();
   }
 
   /**
    * Throws if equal states have different fingerprints, which means that TLC ran with a VIEW that
    * depends on more than the state.
    */
-  private refuseEqualStates(): void {
+  private checkStatesDistinct(): void {
     const width = this.variables.length;
     const rows = this.rows;
     let size = 1024;
@@ -158,7 +162,7 @@ export class GraphBuilder {
   }
 
   /** Groups the edges by source in insertion order, and removes duplicates. */
-  private compressed(): Pick<StateGraph, 'edgeOffset' | 'edgeTarget' | 'edgeLabel'> {
+  private compressEdges(): Pick<StateGraph, 'edgeOffset' | 'edgeTarget' | 'edgeLabel'> {
     const count = this.sources.length;
     const edgeOffset = new Int32Array(this.definedCount + 1);
     const sources = this.sources.items;
@@ -172,45 +176,49 @@ export class GraphBuilder {
       target[at] = this.targets.items[i]!;
       label[at] = this.edgeLabels.items[i]!;
     }
-    const kept = dropRepeats(edgeOffset, target, label, this.labels.length);
-    return { edgeOffset, edgeTarget: target.slice(0, kept), edgeLabel: label.slice(0, kept) };
+    const uniqueCount = removeDuplicateEdges(edgeOffset, target, label, this.labels.length);
+    return {
+      edgeOffset,
+      edgeTarget: target.slice(0, uniqueCount),
+      edgeLabel: label.slice(0, uniqueCount),
+    };
   }
 }
 
 /**
  * Removes duplicate edges in place, adjusts the offsets, and returns the number of remaining edges.
  */
-function dropRepeats(
+function removeDuplicateEdges(
   edgeOffset: Int32Array,
   target: Int32Array,
   label: Int32Array,
   labelCount: number,
 ): number {
-  let kept = 0;
+  let uniqueCount = 0;
   for (let node = 0; node + 1 < edgeOffset.length; node++) {
     const from = edgeOffset[node]!;
     const to = edgeOffset[node + 1]!;
-    const first = kept;
+    const first = uniqueCount;
     const seen = to - from > 24 ? new Set<number>() : undefined;
     // This node's offset has been read and may be overwritten. The next offset is still needed.
     edgeOffset[node] = first;
     for (let i = from; i < to; i++) {
       const t = target[i]!;
       const l = label[i]!;
-      let repeated = false;
+      let isDuplicate = false;
       if (seen !== undefined) {
         const key = t * labelCount + l;
-        repeated = seen.has(key);
+        isDuplicate = seen.has(key);
         seen.add(key);
       } else {
-        for (let j = first; j < kept && !repeated; j++)
-          repeated = target[j] === t && label[j] === l;
+        for (let j = first; j < uniqueCount && !isDuplicate; j++)
+          isDuplicate = target[j] === t && label[j] === l;
       }
-      if (repeated) continue;
-      target[kept] = t;
-      label[kept++] = l;
+      if (isDuplicate) continue;
+      target[uniqueCount] = t;
+      label[uniqueCount++] = l;
     }
   }
-  edgeOffset[edgeOffset.length - 1] = kept;
-  return kept;
+  edgeOffset[edgeOffset.length - 1] = uniqueCount;
+  return uniqueCount;
 }

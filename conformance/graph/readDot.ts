@@ -15,12 +15,12 @@ import { assertComplete, type EdgeLabel, type GraphCounts, type StateGraph } fro
 import { GraphBuilder } from './graphBuilder.ts';
 import { GraphError, type GraphErrorCode } from './graphError.ts';
 
-const sliceBytesMax = 48 << 20;
-const labelBytesMax = 1 << 24;
-const again = 'run TLC again with a new dump file, and do not modify that file';
+const valueCacheBytesMax = 48 << 20;
+const labelCacheBytesMax = 1 << 24;
+const rerunAdvice = 'run TLC again with a new dump file, and do not modify that file';
 const labelOpen = bytesOf(' [label="');
-const stutter = bytesOf(' [style="dashed"];');
-const filled = bytesOf(',style = filled]');
+const stutterSuffix = bytesOf(' [style="dashed"];');
+const initialStateSuffix = bytesOf(',style = filled]');
 
 export interface DotReaderOptions {
   /** The order of the columns. Default: the order in which TLC prints the variables. */
@@ -38,15 +38,15 @@ export class DotReader {
   private isEmpty = true;
   private readonly values = new ValueTable();
   private readonly nodes = new Fingerprints();
-  private readonly slices = new ByteMemo(sliceBytesMax);
-  private readonly labels = new ByteMemo(labelBytesMax);
+  private readonly valueCache = new ByteMemo(valueCacheBytesMax);
+  private readonly labelCache = new ByteMemo(labelCacheBytesMax);
   private builder: GraphBuilder | undefined;
   /** For each variable, in TLC's order: the bytes that precede its value, and its column. */
   private prefixes: readonly Uint8Array[] = [];
   private columns: Int32Array = new Int32Array(0);
   private row: Int32Array = new Int32Array(0);
   private scratch: Uint8Array = new Uint8Array(4096);
-  private opened = false;
+  private hasHeader = false;
   private depth = 0;
   private linesRead = 0;
 
@@ -56,7 +56,8 @@ export class DotReader {
 
   push(chunk: Uint8Array): void {
     this.isEmpty &&= chunk.length === 0;
-    for (const run of this.lines.runs(chunk)) this.run(run, 0, run.length);
+    for (const parseLines of this.lines.runs(chunk))
+      this.parseLines(parseLines, 0, parseLines.length);
   }
 
   /** Returns the graph. Call this after pushing the last chunk. */
@@ -66,19 +67,22 @@ export class DotReader {
     else if (rest.trim() !== '')
       this.fail('cut-short', `the dump ends inside a line: ${excerpt(rest)}`);
     if (this.isEmpty) this.fail('no-states', 'the dump is empty');
-    if (!this.opened || this.depth !== 0) {
+    if (!this.hasHeader || this.depth !== 0) {
       this.fail('cut-short', 'the dump ends before its closing brace');
     }
     if (this.builder === undefined) this.fail('no-states', 'the dump holds no states');
     return this.builder.finish(this.options.mayStandStill);
   }
 
-  private run(bytes: Uint8Array, start: number, end: number): void {
+  private parseLines(bytes: Uint8Array, start: number, end: number): void {
     let at = start;
     while (at < end) {
       this.linesRead++;
       const c = bytes[at]!;
-      at = c === 45 || (c >= 48 && c <= 57) ? this.nodeOrEdge(bytes, at) : this.frame(bytes, at);
+      at =
+        c === 45 || (c >= 48 && c <= 57)
+          ? this.parseNodeOrEdge(bytes, at)
+          : this.parseStructuralLine(bytes, at);
     }
   }
 
@@ -86,42 +90,42 @@ export class DotReader {
    * Reads a line that is neither a node nor an edge, of which only the braces matter. Returns the
    * start of the next line.
    */
-  private frame(bytes: Uint8Array, at: number): number {
+  private parseStructuralLine(bytes: Uint8Array, at: number): number {
     const end = bytes.indexOf(10, at);
     if (bytes[at] === 123) return end + 1;
     const line = Buffer.from(bytes.buffer, bytes.byteOffset + at, Math.min(end - at, 4096));
     const text = line.toString('latin1').trim();
-    if (!this.opened) {
+    if (!this.hasHeader) {
       if (!text.startsWith('strict digraph ')) {
         this.fail('not-a-dump', `the dump begins with ${excerpt(text)}, not with "strict digraph"`);
       }
-      this.opened = true;
+      this.hasHeader = true;
     }
     if (text.endsWith('{')) this.depth++;
     else if (text === '}') this.depth--;
     return end + 1;
   }
 
-  private nodeOrEdge(bytes: Uint8Array, start: number): number {
+  private parseNodeOrEdge(bytes: Uint8Array, start: number): number {
     if (this.depth <= 0) this.fail('not-a-dump', 'a state appears outside the graph');
     const at = this.nodes.read(bytes, start);
     if (at < 0) this.failLine(bytes, start);
     const node = this.nodes.number();
     if (bytes[at] === 32 && bytes[at + 1] === 45 && bytes[at + 2] === 62 && bytes[at + 3] === 32) {
-      return this.edge(bytes, start, node, at + 4);
+      return this.parseEdge(bytes, start, node, at + 4);
     }
     return this.parseNode(bytes, start, node, at);
   }
 
-  private edge(bytes: Uint8Array, start: number, source: number, targetAt: number): number {
+  private parseEdge(bytes: Uint8Array, start: number, source: number, targetAt: number): number {
     let at = this.nodes.read(bytes, targetAt);
     if (at < 0) this.failLine(bytes, start);
     const target = this.nodes.number();
     if (!startsWith(bytes, at, labelOpen)) {
       // TLC's liveness checker draws stuttering as a dashed self-loop, which belongs to no action.
-      const isStutter = source === target && startsWith(bytes, at, stutter);
+      const isStutter = source === target && startsWith(bytes, at, stutterSuffix);
       if (!isStutter) this.failLine(bytes, start);
-      return at + stutter.length + 1;
+      return at + stutterSuffix.length + 1;
     }
     const labelStart = at + labelOpen.length;
     let hash = hashSeed;
@@ -135,18 +139,18 @@ export class DotReader {
       hash = Math.imul(hash ^ bytes[at]!, 0x01000193);
     }
     hash = finishHash(hash);
-    let label = this.labels.get(bytes, labelStart, at, hash);
+    let label = this.labelCache.get(bytes, labelStart, at, hash);
     if (label < 0) {
-      label = this.newLabel(bytes, start, labelStart, at);
-      this.labels.set(bytes, labelStart, at, hash, label);
+      label = this.parseLabel(bytes, start, labelStart, at);
+      this.labelCache.set(bytes, labelStart, at, hash, label);
     }
     while (bytes[at] !== 10) at++;
     if (bytes[at - 1] !== 59) this.failLine(bytes, start);
-    this.builder!.edge(source, label, target);
+    this.builder!.addEdge(source, label, target);
     return at + 1;
   }
 
-  private newLabel(bytes: Uint8Array, line: number, start: number, end: number): number {
+  private parseLabel(bytes: Uint8Array, line: number, start: number, end: number): number {
     if (this.builder === undefined)
       this.fail('not-a-dump', 'an edge appears before the first state');
     const length = this.unescape(bytes, line, start, end);
@@ -157,20 +161,20 @@ export class DotReader {
   private parseNode(bytes: Uint8Array, start: number, node: number, labelAt: number): number {
     if (!startsWith(bytes, labelAt, labelOpen)) this.failLine(bytes, start);
     let at = labelAt + labelOpen.length;
-    if (this.builder === undefined) this.begin(bytes, start, at);
+    if (this.builder === undefined) this.readVariables(bytes, start, at);
     const { prefixes, columns, row } = this;
     for (let i = 0; i < prefixes.length; i++) {
       const prefix = prefixes[i]!;
       if (!startsWith(bytes, at, prefix)) this.failVariables(bytes, start);
       const from = at + prefix.length;
-      at = this.valueEnd(bytes, start, from);
-      row[columns[i]!] = this.value(bytes, start, from, at);
+      at = this.scanValue(bytes, start, from);
+      row[columns[i]!] = this.internValue(bytes, start, from, at);
     }
     if (bytes[at] !== 34) this.failVariables(bytes, start);
     at++;
-    const initial = startsWith(bytes, at, filled);
+    const initial = startsWith(bytes, at, initialStateSuffix);
     if (!initial && bytes[at] !== 93 && bytes[at] !== 44) this.failLine(bytes, start);
-    this.builder!.state(node, row, initial);
+    this.builder!.addState(node, row, initial);
     while (bytes[at] !== 10) at++;
     if (bytes[at - 1] !== 59 && bytes[at - 1] !== 93) this.failLine(bytes, start);
     return at + 1;
@@ -182,7 +186,7 @@ export class DotReader {
    * Returns the end of the value that starts at `from`, which is the label's closing quote or the
    * start of the next conjunct. Also stores the value's hash in `valueHash`.
    */
-  private valueEnd(bytes: Uint8Array, line: number, from: number): number {
+  private scanValue(bytes: Uint8Array, line: number, from: number): number {
     let hash = hashSeed;
     let at = from;
     for (; ; at++) {
@@ -203,14 +207,14 @@ export class DotReader {
     return at;
   }
 
-  private value(bytes: Uint8Array, line: number, start: number, end: number): number {
+  private internValue(bytes: Uint8Array, line: number, start: number, end: number): number {
     const hash = this.valueHash;
-    const known = this.slices.get(bytes, start, end, hash);
-    if (known >= 0) return known;
+    const cached = this.valueCache.get(bytes, start, end, hash);
+    if (cached >= 0) return cached;
     const length = this.unescape(bytes, line, start, end);
     try {
       const id = this.values.parseBytes(this.scratch, 0, length);
-      this.slices.set(bytes, start, end, hash, id);
+      this.valueCache.set(bytes, start, end, hash, id);
       return id;
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
@@ -237,7 +241,7 @@ export class DotReader {
   }
 
   /** Reads the variable names from the first state's label, and creates the graph builder. */
-  private begin(bytes: Uint8Array, line: number, labelStart: number): void {
+  private readVariables(bytes: Uint8Array, line: number, labelStart: number): void {
     const printed: string[] = [];
     const prefixes: Uint8Array[] = [];
     for (let at = labelStart; ;) {
@@ -248,7 +252,7 @@ export class DotReader {
       if (match === null) this.failLine(bytes, line);
       printed.push(match[1]!);
       prefixes.push(Uint8Array.from(bytes.subarray(from, at + 2)));
-      at = this.valueEnd(bytes, line, at + 2);
+      at = this.scanValue(bytes, line, at + 2);
       if (bytes[at] === 34) break;
     }
     const order = this.options.variables ?? printed;
@@ -282,7 +286,7 @@ export class DotReader {
     );
   }
 
-  private fail(code: GraphErrorCode, message: string, next = again): never {
+  private fail(code: GraphErrorCode, message: string, next = rerunAdvice): never {
     throw new GraphError(code, message, next);
   }
 }

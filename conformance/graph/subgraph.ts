@@ -11,18 +11,18 @@ interface Subgraph {
   readonly edges: Int32Array;
 }
 
-/** Removes the edges of every label whose entry in `isLeft` is 1. */
-export function withoutLabels(graph: StateGraph, isLeft: Uint8Array): Subgraph {
-  const kept: number[] = [];
+/** Removes the edges of every label whose entry in `isExcluded` is 1. */
+export function withoutLabels(graph: StateGraph, isExcluded: Uint8Array): Subgraph {
+  const remainingEdges: number[] = [];
   const edgeOffset = new Int32Array(graph.nodeCount + 1);
   for (let node = 0; node < graph.nodeCount; node += 1) {
     const end = graph.edgeOffset[node + 1]!;
     for (let edge = graph.edgeOffset[node]!; edge < end; edge += 1)
-      if (isLeft[graph.edgeLabel[edge]!] !== 1) kept.push(edge);
-    edgeOffset[node + 1] = kept.length;
+      if (isExcluded[graph.edgeLabel[edge]!] !== 1) remainingEdges.push(edge);
+    edgeOffset[node + 1] = remainingEdges.length;
   }
-  const edges = Int32Array.from(kept);
-  const part: StateGraph = {
+  const edges = Int32Array.from(remainingEdges);
+  const reduced: StateGraph = {
     ...graph,
     edgeOffset,
     edgeTarget: edges.map((edge) => graph.edgeTarget[edge]!),
@@ -30,23 +30,26 @@ export function withoutLabels(graph: StateGraph, isLeft: Uint8Array): Subgraph {
     edgeCount: edges.length,
     rawEdgeCount: edges.length,
   };
-  return { graph: part, edges };
+  return { graph: reduced, edges };
 }
 
 /** Removes the matching actions from the graph, including their labels. */
-export function withoutActions(graph: StateGraph, isLeft: (action: string) => boolean): StateGraph {
-  const left = graph.labels.map(({ action }) => isLeft(action));
-  const { graph: part } = withoutLabels(graph, Uint8Array.from(left, Number));
-  let number = 0;
-  const numbers = left.map((isGone) => (isGone ? -1 : number++));
+export function withoutActions(
+  graph: StateGraph,
+  isExcluded: (action: string) => boolean,
+): StateGraph {
+  const excludedLabels = graph.labels.map(({ action }) => isExcluded(action));
+  const { graph: reduced } = withoutLabels(graph, Uint8Array.from(excludedLabels, Number));
+  let nextIndex = 0;
+  const newIndexes = excludedLabels.map((isRemoved) => (isRemoved ? -1 : nextIndex++));
   return {
-    ...part,
-    labels: graph.labels.filter((_, label) => !left[label]),
-    edgeLabel: part.edgeLabel.map((label) => numbers[label]!),
+    ...reduced,
+    labels: graph.labels.filter((_, label) => !excludedLabels[label]),
+    edgeLabel: reduced.edgeLabel.map((label) => newIndexes[label]!),
   };
 }
 
 /** Converts a path in the subgraph to the same path in the full graph. */
-export function inWhole({ edges }: Subgraph, path: Path): Path {
+export function toFullGraphPath({ edges }: Subgraph, path: Path): Path {
   return { start: path.start, edges: path.edges.map((edge) => edges[edge]!) };
 }

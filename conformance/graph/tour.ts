@@ -94,14 +94,14 @@ class PathTree {
   }
 }
 
-const trees = new WeakMap<StateGraph, PathTree>();
+const pathTreeCache = new WeakMap<StateGraph, PathTree>();
 
 /** Returns the shortest paths from the graph's initial states. The result is cached per graph. */
 export function pathTree(graph: StateGraph): PathTree {
-  let tree = trees.get(graph);
+  let tree = pathTreeCache.get(graph);
   if (tree === undefined) {
     tree = new PathTree(graph, graph.initial);
-    trees.set(graph, tree);
+    pathTreeCache.set(graph, tree);
   }
   return tree;
 }
@@ -114,20 +114,20 @@ export function shortestPath(graph: StateGraph, node: number): Path {
 /** Generates paths from initial states that together cover every reachable edge. */
 export function* edgeTours(graph: StateGraph, options: TourOptions): Generator<Path, void, void> {
   const tree = options.from === undefined ? pathTree(graph) : new PathTree(graph, options.from);
-  refuseShort(graph, tree, options.maxLength);
+  checkMaxLength(graph, tree, options.maxLength);
   const search = new TourSearch(graph, options, tree);
   for (const first of tree.order) {
-    while (search.open(first)) {
+    while (search.hasUncoveredEdge(first)) {
       const prefix = tree.pathTo(first);
       const path: number[] = [];
       for (const edge of prefix.edges) search.take(edge, path, graph.edgeTarget[edge]!);
-      extend(search, path, first, options.maxLength);
+      extendTour(search, path, first, options.maxLength);
       yield { start: prefix.start, edges: Int32Array.from(path) };
     }
   }
 }
 
-function refuseShort(graph: StateGraph, tree: PathTree, maxLength: number): void {
+function checkMaxLength(graph: StateGraph, tree: PathTree, maxLength: number): void {
   for (const node of tree.order) {
     if (tree.depth[node]! < maxLength) continue;
     if (graph.edgeOffset[node] === graph.edgeOffset[node + 1]) continue;
@@ -139,23 +139,23 @@ function refuseShort(graph: StateGraph, tree: PathTree, maxLength: number): void
   }
 }
 
-function extend(search: TourSearch, path: number[], first: number, maxLength: number): void {
+function extendTour(search: TourSearch, path: number[], first: number, maxLength: number): void {
   let node = first;
   while (path.length < maxLength) {
-    const edge = search.next(node);
+    const edge = search.nextUncoveredEdge(node);
     if (edge >= 0) {
       node = search.take(edge, path, search.graph.edgeTarget[edge]!);
       continue;
     }
-    const bridge = search.bridge(node, maxLength - path.length - 1);
-    if (bridge === undefined) return;
-    for (const step of bridge) node = search.take(step, path, search.graph.edgeTarget[step]!);
+    const detour = search.findPathToUncovered(node, maxLength - path.length - 1);
+    if (detour === undefined) return;
+    for (const step of detour) node = search.take(step, path, search.graph.edgeTarget[step]!);
   }
 }
 
 class TourSearch {
   readonly graph: StateGraph;
-  private readonly taken: Uint8Array;
+  private readonly covered: Uint8Array;
   /**
    * For each node, how many of its edges are known to be covered, counting in the node's seeded
    * order.
@@ -163,42 +163,42 @@ class TourSearch {
   private readonly cursor: Int32Array;
   private readonly seed: number;
   /** Marks the nodes from which no uncovered edge is reachable. */
-  private readonly spent: Uint8Array;
+  private readonly exhausted: Uint8Array;
   private readonly visited: Int32Array;
-  private readonly via: Int32Array;
-  private readonly before: Int32Array;
+  private readonly parentEdge: Int32Array;
+  private readonly parentNode: Int32Array;
   private readonly queue: Int32Array = new Int32Array(searchNodesMax + 1);
   private readonly hops: Int32Array = new Int32Array(searchNodesMax + 1);
   private round = 0;
 
   /** For state coverage, the tree edge that represents each state. Undefined for edge coverage. */
-  private readonly reaching: Int32Array | undefined;
+  private readonly treeEdges: Int32Array | undefined;
 
   constructor(graph: StateGraph, options: TourOptions, tree: PathTree) {
     this.graph = graph;
     this.seed = options.seed ?? 0;
-    this.reaching = options.states === true ? tree.edge : undefined;
-    this.taken = options.needless?.slice() ?? new Uint8Array(graph.edgeCount);
-    if (this.reaching !== undefined) {
-      this.taken.fill(1);
-      for (const edge of this.reaching) if (edge >= 0) this.taken[edge] = 0;
+    this.treeEdges = options.states === true ? tree.edge : undefined;
+    this.covered = options.needless?.slice() ?? new Uint8Array(graph.edgeCount);
+    if (this.treeEdges !== undefined) {
+      this.covered.fill(1);
+      for (const edge of this.treeEdges) if (edge >= 0) this.covered[edge] = 0;
     }
     this.cursor = new Int32Array(graph.nodeCount);
-    this.spent = new Uint8Array(graph.nodeCount);
+    this.exhausted = new Uint8Array(graph.nodeCount);
     this.visited = new Int32Array(graph.nodeCount);
-    this.via = new Int32Array(graph.nodeCount);
-    this.before = new Int32Array(graph.nodeCount);
+    this.parentEdge = new Int32Array(graph.nodeCount);
+    this.parentNode = new Int32Array(graph.nodeCount);
   }
 
   /** Returns the node's next uncovered edge, or -1 if all of its edges are covered. */
-  next(node: number): number {
+  nextUncoveredEdge(node: number): number {
     const first = this.graph.edgeOffset[node]!;
     const degree = this.graph.edgeOffset[node + 1]! - first;
     if (this.cursor[node]! >= degree) return -1;
-    const turn = this.seed === 0 ? 0 : (Math.imul(node ^ this.seed, 0x9e3779b1) >>> 8) % degree;
+    const rotation = this.seed === 0 ? 0 : (Math.imul(node ^ this.seed, 0x9e3779b1) >>> 8) % degree;
     for (let i = this.cursor[node]!; i < degree; i++) {
-      const edge = first + ((i + turn) % degree);
-      if (this.taken[edge] === 0) {
+      const edge = first + ((i + rotation) % degree);
+      if (this.covered[edge] === 0) {
         this.cursor[node] = i;
         return edge;
       }
@@ -207,15 +207,15 @@ class TourSearch {
     return -1;
   }
 
-  open(node: number): boolean {
-    return this.next(node) >= 0;
+  hasUncoveredEdge(node: number): boolean {
+    return this.nextUncoveredEdge(node) >= 0;
   }
 
   /** Appends the edge to `path`, marks it as covered, and returns its target. */
   take(edge: number, path: number[], target: number): number {
-    this.taken[edge] = 1;
-    const reaching = this.reaching?.[target] ?? -1;
-    if (reaching >= 0) this.taken[reaching] = 1;
+    this.covered[edge] = 1;
+    const treeEdge = this.treeEdges?.[target] ?? -1;
+    if (treeEdge >= 0) this.covered[treeEdge] = 1;
     path.push(edge);
     return target;
   }
@@ -224,7 +224,7 @@ class TourSearch {
    * Returns a shortest path of at most `hopsMax` edges to a node with uncovered edges, or undefined
    * if no such node is near.
    */
-  bridge(from: number, hopsMax: number): number[] | undefined {
+  findPathToUncovered(from: number, hopsMax: number): number[] | undefined {
     if (hopsMax <= 0) return undefined;
     const { queue, hops, graph } = this;
     const round = ++this.round;
@@ -232,32 +232,32 @@ class TourSearch {
     queue[0] = from;
     hops[0] = 0;
     let count = 1;
-    let complete = true;
+    let isComplete = true;
     for (let i = 0; i < count; i++) {
       const node = queue[i]!;
       if (hops[i]! >= hopsMax) {
-        complete = false;
+        isComplete = false;
         break;
       }
       for (let e = graph.edgeOffset[node]!; e < graph.edgeOffset[node + 1]!; e++) {
         const target = graph.edgeTarget[e]!;
-        if (this.visited[target] === round || this.spent[target] === 1) continue;
+        if (this.visited[target] === round || this.exhausted[target] === 1) continue;
         this.visited[target] = round;
-        this.via[target] = e;
-        this.before[target] = node;
-        if (this.open(target)) return this.way(from, target);
+        this.parentEdge[target] = e;
+        this.parentNode[target] = node;
+        if (this.hasUncoveredEdge(target)) return this.tracePath(from, target);
         if (count > searchNodesMax) return undefined;
         queue[count] = target;
         hops[count++] = hops[i]! + 1;
       }
     }
-    if (complete) for (let i = 0; i < count; i++) this.spent[queue[i]!] = 1;
+    if (isComplete) for (let i = 0; i < count; i++) this.exhausted[queue[i]!] = 1;
     return undefined;
   }
 
-  private way(from: number, to: number): number[] {
+  private tracePath(from: number, to: number): number[] {
     const edges: number[] = [];
-    for (let at = to; at !== from; at = this.before[at]!) edges.push(this.via[at]!);
+    for (let at = to; at !== from; at = this.parentNode[at]!) edges.push(this.parentEdge[at]!);
     return edges.reverse();
   }
 }

@@ -7,7 +7,7 @@
 import type { HarnessRun, ModelBehaviour } from '../binding/harness.ts';
 import { explore } from '../check/modelGraph.ts';
 import type { DeclaredHarness, Model, Mutant } from '../model/project.ts';
-import { ThreadEnded, WorkerPool, workerOf } from '../model/workerPool.ts';
+import { ThreadEnded, WorkerPool, resolveWorkerPath } from '../model/workerPool.ts';
 import { counterexamplesOf, type SeededRun } from '../mutate/seeded.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import { deviationText } from '../report/harnessText.ts';
@@ -40,15 +40,15 @@ interface PlannedRun {
 const failuresMax = 3;
 
 /** Thrown when the harness's thread exits or does not respond within the time limit. */
-class NoAnswer extends Error {}
+class NoResponseError extends Error {}
 
 export async function runHarness(request: HarnessRequest, run: SeededRun): Promise<HarnessResult> {
   const { context, tools } = run;
   const setup: HarnessSetup = { path: request.harness.path, transpiled: context.transpiled };
-  const path = workerOf('./worker.js', import.meta.url);
+  const path = resolveWorkerPath('./worker.js', import.meta.url);
   const { timeoutMs, memoryMb } = context.limits;
   const pool = new WorkerPool<HarnessJob, unknown>({ path, threads: 1, setup, memoryMb });
-  const ask = async <T>(title: string, job: HarnessJob): Promise<T> => {
+  const runJob = async <T>(title: string, job: HarnessJob): Promise<T> => {
     tools.detail(title);
     const limit = AbortSignal.timeout(timeoutMs);
     try {
@@ -61,16 +61,16 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
           'Have the run return a failure, or correct the harness; --debug shows where it threw.';
         throw new UsageError('harness-threw', `${title} threw ${String(error)}`, next, error);
       }
-      const why = limit.aborted
+      const reason = limit.aborted
         ? `did not end within timeoutMs (${timeoutMs})`
         : `ended its thread: ${error.message}`;
-      throw new NoAnswer(`${title} ${why}`);
+      throw new NoResponseError(`${title} ${reason}`);
     }
   };
   const tally = new Tally(request);
   const controls: NegativeControl[] = [];
   try {
-    const description = await ask<HarnessDescription>('loading', { kind: 'describe' });
+    const description = await runJob<HarnessDescription>('loading', { kind: 'describe' });
     // Each project seed has its own range of run seeds.
     let seed = context.seed * 1_000_000;
     for await (const planned of plannedRuns(request, description, run, tally.missing)) {
@@ -79,12 +79,12 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
       const job: HarnessJob = behaviour
         ? { kind: 'follow', behaviour, seed }
         : { kind: 'run', seed };
-      tally.add(planned, seed, await ask(`${title} (seed ${seed})`, job));
+      tally.add(planned, seed, await runJob(`${title} (seed ${seed})`, job));
       if (tally.problems.length >= failuresMax) break;
     }
     if (tally.problems.length > 0) return { report: tally.report(), controls };
     for (const name of description.controls) {
-      const { failure } = await ask<HarnessRun>(name, { kind: 'control', name });
+      const { failure } = await runJob<HarnessRun>(name, { kind: 'control', name });
       controls.push({
         check: 'harness',
         what: `${request.harness.name} with ${name}`,
@@ -94,7 +94,7 @@ export async function runHarness(request: HarnessRequest, run: SeededRun): Promi
     tally.checkCoverage(description);
     return { report: tally.report(), controls };
   } catch (error) {
-    if (!(error instanceof NoAnswer)) throw error;
+    if (!(error instanceof NoResponseError)) throw error;
     tally.missing.push(error.message);
     return { report: tally.report(), controls };
   } finally {
@@ -137,7 +137,7 @@ class Tally {
   /** Runs that could not be started or did not finish. They make the verdict inconclusive. */
   readonly missing: string[] = [];
   readonly #request: HarnessRequest;
-  readonly #begun = performance.now();
+  readonly #startedMs = performance.now();
   readonly #runs = {
     tours: { run: 0, followed: 0 },
     counterexamples: { run: 0, followed: 0 },
@@ -166,8 +166,8 @@ class Tally {
         action: steps[deviation.step - 1] ?? 'Init',
         ...deviation,
       });
-    for (const [what, count] of Object.entries(counts))
-      this.#counts.set(what, (this.#counts.get(what) ?? 0) + count);
+    for (const [counterName, count] of Object.entries(counts))
+      this.#counts.set(counterName, (this.#counts.get(counterName) ?? 0) + count);
     if (failure === undefined) return;
     const path = steps.length === 0 ? '' : `\nbehaviour: ${steps.join(', ')}`;
     this.problems.push(`${title} (seed ${seed}): ${failure}${path}`);
@@ -180,9 +180,9 @@ class Tally {
   checkCoverage({ required, followedMin }: HarnessDescription): void {
     const { tours, counterexamples, seeds } = this.#runs;
     if (tours.run + counterexamples.run + seeds.run === 0) this.problems.push('no run was made');
-    for (const what of required) {
-      if (!((this.#counts.get(what) ?? 0) > 0))
-        this.problems.push(`no run covered ${what}, which is required`);
+    for (const counterName of required) {
+      if (!((this.#counts.get(counterName) ?? 0) > 0))
+        this.problems.push(`no run covered ${counterName}, which is required`);
     }
     if (tours.followed >= followedMin * tours.run) return;
     const lines = this.#deviations
@@ -207,7 +207,7 @@ class Tally {
       deviations: this.#deviations,
       counts: Object.fromEntries(this.#counts),
       problems: [...problems, ...missing],
-      seconds: (performance.now() - this.#begun) / 1_000,
+      seconds: (performance.now() - this.#startedMs) / 1_000,
     };
   }
 }

@@ -5,7 +5,7 @@
 import { workerData } from 'node:worker_threads';
 import { z } from 'zod';
 import type { Harness, HarnessRun, ModelBehaviour } from '../binding/harness.ts';
-import { answering } from '../model/workerJob.ts';
+import { createJobHandler } from '../model/workerJob.ts';
 import { loadModule } from '../sources/loadModule.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { ValueTable } from '../value/table.ts';
@@ -62,20 +62,20 @@ const runSchema = z.strictObject({
   counts: z.record(z.string(), z.number()),
 });
 
-function checked<T>(schema: z.ZodType, value: unknown, what: string): T {
+function validate<T>(schema: z.ZodType, value: unknown, problem: string): T {
   const { error } = schema.safeParse(value);
   if (error === undefined) return value as T;
   const next = 'Correct the harness; defineHarness has it type-checked.';
-  throw new UsageError('bad-harness', `${what}:\n${z.prettifyError(error)}`, next);
+  throw new UsageError('bad-harness', `${problem}:\n${z.prettifyError(error)}`, next);
 }
 
 async function load({ path, transpiled }: HarnessSetup): Promise<Harness> {
   const module = await loadModule(path, { cacheFolder: transpiled });
-  const given = module['harness'] ?? module['default'];
-  return checked(harnessSchema, given, `${path} does not export a valid harness`);
+  const exported = module['harness'] ?? module['default'];
+  return validate(harnessSchema, exported, `${path} does not export a valid harness`);
 }
 
-function parsed({ constants, initial, steps }: ModelBehaviour<string>): ModelBehaviour {
+function parseBehaviour({ constants, initial, steps }: ModelBehaviour<string>): ModelBehaviour {
   const table = new ValueTable();
   const value = (text: string): TlaValue => table.value(table.parse(text));
   const values = (texts: typeof initial): Record<string, TlaValue> =>
@@ -95,18 +95,18 @@ function perform(
   harness: Harness,
   job: Exclude<HarnessJob, { kind: 'describe' }>,
 ): Promise<HarnessRun> {
-  if (job.kind === 'follow') return harness.follow!(parsed(job.behaviour), job.seed);
+  if (job.kind === 'follow') return harness.follow!(parseBehaviour(job.behaviour), job.seed);
   return job.kind === 'run' ? harness.run!(job.seed) : harness.controls[job.name]!();
 }
 
 let loading: Promise<Harness> | undefined;
 
-export const run = answering<HarnessJob, HarnessDescription | HarnessRun, never>(
+export const run = createJobHandler<HarnessJob, HarnessDescription | HarnessRun, never>(
   'harness',
   async (job) => {
     const harness = await (loading ??= load(workerData as HarnessSetup));
     if (job.kind !== 'describe')
-      return checked<HarnessRun>(
+      return validate<HarnessRun>(
         runSchema,
         await perform(harness, job),
         'a run returned an invalid result',

@@ -8,7 +8,7 @@ import type { CheckOptions, HistoryResult } from './linearizability.ts';
 import type { Machine, Model, Partition, ValueSteps } from './model.ts';
 import { HistoryError } from './operation.ts';
 import { settledRows } from './search/timeOrder.ts';
-import { inTurns, type Turns } from './turns.ts';
+import { runYielding, type Coroutine } from './coroutine.ts';
 
 interface HistoryCheckOptions extends CheckOptions {
   readonly signal?: AbortSignal;
@@ -30,21 +30,21 @@ export async function checkHistory(
       return checkSequentialAsync(columns, model, options);
     }
     case 'causal': {
-      const { causalTurns: checkCausalYielding } = await import('./weaker/causal.ts');
+      const { checkCausalYielding } = await import('./weaker/causal.ts');
       const work = checkCausalYielding(operationsOf(columns), consistency.level, {
         ...options,
         init,
       });
-      return inTurns(work, options.signal);
+      return runYielding(work, options.signal);
     }
     case 'session': {
       const { checkSessions } = await import('./weaker/sessions.ts');
       return checkSessions(operationsOf(columns), consistency.guarantees, init, options);
     }
     case 'staleness':
-      return staleness(columns, consistency.bound, init);
+      return checkBoundedStaleness(columns, consistency.bound, init);
     case 'transactions':
-      return transactions(
+      return checkIsolation(
         columns,
         consistency.level,
         model.name === 'transactions' ? init : null,
@@ -53,14 +53,14 @@ export async function checkHistory(
   }
 }
 
-async function transactions(
+async function checkIsolation(
   columns: Columns,
   level: IsolationLevel,
   init: unknown,
   options: HistoryCheckOptions,
 ): Promise<HistoryResult> {
   try {
-    return await byDependencies(columns, level, init, options);
+    return await checkByDependencies(columns, level, init, options);
   } catch (error) {
     const { RepeatedWrite } = await import('./transactions/transactionEdges.ts');
     const canSearch = level === 'strict-serializable' && !columns.eventual.includes(1);
@@ -70,7 +70,7 @@ async function transactions(
   }
 }
 
-async function byDependencies(
+async function checkByDependencies(
   columns: Columns,
   level: IsolationLevel,
   init: unknown,
@@ -82,22 +82,36 @@ async function byDependencies(
     level,
     { ...options, init },
   );
-  const told = reason === undefined ? {} : { reason };
-  const involved = operationsInvolved === undefined ? {} : { operationsInvolved };
+  const reasonField = reason === undefined ? {} : { reason };
+  const involvedField = operationsInvolved === undefined ? {} : { operationsInvolved };
   const [first, ...others] = anomalies;
-  const named = first === undefined ? {} : { anomaly: first.anomaly };
+  const anomalyField = first === undefined ? {} : { anomaly: first.anomaly };
   const notes = others.map((each) => `also ${each.reason}`);
-  const found = options.order === true && order !== undefined ? { order } : {};
-  return { verdict, operations, steps: 0, ...told, ...involved, ...named, ...found, notes };
+  const orderField = options.order === true && order !== undefined ? { order } : {};
+  return {
+    verdict,
+    operations,
+    steps: 0,
+    ...reasonField,
+    ...involvedField,
+    ...anomalyField,
+    ...orderField,
+    notes,
+  };
 }
 
-async function staleness(columns: Columns, bound: number, init: unknown): Promise<HistoryResult> {
+async function checkBoundedStaleness(
+  columns: Columns,
+  bound: number,
+  init: unknown,
+): Promise<HistoryResult> {
   if (!columns.eventual.includes(1)) {
     throw new HistoryError('no read is marked "eventual": true, so there is no staleness to check');
   }
-  const { eventualReads: findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
-  const strange = findInvalidEventualRead(columns, init);
-  if (strange !== undefined) return { ...strange, operations: columns.count, steps: 0 };
+  const { findInvalidEventualRead } = await import('./weaker/eventualReads.ts');
+  const eventualReadViolation = findInvalidEventualRead(columns, init);
+  if (eventualReadViolation !== undefined)
+    return { ...eventualReadViolation, operations: columns.count, steps: 0 };
   const { checkStaleness } = await import('./weaker/staleness.ts');
   const history = operationsOf(columns);
   const { verdict, reads, staleReads, worst, broken, reason } = checkStaleness(history, {
@@ -105,17 +119,17 @@ async function staleness(columns: Columns, bound: number, init: unknown): Promis
     init,
   });
   const counts = { verdict, operations: history.length, steps: 0 };
-  const most = worst === undefined ? '' : `, at most by ${worst.staleness}`;
+  const worstText = worst === undefined ? '' : `, at most by ${worst.staleness}`;
   const notes = [
-    `${reads} eventual reads, ${staleReads} of them stale${most}`,
+    `${reads} eventual reads, ${staleReads} of them stale${worstText}`,
     ...broken.map((each) => each.reason),
   ];
-  const involved = verdict === 'violation' && worst !== undefined;
+  const hasViolatingRead = verdict === 'violation' && worst !== undefined;
   return {
     ...counts,
     notes,
     ...(reason === undefined ? {} : { reason }),
-    ...(involved ? { key: worst.read.key, operationsInvolved: [worst.read] } : {}),
+    ...(hasViolatingRead ? { key: worst.read.key, operationsInvolved: [worst.read] } : {}),
   };
 }
 
@@ -127,45 +141,57 @@ interface StoreCheckOptions extends CheckOptions {
  * A history with up to this many operations first tries a fast path. If that fails, the second pass
  * is cheap.
  */
-const shortMax = 5000;
+const fastPathOperationsMax = 5000;
 
 /**
  * The common case: linearizability of a key-value store. Modules are imported only when needed,
  * because loading them costs more than checking a short history.
  */
 async function checkStore(
-  given: Columns,
+  history: Columns,
   model: Model,
   options: StoreCheckOptions,
 ): Promise<HistoryResult> {
   const { registers, partitionColumn, valueSteps } = model;
-  if (registers === undefined || partitionColumn === undefined || given.eventual.includes(1)) {
+  if (registers === undefined || partitionColumn === undefined || history.eventual.includes(1)) {
     const { checkLinearizableAsync } = await import('./linearizability.ts');
-    return checkLinearizableAsync(given, model, options);
+    return checkLinearizableAsync(history, model, options);
   }
-  const columns = { ...given };
+  const columns = { ...history };
   const rowPartitions = partitionColumn(columns);
   const operations = columns.count;
-  const isKnown = columns.names.every((name) => model.operations.includes(name));
-  if (isKnown && operations <= shortMax && options.order !== true && valueSteps !== undefined) {
-    const plain = await inTurns(isPlain(columns, rowPartitions, valueSteps(columns)), options.signal);
-    if (plain) return { verdict: 'ok', operations, steps: 0 };
+  const areOperationsKnown = columns.names.every((name) => model.operations.includes(name));
+  if (
+    areOperationsKnown &&
+    operations <= fastPathOperationsMax &&
+    options.order !== true &&
+    valueSteps !== undefined
+  ) {
+    const isLegal = await runYielding(
+      isLegalInReturnOrder(columns, rowPartitions, valueSteps(columns)),
+      options.signal,
+    );
+    if (isLegal) return { verdict: 'ok', operations, steps: 0 };
   }
   const { allOn } = await import('./search/switches.ts');
-  const { decidedTurns: decideHistory } = await import('./search/decided.ts');
+  const { decideHistory } = await import('./search/decideHistory.ts');
   const { registerMachine } = await import('./models/kvMachine.ts');
-  const machineOf = (all: Columns, partition: Partition): Turns<Machine> =>
+  const machineOf = (all: Columns, partition: Partition): Coroutine<Machine> =>
     registerMachine(all, partition, registers);
-  const means = { ...options, switches: allOn, rowPartitions, machineOf };
-  const decided = await inTurns(decideHistory(columns, model, means), options.signal);
-  const { verdict, steps } = decided.outcome;
+  const decideOptions = { ...options, switches: allOn, rowPartitions, machineOf };
+  const decision = await runYielding(decideHistory(columns, model, decideOptions), options.signal);
+  const { verdict, steps } = decision.outcome;
   if (verdict === 'ok' && options.order !== true) return { verdict, operations, steps };
-  const { toldTurns: buildResult } = await import('./linearizability.ts');
-  return inTurns(buildResult(columns, model, decided, options), options.signal);
+  const { buildResult } = await import('./linearizability.ts');
+  return runYielding(buildResult(columns, model, decision, options), options.signal);
 }
 
 /** Returns true if the operations of every key are legal in the order of their returns. */
-function* isPlain(columns: Columns, rowPartitions: Int32Array, steps: ValueSteps): Turns<boolean> {
+function* isLegalInReturnOrder(
+  columns: Columns,
+  rowPartitions: Int32Array,
+  steps: ValueSteps,
+): Coroutine<boolean> {
   const settled = yield* settledRows(columns, rowPartitions, steps);
   return settled.every((row, at) => row === 1 || columns.status[at] === FAIL);
 }

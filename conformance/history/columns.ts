@@ -6,8 +6,8 @@
 import { HistoryError } from './operation.ts';
 import type { Operation, ProcessName, Status } from './operation.ts';
 import { Interner, showValue } from './interner.ts';
-import { betweenYields, inOneGo } from './turns.ts';
-import type { Turns } from './turns.ts';
+import { yieldMask, runSync } from './coroutine.ts';
+import type { Coroutine } from './coroutine.ts';
 
 export const OK = 0;
 export const FAIL = 1;
@@ -47,7 +47,7 @@ export interface Columns {
   /** The offset subtracted from timestamps that exceed 2^53. */
   readonly origin?: bigint;
   /** Defaults implied by the file format, used if no model is specified. */
-  readonly suggested?: Suggested;
+  readonly suggested?: FormatDefaults;
   /** Maps "op field" to the first line on which that operation omits that field. */
   readonly absent?: ReadonlyMap<string, number>;
   /** Fields of the file that the reader ignored. */
@@ -56,7 +56,7 @@ export interface Columns {
   readonly table: Interner;
 }
 
-export interface Suggested {
+export interface FormatDefaults {
   /** The name of a built-in model. */
   readonly model?: string;
   /** The initial value of every key. */
@@ -80,9 +80,9 @@ export class ColumnBuilder {
   #status: Uint8Array;
   #eventual: Uint8Array;
   #position: Float64Array | undefined;
-  readonly #byToken = new Map<string, number>();
+  readonly #rowByToken = new Map<string, number>();
   /** For each row that has retries, the number of attempts that are not known to have failed. */
-  readonly #unknown = new Map<number, number>();
+  readonly #unfailedAttempts = new Map<number, number>();
 
   constructor(capacity = 1024) {
     this.#capacity = Math.max(1, capacity);
@@ -103,17 +103,17 @@ export class ColumnBuilder {
    */
   add(operation: Operation): number {
     if (operation.token !== undefined) {
-      const first = this.#byToken.get(operation.token);
-      if (first !== undefined) return this.#join(first, operation);
-      this.#byToken.set(operation.token, this.#count);
+      const first = this.#rowByToken.get(operation.token);
+      if (first !== undefined) return this.#mergeRetry(first, operation);
+      this.#rowByToken.set(operation.token, this.#count);
     }
     if (this.#count === this.#capacity) this.#grow();
     const row = this.#count;
     this.#count += 1;
-    const pair = operation.op === 'cas' ? pairOf(operation.value, row) : undefined;
+    const pair = operation.op === 'cas' ? casPairOf(operation.value, row) : undefined;
     const [process, op, key, value, to, result] = this.#ints as [Int32Array, ...Int32Array[]];
     process[row] = this.table.intern(operation.process);
-    op![row] = this.#code(operation.op);
+    op![row] = this.#operationCode(operation.op);
     key![row] = this.table.intern(operation.key);
     value![row] = this.table.intern(pair === undefined ? operation.value : pair[0]);
     to![row] = pair === undefined ? 0 : this.table.intern(pair[1]);
@@ -121,7 +121,7 @@ export class ColumnBuilder {
     result![row] = 0;
     this.finish(row, operation.status, operation.return ?? null, operation.result);
     this.#eventual[row] = operation.eventual === true ? 1 : 0;
-    if (operation.position !== undefined) this.place(row, operation.position);
+    if (operation.position !== undefined) this.setPosition(row, operation.position);
     return row;
   }
 
@@ -131,7 +131,7 @@ export class ColumnBuilder {
   }
 
   /** Subtracts `time` from the timestamps of all rows. */
-  countFrom(time: number): void {
+  shiftTimes(time: number): void {
     for (let row = 0; row < this.#count; row += 1) {
       this.#invoke[row] = (this.#invoke[row] as number) - time;
       this.#end[row] = (this.#end[row] as number) - time;
@@ -160,7 +160,7 @@ export class ColumnBuilder {
   }
 
   /** Sets the log position of a row. */
-  place(row: number, position: number): void {
+  setPosition(row: number, position: number): void {
     this.#position ??= new Float64Array(this.#capacity).fill(NaN);
     this.#position[row] = position;
   }
@@ -174,44 +174,44 @@ export class ColumnBuilder {
    * Records the outcome of one attempt. If a row has several attempts, the earliest successful
    * response counts, and the row fails only if every attempt failed.
    */
-  answer(row: number, status: Status, end: number | null, result: unknown): void {
-    const attempts = this.#unknown.get(row);
+  finishAttempt(row: number, status: Status, end: number | null, result: unknown): void {
+    const attempts = this.#unfailedAttempts.get(row);
     if (attempts === undefined) {
       this.finish(row, status, end, result);
       return;
     }
-    const unknown = attempts - (status === 'fail' ? 1 : 0);
-    this.#unknown.set(row, unknown);
-    const answered = this.#status[row] === OK;
+    const unfailed = attempts - (status === 'fail' ? 1 : 0);
+    this.#unfailedAttempts.set(row, unfailed);
+    const hasSucceeded = this.#status[row] === OK;
     if (status === 'ok') {
-      if (answered) this.#sameAnswer(row, result);
-      if (!answered || (end as number) < (this.#end[row] as number)) {
+      if (hasSucceeded) this.#checkSameResult(row, result);
+      if (!hasSucceeded || (end as number) < (this.#end[row] as number)) {
         this.finish(row, status, end, result);
       }
-    } else if (!answered && unknown === 0) this.finish(row, status, end, result);
+    } else if (!hasSucceeded && unfailed === 0) this.finish(row, status, end, result);
   }
 
   /**
    * Merges a retry into its row. A retried operation takes effect at most once, between its first
    * call and its first response.
    */
-  #join(row: number, retry: Operation): number {
-    this.#sameCall(row, retry);
+  #mergeRetry(row: number, retry: Operation): number {
+    this.#checkSameCall(row, retry);
     if (retry.return !== null && retry.return < retry.invoke) {
       throw new HistoryError(`operation ${row}: returns at ${retry.return}, before its invoke`);
     }
     const failed = this.#status[row] === FAIL;
-    this.#unknown.set(row, (this.#unknown.get(row) ?? (failed ? 0 : 1)) + 1);
+    this.#unfailedAttempts.set(row, (this.#unfailedAttempts.get(row) ?? (failed ? 0 : 1)) + 1);
     this.#invoke[row] = Math.min(this.#invoke[row] as number, retry.invoke);
     if (failed) this.finish(row, 'info', null, null);
-    if (retry.status !== 'info') this.answer(row, retry.status, retry.return, retry.result);
-    if (retry.position !== undefined) this.place(row, retry.position);
+    if (retry.status !== 'info') this.finishAttempt(row, retry.status, retry.return, retry.result);
+    if (retry.position !== undefined) this.setPosition(row, retry.position);
     return row;
   }
 
-  #sameCall(row: number, { token, op, key, value }: Operation): void {
+  #checkSameCall(row: number, { token, op, key, value }: Operation): void {
     const [, ops, keys, values, tos] = this.#ints as [Int32Array, ...Int32Array[]];
-    const [from, to] = op === 'cas' ? pairOf(value, row) : [value, null];
+    const [from, to] = op === 'cas' ? casPairOf(value, row) : [value, null];
     const same =
       this.#codes.get(op) === ops![row] &&
       this.table.intern(key) === keys![row] &&
@@ -220,7 +220,7 @@ export class ColumnBuilder {
     if (!same) throw new HistoryError(`token ${token} is used for two different operations`);
   }
 
-  #sameAnswer(row: number, result: unknown): void {
+  #checkSameResult(row: number, result: unknown): void {
     const before = (this.#ints[5] as Int32Array)[row] as number;
     if (before === this.table.intern(result)) return;
     const [one, other] = [showValue(this.table.value(before)), showValue(result)];
@@ -254,7 +254,7 @@ export class ColumnBuilder {
     };
   }
 
-  #code(name: string): number {
+  #operationCode(name: string): number {
     const known = this.#codes.get(name);
     if (known !== undefined) return known;
     this.#codes.set(name, this.#names.length);
@@ -263,37 +263,37 @@ export class ColumnBuilder {
 
   #grow(): void {
     this.#capacity *= 2;
-    this.#ints = this.#ints.map((old) => copied(old, new Int32Array(this.#capacity)));
-    this.#invoke = copied(this.#invoke, new Float64Array(this.#capacity));
-    this.#end = copied(this.#end, new Float64Array(this.#capacity));
-    this.#status = copied(this.#status, new Uint8Array(this.#capacity));
-    this.#eventual = copied(this.#eventual, new Uint8Array(this.#capacity));
+    this.#ints = this.#ints.map((old) => copyInto(old, new Int32Array(this.#capacity)));
+    this.#invoke = copyInto(this.#invoke, new Float64Array(this.#capacity));
+    this.#end = copyInto(this.#end, new Float64Array(this.#capacity));
+    this.#status = copyInto(this.#status, new Uint8Array(this.#capacity));
+    this.#eventual = copyInto(this.#eventual, new Uint8Array(this.#capacity));
     const positions = this.#position;
     if (positions !== undefined) {
-      this.#position = copied(positions, new Float64Array(this.#capacity).fill(NaN));
+      this.#position = copyInto(positions, new Float64Array(this.#capacity).fill(NaN));
     }
   }
 }
 
-function copied<A extends Int32Array | Float64Array | Uint8Array>(old: A, grown: A): A {
+function copyInto<A extends Int32Array | Float64Array | Uint8Array>(old: A, grown: A): A {
   grown.set(old);
   return grown;
 }
 
-function pairOf(value: unknown, row: number): readonly [unknown, unknown] {
+function casPairOf(value: unknown, row: number): readonly [unknown, unknown] {
   if (Array.isArray(value) && value.length === 2) return value as [unknown, unknown];
   throw new HistoryError(`operation ${row}: the value of cas must be [from, to]`);
 }
 
 /** Converts operations to columnar form, merging retries that share a token. */
 export function toColumns(operations: readonly Operation[]): Columns {
-  return inOneGo(columnTurns(operations));
+  return runSync(toColumnsYielding(operations));
 }
 
-export function* columnTurns(operations: readonly Operation[]): Turns<Columns> {
+export function* toColumnsYielding(operations: readonly Operation[]): Coroutine<Columns> {
   const builder = new ColumnBuilder(operations.length);
   for (const operation of operations) {
-    if ((builder.count & (betweenYields >> 1)) === 0) yield;
+    if ((builder.count & (yieldMask >> 1)) === 0) yield;
     builder.add(operation);
   }
   return builder.columns();

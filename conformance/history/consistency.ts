@@ -62,30 +62,30 @@ export const consistencyNames: readonly string[] = [
 export function consistencyNamed(text: string): Consistency {
   const [name = '', ...rest] = text.split('=');
   const value = rest.length === 0 ? undefined : rest.join('=');
-  if (name === 'session') return { kind: 'session', guarantees: guaranteesOf(value) };
-  if (name === 'staleness') return { kind: 'staleness', bound: boundOf(value) };
-  if (value !== undefined) throw unknownName(text);
+  if (name === 'session') return { kind: 'session', guarantees: parseGuarantees(value) };
+  if (name === 'staleness') return { kind: 'staleness', bound: parseStalenessBound(value) };
+  if (value !== undefined) throw unknownNameError(text);
   if (name === 'linearizable' || name === 'sequential') return { kind: name };
   const causal = causalLevels.find((level) => level === name);
   if (causal !== undefined) return { kind: 'causal', level: causal };
   const level = isolationLevels.find((each) => each === name);
   if (level !== undefined) return { kind: 'transactions', level };
-  throw unknownName(text);
+  throw unknownNameError(text);
 }
 
 /** Returns true if the consistency model depends on which process ran each operation. */
-export function asksWho(asked: Consistency): boolean {
-  if (asked.kind === 'transactions') {
-    return asked.level === 'causal' || asked.level.startsWith('strong-session');
+export function dependsOnProcesses(consistency: Consistency): boolean {
+  if (consistency.kind === 'transactions') {
+    return consistency.level === 'causal' || consistency.level.startsWith('strong-session');
   }
-  return asked.kind !== 'linearizable' && asked.kind !== 'staleness';
+  return consistency.kind !== 'linearizable' && consistency.kind !== 'staleness';
 }
 
 /** Returns true if the consistency model depends on the real-time order between processes. */
-export function asksWhen(asked: Consistency): boolean {
-  if (asked.kind !== 'transactions')
-    return asked.kind === 'linearizable' || asked.kind === 'staleness';
-  const { level } = asked;
+export function dependsOnRealTime(consistency: Consistency): boolean {
+  if (consistency.kind !== 'transactions')
+    return consistency.kind === 'linearizable' || consistency.kind === 'staleness';
+  const { level } = consistency;
   return (
     level.startsWith('strict') ||
     level.endsWith('linearizable') ||
@@ -97,11 +97,11 @@ export function asksWhen(asked: Consistency): boolean {
  * Returns true if `text` names an isolation level. Such a history is read as transactions,
  * regardless of the requested data model.
  */
-export function isOfTransactions(text: string): boolean {
+export function isIsolationLevel(text: string): boolean {
   return isolationLevels.some((level) => level === text);
 }
 
-function guaranteesOf(value: string | undefined): readonly SessionGuarantee[] {
+function parseGuarantees(value: string | undefined): readonly SessionGuarantee[] {
   if (value === undefined) return sessionGuarantees;
   return value.split(',').map((name) => {
     const found = sessionGuarantees.find((each) => each === name);
@@ -112,13 +112,13 @@ function guaranteesOf(value: string | undefined): readonly SessionGuarantee[] {
   });
 }
 
-function boundOf(value: string | undefined): number {
+function parseStalenessBound(value: string | undefined): number {
   const bound = Number(value);
   if (value !== undefined && /^\d+$/.test(value) && Number.isSafeInteger(bound)) return bound;
   throw new HistoryError('staleness needs a bound in the time unit of the history: staleness=500');
 }
 
-function unknownName(text: string): HistoryError {
+function unknownNameError(text: string): HistoryError {
   return new HistoryError(
     `unknown consistency model "${text}"; expected one of ${consistencyNames.join(', ')}`,
   );

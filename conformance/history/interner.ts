@@ -24,7 +24,7 @@ export class Interner {
 
   intern(value: unknown): number {
     if (value === null || value === undefined) return 0;
-    if (typeof value === 'object') return this.#object(value);
+    if (typeof value === 'object') return this.#internObject(value);
     const known = this.#primitives.get(value);
     if (known !== undefined) return known;
     const id = this.#add(value);
@@ -40,14 +40,14 @@ export class Interner {
     return this.#values.push(value) - 1;
   }
 
-  #object(value: object): number {
+  #internObject(value: object): number {
     const seen = this.#byIdentity.get(value);
     if (seen !== undefined) return seen;
     if (this.#depth >= depthMax) {
       throw new HistoryError(`a value is nested more than ${depthMax} levels deep`);
     }
     this.#depth += 1;
-    const text = this.#structure(value);
+    const text = this.#structuralKey(value);
     this.#depth -= 1;
     if (text === undefined) {
       const id = this.#add(value);
@@ -65,7 +65,7 @@ export class Interner {
    * Returns a key that is built from the IDs of the parts, and is the same for equal structures.
    * Returns undefined for an object that is compared by identity.
    */
-  #structure(value: object): string | undefined {
+  #structuralKey(value: object): string | undefined {
     if (Array.isArray(value)) return `[${value.map((part) => this.intern(part)).join()}]`;
     if (value instanceof Set) {
       return `{${[...value]
@@ -102,12 +102,12 @@ export function sameValue(a: unknown, b: unknown): boolean {
  */
 export function showValue(value: unknown): string {
   if (value === undefined) return 'null';
-  const text = typeof value === 'string' ? JSON.stringify(value) : plain(value);
+  const text = typeof value === 'string' ? JSON.stringify(value) : formatFull(value);
   if (text.length <= 80) return text;
   return `${text.slice(0, 30)}…${text.slice(-30)} (${text.length} characters)`;
 }
 
-function plain(value: unknown): string {
+function formatFull(value: unknown): string {
   if (typeof value === 'bigint') return String(value);
   if (value instanceof Set) return `{${[...value].map(showValue).join(', ')}}`;
   if (value instanceof Map) {
@@ -120,8 +120,8 @@ function plain(value: unknown): string {
       const name: unknown = (value as { name?: unknown }).name;
       return typeof name === 'string' ? name : String(value);
     }
-    const whole: unknown = (value as { '#bigint'?: unknown })['#bigint'];
-    if (typeof whole === 'string') return whole;
+    const digits: unknown = (value as { '#bigint'?: unknown })['#bigint'];
+    if (typeof digits === 'string') return digits;
     const parts = Object.entries(value).map(([k, v]) => `${k}: ${showValue(v)}`);
     return `{${parts.join(', ')}}`;
   }

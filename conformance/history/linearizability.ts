@@ -3,24 +3,24 @@
  * have an order that respects real time and that the model allows. An `unknown` verdict is never a
  * pass.
  */
-import { columnTurns } from './columns.ts';
+import { toColumnsYielding } from './columns.ts';
 import type { Columns } from './columns.ts';
-import type { Decision } from './search/decide.ts';
-import { decidedTurns, type Decided, type Outcome } from './search/decided.ts';
-import { eventualReads } from './weaker/eventualReads.ts';
-import { explain, unexplained } from './why/explain.ts';
+import type { Decision } from './search/decidePartition.ts';
+import { decideHistory, type HistoryDecision, type Outcome } from './search/decideHistory.ts';
+import { findInvalidEventualRead } from './weaker/eventualReads.ts';
+import { explain, briefViolation } from './why/explain.ts';
 import type { Explanation } from './why/explain.ts';
 import { showValue } from './interner.ts';
-import { distinguishing } from './models/lookedAt.ts';
+import { restartOnNewField } from './models/fieldTracking.ts';
 import type { Model } from './model.ts';
 import type { Operation } from './operation.ts';
 import { partitionIds } from './search/partitionIds.ts';
-import { orderFound } from './search/orderFound.ts';
-import { machineOf, unsplit } from './models/stepMachine.ts';
+import { findOrder } from './search/findOrder.ts';
+import { compileMachine, withoutPartitions } from './models/stepMachine.ts';
 import { allOn } from './search/switches.ts';
 import type { Switches } from './search/switches.ts';
-import { inOneGo, inTurns } from './turns.ts';
-import type { Turns } from './turns.ts';
+import { runSync, runYielding } from './coroutine.ts';
+import type { Coroutine } from './coroutine.ts';
 
 /** The result of a check. `unknown` means that it was inconclusive and is not a pass. */
 export type HistoryVerdict = 'ok' | 'violation' | 'unknown';
@@ -87,7 +87,7 @@ export function checkLinearizable(
   model: Model,
   options: CheckOptions = {},
 ): HistoryResult {
-  return inOneGo(checkingTurns(history, model, options));
+  return runSync(checkLinearizableYielding(history, model, options));
 }
 
 /**
@@ -99,57 +99,65 @@ export function checkLinearizableAsync(
   model: Model,
   options: CheckOptions & { readonly signal?: AbortSignal } = {},
 ): Promise<HistoryResult> {
-  return inTurns(checkingTurns(history, model, options), options.signal);
+  return runYielding(checkLinearizableYielding(history, model, options), options.signal);
 }
 
 /** Runs the check as a coroutine that yields every few milliseconds. */
-export function* checkingTurns(
+export function* checkLinearizableYielding(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions,
-): Turns<HistoryResult> {
-  const columns = 'table' in history ? history : yield* columnTurns(history);
-  return yield* distinguishing(() => checkedTurns(columns, model, options));
+): Coroutine<HistoryResult> {
+  const columns = 'table' in history ? history : yield* toColumnsYielding(history);
+  return yield* restartOnNewField(() => checkColumns(columns, model, options));
 }
 
-function* checkedTurns(
+function* checkColumns(
   history: Columns,
-  given: Model,
+  originalModel: Model,
   options: CheckOptions,
-): Turns<HistoryResult> {
+): Coroutine<HistoryResult> {
   const switches: Switches = { ...allOn, ...options.switches };
-  const model = switches.splitByKey ? given : unsplit(given);
+  const model = switches.splitByKey ? originalModel : withoutPartitions(originalModel);
   // Models cache data by the identity of the columns, so a shallow copy keeps that data private to
   // this check.
   const columns = { ...history };
-  const strange = columns.eventual.includes(1) ? eventualReads(columns, model.init) : undefined;
-  if (strange !== undefined) return { ...strange, operations: columns.count, steps: 0 };
+  const eventualReadViolation = columns.eventual.includes(1)
+    ? findInvalidEventualRead(columns, model.init)
+    : undefined;
+  if (eventualReadViolation !== undefined)
+    return { ...eventualReadViolation, operations: columns.count, steps: 0 };
   yield;
   const rowPartitions = switches.splitByKey ? partitionIds(columns, model) : undefined;
-  const decided = yield* decidedTurns(columns, model, { ...options, switches, rowPartitions, machineOf });
-  return yield* toldTurns(columns, model, decided, options);
+  const decision = yield* decideHistory(columns, model, {
+    ...options,
+    switches,
+    rowPartitions,
+    machineOf: compileMachine,
+  });
+  return yield* buildResult(columns, model, decision, options);
 }
 
 /** Turns a decision into a result, with an explanation unless the verdict is `ok`. */
-export function* toldTurns(
+export function* buildResult(
   columns: Columns,
   model: Model,
-  { parts, outcome, untilMs }: Decided,
+  { parts, outcome, untilMs }: HistoryDecision,
   options: CheckOptions,
-): Turns<HistoryResult> {
+): Coroutine<HistoryResult> {
   const counts = { operations: columns.count, steps: outcome.steps };
   if (outcome.verdict === 'ok') {
     if (options.order !== true) return { verdict: 'ok', ...counts };
-    const order = yield* orderFound(columns, model, parts, untilMs);
-    const told = order === undefined ? { notes: [noOrder] } : { order };
-    return { verdict: 'ok', ...counts, ...told };
+    const order = yield* findOrder(columns, model, parts, untilMs);
+    const orderFields = order === undefined ? { notes: [orderTimeoutNote] } : { order };
+    return { verdict: 'ok', ...counts, ...orderFields };
   }
-  if (outcome.verdict === 'unknown') return { ...undecided(columns, outcome), ...counts };
-  const failed = outcome.left[0] as Decision;
+  if (outcome.verdict === 'unknown') return { ...undecidedResult(columns, outcome), ...counts };
+  const failed = outcome.unresolved[0] as Decision;
   options.onViolation?.({
     verdict: 'violation',
     ...counts,
-    ...unexplained(columns, failed),
+    ...briefViolation(columns, failed),
   });
   return {
     verdict: 'violation',
@@ -158,28 +166,29 @@ export function* toldTurns(
   };
 }
 
-const noOrder =
+const orderTimeoutNote =
   'the history is valid, but the time limit was reached before an order was produced: raise the limit';
 
-function undecided(
+function undecidedResult(
   columns: Columns,
   outcome: Outcome,
 ): Omit<HistoryResult, 'operations' | 'steps'> {
-  const open = outcome.left.map(({ partition, search }) => ({
+  const undecidedKeys = outcome.unresolved.map(({ partition, search }) => ({
     key: columns.table.value(partition.key),
-    placed: search?.deepest ?? 0,
+    placed: search?.placedCount ?? 0,
     of: partition.rows.length,
   }));
-  const first = open[0] as Undecided;
-  const others = open.length === 1 ? '' : `, and ${open.length - 1} more keys`;
+  const first = undecidedKeys[0] as Undecided;
+  const moreKeysText =
+    undecidedKeys.length === 1 ? '' : `, and ${undecidedKeys.length - 1} more keys`;
   const spent = outcome.spent as 'steps' | 'time' | 'memory';
   return {
     verdict: 'unknown',
     key: first.key,
     spent,
-    undecided: open,
+    undecided: undecidedKeys,
     reason:
       `${spent} limit reached: key ${showValue(first.key)} is undecided, ` +
-      `${first.placed} of ${first.of} operations placed${others}`,
+      `${first.placed} of ${first.of} operations placed${moreKeysText}`,
   };
 }

@@ -4,17 +4,22 @@
  * caller.
  */
 import { checkHistory } from './checkHistory.ts';
-import { asksWhen, asksWho, consistencyNamed, isolationLevels } from './consistency.ts';
+import {
+  dependsOnRealTime,
+  dependsOnProcesses,
+  consistencyNamed,
+  isolationLevels,
+} from './consistency.ts';
 import type { Consistency } from './consistency.ts';
 import { readHistoryFile } from './file/historyFile.ts';
 import type { HistoryResult, HistoryVerdict } from './linearizability.ts';
 import type { Model } from './model.ts';
 import { FAIL } from './columns.ts';
-import type { Columns, Suggested } from './columns.ts';
+import type { Columns, FormatDefaults } from './columns.ts';
 import { HistoryFileError } from './file/lineReader.ts';
 import { printable } from './printable.ts';
 import { showValue } from './interner.ts';
-import { inTurns, nowMs } from './turns.ts';
+import { runYielding, nowMs } from './coroutine.ts';
 import { HistoryError, ModelLimit, OperationError } from './operation.ts';
 import type { Band } from './timeline/data.ts';
 import type { TimelineOptions } from './timeline/timelineHtml.tsx';
@@ -92,7 +97,7 @@ export async function linearizeFiles(
   for (const file of paths) {
     for (const each of await linearizeEach(file, options)) files.push(each);
   }
-  return together(files);
+  return combineFileResults(files);
 }
 
 /** Checks one file. Returns one result for each history that it contains. */
@@ -103,7 +108,8 @@ export async function linearizeEach(
   try {
     return [await linearizeFile(file, options)];
   } catch (cause) {
-    const { SeveralHistories: MultipleHistoriesError, numbered: formatHistoryPath } = await import('./file/severalHistories.ts');
+    const { MultipleHistoriesError, formatHistoryPath } =
+      await import('./file/multipleHistories.ts');
     // Standard input cannot be read again.
     if (!(cause instanceof MultipleHistoriesError) || file === '-') throw cause;
     const results: FileResult[] = [];
@@ -119,10 +125,17 @@ export async function linearizeEach(
 export async function linearizeFile(file: string, options: LinearizeOptions): Promise<FileResult> {
   const startMs = nowMs();
   const requested = consistencyNamed(options.consistency ?? 'linearizable');
-  const given = requested.kind === 'transactions' ? await transactions() : await chosen(options.model);
+  const explicitModel =
+    requested.kind === 'transactions'
+      ? await loadTransactionModel()
+      : await resolveModel(options.model);
   const { recover = false, name = file } = options;
-  const read = { recover, name, ...(given === undefined ? {} : { model: given }) };
-  const columns = await readHistoryFile(file, read);
+  const readOptions = {
+    recover,
+    name,
+    ...(explicitModel === undefined ? {} : { model: explicitModel }),
+  };
+  const columns = await readHistoryFile(file, readOptions);
   if (columns.count === 0) throw new HistoryError(`${name}: the history has no operations`);
   if (columns.status.subarray(0, columns.count).every((status) => status === FAIL)) {
     throw new HistoryError(`${name}: every operation failed, so there is nothing to check`);
@@ -130,14 +143,18 @@ export async function linearizeFile(file: string, options: LinearizeOptions): Pr
   const { modelFactory, init } = options;
   const input = { file, columns, requested, startMs };
   if (modelFactory === undefined) {
-    const model = await begunWith(given ?? (await fitting(columns, name, init)), init, columns);
+    const model = await applyInitialState(
+      explicitModel ?? (await loadInferredModel(columns, name, init)),
+      init,
+      columns,
+    );
     return checkFile(input, { model, notes: [] }, options);
   }
   let derived: DerivedModel;
   try {
     derived = await modelFactory.build(columns);
   } catch (cause) {
-    if (!(cause instanceof ModelLimit)) throw placed(cause, name, columns);
+    if (!(cause instanceof ModelLimit)) throw withErrorLocation(cause, name, columns);
     const seconds = (nowMs() - startMs) / 1000;
     return { ...inconclusive(columns, cause.message), file, model: modelFactory.name, seconds };
   }
@@ -162,15 +179,15 @@ async function checkFile(
   options: LinearizeOptions,
 ): Promise<FileResult> {
   const { name = file } = options;
-  if (model.name === 'register') refuseForgottenKeys(columns, name);
+  if (model.name === 'register') checkKeysConsistent(columns, name);
   const isTimeless = columns.suggested?.timeless === true;
-  const consistency = overTransactions(requested, model, isTimeless);
-  refuseUntold(columns.suggested ?? {}, consistency, name);
+  const consistency = toIsolationLevel(requested, model, isTimeless);
+  checkRequiredData(columns.suggested ?? {}, consistency, name);
   const { limitMs, maxMemoryBytes, signal, known } = options;
-  const sofar = (result: HistoryResult): void =>
+  const reportProvisional = (result: HistoryResult): void =>
     known?.({ ...result, file, model: model.name, seconds: (nowMs() - startMs) / 1000 });
-  const unfinished: HistoryResult = { ...inconclusive(columns, slow), spent: 'time' };
-  sofar(unfinished);
+  const unfinished: HistoryResult = { ...inconclusive(columns, slowModelReason), spent: 'time' };
+  reportProvisional(unfinished);
   let violation: HistoryResult | undefined;
   const settings = {
     ...(limitMs === undefined ? {} : { limitMs }),
@@ -179,48 +196,48 @@ async function checkFile(
     ...(options.order === true ? { order: true } : {}),
     onViolation: (found: HistoryResult): void => {
       violation = found;
-      sofar(found);
+      reportProvisional(found);
     },
   };
   let checkedColumns = columns;
-  const result = await whateverTexts(columns, model, (all) => {
-    checkedColumns = all;
-    return checkHistory(all, model, consistency, settings);
+  const result = await checkWithNormalization(columns, model, (currentColumns) => {
+    checkedColumns = currentColumns;
+    return checkHistory(currentColumns, model, consistency, settings);
   }).catch((cause: unknown) => {
     // Explaining a violation tries further steps, and a failure in those does not undo it.
     if (violation !== undefined && options.modelFactory && cause instanceof HistoryError) {
       return { ...violation, notes: [`no further explanation: ${cause.message}`] };
     }
     if (cause instanceof ModelLimit) return inconclusive(columns, cause.message);
-    throw placed(cause, name, columns);
+    throw withErrorLocation(cause, name, columns);
   });
-  const timed = result.verdict === 'ok' ? [] : originNote(columns);
+  const originNotes = result.verdict === 'ok' ? [] : originNote(columns);
   const notes = [
-    ...tornNote(columns),
-    ...unreadNote(columns),
+    ...truncationNote(columns),
+    ...ignoredFieldsNote(columns),
     ...modelNotes,
-    ...timed,
+    ...originNotes,
     ...(result.notes ?? []),
   ];
   const seconds = (nowMs() - startMs) / 1000;
-  const checked = {
+  const fileResult = {
     file,
     model: model.name,
     ...result,
     ...(notes.length === 0 ? {} : { notes }),
     seconds,
   };
-  if (options.timeline === undefined) return checked;
+  if (options.timeline === undefined) return fileResult;
   // Restarts the caller's watchdog. A provisional `ok` would hide later histories in the file.
-  sofar(result.verdict === 'violation' ? result : unfinished);
-  const timeline = await draw(checkedColumns, checked, { model, consistency }, options);
-  return { ...checked, timeline };
+  reportProvisional(result.verdict === 'violation' ? result : unfinished);
+  const timeline = await drawTimeline(checkedColumns, fileResult, { model, consistency }, options);
+  return { ...fileResult, timeline };
 }
 
 /** After a violation, the watchdog of a custom model allows two seconds at most. */
-const watchedDrawingMs = 1000;
+const watchdogDrawLimitMs = 1000;
 
-async function draw(
+async function drawTimeline(
   columns: Columns,
   result: FileResult,
   { model, consistency }: { readonly model: Model; readonly consistency: Consistency },
@@ -228,23 +245,23 @@ async function draw(
 ): Promise<string> {
   const { orderLimitMs, timelineData } = await import('./timeline/timelineData.ts');
   const { timelinePage } = await import('./timeline/timelineHtml.tsx');
-  const { describing: describerFor } = await import('./why/explain.ts');
-  const isWatched = known !== undefined && limitMs !== Infinity && result.verdict === 'violation';
+  const { describerFor } = await import('./why/explain.ts');
+  const hasWatchdog = known !== undefined && limitMs !== Infinity && result.verdict === 'violation';
   const work = timelineData(columns, result, {
-    bands: bandsFrom(columns, timeline?.bands ?? []),
+    bands: shiftBands(columns, timeline?.bands ?? []),
     describe: timeline?.describe ?? (model.describe && describerFor(model)),
     model: consistency.kind === 'linearizable' ? model : undefined,
-    limitMs: Math.min(limitMs / 2, isWatched ? watchedDrawingMs : orderLimitMs),
+    limitMs: Math.min(limitMs / 2, hasWatchdog ? watchdogDrawLimitMs : orderLimitMs),
   });
-  return timelinePage(await inTurns(work, signal), result, { ...timeline, title: name });
+  return timelinePage(await runYielding(work, signal), result, { ...timeline, title: name });
 }
 
 /** Throws if the consistency model needs processes or timestamps that the file does not have. */
-function refuseUntold(told: Suggested, requested: Consistency, name: string): void {
-  if (told.nameless === true && asksWho(requested)) {
+function checkRequiredData(defaults: FormatDefaults, requested: Consistency, name: string): void {
+  if (defaults.nameless === true && dependsOnProcesses(requested)) {
     throw new HistoryError(`${name}: no field contains the process: name it "process"`);
   }
-  if (told.timeless === true && asksWhen(requested)) {
+  if (defaults.timeless === true && dependsOnRealTime(requested)) {
     throw new HistoryError(
       `${name}: the history has no timestamps: choose a level that does not depend on real time`,
     );
@@ -255,16 +272,16 @@ function refuseUntold(told: Suggested, requested: Consistency, name: string): vo
  * Throws if only some lines have a key. A single register needs none, but with several registers
  * every line must name one.
  */
-function refuseForgottenKeys({ absent, count, key, names, table }: Columns, name: string): void {
+function checkKeysConsistent({ absent, count, key, names, table }: Columns, name: string): void {
   const missing = names.flatMap((op) => absent?.get(`${op} key`) ?? []);
   if (missing.length === 0) return;
   const isKeyed = key.subarray(0, count).some((id) => table.value(id) !== null);
   if (!isKeyed) return;
-  const what = 'field "key": expected on all lines or on none, and others have one';
+  const problem = 'field "key": expected on all lines or on none, and others have one';
   throw new HistoryFileError(
     name,
     missing.reduce((first, line) => Math.min(first, line)),
-    what,
+    problem,
   );
 }
 
@@ -272,7 +289,7 @@ function refuseForgottenKeys({ absent, count, key, names, table }: Columns, name
  * Runs the check, and repeats it on normalized values if it finds a violation. A violation is not
  * real if it only comes from reading numbers as strings, or a missing value as a placeholder.
  */
-async function whateverTexts(
+async function checkWithNormalization(
   columns: Columns,
   model: Model,
   check: (columns: Columns) => Promise<HistoryResult>,
@@ -280,41 +297,41 @@ async function whateverTexts(
   const result = await check(columns);
   if (result.verdict !== 'violation' || !['kv', 'register', 'queue', 'stack'].includes(model.name))
     return result;
-  const { withNothings: placeholdersToNull, withTexts: numbersToStrings } = await import('./models/normalizeReads.ts');
-  const found = placeholdersToNull(columns);
-  const texts = numbersToStrings(found ?? columns);
-  const all = texts ?? found;
-  if (all === undefined) return result;
-  const told = await check(all);
+  const { placeholdersToNull, numbersToStrings } = await import('./models/normalizeReads.ts');
+  const withNulls = placeholdersToNull(columns);
+  const withStrings = numbersToStrings(withNulls ?? columns);
+  const normalized = withStrings ?? withNulls;
+  if (normalized === undefined) return result;
+  const normalizedResult = await check(normalized);
   const notes = [
-    ...(found === undefined
+    ...(withNulls === undefined
       ? []
       : [
           'reads returned placeholders for a missing value that were never written: treated as null',
         ]),
-    ...(texts === undefined ? [] : [numbersRead]),
+    ...(withStrings === undefined ? [] : [numbersAsStringsNote]),
   ];
-  return { ...told, notes: [...(told.notes ?? []), ...notes] };
+  return { ...normalizedResult, notes: [...(normalizedResult.notes ?? []), ...notes] };
 }
 
-const numbersRead =
+const numbersAsStringsNote =
   'reads returned strings where numbers were written: numbers are compared as strings';
 
-const slow =
+const slowModelReason =
   'time limit reached inside a call to the model: raise --limit, or make its step function faster';
 
 /** Adds the file name to an error from the check, and the line number if it is known. */
-function placed(cause: unknown, name: string, { line }: Columns): unknown {
+function withErrorLocation(cause: unknown, name: string, { line }: Columns): unknown {
   if (!(cause instanceof HistoryError)) return cause;
   if (!(cause instanceof OperationError) || line === undefined) {
     return new HistoryError(`${name}: ${cause.message}`, { cause });
   }
-  const what = cause.told((earlier) => `in line ${line[earlier]}`);
-  return new HistoryFileError(name, line[cause.at] as number, what, cause);
+  const problem = cause.formatProblem((earlier) => `in line ${line[earlier]}`);
+  return new HistoryFileError(name, line[cause.at] as number, problem, cause);
 }
 
 /** Shifts the timeline's bands by the origin that was subtracted from the history's timestamps. */
-function bandsFrom({ origin }: Columns, bands: readonly Band[]): readonly Band[] {
+function shiftBands({ origin }: Columns, bands: readonly Band[]): readonly Band[] {
   if (origin === undefined) return bands;
   const start = Number(origin);
   return bands.map((band) => ({ ...band, from: band.from - start, to: band.to - start }));
@@ -324,33 +341,39 @@ function originNote({ origin }: Columns): string[] {
   return origin === undefined ? [] : [`times are relative to the first timestamp, ${origin}`];
 }
 
-function unreadNote({ unread = [] }: Columns): string[] {
+function ignoredFieldsNote({ unread = [] }: Columns): string[] {
   if (unread.length === 0) return [];
   const names = unread.slice(0, 12).map(showValue).join(', ');
   return [`fields that were not read: ${names}${unread.length > 12 ? ', …' : ''}`];
 }
 
-function tornNote({ torn }: Columns): string[] {
+function truncationNote({ torn }: Columns): string[] {
   if (torn === undefined) return [];
   return [`line ${torn} is truncated and was skipped; pending operations have an unknown outcome`];
 }
 
-async function fitting(columns: Columns, name: string, init: unknown): Promise<Model> {
-  const { fittingModel: inferModel } = await import('./models/fittingModel.ts');
+async function loadInferredModel(columns: Columns, name: string, init: unknown): Promise<Model> {
+  const { inferModel } = await import('./models/inferModel.ts');
   return inferModel(columns, name, init !== undefined);
 }
 
-async function begunWith(model: Model, init: unknown, columns: Columns): Promise<Model> {
+async function applyInitialState(model: Model, init: unknown, columns: Columns): Promise<Model> {
   if (init === undefined && model.name !== 'bank') return model;
-  const { asOpened: withUnknownBalances, withInit } = await import('./models/withInit.ts');
-  return init === undefined ? withUnknownBalances(model, columns.names) : withInit(model, init, columns);
+  const { withUnknownBalances, withInit } = await import('./models/withInit.ts');
+  return init === undefined
+    ? withUnknownBalances(model, columns.names)
+    : withInit(model, init, columns);
 }
 
 /**
  * Maps linearizable, sequential and causal consistency to the equivalent isolation level if the
  * history consists of transactions.
  */
-function overTransactions(requested: Consistency, { name }: Model, isTimeless: boolean): Consistency {
+function toIsolationLevel(
+  requested: Consistency,
+  { name }: Model,
+  isTimeless: boolean,
+): Consistency {
   if (name !== 'transactions' || requested.kind === 'transactions') return requested;
   if (requested.kind === 'linearizable' && !isTimeless) {
     return { kind: 'transactions', level: 'strict-serializable' };
@@ -366,16 +389,16 @@ function overTransactions(requested: Consistency, { name }: Model, isTimeless: b
   );
 }
 
-async function transactions(): Promise<Model> {
+async function loadTransactionModel(): Promise<Model> {
   const { transactionModel } = await import('./models/transactionModel.ts');
   return transactionModel;
 }
 
 /** Combines the results of several files, reporting the worst verdict and its reason. */
-export function together(files: readonly FileResult[]): LinearizeResult {
-  const worst = (wanted: HistoryVerdict): FileResult | undefined =>
+export function combineFileResults(files: readonly FileResult[]): LinearizeResult {
+  const firstWithVerdict = (wanted: HistoryVerdict): FileResult | undefined =>
     files.find(({ verdict }) => verdict === wanted);
-  const first = worst('violation') ?? worst('unknown');
+  const first = firstWithVerdict('violation') ?? firstWithVerdict('unknown');
   const { reason, operationsInvolved } = first ?? {};
   return {
     verdict: first?.verdict ?? 'ok',
@@ -387,7 +410,7 @@ export function together(files: readonly FileResult[]): LinearizeResult {
   };
 }
 
-async function chosen(model: string | Model | undefined): Promise<Model | undefined> {
+async function resolveModel(model: string | Model | undefined): Promise<Model | undefined> {
   if (typeof model !== 'string') return model;
   const { modelNamed, modelNames } = await import('./models/models.ts');
   const found = modelNamed(model);
@@ -396,7 +419,7 @@ async function chosen(model: string | Model | undefined): Promise<Model | undefi
 }
 
 /** Formats the verdict on one file, with its reason and notes. */
-export function headText({
+export function formatFileSummary({
   file,
   verdict,
   operations,

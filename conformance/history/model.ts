@@ -6,7 +6,7 @@
  */
 import type { Columns } from './columns.ts';
 import type { Operation } from './operation.ts';
-import type { Turns } from './turns.ts';
+import type { Coroutine } from './coroutine.ts';
 
 /** The fields that a model inspects to validate an operation. */
 export type Shape = Pick<Operation, 'op' | 'value' | 'result' | 'status'>;
@@ -51,7 +51,7 @@ export interface Model<S = unknown> {
   /** Explains, for reports, why `step` rejects the operation in this state. */
   whyNot?(state: S, operation: Operation): string;
   /** Builds a custom {@link Machine} for the search to use instead of `step`. */
-  compile?(columns: Columns, partition: Partition): Turns<Machine>;
+  compile?(columns: Columns, partition: Partition): Coroutine<Machine>;
   /** For the built-in models of registers, whose values are searched as integers. */
   readonly registers?: Registers;
   /** For built-in models: the transition function on interned values. */
@@ -84,7 +84,7 @@ export interface ValueSteps {
 }
 
 /** Options for compiling a machine for a fragment of a history. */
-export interface Start {
+export interface MachineOptions {
   /** The state before the first operation. Default: the model's initial state. */
   readonly init?: unknown;
   /**

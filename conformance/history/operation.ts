@@ -74,27 +74,27 @@ export class ModelLimit extends HistoryError {}
  */
 export class OperationError extends HistoryError {
   readonly at: number;
-  readonly #what: string;
+  readonly #problem: string;
   readonly #earlier: number | undefined;
-  readonly #next: string;
+  readonly #advice: string;
 
   /**
    * `earlier` is the index of the operation that this one contradicts, and `next` describes what is
    * expected instead.
    */
-  constructor(at: number, what: string, more: { earlier?: number; next?: string } = {}) {
+  constructor(at: number, problem: string, details: { earlier?: number; next?: string } = {}) {
     super('');
     this.at = at;
-    this.#what = what;
-    this.#earlier = more.earlier;
-    this.#next = more.next === undefined ? '' : `; ${more.next}`;
-    this.message = `operation ${at}: ${this.told((earlier) => `by operation ${earlier}`)}`;
+    this.#problem = problem;
+    this.#earlier = details.earlier;
+    this.#advice = details.next === undefined ? '' : `; ${details.next}`;
+    this.message = `operation ${at}: ${this.formatProblem((earlier) => `by operation ${earlier}`)}`;
   }
 
   /** Formats the problem. The callback formats the reference to the earlier operation. */
-  told(name: (earlier: number) => string): string {
-    const earlier = this.#earlier === undefined ? '' : ` (first ${name(this.#earlier)})`;
-    return `${this.#what}${earlier}${this.#next}`;
+  formatProblem(formatEarlier: (earlier: number) => string): string {
+    const earlier = this.#earlier === undefined ? '' : ` (first ${formatEarlier(this.#earlier)})`;
+    return `${this.#problem}${earlier}${this.#advice}`;
   }
 }
 
@@ -104,10 +104,10 @@ export class OperationError extends HistoryError {
  */
 export function historyOf(events: readonly HistoryEvent[]): Operation[] {
   const operations: Operation[] = [];
-  const open = new Map<ProcessName, number>();
+  const pending = new Map<ProcessName, number>();
   for (let at = 0; at < events.length; at += 1) {
     const event = events[at] as HistoryEvent;
-    const slot = open.get(event.process);
+    const slot = pending.get(event.process);
     if (event.type === 'invoke') {
       if (slot !== undefined) {
         throw new HistoryError(
@@ -115,22 +115,22 @@ export function historyOf(events: readonly HistoryEvent[]): Operation[] {
             `${(operations[slot] as Operation).op} is still pending`,
         );
       }
-      open.set(event.process, operations.length);
-      operations.push(opened(event, at));
+      pending.set(event.process, operations.length);
+      operations.push(pendingOperation(event, at));
     } else {
       if (slot === undefined) {
         throw new HistoryError(
           `event ${at}: process ${event.process} returns, but has no pending operation`,
         );
       }
-      open.delete(event.process);
-      operations[slot] = closed(operations[slot] as Operation, event, at);
+      pending.delete(event.process);
+      operations[slot] = completeOperation(operations[slot] as Operation, event, at);
     }
   }
   return operations;
 }
 
-function opened(event: InvokeEvent, at: number): Operation {
+function pendingOperation(event: InvokeEvent, at: number): Operation {
   return {
     process: event.process,
     op: event.op,
@@ -144,7 +144,7 @@ function opened(event: InvokeEvent, at: number): Operation {
   };
 }
 
-function closed(operation: Operation, event: ReturnEvent, at: number): Operation {
+function completeOperation(operation: Operation, event: ReturnEvent, at: number): Operation {
   if (event.status === 'info') return operation;
   return { ...operation, result: event.result ?? null, return: at, status: event.status };
 }

@@ -9,7 +9,9 @@ import { UsageError } from '../sources/usageError.ts';
 export function readBands(path: string): Band[] {
   return readText(path)
     .split('\n')
-    .flatMap((line, at): Band[] => (line.trim() === '' ? [] : [bandOf(line, `${path}:${at + 1}`)]));
+    .flatMap((line, index): Band[] =>
+      line.trim() === '' ? [] : [parseBand(line, `${path}:${index + 1}`)],
+    );
 }
 
 function readText(path: string): string {
@@ -26,7 +28,7 @@ function readText(path: string): string {
   }
 }
 
-function bandOf(line: string, where: string): Band {
+function parseBand(line: string, location: string): Band {
   let parsed: unknown;
   try {
     parsed = JSON.parse(line);
@@ -39,7 +41,7 @@ function bandOf(line: string, where: string): Band {
   }
   throw new UsageError(
     'no-faults',
-    `${where}: expected a fault`,
+    `${location}: expected a fault`,
     'Write {"from": 120, "to": 180, "label": "partition"}, one per line.',
   );
 }

@@ -11,10 +11,10 @@ import type { Model } from '../history/model.ts';
 import { HistoryError } from '../history/operation.ts';
 import type { Band } from '../history/timeline/data.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { isOfTransactions } from '../history/consistency.ts';
+import { isIsolationLevel } from '../history/consistency.ts';
 import type { SpecFlags } from './specFlags.ts';
 
-interface FilesToCheck {
+interface CheckFilesOptions {
   readonly specFlags: SpecFlags;
   readonly files: readonly string[];
   readonly model?: string;
@@ -22,7 +22,7 @@ interface FilesToCheck {
   readonly init?: string;
   readonly consistency: Consistency;
   /** The name that the user gave for the consistency model. */
-  readonly named: string;
+  readonly consistencyName: string;
   readonly limitMs?: number;
   readonly recover: boolean;
   /** Whether results include the order that was found. */
@@ -61,49 +61,50 @@ const runsUserCode = ({ model = '', specFlags }: Pick<FileJob, 'model' | 'specFl
   isModelFile(model) || specFlags?.spec !== undefined;
 
 /** Below this total size, starting threads costs more than it saves. */
-const threadsFromBytes = 4 * 1024 * 1024;
+const parallelBytesMin = 4 * 1024 * 1024;
 
 /**
  * On Node 20, a worker can only load built code. Without a build, files are checked in this thread.
  */
 async function workerPath(): Promise<string | undefined> {
-  const { builtWorker } = await import('../model/workerPool.ts');
-  return builtWorker('./worker.js', import.meta.url);
+  const { findBuiltWorker } = await import('../model/workerPool.ts');
+  return findBuiltWorker('./worker.js', import.meta.url);
 }
 
-export async function checkFiles(o: FilesToCheck): Promise<FileResult[]> {
-  const jobs = o.files.map((file) => jobOf(o, file));
-  const threads = jobs.length === 1 ? 1 : Math.min(o.workers ?? (await cores()), jobs.length);
-  const own = runsUserCode(o);
-  const several = threads > 1 && (o.workers !== undefined || large(o));
+export async function checkFiles(options: CheckFilesOptions): Promise<FileResult[]> {
+  const jobs = options.files.map((file) => jobOf(options, file));
+  const threads =
+    jobs.length === 1 ? 1 : Math.min(options.workers ?? (await coreCount()), jobs.length);
+  const hasUserCode = runsUserCode(options);
+  const isParallel = threads > 1 && (options.workers !== undefined || isLargeInput(options));
   // A worker thread has no standard input.
-  const path = own || several ? await workerPath() : undefined;
-  if (path !== undefined && !o.files.includes('-')) {
+  const path = hasUserCode || isParallel ? await workerPath() : undefined;
+  if (path !== undefined && !options.files.includes('-')) {
     // A user's model gets a thread even for one file, so that the limit can stop it within a step.
     const { inThreads } = await import('./inThreads.ts');
-    const all = { count: threads, path, signal: o.signal };
-    return inThreads(jobs, all).catch((cause: unknown) => {
-      throw modelFault(cause, o);
+    const threadOptions = { count: threads, path, signal: options.signal };
+    return inThreads(jobs, threadOptions).catch((cause: unknown) => {
+      throw attributeToModel(cause, options);
     });
   }
   const results: FileResult[] = [];
-  for (const job of jobs) results.push(...(await checkJob(job, o.signal)));
+  for (const job of jobs) results.push(...(await checkJob(job, options.signal)));
   return results;
 }
 
-async function cores(): Promise<number> {
+async function coreCount(): Promise<number> {
   const { availableParallelism } = await import('node:os');
   return availableParallelism();
 }
 
 /** If a thread runs a user's model, its errors are attributed to that model. */
-function modelFault(cause: unknown, { model, signal }: FilesToCheck): unknown {
-  const told = cause instanceof UsageError || cause instanceof HistoryError;
-  if (signal.aborted || told || model === undefined || !isModelFile(model)) return cause;
-  const what = cause instanceof Error ? cause.message : String(cause);
+function attributeToModel(cause: unknown, { model, signal }: CheckFilesOptions): unknown {
+  const isUserError = cause instanceof UsageError || cause instanceof HistoryError;
+  if (signal.aborted || isUserError || model === undefined || !isModelFile(model)) return cause;
+  const message = cause instanceof Error ? cause.message : String(cause);
   return new UsageError(
     'model-fails',
-    `${model} terminated its worker thread: ${what}`,
+    `${model} terminated its worker thread: ${message}`,
     'Correct the model.',
     cause,
   );
@@ -113,28 +114,28 @@ function modelFault(cause: unknown, { model, signal }: FilesToCheck): unknown {
 export async function checkJob(
   job: FileJob,
   signal: AbortSignal,
-  known?: (result: FileResult) => void,
+  onPartialResult?: (result: FileResult) => void,
 ): Promise<FileResult[]> {
   const { file, model, init, consistency, recover, limitMs, timeline, cwd } = job;
-  const isNamed = model !== undefined && !isOfTransactions(consistency);
-  const named = isNamed ? { model: await namedModel(model, cwd) } : {};
+  const usesModel = model !== undefined && !isIsolationLevel(consistency);
+  const modelOption = usesModel ? { model: await loadNamedModel(model, cwd) } : {};
   const results = await linearizeEach(file === '-' ? file : resolve(cwd, file), {
     consistency,
     recover,
     signal,
     name: file === '-' ? 'standard input' : file,
-    ...named,
+    ...modelOption,
     ...(await specOption(job, signal)),
-    ...(init === undefined ? {} : { init: initOf(init) }),
+    ...(init === undefined ? {} : { init: parseInit(init) }),
     ...(job.order === true ? { order: true } : {}),
-    ...(known === undefined || !runsUserCode(job)
+    ...(onPartialResult === undefined || !runsUserCode(job)
       ? {}
-      : { known: (sofar) => known({ ...sofar, file }) }),
+      : { known: (partial) => onPartialResult({ ...partial, file }) }),
     ...(limitMs === undefined ? {} : { limitMs }),
     ...(timeline === undefined ? {} : { timeline }),
   });
-  return results.map((result, at) => {
-    return { ...result, file: results.length === 1 ? file : `${file}#${at + 1}` };
+  return results.map((result, index) => {
+    return { ...result, file: results.length === 1 ? file : `${file}#${index + 1}` };
   });
 }
 
@@ -151,12 +152,12 @@ async function specOption(
   };
 }
 
-async function namedModel(name: string, cwd: string): Promise<Model> {
+async function loadNamedModel(name: string, cwd: string): Promise<Model> {
   const { modelFor } = await import('./userModel.ts');
   return modelFor(name, cwd);
 }
 
-function initOf(text: string): unknown {
+function parseInit(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (cause) {
@@ -165,26 +166,28 @@ function initOf(text: string): unknown {
   }
 }
 
-function jobOf(o: FilesToCheck, file: string): FileJob {
-  const { model, init, named, recover, limitMs, timeline, cwd } = o;
+function jobOf(options: CheckFilesOptions, file: string): FileJob {
+  const { model, init, consistencyName, recover, limitMs, timeline, cwd } = options;
   return {
     file,
-    specFlags: o.specFlags,
-    consistency: named,
+    specFlags: options.specFlags,
+    consistency: consistencyName,
     recover,
     cwd,
     ...(model === undefined ? {} : { model }),
     ...(init === undefined ? {} : { init }),
-    ...(o.order === true ? { order: true } : {}),
+    ...(options.order === true ? { order: true } : {}),
     ...(limitMs === undefined ? {} : { limitMs }),
-    ...(timeline === undefined ? {} : { timeline: { ...timeline, command: o.repeat([file]) } }),
+    ...(timeline === undefined
+      ? {}
+      : { timeline: { ...timeline, command: options.repeat([file]) } }),
   };
 }
 
-function large({ files, cwd }: FilesToCheck): boolean {
+function isLargeInput({ files, cwd }: CheckFilesOptions): boolean {
   let bytes = 0;
   for (const file of files) {
     bytes += statSync(resolve(cwd, file), { throwIfNoEntry: false })?.size ?? 0;
   }
-  return bytes >= threadsFromBytes;
+  return bytes >= parallelBytesMin;
 }

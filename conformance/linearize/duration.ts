@@ -4,9 +4,9 @@ import { UsageError } from '../sources/usageError.ts';
 const units = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 } as const;
 
 export function durationMs(text: string): number {
-  const found = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text);
-  const unit = (found?.[2] ?? 's') as keyof typeof units;
-  const value = Number(found?.[1]) * units[unit];
+  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h)?$/.exec(text);
+  const unit = (match?.[2] ?? 's') as keyof typeof units;
+  const value = Number(match?.[1]) * units[unit];
   if (Number.isFinite(value) && value > 0) return value;
   throw new UsageError(
     'no-duration',

@@ -14,9 +14,9 @@ import type { FileJob } from './checkFiles.ts';
  * A worker's result. An invalid history yields the error message `bad`, and is not a worker
  * failure.
  */
-export type JobAnswer = { readonly results: FileResult[] } | { readonly bad: string };
+export type FileJobResult = { readonly results: FileResult[] } | { readonly bad: string };
 
-interface Threads {
+interface ThreadOptions {
   readonly count: number;
   /** The path of the worker's module. */
   readonly path: string;
@@ -26,24 +26,25 @@ interface Threads {
 /**
  * The worker reports partial results before it decides a file and before it explains a violation.
  */
-type FilePool = WorkerPool<FileJob, JobAnswer, FileResult>;
+type FilePool = WorkerPool<FileJob, FileJobResult, FileResult>;
 
 export async function inThreads(
   jobs: readonly FileJob[],
-  { count, path, signal }: Threads,
+  { count, path, signal }: ThreadOptions,
 ): Promise<FileResult[]> {
   signal.throwIfAborted();
   const pool: FilePool = new WorkerPool({ path, threads: count });
-  const listening = new AbortController();
+  const listenerCleanup = new AbortController();
   const aborted = new Promise<never>((_resolve, reject) => {
-    signal.addEventListener('abort', () => reject(signal.reason as Error), listening);
+    signal.addEventListener('abort', () => reject(signal.reason as Error), listenerCleanup);
   });
   try {
-    return await Promise.race([Promise.all(jobs.map((job) => resultsOf(pool, job))), aborted]).then(
-      (all) => all.flat(),
-    );
+    return await Promise.race([
+      Promise.all(jobs.map((job) => runFileJob(pool, job))),
+      aborted,
+    ]).then((all) => all.flat());
   } finally {
-    listening.abort();
+    listenerCleanup.abort();
     await pool.close();
   }
 }
@@ -52,29 +53,31 @@ export async function inThreads(
  * A thread is terminated after this multiple of the time limit, so that it has a grace period in
  * which to stop its own search. The grace period must stay below a tenth of the limit.
  */
-const lateShare = 1.06;
+const graceFactor = 1.06;
 
 /** Explaining a violation does not count towards the time limit, and has this separate limit. */
 const explainMs = 2000;
 
-async function resultsOf(pool: FilePool, job: FileJob): Promise<FileResult[]> {
+async function runFileJob(pool: FilePool, job: FileJob): Promise<FileResult[]> {
   const { limitMs = Infinity } = job;
-  const late = new AbortController();
+  const timeout = new AbortController();
   let timer: NodeJS.Timeout | undefined;
-  let found: FileResult | undefined;
-  const onTold = (known: FileResult): void => {
-    const ms = lateShare * (known.verdict === 'unknown' ? limitMs : Math.min(limitMs, explainMs));
+  let partialResult: FileResult | undefined;
+  const onMessage = (partial: FileResult): void => {
+    const ms =
+      graceFactor * (partial.verdict === 'unknown' ? limitMs : Math.min(limitMs, explainMs));
     // A violation in one history decides the file, even if a later one hangs.
-    if (found?.verdict !== 'violation') found = { ...known, seconds: known.seconds + ms / 1000 };
+    if (partialResult?.verdict !== 'violation')
+      partialResult = { ...partial, seconds: partial.seconds + ms / 1000 };
     clearTimeout(timer);
-    if (limitMs !== Infinity) timer = setTimeout(() => late.abort(), ms);
+    if (limitMs !== Infinity) timer = setTimeout(() => timeout.abort(), ms);
   };
   try {
-    const answer = await pool.run(job, { onTold, stop: late.signal });
-    if ('bad' in answer) throw new HistoryError(answer.bad);
-    return answer.results;
+    const result = await pool.run(job, { onMessage, stop: timeout.signal });
+    if ('bad' in result) throw new HistoryError(result.bad);
+    return result.results;
   } catch (error) {
-    if (late.signal.aborted && found !== undefined) return [found];
+    if (timeout.signal.aborted && partialResult !== undefined) return [partialResult];
     throw error;
   } finally {
     clearTimeout(timer);

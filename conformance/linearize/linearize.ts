@@ -5,8 +5,13 @@
  * that cannot be read completely gets no verdict.
  */
 import { resolve } from 'node:path';
-import { consistencyNamed, isOfTransactions } from '../history/consistency.ts';
-import { exitCodeOf, headText, together, type FileResult } from '../history/linearizeFiles.ts';
+import { consistencyNamed, isIsolationLevel } from '../history/consistency.ts';
+import {
+  exitCodeOf,
+  formatFileSummary,
+  combineFileResults,
+  type FileResult,
+} from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
 import type { Outcome, ReportCase } from '../report/outcome.ts';
 import { shellWord } from '../sources/shellWord.ts';
@@ -45,9 +50,9 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
     );
   }
   const specFlags = specFlagsOf(request);
-  const repeat = (named: readonly string[]): string =>
+  const repeat = (paths: readonly string[]): string =>
     repeatCommand({
-      files: named,
+      files: paths,
       specFlags,
       consistency,
       recover,
@@ -55,42 +60,42 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
       ...(model && { model }),
       ...(init && { init }),
     });
-  const timed = limit === undefined ? {} : { limitMs: await limitOf(limit) };
-  const asked = asUsage(() => consistencyNamed(consistency));
-  const isDrawn = request.html !== undefined || request.drawn === true;
-  const drawn = isDrawn ? { timeline: { bands: await bands(request) } } : {};
-  const results = await failing(() =>
+  const limitOption = limit === undefined ? {} : { limitMs: await parseLimit(limit) };
+  const consistencyModel = withUsageErrors(() => consistencyNamed(consistency));
+  const needsTimeline = request.html !== undefined || request.drawn === true;
+  const timelineOption = needsTimeline ? { timeline: { bands: await loadBands(request) } } : {};
+  const results = await withUsageErrorsAsync(() =>
     checkFiles({
       ...request,
-      ...timed,
-      ...drawn,
+      ...limitOption,
+      ...timelineOption,
       specFlags,
-      consistency: asked,
-      named: consistency,
+      consistency: consistencyModel,
+      consistencyName: consistency,
       repeat,
     }),
   );
-  const all = together(results);
-  if (request.html !== undefined) await write(resolve(request.cwd, request.html), results);
+  const all = combineFileResults(results);
+  if (request.html !== undefined) await writeTimeline(resolve(request.cwd, request.html), results);
   const exitCode = exitCodeOf(all.verdict);
-  const held = model ?? [...new Set(results.map((each) => each.model))].join(', ');
-  const common = { schema: 'bisim.linearize.1', exitCode, model: held, consistency } as const;
+  const modelName = model ?? [...new Set(results.map((each) => each.model))].join(', ');
+  const common = { schema: 'bisim.linearize.1', exitCode, model: modelName, consistency } as const;
   const { files: each, ...summary } = all;
-  const shown = each.map(({ timeline: _timeline, ...rest }) => rest);
-  const again = repeat(files);
-  const textOf = exitCode === 0 ? headText : await wholeText();
-  const report = { ...common, ...summary, files: shown, repeat: again };
+  const fileReports = each.map(({ timeline: _timeline, ...rest }) => rest);
+  const repeatAll = repeat(files);
+  const textOf = exitCode === 0 ? formatFileSummary : await loadFullFormatter();
+  const report = { ...common, ...summary, files: fileReports, repeat: repeatAll };
   return {
     exitCode,
     report,
-    text: results.map(textOf).join('') + (exitCode === 0 ? '' : `To repeat: ${again}\n`),
-    cases: results.map((result) => caseOf(result, textOf(result), repeat([result.file]))),
+    text: results.map(textOf).join('') + (exitCode === 0 ? '' : `To repeat: ${repeatAll}\n`),
+    cases: results.map((result) => toReportCase(result, textOf(result), repeat([result.file]))),
     page: {
       title: 'bisim linearize',
       verdict: all.verdict,
       facts: [
         ['consistency', consistency],
-        ['model', held],
+        ['model', modelName],
         ['operations', String(all.operations)],
       ],
       histories: results.map(({ file, verdict, reason, timeline = '' }) => {
@@ -100,61 +105,61 @@ export async function linearize(request: LinearizeRequest): Promise<Outcome> {
   };
 }
 
-async function bands({ faults, cwd }: LinearizeRequest) {
+async function loadBands({ faults, cwd }: LinearizeRequest) {
   if (faults === undefined) return [];
   const { readBands } = await import('./bands.ts');
   return readBands(resolve(cwd, faults));
 }
 
-function asUsage<T>(work: () => T): T {
+function withUsageErrors<T>(work: () => T): T {
   try {
     return work();
   } catch (cause) {
-    throw usage(cause);
+    throw toUsageError(cause);
   }
 }
 
-async function failing<T>(work: () => Promise<T>): Promise<T> {
+async function withUsageErrorsAsync<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (cause) {
-    throw usage(cause);
+    throw toUsageError(cause);
   }
 }
 
 /** An unreadable history is a usage error. */
-function usage(cause: unknown): unknown {
+function toUsageError(cause: unknown): unknown {
   if (!(cause instanceof HistoryError)) return cause;
   const next = 'Correct the file or the command; no verdict was reached.';
   return new UsageError('bad-history', cause.message, next, cause);
 }
 
-async function write(path: string, results: readonly FileResult[]): Promise<void> {
+async function writeTimeline(path: string, results: readonly FileResult[]): Promise<void> {
   const { writeReport } = await import('../report/reportFile.ts');
-  const shown = results.find(({ verdict }) => verdict !== 'ok') ?? results[0];
-  writeReport(path, shown?.timeline ?? '');
+  const selected = results.find(({ verdict }) => verdict !== 'ok') ?? results[0];
+  writeReport(path, selected?.timeline ?? '');
 }
 
-async function limitOf(text: string): Promise<number> {
+async function parseLimit(text: string): Promise<number> {
   const { durationMs } = await import('./duration.ts');
   return durationMs(text);
 }
 
 /** Loaded only for a violation, so that a passing check starts faster. */
-async function wholeText(): Promise<(result: FileResult) => string> {
+async function loadFullFormatter(): Promise<(result: FileResult) => string> {
   const { linearizeText } = await import('../history/why/linearizeText.ts');
   return linearizeText;
 }
 
-function caseOf(result: FileResult, text: string, repeat: string): ReportCase {
+function toReportCase(result: FileResult, text: string, repeat: string): ReportCase {
   const { file, verdict, seconds, reason } = result;
-  const passed = verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error';
+  const caseVerdict = verdict === 'ok' ? 'passed' : verdict === 'violation' ? 'failed' : 'error';
   const details = `${text}To repeat: ${repeat}\n`;
-  const told = reason === undefined ? {} : { message: reason, details, file };
-  return { group: 'linearize', name: file, verdict: passed, seconds, ...told };
+  const failureFields = reason === undefined ? {} : { message: reason, details, file };
+  return { group: 'linearize', name: file, verdict: caseVerdict, seconds, ...failureFields };
 }
 
-interface Repeated {
+interface RepeatOptions {
   readonly files: readonly string[];
   readonly model?: string;
   readonly specFlags?: SpecFlags;
@@ -165,15 +170,16 @@ interface Repeated {
 }
 
 /** The shell command that repeats a check. */
-function repeatCommand(o: Repeated): string {
-  const parts = ['bisim', 'linearize', ...o.files.map(shellWord)];
-  if (o.model !== undefined && !isOfTransactions(o.consistency)) {
-    parts.push('--model', shellWord(o.model));
+function repeatCommand(options: RepeatOptions): string {
+  const parts = ['bisim', 'linearize', ...options.files.map(shellWord)];
+  if (options.model !== undefined && !isIsolationLevel(options.consistency)) {
+    parts.push('--model', shellWord(options.model));
   }
-  parts.push(...specArguments(o.specFlags ?? {}).map(shellWord));
-  if (o.init !== undefined) parts.push('--init', shellWord(o.init));
-  if (o.consistency !== 'linearizable') parts.push('--consistency', shellWord(o.consistency));
-  if (o.limit !== undefined) parts.push('--limit', shellWord(o.limit));
-  if (o.recover) parts.push('--recover');
+  parts.push(...specArguments(options.specFlags ?? {}).map(shellWord));
+  if (options.init !== undefined) parts.push('--init', shellWord(options.init));
+  if (options.consistency !== 'linearizable')
+    parts.push('--consistency', shellWord(options.consistency));
+  if (options.limit !== undefined) parts.push('--limit', shellWord(options.limit));
+  if (options.recover) parts.push('--recover');
   return parts.join(' ');
 }

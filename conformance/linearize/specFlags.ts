@@ -33,14 +33,14 @@ interface Request extends SpecFlags {
 
 /** Extracts the flags above, and rejects combinations in which a flag would have no effect. */
 export function specFlagsOf(request: Request): SpecFlags {
-  const given = Object.entries(request).filter(
+  const providedFlags = Object.entries(request).filter(
     ([name, value]) => specFlagNames.includes(name) && value !== undefined,
   );
   if (request.spec === undefined) {
-    if (given[0] === undefined) return {};
+    if (providedFlags[0] === undefined) return {};
     throw new UsageError(
       'no-spec',
-      `${flagName(given[0][0])} requires --spec`,
+      `${flagName(providedFlags[0][0])} requires --spec`,
       'Add --spec SPEC.tla.',
     );
   }
@@ -58,7 +58,7 @@ export function specFlagsOf(request: Request): SpecFlags {
       'Use linearizable or sequential.',
     );
   }
-  return Object.fromEntries(given);
+  return Object.fromEntries(providedFlags);
 }
 
 const flagName = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`;

@@ -12,8 +12,8 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   // Load the most common model directly, without importing the others.
   if (name === 'kv') return (await import('../history/models/kv.ts')).kv;
   const { modelNamed, modelNames } = await import('../history/models/models.ts');
-  const built = modelNamed(name);
-  if (built !== undefined) return built;
+  const builtIn = modelNamed(name);
+  if (builtIn !== undefined) return builtIn;
   if (!isModelFile(name)) {
     throw new UsageError(
       'no-model',
@@ -30,22 +30,23 @@ export async function modelFor(name: string, cwd: string): Promise<Model> {
   const { loadModule } = await import('../sources/loadModule.ts');
   const exported = await loadModule(path);
   const model = exported['model'] ?? exported['default'];
-  const wrong = model === undefined ? 'exports no model' : faultOf(model);
-  if (wrong === undefined) return model as Model;
+  const problem = model === undefined ? 'exports no model' : validateModel(model);
+  if (problem === undefined) return model as Model;
   throw new UsageError(
     'no-model',
-    `${path} ${wrong}`,
+    `${path} ${problem}`,
     'Export one: export const model = { name, operations: [...], init, step(state, operation) }.',
   );
 }
 
 /** Returns the reason why an export is not a valid model, or undefined if it is one. */
-function faultOf(value: unknown): string | undefined {
+function validateModel(value: unknown): string | undefined {
   if (typeof value !== 'object' || value === null) return 'exports a model that is not an object';
   const { name, operations, init, step, ...others } = value as Record<string, unknown>;
   if (typeof name !== 'string') return 'exports a model whose name is not a string';
-  const named = Array.isArray(operations) && operations.every((op) => typeof op === 'string');
-  if (!named || operations.length === 0) {
+  const hasOperationNames =
+    Array.isArray(operations) && operations.every((op) => typeof op === 'string');
+  if (!hasOperationNames || operations.length === 0) {
     return "exports a model whose operations are not a list of names, such as ['push', 'pop']";
   }
   if (init === undefined) return 'exports a model without init, the initial state';
@@ -63,6 +64,6 @@ function faultOf(value: unknown): string | undefined {
     'describeState',
     'whyNot',
   ];
-  const odd = optional.find((each) => !['undefined', 'function'].includes(typeof others[each]));
-  return odd === undefined ? undefined : `exports a model whose ${odd} is not a function`;
+  const invalid = optional.find((each) => !['undefined', 'function'].includes(typeof others[each]));
+  return invalid === undefined ? undefined : `exports a model whose ${invalid} is not a function`;
 }

@@ -1,15 +1,15 @@
 /** The worker thread of `bisim linearize`. It checks the files that the pool sends to it. */
 import type { FileResult } from '../history/linearizeFiles.ts';
 import { HistoryError } from '../history/operation.ts';
-import { answering } from '../model/workerJob.ts';
+import { createJobHandler } from '../model/workerJob.ts';
 import { checkJob, type FileJob } from './checkFiles.ts';
-import type { JobAnswer } from './inThreads.ts';
+import type { FileJobResult } from './inThreads.ts';
 
-export const run = answering<FileJob, JobAnswer, FileResult>(
+export const run = createJobHandler<FileJob, FileJobResult, FileResult>(
   'linearize',
-  async (job, { signal, tell }) => {
+  async (job, { signal, report }) => {
     try {
-      return { results: await checkJob(job, signal, tell) };
+      return { results: await checkJob(job, signal, report) };
     } catch (error) {
       if (error instanceof HistoryError) return { bad: error.message };
       throw error;

@@ -14,7 +14,7 @@ import {
 } from '../binding/loadBinding.ts';
 import { isRecordedSpec, type RecordedSpec } from '../binding/recordedSpec.ts';
 import { codeClosure, type CodeClosure } from '../sources/codeClosure.ts';
-import { hashFiles, isStill } from '../sources/contentHash.ts';
+import { hashFiles, isHashUnchanged } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { projectRoot, requireFile, specFiles, type SpecFiles } from './specFiles.ts';
@@ -32,7 +32,7 @@ export interface BoundModel<B = CodeBinding> {
   readonly hash: string;
 }
 
-interface BindingGiven {
+interface BindingRequest {
   readonly path: string;
   /** A cfg to use instead of the binding's own `model`. */
   readonly cfg?: string;
@@ -42,13 +42,13 @@ interface BindingGiven {
 }
 
 export async function bindingFiles({
-  path: given,
+  path: bindingPath,
   cfg,
   from,
   timeout,
-}: BindingGiven): Promise<BoundModel> {
+}: BindingRequest): Promise<BoundModel> {
   const path = requireFile(
-    resolve(from, given),
+    resolve(from, bindingPath),
     'binding',
     'Give the file that exports the result of defineBinding.',
   );
@@ -61,25 +61,27 @@ export async function bindingFiles({
  * Like `bindingFiles`, but also accepts a binding that only describes recordings, for `bisim
  * validate`.
  */
-export async function recordedFiles(
-  given: BindingGiven,
+export async function recordedBindingFiles(
+  request: BindingRequest,
 ): Promise<BoundModel<CodeBinding | RecordedSpec>> {
-  const path = resolve(given.from, given.path);
+  const path = resolve(request.from, request.path);
   const recorded = statSync(path, { throwIfNoEntry: false })?.isFile()
     ? await loadRecordedSpec(path, cacheFolder('transpiled'))
     : undefined;
-  return recorded === undefined ? bindingFiles(given) : boundModel(recorded, { ...given, path });
+  return recorded === undefined
+    ? bindingFiles(request)
+    : boundModel(recorded, { ...request, path });
 }
 
 /** Resolves the files of a binding that has already been loaded from `path`. */
 export async function boundModel<B extends CodeBinding | RecordedSpec>(
   binding: B,
-  given: BindingGiven,
+  request: BindingRequest,
 ): Promise<BoundModel<B>> {
-  const { path } = given;
+  const { path } = request;
   const root = projectRoot(dirname(path));
-  const found = await modelFiles(binding, given, root);
-  const files = isRecordedSpec(binding) ? found : { ...found, bound: namesOf(binding) };
+  const found = await modelFiles(binding, request, root);
+  const files = isRecordedSpec(binding) ? found : { ...found, bound: actionNamesOf(binding) };
   const closure = closureOf(binding, path);
   return { binding, path, files, closure, hash: hashFiles(root, closure.files) };
 }
@@ -87,23 +89,25 @@ export async function boundModel<B extends CodeBinding | RecordedSpec>(
 /** Resolves the spec, cfg and libraries that a binding names, relative to its project root. */
 export function modelFiles(
   binding: Pick<CodeBinding, 'spec' | 'model' | 'libraries'>,
-  given: Omit<BindingGiven, 'path'>,
+  request: Omit<BindingRequest, 'path'>,
   root: string,
 ): Promise<SpecFiles> {
-  const cfg = modelOf(binding, given, root);
+  const cfg = resolveCfgPath(binding, request, root);
   const spec = resolve(root, binding.spec);
   const libraries = (binding.libraries ?? []).map((folder) => resolve(root, folder));
   return specFiles({
     spec: rootModule(spec, cfg),
     libraries,
-    from: given.from,
+    from: request.from,
     ...(cfg !== undefined && { cfg }),
   });
 }
 
 /** The action names that a binding uses. Next is decomposed into these actions. */
-export const namesOf = ({ actions, ignored = [] }: AnyBinding | AnyRunningBinding): string[] =>
-  [...Object.keys(actions), ...ignored].sort();
+export const actionNamesOf = ({
+  actions,
+  ignored = [],
+}: AnyBinding | AnyRunningBinding): string[] => [...Object.keys(actions), ...ignored].sort();
 
 /**
  * Whether the binding's sources still match their hash. A result must not be cached under that hash
@@ -113,7 +117,7 @@ export function isUnchanged(
   root: string,
   { closure, hash }: Pick<BoundModel, 'closure' | 'hash'>,
 ): boolean {
-  return isStill(hash, () => hashFiles(root, closure.files));
+  return isHashUnchanged(hash, () => hashFiles(root, closure.files));
 }
 
 /**
@@ -121,22 +125,24 @@ export function isUnchanged(
  * results.
  */
 export function closureOf(binding: CodeBinding | RecordedSpec, path: string): CodeClosure {
-  return isRunning(binding) ? running(codeClosure(path)) : codeClosure(path);
+  return isRunning(binding) ? markOpaqueIfExternal(codeClosure(path)) : codeClosure(path);
 }
 
 /**
  * Marks the closure of a running binding as opaque if it imports a third-party package, through
  * which it may reach a server whose code is not in the closure.
  */
-function running(closure: CodeClosure): CodeClosure {
-  const other = closure.packages.find((name) => !/^bisim(\/|$)/.test(name) && !isBuiltin(name));
-  if (closure.opaque !== undefined || other === undefined) return closure;
-  return { ...closure, opaque: `code that runs imports ${other}` };
+function markOpaqueIfExternal(closure: CodeClosure): CodeClosure {
+  const externalPackage = closure.packages.find(
+    (name) => !/^bisim(\/|$)/.test(name) && !isBuiltin(name),
+  );
+  if (closure.opaque !== undefined || externalPackage === undefined) return closure;
+  return { ...closure, opaque: `code that runs imports ${externalPackage}` };
 }
 
-function modelOf(
+function resolveCfgPath(
   binding: Pick<CodeBinding, 'model'>,
-  { cfg, from }: Omit<BindingGiven, 'path'>,
+  { cfg, from }: Omit<BindingRequest, 'path'>,
   root: string,
 ): string | undefined {
   if (cfg !== undefined) return isAbsolute(cfg) ? cfg : resolve(from, cfg);

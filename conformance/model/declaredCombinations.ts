@@ -2,7 +2,7 @@
 import { join, relative } from 'node:path';
 import { moduleFile } from '../sources/specClosure.ts';
 import { requireFile } from './specFiles.ts';
-import type { CombinationsRow } from './tables.ts';
+import type { CombinationsRow } from './manifests.ts';
 
 export interface DeclaredCombinations {
   /** Unique among models, proofs and combinations. */
@@ -20,8 +20,8 @@ export function readCombinations(
   folder: string,
 ): DeclaredCombinations {
   const { name } = row;
-  const next = `Correct the combinations ${name} in ${join(folder, 'models.json')}.`;
-  const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', next);
-  const cfg = requireFile(join(folder, row.cfg), 'cfg', next);
+  const hint = `Correct the combinations ${name} in ${join(folder, 'models.json')}.`;
+  const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', hint);
+  const cfg = requireFile(join(folder, row.cfg), 'cfg', hint);
   return { name, row, room: relative(root, folder), module, cfg };
 }

@@ -3,7 +3,7 @@ import { join, relative, resolve } from 'node:path';
 import { includesModule, moduleFile, specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { requireFile } from './specFiles.ts';
-import type { MutantRow, ProofRow } from './tables.ts';
+import type { MutantRow, ProofRow } from './manifests.ts';
 
 export interface DeclaredProof {
   /** Unique among proofs and models. */
@@ -27,9 +27,9 @@ interface ProofContext {
 export function readProof(row: ProofRow, context: ProofContext): DeclaredProof {
   const { root, folder, libraries } = context;
   const { name } = row;
-  const next = `Correct the proof ${name} in models.json.`;
-  const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', next);
-  const cfg = requireFile(join(folder, row.cfg), 'cfg', next);
+  const hint = `Correct the proof ${name} in models.json.`;
+  const module = requireFile(moduleFile(folder, row.module), 'TLA+ module', hint);
+  const cfg = requireFile(join(folder, row.cfg), 'cfg', hint);
   const closure = specClosure(module, libraries);
   const mutants = context.mutants.filter(({ killedBy }) => killedBy === name);
   for (const { id, file, control } of mutants) {

@@ -14,11 +14,11 @@ import { UsageError } from '../sources/usageError.ts';
 import { isRunning, loadAnyBinding } from '../binding/loadBinding.ts';
 import { readCombinations, type DeclaredCombinations } from './declaredCombinations.ts';
 import { readProof, type DeclaredProof } from './declaredProof.ts';
-import { nearBindings } from './nearBindings.ts';
-import type { ModelRow, MutantRow, ProofRow } from './tables.ts';
-import { closureOf, namesOf } from './bindingFiles.ts';
-import { librariesIn, requireFile } from './specFiles.ts';
-import { readModels, readMutants } from './tables.ts';
+import { findSiblingBindings } from './siblingBindings.ts';
+import type { ModelRow, MutantRow, ProofRow } from './manifests.ts';
+import { closureOf, actionNamesOf } from './bindingFiles.ts';
+import { resolveLibraries, requireFile } from './specFiles.ts';
+import { readModels, readMutants } from './manifests.ts';
 
 interface BindingFile {
   readonly path: string;
@@ -88,40 +88,43 @@ export interface Project {
  */
 export async function loadProject(loaded: LoadedConfig, cacheFolder?: string): Promise<Project> {
   const { root, config } = loaded;
-  const libraries = await librariesIn(root, config);
+  const libraries = await resolveLibraries(root, config);
   const models: Model[] = [];
   const proofRows: { row: ProofRow; folder: string }[] = [];
   const combinations: DeclaredCombinations[] = [];
-  const tables: { path: string; declaredIn: string }[] = [];
-  for (const room of config.rooms) {
-    const folder = resolve(root, room.specs);
+  const mutantManifests: { path: string; declaredIn: string }[] = [];
+  for (const specDirectory of config.rooms) {
+    const folder = resolve(root, specDirectory.specs);
     const bindings: BindingFile[] = [];
-    for (const path of [room.binding ?? []].flat()) {
+    for (const path of [specDirectory.binding ?? []].flat()) {
       bindings.push(await readBinding(root, path, cacheFolder, config.timeoutMs));
     }
     const path = join(folder, 'models.json');
-    const table = readModels(path);
-    if (table.mutants !== undefined) tables.push({ path: join(folder, table.mutants), declaredIn: path });
-    proofRows.push(...table.proofs.map((row) => ({ row, folder })));
-    combinations.push(...table.combinations.map((row) => readCombinations(row, root, folder)));
-    for (const row of table.models) {
-      const context = { root, folder, libraries, bindings, exec: room.exec };
-      await addNearBinding(context, row, cacheFolder, config.timeoutMs);
+    const manifest = readModels(path);
+    if (manifest.mutants !== undefined)
+      mutantManifests.push({ path: join(folder, manifest.mutants), declaredIn: path });
+    proofRows.push(...manifest.proofs.map((row) => ({ row, folder })));
+    combinations.push(...manifest.combinations.map((row) => readCombinations(row, root, folder)));
+    for (const row of manifest.models) {
+      const context = { root, folder, libraries, bindings, exec: specDirectory.exec };
+      await addSiblingBindings(context, row, cacheFolder, config.timeoutMs);
       models.push(readModel(context, row));
     }
   }
-  refuseTwins(
+  checkUniqueNames(
     models,
     proofRows.map(({ row }) => row),
     combinations,
   );
-  const seeded = tables.flatMap(({ path }) => readMutants(path).map((row) => ({ path, row })));
+  const seeded = mutantManifests.flatMap(({ path }) =>
+    readMutants(path).map((row) => ({ path, row })),
+  );
   const proofs = proofRows.map(({ row, folder }) =>
     readProof(row, { root, folder, libraries, mutants: seeded.map((each) => each.row) }),
   );
   const mutants = seeded
     .filter(({ row }) => !proofs.some(({ name }) => name === row.killedBy))
-    .map(({ path, row }) => tieMutant(root, path, row, models));
+    .map(({ path, row }) => resolveMutant(root, path, row, models));
   const { timeoutMs, memoryMb, seed, parallel } = config;
   return {
     root,
@@ -144,8 +147,8 @@ function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
     const path = requireFile(resolve(root, harness), 'harness', 'Correct the config.');
     const { name } = parse(path);
     if (names.has(name)) {
-      const next = 'Give each spec directory a harness file with a name of its own.';
-      throw new UsageError('twin-model', `two harnesses are called ${name}`, next);
+      const hint = 'Give each spec directory a harness file with a name of its own.';
+      throw new UsageError('twin-model', `two harnesses are called ${name}`, hint);
     }
     names.add(name);
     return { name, room: relative(root, resolve(root, specs)), path };
@@ -154,11 +157,11 @@ function harnessesOf({ root, config }: LoadedConfig): DeclaredHarness[] {
 
 async function readBinding(
   root: string,
-  given: string,
+  configuredPath: string,
   cache?: string,
   timeoutMs?: number,
 ): Promise<BindingFile> {
-  const path = resolve(root, given);
+  const path = resolve(root, configuredPath);
   if (!existsSync(path)) {
     throw new UsageError('no-binding', `there is no binding ${path}`, 'Correct the config.');
   }
@@ -167,7 +170,11 @@ async function readBinding(
   const closure = closureOf(binding, path);
   const absolute = isAbsolute(spec) ? spec : resolve(root, spec);
   if (!existsSync(absolute)) {
-    throw new UsageError('no-spec', `${given} binds ${spec}, which does not exist`, 'Correct spec.');
+    throw new UsageError(
+      'no-spec',
+      `${configuredPath} binds ${spec}, which does not exist`,
+      'Correct spec.',
+    );
   }
   const hash = hashFiles(root, closure.files);
   return {
@@ -175,12 +182,12 @@ async function readBinding(
     spec: absolute,
     closure,
     hash,
-    names: namesOf(binding),
+    names: actionNamesOf(binding),
     isRunning: isRunning(binding),
   };
 }
 
-interface RoomContext {
+interface SpecDirectoryContext {
   readonly root: string;
   readonly folder: string;
   readonly libraries: readonly string[];
@@ -195,8 +202,13 @@ const isReplayed = ({ replay, tours, mode }: ModelRow): boolean =>
  * If no configured binding fits a replayed model, looks for one in the folders of the configured
  * bindings.
  */
-async function addNearBinding(
-  { root, folder, libraries, bindings }: RoomContext & { readonly bindings: BindingFile[] },
+async function addSiblingBindings(
+  {
+    root,
+    folder,
+    libraries,
+    bindings,
+  }: SpecDirectoryContext & { readonly bindings: BindingFile[] },
   row: ModelRow,
   cache?: string,
   timeoutMs?: number,
@@ -205,14 +217,14 @@ async function addNearBinding(
   if (!isReplayed(row) || !existsSync(module)) return;
   const closure = specClosure(module, libraries, withoutComments);
   if (bindings.some(({ spec }) => includesModule(closure, spec))) return;
-  const named = bindings.map(({ path }) => path);
+  const configured = bindings.map(({ path }) => path);
   for (const file of closure.files) {
-    for (const path of nearBindings(named, basename(file)))
+    for (const path of findSiblingBindings(configured, basename(file)))
       bindings.push(await readBinding(root, path, cache, timeoutMs));
   }
 }
 
-function readModel(context: RoomContext, row: ModelRow): Model {
+function readModel(context: SpecDirectoryContext, row: ModelRow): Model {
   const { root, folder, libraries, bindings, exec } = context;
   const name = basename(row.cfg, '.cfg');
   const cfg = join(folder, row.cfg);
@@ -225,11 +237,11 @@ function readModel(context: RoomContext, row: ModelRow): Model {
   const room = relative(root, folder);
   const model = { name, row, room, module, cfg, closure, hash };
   if (!isReplayed(row)) return model;
-  const named = bindings.filter(({ spec }) => includesModule(closure, spec));
+  const candidates = bindings.filter(({ spec }) => includesModule(closure, spec));
   // Ignore comments to resolve an ambiguity, since a comment may mention another spec in the
   // directory.
-  const used = named.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
-  const included = named.filter(({ spec }) => includesModule(used, spec));
+  const used = candidates.length > 1 ? specClosure(module, libraries, withoutComments) : closure;
+  const included = candidates.filter(({ spec }) => includesModule(used, spec));
   // If one spec extends another, the binding of the extending spec takes precedence.
   const fitting = included.filter(
     ({ spec }) =>
@@ -276,7 +288,7 @@ function rootModule(folder: string, { module, model }: ModelRow): string {
   return module === undefined && !existsSync(own) && existsSync(shared) ? shared : own;
 }
 
-function refuseTwins(
+function checkUniqueNames(
   models: readonly Model[],
   proofs: readonly ProofRow[],
   combinations: readonly DeclaredCombinations[],
@@ -304,31 +316,36 @@ function refuseTwins(
   }
 }
 
-function tieMutant(root: string, table: string, row: MutantRow, models: readonly Model[]): Mutant {
+function resolveMutant(
+  root: string,
+  manifestPath: string,
+  row: MutantRow,
+  models: readonly Model[],
+): Mutant {
   const find = (name: string): Model => {
     const found = models.filter((model) => model.name === name || model.row.model === name);
     const [model] = found;
     if (model !== undefined && found.length === 1) return model;
     throw new UsageError(
       'no-model',
-      `${relative(root, table)}: ${row.id} names ${name}, but ${found.length} models have that name`,
+      `${relative(root, manifestPath)}: ${row.id} names ${name}, but ${found.length} models have that name`,
       'Name a cfg listed in models.json, without its extension.',
     );
   };
   const kind = row.file.endsWith('.tla') ? 'spec' : 'code';
   const model = find(row.killedBy);
   if (row.tier !== undefined) {
-    const what = `${relative(root, table)}: ${row.id} runs in the tier of its model ${model.name}`;
-    throw new UsageError('bad-table', what, 'Remove tier, which is for the mutants of proofs.');
+    const message = `${relative(root, manifestPath)}: ${row.id} runs in the tier of its model ${model.name}`;
+    throw new UsageError('bad-table', message, 'Remove tier, which is for the mutants of proofs.');
   }
   if (model.row.mode === 'guided') {
-    const what = `${relative(root, table)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
-    throw new UsageError('guided-mutant', what, 'Set killedBy to a model that TLC can finish.');
+    const message = `${relative(root, manifestPath)}: ${row.id} cannot be killed by ${model.name}, which is only sampled`;
+    throw new UsageError('guided-mutant', message, 'Set killedBy to a model that TLC can finish.');
   }
   if (kind === 'code' && model.row.mode === 'simulate') {
-    const what = `${relative(root, table)}: the code mutant ${row.id} cannot be killed by ${model.name}, which is only simulated and has no state graph`;
-    const next = 'Set killedBy to a model with mode check, and replay or tours.';
-    throw new UsageError('simulated-mutant', what, next);
+    const message = `${relative(root, manifestPath)}: the code mutant ${row.id} cannot be killed by ${model.name}, which is only simulated and has no state graph`;
+    const hint = 'Set killedBy to a model with mode check, and replay or tours.';
+    throw new UsageError('simulated-mutant', message, hint);
   }
   return { row, kind, model, control: find(row.control) };
 }

@@ -21,7 +21,7 @@ export interface RunContext {
    * A hash of the toolkit, the lockfile and Node. It is part of the cache key of every result that
    * runs code.
    */
-  readonly surroundings: string;
+  readonly environmentHash: string;
   /** Whether to write small graphs to specs/**\/recorded. */
   readonly record: boolean;
   /** If false, only TLC checks models and spec mutants. */

@@ -8,10 +8,10 @@ import type { Config } from '../config.ts';
 import { Cache, cacheKey } from '../sources/cache.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { configNames } from '../sources/configNames.ts';
-import { isStill } from '../sources/contentHash.ts';
+import { isHashUnchanged } from '../sources/contentHash.ts';
 import { readHead } from '../sources/readHead.ts';
-import { unreadForm } from '../sources/savedText.ts';
-import { hashEntry } from '../sources/toolkitRooms.ts';
+import { detectSpecialEncoding } from '../sources/textEncoding.ts';
+import { hashToolkitFile } from '../sources/toolkitHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { communityModules } from '../tlc/communityModules.ts';
 import { specBytesMax } from '../tlc/stage.ts';
@@ -35,7 +35,7 @@ export interface SpecFiles {
   readonly picked?: Readonly<Record<string, readonly string[]>>;
 }
 
-interface SpecGiven {
+interface SpecFilesRequest {
   /** The path of a .tla file, with or without the extension. */
   readonly spec: string;
   /**
@@ -52,13 +52,13 @@ interface SpecGiven {
 }
 
 /**
- * Returns `path` if it is a regular file, and otherwise throws a UsageError with the hint `next`.
+ * Returns `path` if it is a regular file, and otherwise throws a UsageError with the hint `hint`.
  */
-export function requireFile(path: string, what: string, next: string): string {
+export function requireFile(path: string, kind: string, hint: string): string {
   const found = statSync(path, { throwIfNoEntry: false });
   if (found?.isFile()) return path;
-  const is = found === undefined ? 'there is no' : 'a folder or device is not a';
-  throw new UsageError('no-file', `${is} ${what}: ${path}`, next);
+  const problem = found === undefined ? 'there is no' : 'a folder or device is not a';
+  throw new UsageError('no-file', `${problem} ${kind}: ${path}`, hint);
 }
 
 function requireFolder(path: string): string {
@@ -72,17 +72,17 @@ function requireFolder(path: string): string {
  */
 export function projectRoot(from: string): string {
   for (let folder = resolve(from); ; folder = dirname(folder)) {
-    const marks = [...configNames, 'package.json'];
-    if (marks.some((name) => existsSync(join(folder, name)))) return folder;
+    const markers = [...configNames, 'package.json'];
+    if (markers.some((name) => existsSync(join(folder, name)))) return folder;
     if (folder === dirname(folder)) return resolve(from);
   }
 }
 
-export async function specFiles(asked: SpecGiven): Promise<SpecFiles> {
-  const { spec, cfg, libraries, community, from } = asked;
-  const given = resolve(from, spec);
+export async function specFiles(request: SpecFilesRequest): Promise<SpecFiles> {
+  const { spec, cfg, libraries, community, from } = request;
+  const specPath = resolve(from, spec);
   const module = requireFile(
-    extname(given) === '.tla' || existsSync(given) ? given : `${given}.tla`,
+    extname(specPath) === '.tla' || existsSync(specPath) ? specPath : `${specPath}.tla`,
     'TLA+ module',
     'Give the path of the root .tla file.',
   );
@@ -90,28 +90,28 @@ export async function specFiles(asked: SpecGiven): Promise<SpecFiles> {
     throw new UsageError('no-module', `${module} is not a .tla file`, 'Give the root .tla file.');
   }
   const root = projectRoot(dirname(module));
-  const named = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
+  const extraLibraries = (libraries ?? []).map((path) => requireFolder(resolve(from, path)));
   checkModuleFile(module);
   const path = cfgPath(module, cfg, from);
   checkCfgFile(path);
-  const libraryPaths = [...named, ...(await librariesOf(root, community))];
+  const libraryPaths = [...extraLibraries, ...(await librariesOf(root, community))];
   return { module, cfg: path, name: basename(path, '.cfg'), libraryPaths, root };
 }
 
 async function librariesOf(root: string, community = false): Promise<string[]> {
   const path = configNames.map((name) => join(root, name)).find((each) => existsSync(each));
-  const named =
-    path === undefined ? { libraries: [], community: false } : await librariesNamed(path);
-  return librariesIn(root, { ...named, community: community || named.community });
+  const settings =
+    path === undefined ? { libraries: [], community: false } : await readLibrarySettings(path);
+  return resolveLibraries(root, { ...settings, community: community || settings.community });
 }
 
 /**
  * Returns the library folders of a config that exist, and downloads the CommunityModules if it asks
  * for them.
  */
-export async function librariesIn(
+export async function resolveLibraries(
   root: string,
-  { libraries, community }: LibrariesNamed,
+  { libraries, community }: LibrarySettings,
 ): Promise<string[]> {
   const folders = libraries.map((path) => resolve(root, path)).filter((path) => existsSync(path));
   return community ? [...folders, await communityModules()] : folders;
@@ -119,30 +119,30 @@ export async function librariesIn(
 
 function cfgPath(module: string, cfg: string | undefined, from: string): string {
   const folder = dirname(module);
-  const next = 'Specify the .cfg with --config, or put one with the module’s name beside it.';
-  if (cfg === undefined) return requireFile(onlyCfg(module, folder), 'cfg', next);
+  const hint = 'Specify the .cfg with --config, or put one with the module’s name beside it.';
+  if (cfg === undefined) return requireFile(findDefaultCfg(module, folder), 'cfg', hint);
   const stem = cfg.endsWith('.cfg') ? cfg : `${cfg}.cfg`;
-  const near = [resolve(from, stem), resolve(folder, stem)].find((path) => existsSync(path));
-  return requireFile(near ?? resolve(from, stem), 'cfg', next);
+  const existing = [resolve(from, stem), resolve(folder, stem)].find((path) => existsSync(path));
+  return requireFile(existing ?? resolve(from, stem), 'cfg', hint);
 }
 
 /**
  * Returns the cfg with the module's name, or else the only one whose name starts with it,
  * optionally after `MC`.
  */
-function onlyCfg(module: string, folder: string): string {
+function findDefaultCfg(module: string, folder: string): string {
   const stem = basename(module, '.tla');
-  const own = join(folder, `${stem}.cfg`);
-  if (existsSync(own)) return own;
-  const like = readdirSync(folder).filter(
+  const sameName = join(folder, `${stem}.cfg`);
+  if (existsSync(sameName)) return sameName;
+  const matches = readdirSync(folder).filter(
     (name) => name.endsWith('.cfg') && new RegExp(`^(MC)?${stem}(\\b|[-_])`).test(name),
   );
-  const [first] = like;
-  if (first !== undefined && like.length === 1) return join(folder, first);
-  if (like.length < 2) return own;
+  const [first] = matches;
+  if (first !== undefined && matches.length === 1) return join(folder, first);
+  if (matches.length < 2) return sameName;
   throw new UsageError(
     'which-cfg',
-    `${stem} has ${like.length} cfgs: ${like.sort().join(', ')}`,
+    `${stem} has ${matches.length} cfgs: ${matches.sort().join(', ')}`,
     'Choose one with --config.',
   );
 }
@@ -154,68 +154,74 @@ const headBytes = 64 * 1024;
 
 function checkModuleFile(path: string): void {
   const name = basename(path, '.tla');
-  const next = 'Give the path of the root .tla file.';
+  const hint = 'Give the path of the root .tla file.';
   if (!/^\w*[A-Za-z]\w*$/.test(name)) {
     const message = `${path} cannot be a module: names may contain only letters, digits and _`;
-    throw new UsageError('no-module', message, `Rename the module and its file. ${next}`);
+    throw new UsageError('no-module', message, `Rename the module and its file. ${hint}`);
   }
   const { size } = statSync(path);
-  if (size === 0) throw new UsageError('no-module', `${path} is empty`, next);
+  if (size === 0) throw new UsageError('no-module', `${path} is empty`, hint);
   const head = readHead(path, headBytes);
-  refuseOtherForm(path, head, { allowsUtf16: false });
-  const isNoise = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
-  if (size > specBytesMax || isNoise) {
-    const why = isNoise ? 'has no MODULE line' : `has ${size} bytes, more than any module`;
-    throw new UsageError('no-module', `${path} is not a TLA+ module: it ${why}`, next);
+  checkEncoding(path, head, { allowsUtf16: false });
+  const lacksModuleHeader = head.includes(0) || !/MODULE/.test(head.toString('latin1'));
+  if (size > specBytesMax || lacksModuleHeader) {
+    const reason = lacksModuleHeader
+      ? 'has no MODULE line'
+      : `has ${size} bytes, more than any module`;
+    throw new UsageError('no-module', `${path} is not a TLA+ module: it ${reason}`, hint);
   }
 }
 
 function checkCfgFile(path: string): void {
   const { size } = statSync(path);
-  const next = 'Specify a TLC .cfg file with --config.';
+  const hint = 'Specify a TLC .cfg file with --config.';
   // An empty cfg is valid for a module without variables. For other modules, TLC reports what is
   // missing.
   const head = readHead(path, headBytes);
-  refuseOtherForm(path, head, { allowsUtf16: true });
+  checkEncoding(path, head, { allowsUtf16: true });
   // Zero bytes indicate a binary file, except in UTF-16 text.
-  if (size > cfgBytesMax || (head.includes(0) && !isWide(head))) {
-    throw new UsageError('no-cfg', `${path} is not a cfg file (${size} bytes)`, next);
+  if (size > cfgBytesMax || (head.includes(0) && !isUtf16(head))) {
+    throw new UsageError('no-cfg', `${path} is not a cfg file (${size} bytes)`, hint);
   }
 }
 
 /** Some editors and PowerShell save text as UTF-16. */
-const isWide = (head: Buffer): boolean => unreadForm(head) === 'utf-16';
+const isUtf16 = (head: Buffer): boolean => detectSpecialEncoding(head) === 'utf-16';
 
 /** Rejects a file that may be valid, but is compressed or encoded in a way that TLC cannot read. */
-function refuseOtherForm(path: string, head: Buffer, o: { readonly allowsUtf16: boolean }): void {
-  if (unreadForm(head) === 'gzip') {
+function checkEncoding(
+  path: string,
+  head: Buffer,
+  options: { readonly allowsUtf16: boolean },
+): void {
+  if (detectSpecialEncoding(head) === 'gzip') {
     throw new UsageError('packed', `${path} is compressed with gzip`, 'Unpack it first: gunzip.');
   }
-  if (isWide(head) && !o.allowsUtf16) {
-    const next = 'Save it as UTF-8 in your editor.';
-    throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, next);
+  if (isUtf16(head) && !options.allowsUtf16) {
+    const hint = 'Save it as UTF-8 in your editor.';
+    throw new UsageError('utf-16', `${path} is saved as UTF-16, which TLC cannot read`, hint);
   }
 }
 
-export type LibrariesNamed = Pick<Config, 'libraries' | 'community'>;
+export type LibrarySettings = Pick<Config, 'libraries' | 'community'>;
 
 /**
  * Reads the library settings of a config. Loading a config loads the whole toolkit, which takes a
  * third of a quick command's time, so the result is cached for configs that are plain data.
  */
-export async function librariesNamed(path: string): Promise<LibrariesNamed> {
+export async function readLibrarySettings(path: string): Promise<LibrarySettings> {
   const text = readFileSync(path, 'utf8');
-  if (!isPlainData(text)) return read(path);
+  if (!isPlainData(text)) return loadLibrarySettings(path);
   const cache = new Cache();
-  const key = cacheKey(['libraries', hashEntry('config'), text]);
-  const kept = (await cache.getJson(key)) as LibrariesNamed | undefined;
-  if (kept !== undefined) return kept;
-  const found = await read(path);
-  if (isStill(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, found);
+  const key = cacheKey(['libraries', hashToolkitFile('config'), text]);
+  const cached = (await cache.getJson(key)) as LibrarySettings | undefined;
+  if (cached !== undefined) return cached;
+  const found = await loadLibrarySettings(path);
+  if (isHashUnchanged(text, () => readFileSync(path, 'utf8'))) await cache.putJson(key, found);
   return found;
 }
 
-async function read(path: string): Promise<LibrariesNamed> {
+async function loadLibrarySettings(path: string): Promise<LibrarySettings> {
   const { loadConfig } = await import('../config.ts');
   const { libraries, community } = (await loadConfig(path, cacheFolder('transpiled'))).config;
   return { libraries, community };
@@ -232,10 +238,10 @@ const plainPart = /""|\b\w+\s*:|\b(?:true|false|\d+)\b|[[\]{},:\s]/g;
  * same value.
  */
 export function isPlainData(text: string): boolean {
-  const bare = text.replace(commentOrString, (found) => {
+  const stripped = text.replace(commentOrString, (found) => {
     if (found.startsWith('/')) return ' ';
     return found.slice(1, -1) === 'bisim' ? '"bisim"' : '""';
   });
-  const data = wholeConfig.exec(bare)?.[1];
+  const data = wholeConfig.exec(stripped)?.[1];
   return data !== undefined && data.replaceAll('"bisim"', '""').replace(plainPart, '') === '';
 }

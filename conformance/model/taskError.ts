@@ -11,8 +11,8 @@ import { EnvironmentError } from '../tlc/environmentError.ts';
 import { ModelUndecided } from './modelUndecided.ts';
 import type { TaskError } from './runContext.ts';
 
-const fullDisk = new Set(['ENOSPC', 'EDQUOT']);
-const machine = new Set([
+const diskFullCodes = new Set(['ENOSPC', 'EDQUOT']);
+const environmentCodes = new Set([
   'EACCES',
   'EPERM',
   'EROFS',
@@ -25,43 +25,47 @@ const machine = new Set([
 
 export function taskError(what: string, error: unknown): TaskError {
   const { message, stack } = error instanceof Error ? error : new Error(String(error));
-  const shown = { what, message, ...(stack === undefined ? {} : { stack: withCauses(error) }) };
-  const next = nextOf(error);
-  return { exit: exitOf(error), ...shown, ...(next === undefined ? {} : { next }) };
+  const details = {
+    what,
+    message,
+    ...(stack === undefined ? {} : { stack: stackWithCauses(error) }),
+  };
+  const next = hintFor(error);
+  return { exit: exitCategory(error), ...details, ...(next === undefined ? {} : { next }) };
 }
 
-function exitOf(error: unknown): TaskError['exit'] {
-  const code = codeOf(error);
-  if (fullDisk.has(code) || machine.has(code)) return 'environment';
+function exitCategory(error: unknown): TaskError['exit'] {
+  const code = errnoCode(error);
+  if (diskFullCodes.has(code) || environmentCodes.has(code)) return 'environment';
   if (error instanceof EnvironmentError) return 'environment';
   if (error instanceof UsageError || error instanceof BindingError) return 'usage';
-  if (error instanceof GraphError) return graphExit(error);
+  if (error instanceof GraphError) return graphErrorCategory(error);
   if (error instanceof ModelUndecided) return 'inconclusive';
-  return nextOf(error) === undefined ? 'inconclusive' : 'usage';
+  return hintFor(error) === undefined ? 'inconclusive' : 'usage';
 }
 
 // A check of an empty graph would be vacuous, so it counts as a violation whatever the cause.
-function graphExit({ code }: GraphError): TaskError['exit'] {
+function graphErrorCategory({ code }: GraphError): TaskError['exit'] {
   if (code === 'no-edges' || code === 'no-states' || code === 'no-initial') return 'violation';
   return code === 'cut-short' || code === 'wrong-count' ? 'environment' : 'usage';
 }
 
-function codeOf(error: unknown): string {
-  for (let at = error; at instanceof Error; at = at.cause) {
-    const { code } = at as NodeJS.ErrnoException;
+function errnoCode(error: unknown): string {
+  for (let current = error; current instanceof Error; current = current.cause) {
+    const { code } = current as NodeJS.ErrnoException;
     // Node reports ENOENT when it cannot create a folder on a read-only file system.
-    if (code === 'ENOENT' && (at as NodeJS.ErrnoException).syscall === 'mkdir') return 'EROFS';
+    if (code === 'ENOENT' && (current as NodeJS.ErrnoException).syscall === 'mkdir') return 'EROFS';
     if (typeof code === 'string' && /^E[A-Z]+$/.test(code)) return code;
   }
   return '';
 }
 
-function nextOf(error: unknown): string | undefined {
-  const code = codeOf(error);
-  if (fullDisk.has(code))
+function hintFor(error: unknown): string | undefined {
+  const code = errnoCode(error);
+  if (diskFullCodes.has(code))
     return 'Free space on the disk, or point BISIM_CACHE and TMPDIR elsewhere.';
-  if (machine.has(code)) {
-    return isOfCache(error)
+  if (environmentCodes.has(code)) {
+    return isCacheError(error)
       ? 'Point BISIM_CACHE to a folder that can be written, and run again.'
       : 'Make that file or folder accessible, and run again.';
   }
@@ -73,19 +77,20 @@ function nextOf(error: unknown): string | undefined {
  * Whether the error is about the cache folder, its contents or an ancestor. In a container, the
  * user may have no home directory.
  */
-function isOfCache(error: unknown): boolean {
+function isCacheError(error: unknown): boolean {
   const folder = resolve(cacheFolder(process.env));
-  for (let at = error; at instanceof Error; at = at.cause) {
-    const { path } = at as NodeJS.ErrnoException;
+  for (let current = error; current instanceof Error; current = current.cause) {
+    const { path } = current as NodeJS.ErrnoException;
     if (path === undefined) continue;
     return `${folder}${sep}`.startsWith(`${path}${sep}`) || path.startsWith(`${folder}${sep}`);
   }
   return false;
 }
 
-function withCauses(error: unknown): string {
+function stackWithCauses(error: unknown): string {
   const stacks: string[] = [];
-  for (let at = error; at instanceof Error; at = at.cause) stacks.push(at.stack ?? at.message);
+  for (let current = error; current instanceof Error; current = current.cause)
+    stacks.push(current.stack ?? current.message);
   return stacks.join('\ncaused by ');
 }
 

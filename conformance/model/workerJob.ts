@@ -11,42 +11,42 @@ import type { TaskError } from './runContext.ts';
 import { taskError } from './taskError.ts';
 
 /** A job, and the port on which its worker sends messages and receives a request to cancel. */
-export interface SentJob<Job> {
+export interface JobRequest<Job> {
   readonly job: Job;
   readonly port: MessagePort;
 }
 
-export type Reply<Answer> = { readonly answer: Answer } | { readonly error: SentError };
+export type Reply<Result> = { readonly answer: Result } | { readonly error: SerializedError };
 
-export interface SentError extends TaskError {
+export interface SerializedError extends TaskError {
   /** The code of a `UsageError` or an `EnvironmentError`. */
   readonly code?: string;
 }
 
-export interface JobTools<Told> {
+export interface JobTools<Message> {
   /** Aborted when the caller asks the job to stop. */
   readonly signal: AbortSignal;
-  readonly tell: (told: Told) => void;
+  readonly report: (message: Message) => void;
 }
 
 /**
  * Creates the function that a worker's module exports as `run`. `what` names the work in errors.
  */
-export function answering<Job, Answer, Told = never>(
-  what: string,
-  work: (job: Job, tools: JobTools<Told>) => Promise<Answer>,
-): (sent: SentJob<Job>) => Promise<Reply<Answer>> {
+export function createJobHandler<Job, Result, Message = never>(
+  jobName: string,
+  work: (job: Job, tools: JobTools<Message>) => Promise<Result>,
+): (request: JobRequest<Job>) => Promise<Reply<Result>> {
   return async ({ job, port }) => {
-    const ending = new AbortController();
-    const end = (): void => ending.abort();
-    if (receiveMessageOnPort(port) !== undefined) end();
-    port.on('message', end);
-    const tell = (told: Told): void => port.postMessage(told);
+    const cancellation = new AbortController();
+    const cancel = (): void => cancellation.abort();
+    if (receiveMessageOnPort(port) !== undefined) cancel();
+    port.on('message', cancel);
+    const report = (message: Message): void => port.postMessage(message);
     try {
-      return { answer: await work(job, { signal: ending.signal, tell }) };
+      return { answer: await work(job, { signal: cancellation.signal, report }) };
     } catch (error) {
       const hasCode = error instanceof UsageError || error instanceof EnvironmentError;
-      return { error: { ...taskError(what, error), ...(hasCode && { code: error.code }) } };
+      return { error: { ...taskError(jobName, error), ...(hasCode && { code: error.code }) } };
     } finally {
       port.close();
     }
@@ -54,7 +54,14 @@ export function answering<Job, Answer, Told = never>(
 }
 
 /** Recreates a worker's error as an instance of the class that it would have had in this thread. */
-export function thrownAgain({ exit, what, message, next = '', code, stack }: SentError): Error {
+export function deserializeError({
+  exit,
+  what,
+  message,
+  next = '',
+  code,
+  stack,
+}: SerializedError): Error {
   const error =
     exit === 'usage'
       ? new UsageError(code ?? what, message, next)

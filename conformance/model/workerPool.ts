@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url';
 import { MessageChannel, receiveMessageOnPort } from 'node:worker_threads';
 import { Piscina } from 'piscina';
 import { preferBundle } from '../sources/bundle.ts';
-import { thrownAgain, type Reply, type SentJob } from './workerJob.ts';
+import { deserializeError, type Reply, type JobRequest } from './workerJob.ts';
 
 export interface WorkerPoolOptions {
   /** The path of the worker's built module, which must export a `run` created by `answering`. */
@@ -22,9 +22,9 @@ export interface WorkerPoolOptions {
 }
 
 export interface JobOptions<Message> {
-  readonly onTold?: (told: Message) => void;
+  readonly onMessage?: (message: Message) => void;
   /** Asks the job to stop cooperatively. */
-  readonly ending?: AbortSignal;
+  readonly cancel?: AbortSignal;
   /** Terminates the job's thread. */
   readonly stop?: AbortSignal;
 }
@@ -35,25 +35,25 @@ export class ThreadEnded extends Error {
 }
 
 /**
- * Resolves a worker's module relative to the URL `of`. Returns undefined if it is not built,
+ * Resolves a worker's module relative to the URL `baseUrl`. Returns undefined if it is not built,
  * because Node 20 can only load built code in a worker.
  */
-export function builtWorker(name: string, of: string): string | undefined {
-  const path = fileURLToPath(preferBundle(new URL(name, of)));
+export function findBuiltWorker(name: string, baseUrl: string): string | undefined {
+  const path = fileURLToPath(preferBundle(new URL(name, baseUrl)));
   return existsSync(path) ? path : undefined;
 }
 
 /**
- * Like `builtWorker`, for callers that cannot work without a thread. When the toolkit runs from its
+ * Like `findBuiltWorker`, for callers that cannot work without a thread. When the toolkit runs from its
  * sources, this falls back to the module in `dist`.
  */
-export function workerOf(name: string, of: string): string {
-  const room = of.lastIndexOf('/conformance/');
-  const built = `${of.slice(0, room)}/dist${of.slice(room)}`;
-  return builtWorker(name, of) ?? fileURLToPath(new URL(name, built));
+export function resolveWorkerPath(name: string, baseUrl: string): string {
+  const toolkitOffset = baseUrl.lastIndexOf('/conformance/');
+  const distUrl = `${baseUrl.slice(0, toolkitOffset)}/dist${baseUrl.slice(toolkitOffset)}`;
+  return findBuiltWorker(name, baseUrl) ?? fileURLToPath(new URL(name, distUrl));
 }
 
-export class WorkerPool<Job, Answer, Message = never> {
+export class WorkerPool<Job, Result, Message = never> {
   readonly #piscina: Piscina;
 
   constructor({ path, threads, setup, memoryMb }: WorkerPoolOptions) {
@@ -69,32 +69,32 @@ export class WorkerPool<Job, Answer, Message = never> {
     });
   }
 
-  async run(job: Job, { onTold, ending, stop }: JobOptions<Message> = {}): Promise<Answer> {
+  async run(job: Job, { onMessage, cancel, stop }: JobOptions<Message> = {}): Promise<Result> {
     const { port1, port2 } = new MessageChannel();
-    const tell = (told: unknown): void => onTold?.(told as Message);
-    const end = (): void => port1.postMessage('end');
-    port1.on('message', tell);
-    if (ending?.aborted === true) end();
-    ending?.addEventListener('abort', end, { once: true });
+    const deliver = (message: unknown): void => onMessage?.(message as Message);
+    const requestStop = (): void => port1.postMessage('end');
+    port1.on('message', deliver);
+    if (cancel?.aborted === true) requestStop();
+    cancel?.addEventListener('abort', requestStop, { once: true });
     try {
-      const reply = await this.#reply({ job, port: port2 }, stop);
+      const reply = await this.#dispatch({ job, port: port2 }, stop);
       // Deliver the messages that were sent before the result but are still queued.
-      for (let left = receiveMessageOnPort(port1); left; left = receiveMessageOnPort(port1)) {
-        tell(left.message);
+      for (let queued = receiveMessageOnPort(port1); queued; queued = receiveMessageOnPort(port1)) {
+        deliver(queued.message);
       }
       if ('answer' in reply) return reply.answer;
-      throw thrownAgain(reply.error);
+      throw deserializeError(reply.error);
     } finally {
-      ending?.removeEventListener('abort', end);
+      cancel?.removeEventListener('abort', requestStop);
       port1.close();
     }
   }
 
-  async #reply(sent: SentJob<Job>, stop: AbortSignal | undefined): Promise<Reply<Answer>> {
-    const transferList = [sent.port];
+  async #dispatch(request: JobRequest<Job>, stop: AbortSignal | undefined): Promise<Reply<Result>> {
+    const transferList = [request.port];
     try {
       const options = { transferList, ...(stop !== undefined && { signal: stop }) };
-      return (await this.#piscina.run(sent, options)) as Reply<Answer>;
+      return (await this.#piscina.run(request, options)) as Reply<Result>;
     } catch (cause) {
       throw new ThreadEnded(cause instanceof Error ? cause.message : String(cause), { cause });
     }

@@ -1,11 +1,11 @@
 /** Finds the counterexample of a spec mutant, with the action and arguments of each step. */
 import type { ModelBehaviour } from '../binding/harness.ts';
-import type { TlcAsked } from '../check/divergence.ts';
-import { namedTrace } from '../check/explain.ts';
+import type { TlcRequest } from '../check/divergence.ts';
+import { addStepArguments } from '../check/explain.ts';
 import { constantValues } from '../engine/constantValues.ts';
-import type { Explored } from '../engine/explore.ts';
+import type { EngineSearchResult } from '../engine/explore.ts';
 import { isSame } from '../engine/filters.ts';
-import { isForTlc } from '../engine/refused.ts';
+import { shouldFallBackToTlc } from '../engine/errors.ts';
 import { textOf } from '../engine/tlaValues.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import { readBehaviour, readSpec } from '../spec/declarations.ts';
@@ -17,12 +17,12 @@ import { checkWithTlc, engineViolation, type EngineMutant } from './judge/spec.t
 
 export interface CounterexampleSearch {
   /** The mutated model, with the one property that it must violate. */
-  readonly mutated: TlcAsked;
+  readonly mutated: TlcRequest;
   /** The action names that the binding uses. */
   readonly bound: readonly string[];
   readonly engine: EngineMutant | undefined;
   /** The engine's violation, if it has searched already. */
-  readonly found?: Explored;
+  readonly found?: EngineSearchResult;
 }
 
 type Steps = Omit<ModelBehaviour<string>, 'constants'>;
@@ -35,16 +35,19 @@ export async function counterexampleOf(
 ): Promise<ModelBehaviour<string> | undefined> {
   const { mutated } = search;
   const cfg = parseCfg(mutated.cfg);
-  const steps = (await byEngine(search, cfg)) ?? (await byTlc(search, cfg));
+  const steps = (await findWithEngine(search, cfg)) ?? (await findWithTlc(search, cfg));
   if (steps === undefined) return undefined;
   // The original spec has the same constants, and SANY has read it already.
   const original = { ...mutated, modules: [], cfg };
   const { constants: names, operatorConstants } = await readSpec(original);
-  const plain = names.filter((name) => !operatorConstants.includes(name));
-  return { ...steps, constants: Object.fromEntries((await constantValues(original, plain)) ?? []) };
+  const valueConstants = names.filter((name) => !operatorConstants.includes(name));
+  return {
+    ...steps,
+    constants: Object.fromEntries((await constantValues(original, valueConstants)) ?? []),
+  };
 }
 
-async function byEngine(
+async function findWithEngine(
   { mutated, bound, engine, found }: CounterexampleSearch,
   cfg: Cfg,
 ): Promise<Steps | undefined> {
@@ -56,26 +59,30 @@ async function byEngine(
     const { read, syntax } = await engine.variants.read(engine.index, mutated.cfg);
     const original = { ...mutated, modules: [], cfg, bound };
     const actions = new RecordableActions(syntax, await readBehaviour(original), original);
-    const named = new Set(bound.flatMap((name) => actions.named(name) ?? []));
-    const system = new EngineSystem(read, recordableTable(actions, named), () => '');
-    const texts = (state: State): Record<string, string> =>
+    const boundActions = new Set(bound.flatMap((name) => actions.named(name) ?? []));
+    const system = new EngineSystem(read, recordableTable(actions, boundActions), () => '');
+    const formatState = (state: State): Record<string, string> =>
       Object.fromEntries(system.variables.map((name, i) => [name, textOf(state[i]!)]));
     const steps = later.flatMap((next, index) => {
       const step = system
         .transitions(trace[index]!)
         .find(({ state }) => state.every((value, i) => isSame(value, next[i]!)));
       return step
-        ? { action: step.action, args: [...step.args.values()].map(textOf), state: texts(next) }
+        ? {
+            action: step.action,
+            args: [...step.args.values()].map(textOf),
+            state: formatState(next),
+          }
         : [];
     });
-    return steps.length === later.length ? { initial: texts(initial), steps } : undefined;
+    return steps.length === later.length ? { initial: formatState(initial), steps } : undefined;
   } catch (error) {
-    if (isForTlc(error) || error instanceof SpecError) return undefined;
+    if (shouldFallBackToTlc(error) || error instanceof SpecError) return undefined;
     throw error;
   }
 }
 
-async function byTlc(
+async function findWithTlc(
   { mutated, bound }: CounterexampleSearch,
   cfg: Cfg,
 ): Promise<Steps | undefined> {
@@ -83,7 +90,12 @@ async function byTlc(
   if (found.verdict !== 'violation') return undefined;
   const { module, libraryPaths = [], modules = [], jar = {}, signal } = mutated;
   const tools = { jar, ...(signal && { signal }) };
-  const { tlc } = await namedTrace(found, cfg, { module, libraryPaths, modules, bound }, tools);
+  const { tlc } = await addStepArguments(
+    found,
+    cfg,
+    { module, libraryPaths, modules, bound },
+    tools,
+  );
   const [initial, ...later] = tlc.trace ?? [];
   if (initial === undefined) return undefined;
   const steps = later.map(({ action = 'Next', args = [], state }) => ({ action, args, state }));

@@ -31,9 +31,9 @@ export interface Mutant extends Edit {
   readonly line: number;
 }
 
-type Piece = Pick<Edit, 'start' | 'end' | 'replacement'>;
+type TextReplacement = Pick<Edit, 'start' | 'end' | 'replacement'>;
 
-export function applyEdit(text: string, { start, end, replacement }: Piece): string {
+export function applyEdit(text: string, { start, end, replacement }: TextReplacement): string {
   return text.slice(0, start) + replacement + text.slice(end);
 }
 
@@ -54,7 +54,8 @@ export interface Patch {
 /** Counts overlapping occurrences too. */
 function occurrences(text: string, find: string): number {
   let count = 0;
-  for (let at = text.indexOf(find); at >= 0; at = text.indexOf(find, at + 1)) count += 1;
+  for (let index = text.indexOf(find); index >= 0; index = text.indexOf(find, index + 1))
+    count += 1;
   return count;
 }
 
@@ -86,7 +87,7 @@ export function applyPatch(text: string, patch: Patch): string {
 }
 
 /** Returns the lines that an edit touches, before and after the edit. */
-export function diffOf(text: string, edit: Piece): { before: string; after: string } {
+export function diffOf(text: string, edit: TextReplacement): { before: string; after: string } {
   const from = text.lastIndexOf('\n', edit.start - 1) + 1;
   const newline = text.indexOf('\n', edit.end);
   const to = newline < 0 ? text.length : newline;
@@ -103,22 +104,22 @@ export function diffOf(text: string, edit: Piece): { before: string; after: stri
 export function mutantsOf(
   kind: Mutant['kind'],
   edits: readonly Edit[],
-  o: { readonly root: string; readonly texts: ReadonlyMap<string, string> },
+  options: { readonly root: string; readonly texts: ReadonlyMap<string, string> },
 ): Mutant[] {
   const seen = new Set<string>();
-  const names = new Map<string, number>();
+  const idCounts = new Map<string, number>();
   const order = [...edits].sort(
     (a, b) => compare(a.file, b.file) || a.start - b.start || compare(a.operator, b.operator),
   );
   return order.flatMap((edit): Mutant[] => {
-    const text = o.texts.get(edit.file) ?? '';
+    const text = options.texts.get(edit.file) ?? '';
     const key = JSON.stringify([edit.file, edit.start, edit.end, edit.replacement]);
     if (seen.has(key) || text.slice(edit.start, edit.end) === edit.replacement) return [];
     seen.add(key);
     const line = text.slice(0, edit.start).split('\n').length;
-    const name = `${edit.operator}@${relative(o.root, edit.file)}:${line}`;
-    const count = (names.get(name) ?? 0) + 1;
-    names.set(name, count);
+    const name = `${edit.operator}@${relative(options.root, edit.file)}:${line}`;
+    const count = (idCounts.get(name) ?? 0) + 1;
+    idCounts.set(name, count);
     return [{ ...edit, kind, line, id: count === 1 ? name : `${name}#${count}` }];
   });
 }
@@ -129,7 +130,7 @@ const compare = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
  * Returns a random sample of `max` items in their original order. The same seed gives the same
  * sample.
  */
-export function sampled<T>(all: readonly T[], max: number, seed: number): readonly T[] {
+export function randomSample<T>(all: readonly T[], max: number, seed: number): readonly T[] {
   if (all.length <= max) return all;
   let state = seed >>> 0 || 1;
   const random = (): number => {
@@ -146,13 +147,13 @@ export function sampled<T>(all: readonly T[], max: number, seed: number): readon
   return chosen
     .slice(0, max)
     .sort((a, b) => a - b)
-    .map((at) => all[at]!);
+    .map((index) => all[index]!);
 }
 
-const toolkit = dirname(dirname(fileURLToPath(import.meta.url)));
+const toolkitDirectory = dirname(dirname(fileURLToPath(import.meta.url)));
 
 /** The toolkit's own files are never mutated. In its repository, that includes the sources of `dist`. */
 export function isToolkit(path: string): boolean {
-  const folders = [toolkit, toolkit.replace(`${sep}dist${sep}`, sep)];
+  const folders = [toolkitDirectory, toolkitDirectory.replace(`${sep}dist${sep}`, sep)];
   return folders.some((folder) => path.startsWith(`${folder}${sep}`));
 }

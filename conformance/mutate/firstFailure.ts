@@ -3,7 +3,7 @@ import type { Failure } from '../replay/failure.ts';
 import { replay, type ReplayRequest, type ReplayTarget } from '../replay/replay.ts';
 import { replaySettings, type ReplaySettings } from '../replay/shards/shard.ts';
 
-export interface OnCode extends Omit<ReplayRequest, 'settings'> {
+export interface CodeReplayOptions extends Omit<ReplayRequest, 'settings'> {
   /**
    * Default: shorter walks than in a normal replay, because every surviving mutant runs them in
    * full.
@@ -11,7 +11,7 @@ export interface OnCode extends Omit<ReplayRequest, 'settings'> {
   readonly settings?: ReplaySettings;
 }
 
-interface Found {
+interface FirstFailureResult {
   /** Undefined if the code conforms. */
   readonly failure: string | undefined;
   readonly first: Failure | undefined;
@@ -24,13 +24,13 @@ interface Found {
 
 export async function firstFailure(
   target: ReplayTarget,
-  code: OnCode,
-  more: Parameters<typeof replaySettings>[0] = {},
-): Promise<Found> {
+  code: CodeReplayOptions,
+  overrides: Parameters<typeof replaySettings>[0] = {},
+): Promise<FirstFailureResult> {
   const { timeoutMs, signal } = code;
   const walks = code.settings ?? { steps: 2_000, budgetMs: Math.min(3_000, timeoutMs / 10) };
-  const only = { firstFailureOnly: true, maxFailures: 1, allPhases: true };
-  const settings = replaySettings({ ...walks, ...more, ...only });
+  const stopAtFirstFailure = { firstFailureOnly: true, maxFailures: 1, allPhases: true };
+  const settings = replaySettings({ ...walks, ...overrides, ...stopAtFirstFailure });
   const run = await replay(target, { ...code, settings, keepsOpen: true });
   if (run.verdict === 'unknown') signal.throwIfAborted();
   if (run.timedOut === true)

@@ -13,7 +13,11 @@ import { loadSyntax } from '../spec/loadSpec.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
 import { isToolkit, mutantsOf, type Edit, type Mutant } from './edit.ts';
 import { SourceText, specEdits, specOperators } from './specEdits.ts';
-import { typescriptOf, type SyntaxNode, type TypescriptParser } from './typescriptParser.ts';
+import {
+  loadTypescriptParser,
+  type SyntaxNode,
+  type TypescriptParser,
+} from './typescriptParser.ts';
 
 export const codeOperators = [
   'negate-condition',
@@ -30,10 +34,10 @@ export const codeOperators = [
   'min-max',
 ] as const;
 
-const failing = '(() => { throw new Error("bisim: reached"); })()';
-const failingStatement = 'throw new Error("bisim: reached");';
+const probeExpression = '(() => { throw new Error("bisim: reached"); })()';
+const probeStatement = 'throw new Error("bisim: reached");';
 
-interface Reading {
+interface FileContext {
   readonly ts: TypescriptParser;
   readonly source: SyntaxNode;
   readonly file: string;
@@ -41,7 +45,7 @@ interface Reading {
   readonly edits: Edit[];
 }
 
-const symbols: Readonly<Record<string, readonly [operator: string, to: string]>> = {
+const binaryMutations: Readonly<Record<string, readonly [operator: string, to: string]>> = {
   '<': ['comparison', '<='],
   '<=': ['comparison', '<'],
   '>': ['comparison', '>='],
@@ -60,171 +64,200 @@ const symbols: Readonly<Record<string, readonly [operator: string, to: string]>>
 
 export function codeEdits(ts: TypescriptParser, file: string, text: string): Edit[] {
   const source = ts.createSourceFile(file, text, ts.ScriptTarget.Latest, true);
-  const reading: Reading = { ts, source, file, text, edits: [] };
-  visit(reading, source, '');
-  return reading.edits;
+  const context: FileContext = { ts, source, file, text, edits: [] };
+  visit(context, source, '');
+  return context.edits;
 }
 
-function visit(r: Reading, node: SyntaxNode, inside: string): void {
-  const { SyntaxKind: kinds } = r.ts;
+function visit(context: FileContext, node: SyntaxNode, inside: string): void {
+  const { SyntaxKind: kinds } = context.ts;
   const { kind } = node;
   const isType = kind >= kinds['FirstTypeNode']! && kind <= kinds['LastTypeNode']!;
-  const passedOver = [
+  const skippedKinds = [
     kinds['InterfaceDeclaration'],
     kinds['TypeAliasDeclaration'],
     kinds['ImportDeclaration'],
     kinds['ExportDeclaration'],
     kinds['ThrowStatement'],
   ];
-  if (isType || passedOver.includes(kind) || isAssertion(r, node)) return;
-  const name = nameOf(r, node) ?? inside;
-  mutate(r, node, name);
-  r.ts.forEachChild(node, (each) => visit(r, each, name));
+  if (isType || skippedKinds.includes(kind) || isAssertion(context, node)) return;
+  const name = nameOf(context, node) ?? inside;
+  mutate(context, node, name);
+  context.ts.forEachChild(node, (each) => visit(context, each, name));
 }
 
 /** Assertions guard against callers' mistakes, which the model never makes. */
-function isAssertion(r: Reading, node: SyntaxNode): boolean {
-  const call = node.kind === r.ts.SyntaxKind['ExpressionStatement'] && part(node, 'expression');
-  const callee = call && part(call, 'expression');
-  return callee ? /^(assert|console\b)/.test(textOf(r, callee)) : false;
+function isAssertion(context: FileContext, node: SyntaxNode): boolean {
+  const call =
+    node.kind === context.ts.SyntaxKind['ExpressionStatement'] && childNode(node, 'expression');
+  const callee = call && childNode(call, 'expression');
+  return callee ? /^(assert|console\b)/.test(textOf(context, callee)) : false;
 }
 
 /** The name of a function, or of the constant that holds one. */
-function nameOf({ ts, text, source }: Reading, node: SyntaxNode): string | undefined {
+function nameOf({ ts, text, source }: FileContext, node: SyntaxNode): string | undefined {
   const kinds = ts.SyntaxKind;
-  const named = [
+  const namedKinds = [
     kinds['FunctionDeclaration'],
     kinds['VariableDeclaration'],
     kinds['MethodDeclaration'],
   ];
-  const name = part(node, 'name');
-  if (!name || !named.includes(node.kind) || name.kind !== kinds['Identifier']) return undefined;
+  const name = childNode(node, 'name');
+  if (!name || !namedKinds.includes(node.kind) || name.kind !== kinds['Identifier'])
+    return undefined;
   return text.slice(name.getStart(source), name.end);
 }
 
-function mutate(r: Reading, node: SyntaxNode, inside: string): void {
-  const kinds = r.ts.SyntaxKind;
+function mutate(context: FileContext, node: SyntaxNode, inside: string): void {
+  const kinds = context.ts.SyntaxKind;
   switch (node.kind) {
     case kinds['IfStatement']:
-      return ifStatement(r, node, inside);
+      return mutateIf(context, node, inside);
     case kinds['ConditionalExpression']:
     case kinds['WhileStatement']:
-      return condition(r, part(node, 'condition') ?? part(node, 'expression'), inside);
+      return mutateCondition(
+        context,
+        childNode(node, 'condition') ?? childNode(node, 'expression'),
+        inside,
+      );
     case kinds['BinaryExpression']:
-      return binary(r, node, inside);
+      return mutateBinary(context, node, inside);
     case kinds['NumericLiteral']:
-      return numeral(r, node, inside);
+      return mutateNumber(context, node, inside);
     case kinds['ReturnStatement']:
-      return returned(r, part(node, 'expression'), inside);
+      return mutateReturnValue(context, childNode(node, 'expression'), inside);
     case kinds['ArrowFunction']:
-      return arrow(r, node, inside);
+      return mutateArrowFunction(context, node, inside);
     case kinds['ObjectLiteralExpression']:
-      return objectLiteral(r, node, inside);
+      return mutateObjectLiteral(context, node, inside);
     case kinds['ExpressionStatement']:
-      return add(r, 'drop-statement', node, ';', inside, failingStatement);
+      return addEdit(context, 'drop-statement', node, ';', inside, probeStatement);
     case kinds['ArrayLiteralExpression']:
       return (node['elements'] as readonly unknown[]).length > 0
-        ? add(r, 'empty-array', node, '[]', inside)
+        ? addEdit(context, 'empty-array', node, '[]', inside)
         : undefined;
     case kinds['PropertyAccessExpression']:
-      return minMax(r, node, inside);
+      return mutateMinMax(context, node, inside);
   }
 }
 
-const part = (node: SyntaxNode, name: string): SyntaxNode | undefined =>
+const childNode = (node: SyntaxNode, name: string): SyntaxNode | undefined =>
   node[name] as SyntaxNode | undefined;
 
-const textOf = ({ text, source }: Reading, node: SyntaxNode): string =>
+const textOf = ({ text, source }: FileContext, node: SyntaxNode): string =>
   text.slice(node.getStart(source), node.end);
 
-function add(
-  r: Reading,
+function addEdit(
+  context: FileContext,
   operator: string,
   node: SyntaxNode,
   replacement: string,
   inside: string,
-  probe = failing,
+  probe = probeExpression,
 ): void {
-  const [start, end] = [node.getStart(r.source), node.end];
-  const { file } = r;
-  const piece = { start, end, replacement };
-  r.edits.push({ operator, file, inside, ...piece, probe: { start, end, replacement: probe } });
+  const [start, end] = [node.getStart(context.source), node.end];
+  const { file } = context;
+  const change = { start, end, replacement };
+  context.edits.push({
+    operator,
+    file,
+    inside,
+    ...change,
+    probe: { start, end, replacement: probe },
+  });
 }
 
 /**
  * Negates a condition. An equality is skipped, because its comparison mutant is already its
  * negation.
  */
-function condition(r: Reading, test: SyntaxNode | undefined, inside: string): void {
-  const token = test && part(test, 'operatorToken');
-  if (token && /^[=!]==?$/.test(textOf(r, token))) return;
-  if (test) add(r, 'negate-condition', test, `!(${textOf(r, test)})`, inside);
+function mutateCondition(context: FileContext, test: SyntaxNode | undefined, inside: string): void {
+  const token = test && childNode(test, 'operatorToken');
+  if (token && /^[=!]==?$/.test(textOf(context, token))) return;
+  if (test) addEdit(context, 'negate-condition', test, `!(${textOf(context, test)})`, inside);
 }
 
-function ifStatement(r: Reading, node: SyntaxNode, inside: string): void {
-  const test = part(node, 'expression');
-  condition(r, test, inside);
-  if (test) add(r, 'skip-guard', test, 'false', inside);
-  const otherwise = part(node, 'elseStatement');
-  if (otherwise) add(r, 'drop-else', otherwise, '{}', inside, failingStatement);
+function mutateIf(context: FileContext, node: SyntaxNode, inside: string): void {
+  const test = childNode(node, 'expression');
+  mutateCondition(context, test, inside);
+  if (test) addEdit(context, 'skip-guard', test, 'false', inside);
+  const otherwise = childNode(node, 'elseStatement');
+  if (otherwise) addEdit(context, 'drop-else', otherwise, '{}', inside, probeStatement);
 }
 
-function binary(r: Reading, node: SyntaxNode, inside: string): void {
-  const token = part(node, 'operatorToken');
-  const found = token && symbols[textOf(r, token)];
+function mutateBinary(context: FileContext, node: SyntaxNode, inside: string): void {
+  const token = childNode(node, 'operatorToken');
+  const found = token && binaryMutations[textOf(context, token)];
   if (!token || !found) return;
   const [operator, to] = found;
-  const { file } = r;
-  const whole = { start: node.getStart(r.source), end: node.end, replacement: failing };
-  const [start, end] = [token.getStart(r.source), token.end];
-  r.edits.push({ operator, file, inside, start, end, replacement: to, probe: whole });
+  const { file } = context;
+  const wholeExpression = {
+    start: node.getStart(context.source),
+    end: node.end,
+    replacement: probeExpression,
+  };
+  const [start, end] = [token.getStart(context.source), token.end];
+  context.edits.push({
+    operator,
+    file,
+    inside,
+    start,
+    end,
+    replacement: to,
+    probe: wholeExpression,
+  });
 }
 
 /** Mutates a number, unless it is a property name rather than a value. */
-function numeral(r: Reading, node: SyntaxNode, inside: string): void {
-  if (node.parent && part(node.parent, 'name') === node) return;
-  const value = Number(textOf(r, node));
-  if (Number.isSafeInteger(value)) add(r, 'off-by-one', node, String(value + 1), inside);
+function mutateNumber(context: FileContext, node: SyntaxNode, inside: string): void {
+  if (node.parent && childNode(node.parent, 'name') === node) return;
+  const value = Number(textOf(context, node));
+  if (Number.isSafeInteger(value)) addEdit(context, 'off-by-one', node, String(value + 1), inside);
 }
 
-function returned(r: Reading, value: SyntaxNode | undefined, inside: string): void {
-  if (value && textOf(r, value) !== 'undefined')
-    add(r, 'return-undefined', value, 'undefined', inside);
+function mutateReturnValue(
+  context: FileContext,
+  value: SyntaxNode | undefined,
+  inside: string,
+): void {
+  if (value && textOf(context, value) !== 'undefined')
+    addEdit(context, 'return-undefined', value, 'undefined', inside);
 }
 
-function arrow(r: Reading, node: SyntaxNode, inside: string): void {
-  const body = part(node, 'body');
-  if (body && body.kind !== r.ts.SyntaxKind['Block']) returned(r, body, inside);
+function mutateArrowFunction(context: FileContext, node: SyntaxNode, inside: string): void {
+  const body = childNode(node, 'body');
+  if (body && body.kind !== context.ts.SyntaxKind['Block'])
+    mutateReturnValue(context, body, inside);
 }
 
 /** Drops each property that follows a spread, so that the value from the spread is retained. */
-function objectLiteral(r: Reading, node: SyntaxNode, inside: string): void {
-  const kinds = r.ts.SyntaxKind;
+function mutateObjectLiteral(context: FileContext, node: SyntaxNode, inside: string): void {
+  const kinds = context.ts.SyntaxKind;
   const properties = node['properties'] as readonly SyntaxNode[];
   const spread = properties.findIndex(({ kind }) => kind === kinds['SpreadAssignment']);
   if (spread < 0) return;
   for (const property of properties.slice(spread + 1)) {
-    const isSet = property.kind === kinds['PropertyAssignment'];
-    const isShort = property.kind === kinds['ShorthandPropertyAssignment'];
-    if (!isSet && !isShort) continue;
-    const probe = `...${failing}`;
-    add(r, 'drop-property', property, '...{}', inside, probe);
+    const isAssignment = property.kind === kinds['PropertyAssignment'];
+    const isShorthand = property.kind === kinds['ShorthandPropertyAssignment'];
+    if (!isAssignment && !isShorthand) continue;
+    const probe = `...${probeExpression}`;
+    addEdit(context, 'drop-property', property, '...{}', inside, probe);
   }
 }
 
-function minMax(r: Reading, node: SyntaxNode, inside: string): void {
-  const text = textOf(r, node);
+function mutateMinMax(context: FileContext, node: SyntaxNode, inside: string): void {
+  const text = textOf(context, node);
   const other = text === 'Math.min' ? 'Math.max' : text === 'Math.max' ? 'Math.min' : undefined;
-  if (other) add(r, 'min-max', node, other, inside);
+  if (other) addEdit(context, 'min-max', node, other, inside);
 }
 
-export interface Made {
+export interface GeneratedMutants {
   readonly mutants: readonly Mutant[];
   /** The text of each file. */
   readonly texts: ReadonlyMap<string, string>;
 }
 
-interface MakeOptions {
+interface GenerateOptions {
   readonly spec: boolean;
   readonly code: boolean;
   /** Operators or parts of file names. Empty means all. */
@@ -233,35 +266,38 @@ interface MakeOptions {
   readonly signal: AbortSignal;
 }
 
-export async function makeMutants(bound: BoundModel, o: MakeOptions): Promise<Made> {
-  checkOnly(o.only);
+export async function makeMutants(
+  bound: BoundModel,
+  options: GenerateOptions,
+): Promise<GeneratedMutants> {
+  validateOnlyFlag(options.only);
   const texts = new Map<string, string>();
-  const spec = o.spec ? await editsOfSpec(bound, o, texts) : [];
-  const code = o.code ? editsOfCode(bound, texts) : [];
+  const spec = options.spec ? await collectSpecEdits(bound, options, texts) : [];
+  const code = options.code ? collectCodeEdits(bound, texts) : [];
   const { root } = bound.files;
   const all = [
     ...mutantsOf('spec', spec, { root, texts }),
     ...mutantsOf('code', code, { root, texts }),
   ];
-  const mutants = all.filter((each) => isWanted(each, o.only));
+  const mutants = all.filter((each) => matchesFilter(each, options.only));
   if (mutants.length > 0) return { mutants, texts };
-  const what = o.only.length > 0 ? ` that --only ${o.only.join(', ')} names` : '';
+  const filterText = options.only.length > 0 ? ` that --only ${options.only.join(', ')} names` : '';
   throw new UsageError(
     'no-mutants',
-    `nothing to mutate${what}, so there is no score to report`,
+    `nothing to mutate${filterText}, so there is no score to report`,
     'Leave out --only, or bind actions whose code the binding imports.',
   );
 }
 
 const operators: readonly string[] = [...new Set([...specOperators, ...codeOperators])];
 
-function checkOnly(only: readonly string[]): void {
-  const wrong = only.find((each) => each === '');
-  if (wrong === undefined) return;
+function validateOnlyFlag(only: readonly string[]): void {
+  const empty = only.find((each) => each === '');
+  if (empty === undefined) return;
   throw new UsageError('only', '--only names nothing', `Operators: ${operators.join(', ')}.`);
 }
 
-function isWanted({ operator, file, id }: Mutant, only: readonly string[]): boolean {
+function matchesFilter({ operator, file, id }: Mutant, only: readonly string[]): boolean {
   if (only.length === 0) return true;
   return only.some((each) =>
     operators.includes(each)
@@ -270,9 +306,9 @@ function isWanted({ operator, file, id }: Mutant, only: readonly string[]): bool
   );
 }
 
-async function editsOfSpec(
+async function collectSpecEdits(
   { files }: BoundModel,
-  { jar, signal }: MakeOptions,
+  { jar, signal }: GenerateOptions,
   texts: Map<string, string>,
 ): Promise<Edit[]> {
   const { module, libraryPaths } = files;
@@ -292,9 +328,12 @@ async function editsOfSpec(
  * Mutates the code that the binding imports, except the binding itself, the toolkit, packages and
  * generated files.
  */
-function editsOfCode({ closure, path, files }: BoundModel, texts: Map<string, string>): Edit[] {
-  const ts = typescriptOf(files.root);
-  const own = closure.files.filter(
+function collectCodeEdits(
+  { closure, path, files }: BoundModel,
+  texts: Map<string, string>,
+): Edit[] {
+  const ts = loadTypescriptParser(files.root);
+  const userFiles = closure.files.filter(
     (each) =>
       each !== path &&
       /\.[cm]?[jt]sx?$/.test(each) &&
@@ -302,7 +341,7 @@ function editsOfCode({ closure, path, files }: BoundModel, texts: Map<string, st
       !isToolkit(each) &&
       !each.split(sep).includes('node_modules'),
   );
-  return own.flatMap((each) => {
+  return userFiles.flatMap((each) => {
     const text = readFileSync(each, 'utf8');
     texts.set(each, text);
     return codeEdits(ts, each, text);

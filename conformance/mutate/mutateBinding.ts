@@ -15,8 +15,8 @@ import { type BoundModel, isUnchanged } from '../model/bindingFiles.ts';
 import { type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { compareWithTlc } from '../check/crossCheck.ts';
 import { projectRoot } from '../model/specFiles.ts';
-import { hasLockfile, surroundings } from '../model/surroundings.ts';
-import { closing } from '../replay/running/instance.ts';
+import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
+import { runThenClose } from '../replay/running/instance.ts';
 import type { MutantRow, MutateReport } from '../report/schemas/mutateReport.ts';
 import { Cache } from '../sources/cache.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
@@ -27,8 +27,8 @@ import { parseCfg } from '../spec/cfg.ts';
 import { prepareModel } from '../spec/graphOf.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import { defaultLimits } from '../runtime/limits.ts';
-import { applyEdit, diffOf, type Mutant, type MutatedFile, sampled } from './edit.ts';
-import { firstFailure, type OnCode } from './firstFailure.ts';
+import { applyEdit, diffOf, type Mutant, type MutatedFile, randomSample } from './edit.ts';
+import { firstFailure, type CodeReplayOptions } from './firstFailure.ts';
 import { CodeJudge, codeTarget } from './judge/code.ts';
 import { judgeGeneratedSpec } from './judge/spec.ts';
 import { firstLine, type GeneratedVerdict, judgeOnce } from './judge/verdict.ts';
@@ -69,44 +69,48 @@ const callMsMin = 10_000;
 const pairsFactor = 20;
 const pairsSpare = 2_000;
 
-interface Run {
+interface MutationRun {
   readonly bound: BoundModel;
   readonly options: MutateOptions;
   readonly temporary: string;
   readonly cache: Cache;
   readonly cacheFolder: string;
   readonly model: ModelGraph;
-  readonly code: OnCode;
+  readonly code: CodeReplayOptions;
   /** The text of each mutated file. */
   readonly texts: ReadonlyMap<string, string>;
 }
 
-type Judge = (mutant: Mutant) => Promise<GeneratedVerdict>;
+type MutantJudge = (mutant: Mutant) => Promise<GeneratedVerdict>;
 
 /** Runs mutation testing on a binding's spec and code, like `bisim mutate`. */
-export async function mutateBinding(bound: BoundModel, o: MutateOptions): Promise<MutateReport> {
+export async function mutateBinding(
+  bound: BoundModel,
+  options: MutateOptions,
+): Promise<MutateReport> {
   const temporary = mkdtempSync(join(tmpdir(), 'bisim-mutate-'));
   try {
-    return await closing(bound.binding, () => mutateIn(temporary, bound, o));
+    return await runThenClose(bound.binding, () => runMutationTests(temporary, bound, options));
   } finally {
     rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
   }
 }
 
-async function mutateIn(
+async function runMutationTests(
   temporary: string,
   bound: BoundModel,
-  given: MutateOptions,
+  requested: MutateOptions,
 ): Promise<MutateReport> {
   const started = performance.now();
   const { binding, files } = bound;
-  const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = given;
+  const { max = Infinity, signal, seed, jar, memoryMb, timeoutMs, onWarning } = requested;
   // Mutants that are judged concurrently share the instances that a running binding allows.
-  const { hasImmutableStates, instancesMax: subjects = given.parallel } = capabilitiesOf(binding);
-  const options = { ...given, parallel: Math.min(given.parallel, subjects) };
+  const { hasImmutableStates, instancesMax: subjects = requested.parallel } =
+    capabilitiesOf(binding);
+  const options = { ...requested, parallel: Math.min(requested.parallel, subjects) };
   const { mutants: possible, texts } = await makeMutants(bound, options);
-  const chosen = sampled(possible, max, seed);
-  const folder = given.cache ? cacheFolder('results') : join(temporary, 'cache');
+  const chosen = randomSample(possible, max, seed);
+  const folder = requested.cache ? cacheFolder('results') : join(temporary, 'cache');
   const cache = new Cache({ folder, ...(onWarning && { warn: onWarning }) });
   const model = await modelGraph(files, {
     signal,
@@ -117,7 +121,7 @@ async function mutateIn(
     cache: folder,
     ...(onWarning && { onWarning }),
   });
-  const code: OnCode = {
+  const code: CodeReplayOptions = {
     binding,
     path: bound.path,
     limitsEachCall: hasImmutableStates,
@@ -131,10 +135,10 @@ async function mutateIn(
   const count = (verdict: MutantRow['verdict']): number =>
     rows.filter((row) => row.verdict === verdict).length;
   const [killed, holes] = [count('killed'), count('hole')];
-  const withoutHoles = count('unknown') > 0 || killed === 0 ? 'unknown' : 'ok';
+  const verdictWithoutHoles = count('unknown') > 0 || killed === 0 ? 'unknown' : 'ok';
   return {
     schema: 'bisim.mutate.1',
-    verdict: signal.aborted ? 'interrupted' : holes > 0 ? 'violation' : withoutHoles,
+    verdict: signal.aborted ? 'interrupted' : holes > 0 ? 'violation' : verdictWithoutHoles,
     binding: binding.name,
     model: files.name,
     possible: possible.length,
@@ -150,25 +154,28 @@ async function mutateIn(
   };
 }
 
-async function judgeAll(chosen: readonly Mutant[], run: Run): Promise<MutantRow[]> {
+async function judgeAll(chosen: readonly Mutant[], run: MutationRun): Promise<MutantRow[]> {
   const { signal, parallel, memoryMb, onTotal, onStart, onDone } = run.options;
   const original = await replayOriginal(run);
   const workers = new CodeJudge({ threads: parallel, memoryMb });
   try {
-    const ofSpec = chosen.filter(({ kind }) => kind === 'spec');
+    const specMutants = chosen.filter(({ kind }) => kind === 'spec');
     const judges = {
-      code: ofSpec.length < chosen.length ? await codeJudge(workers, original, run) : undefined,
-      spec: ofSpec.length > 0 ? await specJudge(ofSpec, run) : undefined,
+      code:
+        specMutants.length < chosen.length
+          ? await createCodeJudge(workers, original, run)
+          : undefined,
+      spec: specMutants.length > 0 ? await createSpecJudge(specMutants, run) : undefined,
     };
     onTotal?.(chosen.length);
-    const environment = surroundings(run.bound.files.root);
+    const environment = environmentHash(run.bound.files.root);
     const rows: (MutantRow | undefined)[] = [];
     const queue = chosen.entries();
     const drain = async (): Promise<void> => {
       for (const [index, mutant] of queue) {
         if (signal.aborted) return;
         onStart?.(mutant.id);
-        const row = await rowOf(mutant, judges[mutant.kind]!, { ...run, environment });
+        const row = await judgeMutant(mutant, judges[mutant.kind]!, { ...run, environment });
         if (signal.aborted) return;
         rows[index] = row;
         onDone?.(row);
@@ -182,7 +189,7 @@ async function judgeAll(chosen: readonly Mutant[], run: Run): Promise<MutantRow[
 }
 
 /** A kill proves nothing if the unchanged code fails too. */
-async function replayOriginal(run: Run): Promise<{ pairs: number; ms: number }> {
+async function replayOriginal(run: MutationRun): Promise<{ pairs: number; ms: number }> {
   const { bound, model, code, cacheFolder: cache } = run;
   const { jar, onWarning } = run.options;
   const started = performance.now();
@@ -203,17 +210,17 @@ async function replayOriginal(run: Run): Promise<{ pairs: number; ms: number }> 
   );
 }
 
-function mutatedFile(mutant: Mutant, { texts }: Run): MutatedFile {
+function mutatedFile(mutant: Mutant, { texts }: MutationRun): MutatedFile {
   const { file, probe } = mutant;
   const text = texts.get(file) ?? '';
   return { file, mutated: applyEdit(text, mutant), probed: applyEdit(text, probe) };
 }
 
-async function codeJudge(
+async function createCodeJudge(
   workers: CodeJudge,
   original: { readonly pairs: number; readonly ms: number },
-  run: Run,
-): Promise<Judge> {
+  run: MutationRun,
+): Promise<MutantJudge> {
   const { closure, files } = run.bound;
   const { signal, timeoutMs, subjects } = run.code;
   const { constants, parameterNames, boundedLeaves } = run.model.facts;
@@ -234,14 +241,14 @@ async function codeJudge(
   };
 }
 
-async function specJudge(mutants: readonly Mutant[], run: Run): Promise<Judge> {
+async function createSpecJudge(mutants: readonly Mutant[], run: MutationRun): Promise<MutantJudge> {
   const { module, cfg, libraryPaths, bound } = run.bound.files;
   const { timeoutMs, memoryMb, signal, jar } = run.options;
   const { graph } = run.model;
   const source = { module, cfg, libraryPaths, bound, ...(jar !== undefined && { jar: { jar } }) };
   const tlc = { ...source, timeoutMs, memoryMb, signal, tiny: true, cache: run.cache };
-  const { model, tlc: refused } = await prepareModel(tlc, 'replay');
-  if (!model) throw new Error(`TLC: ${refused?.message ?? 'no model'}`);
+  const { model, tlc: tlcFailure } = await prepareModel(tlc, 'replay');
+  if (!model) throw new Error(`TLC: ${tlcFailure?.message ?? 'no model'}`);
   const variants = new Variants(
     tlc,
     mutants.map((mutant) => {
@@ -249,9 +256,9 @@ async function specJudge(mutants: readonly Mutant[], run: Run): Promise<Judge> {
       return { file, before: run.texts.get(file) ?? '', after };
     }),
   );
-  let compared: ReturnType<typeof compareWithTlc> | undefined;
+  let comparison: ReturnType<typeof compareWithTlc> | undefined;
   const engineAgrees = async (): Promise<boolean> =>
-    (await (compared ??= compareWithTlc(graph.nodeCount, tlc))).opinion.status === 'agreed';
+    (await (comparison ??= compareWithTlc(graph.nodeCount, tlc))).opinion.status === 'agreed';
   const baseline = {
     tlc,
     model,
@@ -267,10 +274,17 @@ async function specJudge(mutants: readonly Mutant[], run: Run): Promise<Judge> {
   };
 }
 
-async function rowOf(
+async function judgeMutant(
   mutant: Mutant,
-  judge: Judge,
-  { bound, options, cache, model, texts, environment }: Run & { readonly environment: string },
+  judge: MutantJudge,
+  {
+    bound,
+    options,
+    cache,
+    model,
+    texts,
+    environment,
+  }: MutationRun & { readonly environment: string },
 ): Promise<MutantRow> {
   const { root } = bound.files;
   const { id, kind, operator, line, inside, start, end, replacement } = mutant;
@@ -278,10 +292,10 @@ async function rowOf(
   const file = relative(root, mutant.file);
   const diff = diffOf(texts.get(mutant.file) ?? '', mutant);
   const row = { id, kind, operator, file, line, inside, ...diff };
-  const asked = JSON.stringify([kind, file, start, end, replacement, timeoutMs, memoryMb, jar]);
+  const inputs = JSON.stringify([kind, file, start, end, replacement, timeoutMs, memoryMb, jar]);
   const key =
     bound.closure.opaque === undefined && hasLockfile(root)
-      ? hashParts([cacheFormat, asked, model.key, bound.hash, environment])
+      ? hashParts([cacheFormat, inputs, model.key, bound.hash, environment])
       : undefined;
   // A kill by a resource limit is not cached, because it may be due to a busy machine.
   const isReusable = ({ by }: GeneratedVerdict): boolean =>

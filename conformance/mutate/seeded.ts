@@ -7,29 +7,29 @@
 import { readFileSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import type { ModelBehaviour } from '../binding/harness.ts';
-import type { Explored } from '../engine/explore.ts';
+import type { EngineSearchResult } from '../engine/explore.ts';
 import { counterexampleOf, type CounterexampleSearch } from './counterexample.ts';
 import { Variants, type Variant } from '../engine/variants.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import type { Exploration } from '../check/modelGraph.ts';
-import type { TlcAsked } from '../check/divergence.ts';
+import type { TlcRequest } from '../check/divergence.ts';
 import { modelHash, type Model, type Mutant } from '../model/project.ts';
 import type { RunContext, TaskError, TaskTools } from '../model/runContext.ts';
-import { graphReader, hasLockfile } from '../model/surroundings.ts';
-import type { MutantRow } from '../model/tables.ts';
+import { graphReaderHash, hasLockfile } from '../model/environmentHash.ts';
+import type { MutantRow } from '../model/manifests.ts';
 import { taskError } from '../model/taskError.ts';
 import { replaySettings } from '../replay/shards/shard.ts';
 import { failedObligations, obligationTitle } from '../report/proofText.ts';
 import type { ProofReport } from '../report/schemas/proveReport.ts';
 import type { MutantReport } from '../report/schemas/verifyReport.ts';
 import type { Cache } from '../sources/cache.ts';
-import { hashParts, isStill } from '../sources/contentHash.ts';
-import { unrepeatable } from '../sources/repeatable.ts';
-import { hashRooms } from '../sources/toolkitRooms.ts';
+import { hashParts, isHashUnchanged } from '../sources/contentHash.ts';
+import { findUnrepeatableName } from '../sources/repeatable.ts';
+import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { formatCfg, parseCfg, type Cfg } from '../spec/cfg.ts';
 import { readCfgText } from '../tlc/cfgText.ts';
-import { breachText, brokenGuard } from './brokenGuard.ts';
+import { breachText, findViolatedConjunct } from './brokenGuard.ts';
 import { applyPatch, type Patch } from './edit.ts';
 import { CodeJudge, codeTarget } from './judge/code.ts';
 import type { CodeResult, CodeTarget } from './judge/codeWorker.ts';
@@ -55,9 +55,9 @@ interface NamedMutant {
 
 function mutantReport(
   { row: { id, title, file, property }, model }: NamedMutant,
-  judged: Pick<MutantReport, 'verdict' | 'reason'> & Partial<MutantReport>,
+  outcome: Pick<MutantReport, 'verdict' | 'reason'> & Partial<MutantReport>,
 ): MutantReport {
-  return { id, title, file, model: model.name, property, cached: false, seconds: 0, ...judged };
+  return { id, title, file, model: model.name, property, cached: false, seconds: 0, ...outcome };
 }
 
 /**
@@ -79,9 +79,9 @@ export async function judgeEach<M extends NamedMutant>(
       reports.push(mutantReport(mutant, await judge(mutant)));
     } catch (error) {
       signal.throwIfAborted();
-      const failed = taskError(`mutant ${id} (${file})`, error);
-      reports.push(mutantReport(mutant, { verdict: 'error', reason: failed.message }));
-      errors.push({ ...failed, exit: failed.exit === 'usage' ? 'violation' : failed.exit });
+      const failure = taskError(`mutant ${id} (${file})`, error);
+      reports.push(mutantReport(mutant, { verdict: 'error', reason: failure.message }));
+      errors.push({ ...failure, exit: failure.exit === 'usage' ? 'violation' : failure.exit });
     }
   }
   return { mutants: reports, errors };
@@ -95,7 +95,7 @@ export function patchedFile(row: Patch, root: string): { file: string; mutated: 
 /**
  * The model that must kill the mutant, with the patch applied and only the named property enabled.
  */
-function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): TlcAsked {
+function mutatedModel({ row, model }: Mutant, { context, tools }: SeededRun): TlcRequest {
   if (!model.closure.files.includes(resolve(context.root, row.file))) {
     throw new UsageError(
       'not-part-of-model',
@@ -130,23 +130,23 @@ function withOnlyProperty({ id, property }: MutantRow, path: string): Cfg {
 }
 
 /** The cache entry for a result of a spec mutant. `kind` names the result and its options. */
-function specEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kind: string[]) {
+function specCacheEntry({ row, model }: Mutant, { context, cache }: SeededRun, ...kind: string[]) {
   const { module, closure, cfg, hash } = model;
   const toolkit = [
     context.tlc?.sha256 ?? '',
-    graphReader(),
-    hashRooms('engine', 'system', 'mutate'),
+    graphReaderHash(),
+    hashToolkitSources('engine', 'system', 'mutate'),
   ];
   const key = hashParts([...kind, basename(module), hash, ...toolkit, JSON.stringify(row)]);
   return {
     cache,
-    key: unrepeatable(closure.files, readCfgText(cfg)) === undefined ? key : undefined,
-    isReusable: (): boolean => isStill(hash, () => modelHash(context.root, closure, cfg)),
+    key: findUnrepeatableName(closure.files, readCfgText(cfg)) === undefined ? key : undefined,
+    isReusable: (): boolean => isHashUnchanged(hash, () => modelHash(context.root, closure, cfg)),
   };
 }
 
 /** TLC confirms one in this many of the engine's kills. */
-const sampleSize = 10;
+const confirmationInterval = 10;
 
 /**
  * Whether TLC must confirm this mutant's kill. The sample depends on the hash of the mutant's
@@ -155,7 +155,7 @@ const sampleSize = 10;
  */
 export function isSampled({ row, model }: Mutant, seed: number): boolean {
   const hash = hashParts(['by TLC too', String(seed), model.hash, row.id, row.file]);
-  return Number.parseInt(hash.slice(0, 8), 16) % sampleSize === 0;
+  return Number.parseInt(hash.slice(0, 8), 16) % confirmationInterval === 0;
 }
 
 /**
@@ -170,15 +170,15 @@ function engineMutants(
   return (mutant) => {
     if (run.context.secondOpinion === false) return undefined;
     const { module } = mutant.model;
-    const together = mutants.filter(({ model }) => model.module === module);
+    const batch = mutants.filter(({ model }) => model.module === module);
     const variants =
       byModule.get(module) ??
       new Variants(
         { ...mutatedModel(mutant, run), modules: [] },
-        together.map((each) => variantOf(each, run)),
+        batch.map((each) => variantOf(each, run)),
       );
     byModule.set(module, variants);
-    return { variants, index: together.indexOf(mutant) };
+    return { variants, index: batch.indexOf(mutant) };
   };
 }
 
@@ -199,12 +199,17 @@ export function judgeSpecMutants(
   return judgeEach(mutants, tools, (mutant) => {
     const { row, model } = mutant;
     const isConfirmed = options.confirmAll || isSampled(mutant, context.seed);
-    const entry = specEntry(mutant, run, 'spec-mutant', `${isConfirmed} ${context.secondOpinion}`);
+    const entry = specCacheEntry(
+      mutant,
+      run,
+      'spec-mutant',
+      `${isConfirmed} ${context.secondOpinion}`,
+    );
     const isReusable = ({ verdict }: SeededVerdict): boolean =>
       verdict === 'killed' && entry.isReusable();
     return judgeOnce({ ...entry, isReusable }, () => {
       const engine = engineMutant(mutant);
-      const keep = (found: Explored): Promise<unknown> =>
+      const cacheCounterexample = (found: EngineSearchResult): Promise<unknown> =>
         cachedCounterexample(mutant, run, { engine, found });
       return judgeSeededSpec(
         {
@@ -217,7 +222,7 @@ export function judgeSpecMutants(
           engine,
           isConfirmed,
           engineAgrees: () => options.engineAgrees(model),
-          onViolation: options.keepsCounterexamples === true ? keep : undefined,
+          onViolation: options.keepsCounterexamples === true ? cacheCounterexample : undefined,
         },
       );
     });
@@ -253,7 +258,7 @@ async function cachedCounterexample(
 ): Promise<ModelBehaviour<string> | undefined> {
   const { bound = [] } = mutant.model;
   const { behaviour } = await judgeOnce<{ behaviour: ModelBehaviour<string> | undefined }>(
-    specEntry(mutant, run, 'counterexample', ...bound),
+    specCacheEntry(mutant, run, 'counterexample', ...bound),
     async () => ({
       behaviour: await counterexampleOf({ ...search, mutated: mutatedModel(mutant, run), bound }),
     }),
@@ -272,13 +277,13 @@ export async function judgeCodeMutants(
    * Whether to report the conjunct that each mutant violates, which costs a compilation of the
    * spec.
    */
-  namesConjuncts: boolean,
+  reportsConjuncts: boolean,
 ): Promise<SeededResults> {
   const { model, context, tools, cache, explored } = run;
   const { root, seed, limits } = context;
   const binding = model.binding!;
   const isOpaque = binding.closure.opaque !== undefined;
-  const inputs = [explored.key, binding.hash, basename(binding.path), context.surroundings];
+  const inputs = [explored.key, binding.hash, basename(binding.path), context.environmentHash];
   const idle = idleJudges.get(limits.memoryMb) ?? [];
   idleJudges.set(limits.memoryMb, idle);
   let judge = idle.pop();
@@ -294,13 +299,15 @@ export async function judgeCodeMutants(
     passingCopies.add(row.property);
     const result = await judge.judge({ ...job, mutant: patchedFile(row, root) }, tools.signal);
     const verdict = codeVerdict(result, row.property);
-    return namesConjuncts && verdict.verdict === 'killed' ? withConjunct(result, run) : verdict;
+    return reportsConjuncts && verdict.verdict === 'killed'
+      ? withViolatedConjunct(result, run)
+      : verdict;
   };
   const isReusable = ({ verdict }: SeededVerdict): boolean =>
     verdict === 'killed' && isUnchanged(root, binding);
   try {
     return await judgeEach(mutants, tools, ({ row }) => {
-      const options = JSON.stringify([seed, namesConjuncts, model.row.steps, row]);
+      const options = JSON.stringify([seed, reportsConjuncts, model.row.steps, row]);
       const isCacheable = !isOpaque && hasLockfile(root);
       const key = isCacheable ? hashParts(['code-mutant', ...inputs, options]) : undefined;
       return judgeOnce({ cache, key, isReusable }, () => judgeOne(row));
@@ -336,7 +343,7 @@ function codeVerdict({ verdict, by, reason, threw }: CodeResult, property: strin
   throw new UsageError('load-failed', reason, 'Correct the mutant in mutants.json.');
 }
 
-async function withConjunct(
+async function withViolatedConjunct(
   { reason, step }: CodeResult,
   run: SeededRun & { readonly model: Model },
 ): Promise<SeededVerdict> {
@@ -344,7 +351,7 @@ async function withConjunct(
   const { libraries: libraryPaths, tlc } = run.context;
   const jar = tlc ? { jar: tlc.jar } : {};
   const source = { module, libraryPaths, jar, cfgText: readCfgText(run.model.cfg) };
-  const breaks = step && (await brokenGuard(step, source));
+  const breaks = step && (await findViolatedConjunct(step, source));
   if (breaks === undefined) return { verdict: 'killed', reason, breaks: null };
   return { verdict: 'killed', reason: `${reason}: ${breachText(breaks)}`, breaks };
 }
@@ -353,11 +360,15 @@ async function withConjunct(
  * Judges the proof of a mutated spec. An unsupported translation, a crash or a limit is not a kill.
  */
 export function proofVerdict(report: ProofReport, property: string): SeededVerdict {
-  const [failed] = failedObligations(report);
+  const [failedObligation] = failedObligations(report);
   const [problem] = report.problems;
-  if (failed?.counterexample?.confirmed)
-    return { verdict: 'killed', reason: failed.counterexample.title };
+  if (failedObligation?.counterexample?.confirmed)
+    return { verdict: 'killed', reason: failedObligation.counterexample.title };
   if (problem !== undefined) return { verdict: 'error', reason: problem.message };
-  if (failed === undefined) return { verdict: 'survived', reason: `${property} is still proved` };
-  return { verdict: 'error', reason: `neither proved nor refuted: ${obligationTitle(failed)}` };
+  if (failedObligation === undefined)
+    return { verdict: 'survived', reason: `${property} is still proved` };
+  return {
+    verdict: 'error',
+    reason: `neither proved nor refuted: ${obligationTitle(failedObligation)}`,
+  };
 }

@@ -27,13 +27,13 @@ export const specOperators = [
 export class SourceText {
   readonly path: string;
   readonly text: string;
-  readonly #starts: number[] = [0];
+  readonly #lineStarts: number[] = [0];
 
   constructor(path: string, text: string) {
     this.path = path;
     this.text = text;
-    for (let at = text.indexOf('\n'); at >= 0; at = text.indexOf('\n', at + 1)) {
-      this.#starts.push(at + 1);
+    for (let offset = text.indexOf('\n'); offset >= 0; offset = text.indexOf('\n', offset + 1)) {
+      this.#lineStarts.push(offset + 1);
     }
   }
 
@@ -43,7 +43,7 @@ export class SourceText {
    */
   range(element: XmlElement): { start: number; end: number } | undefined {
     const { line, column, endLine, endColumn } = spanOf(element);
-    const [first, last] = [this.#starts[line - 1], this.#starts[endLine - 1]];
+    const [first, last] = [this.#lineStarts[line - 1], this.#lineStarts[endLine - 1]];
     if (first === undefined || last === undefined || column < 1) return undefined;
     const [start, end] = [first + column - 1, last + endColumn];
     const lines = this.text.slice(first, end);
@@ -51,7 +51,7 @@ export class SourceText {
   }
 }
 
-interface Walk {
+interface Traversal {
   readonly syntax: SpecSyntax;
   readonly sources: ReadonlyMap<string, SourceText>;
   readonly edits: Edit[];
@@ -63,43 +63,43 @@ interface Walk {
   readonly chained: Set<XmlElement>;
 }
 
-interface Place {
+interface EditScope {
   readonly source: SourceText;
   readonly inside: string;
 }
 
 /** An expression that makes TLC fail if it is evaluated. It is valid in any module. */
-const failing = '(CHOOSE bisimProbe \\in {} : TRUE)';
+const probeExpression = '(CHOOSE bisimProbe \\in {} : TRUE)';
 
 export function specEdits(
   syntax: SpecSyntax,
   sources: ReadonlyMap<string, SourceText>,
   next: Definition,
 ): Edit[] {
-  const walk: Walk = { syntax, sources, edits: [], seen: new Set(), chained: new Set() };
+  const traversal: Traversal = { syntax, sources, edits: [], seen: new Set(), chained: new Set() };
   // Next itself only lists actions, so it is not mutated.
-  if (next.body) visitCalls(walk, next.body);
-  return walk.edits;
+  if (next.body) visitCalls(traversal, next.body);
+  return traversal.edits;
 }
 
-function definition(walk: Walk, operator: Definition): void {
-  if (walk.seen.has(operator.id)) return;
-  walk.seen.add(operator.id);
-  const source = walk.sources.get(operator.span.module);
+function visitDefinition(traversal: Traversal, operator: Definition): void {
+  if (traversal.seen.has(operator.id)) return;
+  traversal.seen.add(operator.id);
+  const source = traversal.sources.get(operator.span.module);
   if (!source || !operator.body) return;
-  expression(walk, operator.body, { source, inside: operator.name });
+  visitExpression(traversal, operator.body, { source, inside: operator.name });
 }
 
 /** Visits the definitions that an expression refers to, without mutating the expression itself. */
-function visitCalls(walk: Walk, element: XmlElement): void {
+function visitCalls(traversal: Traversal, element: XmlElement): void {
   if (element.name === 'OpApplNode') {
-    const operator = walk.syntax.operator(element);
-    if (operator?.kind === 'operator') definition(walk, operator);
-    for (const { domain } of boundsOf(element)) visitCalls(walk, domain);
-    for (const each of walk.syntax.operands(element)) visitCalls(walk, each);
+    const operator = traversal.syntax.operator(element);
+    if (operator?.kind === 'operator') visitDefinition(traversal, operator);
+    for (const { domain } of boundsOf(element)) visitCalls(traversal, domain);
+    for (const each of traversal.syntax.operands(element)) visitCalls(traversal, each);
     return;
   }
-  for (const each of bodiesOf(walk.syntax, element)) visitCalls(walk, each);
+  for (const each of bodiesOf(traversal.syntax, element)) visitCalls(traversal, each);
 }
 
 /**
@@ -110,69 +110,78 @@ function bodiesOf(_syntax: SpecSyntax, element: XmlElement): readonly XmlElement
   return isBlock ? (child(element, 'body')?.children ?? []) : [];
 }
 
-function expression(walk: Walk, element: XmlElement, place: Place): void {
-  const { syntax } = walk;
-  if (element.name === 'NumeralNode') numeral(walk, element, place);
+function visitExpression(traversal: Traversal, element: XmlElement, scope: EditScope): void {
+  const { syntax } = traversal;
+  if (element.name === 'NumeralNode') mutateNumeral(traversal, element, scope);
   if (element.name !== 'OpApplNode') {
-    for (const each of bodiesOf(syntax, element)) expression(walk, each, place);
+    for (const each of bodiesOf(syntax, element)) visitExpression(traversal, each, scope);
     return;
   }
   const operator = syntax.operator(element);
   const operands = syntax.operands(element);
   if (!operator) return;
-  if (operator.kind === 'operator') definition(walk, operator);
-  mutate(walk, element, operator, place);
-  for (const { domain } of boundsOf(element)) expression(walk, domain, place);
+  if (operator.kind === 'operator') visitDefinition(traversal, operator);
+  mutate(traversal, element, operator, scope);
+  for (const { domain } of boundsOf(element)) visitExpression(traversal, domain, scope);
   if (operator.name === 'UNCHANGED' || operator.name === '$Pair') {
     const [, value] = operands;
-    if (operator.name === '$Pair' && value) pair(walk, operands, place);
+    if (operator.name === '$Pair' && value) visitPair(traversal, operands, scope);
     return;
   }
-  for (const each of operands) expression(walk, each, place);
+  for (const each of operands) visitExpression(traversal, each, scope);
 }
 
 /**
  * Visits a pair. Its key is skipped if it is a field name, but not if it is the guard of a CASE.
  */
-function pair(walk: Walk, [key, value]: readonly XmlElement[], place: Place): void {
-  if (key && key.name !== 'StringNode') expression(walk, key, place);
-  if (value) expression(walk, value, place);
+function visitPair(
+  traversal: Traversal,
+  [key, value]: readonly XmlElement[],
+  scope: EditScope,
+): void {
+  if (key && key.name !== 'StringNode') visitExpression(traversal, key, scope);
+  if (value) visitExpression(traversal, value, scope);
 }
 
-function mutate(walk: Walk, element: XmlElement, { name, kind }: Definition, place: Place): void {
+function mutate(
+  traversal: Traversal,
+  element: XmlElement,
+  { name, kind }: Definition,
+  scope: EditScope,
+): void {
   switch (name) {
     case '$ConjList':
-      return conjuncts(walk, element, place);
+      return mutateConjuncts(traversal, element, scope);
     case '\\land':
-      conjuncts(walk, element, place);
-      return junction(walk, element, place, /\/\\|\\land/, '\\/');
+      mutateConjuncts(traversal, element, scope);
+      return mutateJunction(traversal, element, scope, /\/\\|\\land/, '\\/');
     case '\\lor':
-      return junction(walk, element, place, /\\\/|\\lor/, '/\\');
+      return mutateJunction(traversal, element, scope, /\\\/|\\lor/, '/\\');
     case '\\in':
-      return between(walk, element, place, 'membership', /\\in\b/, '\\notin');
+      return replaceInfixOperator(traversal, element, scope, 'membership', /\\in\b/, '\\notin');
     case '\\notin':
-      return between(walk, element, place, 'membership', /\\notin\b/, '\\in');
+      return replaceInfixOperator(traversal, element, scope, 'membership', /\\notin\b/, '\\in');
     case '<':
-      return between(walk, element, place, 'comparison', /</, '<=');
+      return replaceInfixOperator(traversal, element, scope, 'comparison', /</, '<=');
     case '>':
-      return between(walk, element, place, 'comparison', />/, '>=');
+      return replaceInfixOperator(traversal, element, scope, 'comparison', />/, '>=');
     case '\\leq':
-      return between(walk, element, place, 'comparison', /<=|=<|\\leq/, '<');
+      return replaceInfixOperator(traversal, element, scope, 'comparison', /<=|=<|\\leq/, '<');
     case '\\geq':
-      return between(walk, element, place, 'comparison', />=|\\geq/, '>');
+      return replaceInfixOperator(traversal, element, scope, 'comparison', />=|\\geq/, '>');
     case '/=':
-      return between(walk, element, place, 'comparison', /#|\/=/, '=');
+      return replaceInfixOperator(traversal, element, scope, 'comparison', /#|\/=/, '=');
     case '=':
-      if (!isUpdate(walk.syntax, element)) {
-        return between(walk, element, place, 'comparison', /=/, '#');
+      if (!isUpdate(traversal.syntax, element)) {
+        return replaceInfixOperator(traversal, element, scope, 'comparison', /=/, '#');
       }
       return;
     case '\\union':
     case '\\intersect':
     case '\\':
-      return firstOperand(walk, element, place);
+      return keepFirstOperand(traversal, element, scope);
     default:
-      if (kind === 'operator') swapArguments(walk, element, place);
+      if (kind === 'operator') swapArguments(traversal, element, scope);
   }
 }
 
@@ -184,37 +193,40 @@ function isUpdate(syntax: SpecSyntax, element: XmlElement): boolean {
   return isPrimed(syntax, syntax.operands(element)[0]);
 }
 
-function add(
-  { edits }: Walk,
-  { source, inside }: Place,
+function addEdit(
+  { edits }: Traversal,
+  { source, inside }: EditScope,
   operator: string,
-  piece: { start: number; end: number; replacement: string },
+  change: { start: number; end: number; replacement: string },
   probe?: { start: number; end: number; replacement: string },
 ): void {
-  const { start, end } = piece;
-  const failingHere = { start, end, replacement: failing };
-  edits.push({ operator, file: source.path, inside, ...piece, probe: probe ?? failingHere });
+  const { start, end } = change;
+  const defaultProbe = { start, end, replacement: probeExpression };
+  edits.push({ operator, file: source.path, inside, ...change, probe: probe ?? defaultProbe });
 }
 
 /**
  * These operators need no `negate-guard` mutant, because their own mutant is already their
  * negation.
  */
-const oppositeKnown = new Set(['=', '/=', '\\in', '\\notin']);
+const selfNegatingOperators = new Set(['=', '/=', '\\in', '\\notin']);
 
-function conjuncts(walk: Walk, element: XmlElement, place: Place): void {
-  const { syntax } = walk;
+function mutateConjuncts(traversal: Traversal, element: XmlElement, scope: EditScope): void {
+  const { syntax } = traversal;
   for (const each of syntax.operands(element)) {
-    const range = place.source.range(each);
+    const range = scope.source.range(each);
     const operator = syntax.operator(each);
     if (!range || operator?.name === 'TRUE') continue;
     if (levelOf(each) < 2) {
-      add(walk, place, 'drop-conjunct', { ...range, replacement: 'TRUE' });
-      if (oppositeKnown.has(operator?.name ?? '')) continue;
-      const text = place.source.text.slice(range.start, range.end);
-      add(walk, place, 'negate-guard', { ...range, replacement: `~(${shifted(text, 2)})` });
+      addEdit(traversal, scope, 'drop-conjunct', { ...range, replacement: 'TRUE' });
+      if (selfNegatingOperators.has(operator?.name ?? '')) continue;
+      const text = scope.source.text.slice(range.start, range.end);
+      addEdit(traversal, scope, 'negate-guard', {
+        ...range,
+        replacement: `~(${indentContinuationLines(text, 2)})`,
+      });
     } else if (operator?.name === '=' && isUpdate(syntax, each)) {
-      dropUpdate(walk, each, place);
+      dropUpdate(traversal, each, scope);
     }
   }
 }
@@ -223,79 +235,83 @@ function conjuncts(walk: Walk, element: XmlElement, place: Place): void {
  * Indents continuation lines. Columns matter in TLA+, so the bullets of a junction list must stay
  * aligned.
  */
-function shifted(text: string, by: number): string {
-  return text.replaceAll('\n', `\n${' '.repeat(by)}`);
+function indentContinuationLines(text: string, columns: number): string {
+  return text.replaceAll('\n', `\n${' '.repeat(columns)}`);
 }
 
-function dropUpdate(walk: Walk, element: XmlElement, place: Place): void {
-  const [target, value] = walk.syntax.operands(element);
-  const variable = target && walk.syntax.operands(target)[0];
-  const [at, of] = [value && place.source.range(value), variable && place.source.range(variable)];
-  if (!at || !of) return;
-  const name = place.source.text.slice(of.start, of.end);
-  add(walk, place, 'drop-update', { ...at, replacement: name });
+function dropUpdate(traversal: Traversal, element: XmlElement, scope: EditScope): void {
+  const [target, value] = traversal.syntax.operands(element);
+  const variable = target && traversal.syntax.operands(target)[0];
+  const [valueRange, variableRange] = [
+    value && scope.source.range(value),
+    variable && scope.source.range(variable),
+  ];
+  if (!valueRange || !variableRange) return;
+  const name = scope.source.text.slice(variableRange.start, variableRange.end);
+  addEdit(traversal, scope, 'drop-update', { ...valueRange, replacement: name });
 }
 
-function junction(
-  walk: Walk,
+function mutateJunction(
+  traversal: Traversal,
   element: XmlElement,
-  place: Place,
+  scope: EditScope,
   symbol: RegExp,
   replacement: string,
 ): void {
-  const { syntax, chained } = walk;
+  const { syntax, chained } = traversal;
   const [a, b] = syntax.operands(element);
-  const [left, right] = [a && place.source.range(a), b && place.source.range(b)];
-  const gap = left && right ? place.source.text.slice(left.end, right.start) : '';
+  const [left, right] = [a && scope.source.range(a), b && scope.source.range(b)];
+  const gap = left && right ? scope.source.text.slice(left.end, right.start) : '';
   for (const [operand, parenthesis] of [[a, ')'] as const, [b, '('] as const]) {
     const name = operand && syntax.operator(operand)?.name;
     if (operand === undefined || (name !== '\\land' && name !== '\\lor')) continue;
     if (!gap.includes(parenthesis)) chained.add(element).add(operand);
   }
-  if (!chained.has(element)) between(walk, element, place, 'junction', symbol, replacement);
+  if (!chained.has(element))
+    replaceInfixOperator(traversal, element, scope, 'junction', symbol, replacement);
 }
 
 /** Replaces the infix operator between two operands. */
-function between(
-  walk: Walk,
+function replaceInfixOperator(
+  traversal: Traversal,
   element: XmlElement,
-  place: Place,
+  scope: EditScope,
   operator: string,
   symbol: RegExp,
   replacement: string,
 ): void {
-  const [a, b] = walk.syntax.operands(element).map((each) => place.source.range(each));
-  const whole = place.source.range(element);
+  const [a, b] = traversal.syntax.operands(element).map((each) => scope.source.range(each));
+  const whole = scope.source.range(element);
   if (!a || !b || !whole || a.end > b.start) return;
-  const gap = place.source.text.slice(a.end, b.start);
+  const gap = scope.source.text.slice(a.end, b.start);
   const found = symbol.exec(gap);
   if (!found || gap.includes('\\*') || gap.includes('(*')) return;
   const start = a.end + found.index;
-  const piece = { start, end: start + found[0].length, replacement };
-  add(walk, place, operator, piece, { ...whole, replacement: failing });
+  const change = { start, end: start + found[0].length, replacement };
+  addEdit(traversal, scope, operator, change, { ...whole, replacement: probeExpression });
 }
 
-function firstOperand(walk: Walk, element: XmlElement, place: Place): void {
-  const [a] = walk.syntax.operands(element).map((each) => place.source.range(each));
-  const whole = place.source.range(element);
+function keepFirstOperand(traversal: Traversal, element: XmlElement, scope: EditScope): void {
+  const [a] = traversal.syntax.operands(element).map((each) => scope.source.range(each));
+  const whole = scope.source.range(element);
   if (!a || !whole || a.end >= whole.end) return;
-  const piece = { start: a.end, end: whole.end, replacement: '' };
-  add(walk, place, 'set-operand', piece, { ...whole, replacement: failing });
+  const change = { start: a.end, end: whole.end, replacement: '' };
+  addEdit(traversal, scope, 'set-operand', change, { ...whole, replacement: probeExpression });
 }
 
-function numeral(walk: Walk, element: XmlElement, place: Place): void {
-  const range = place.source.range(element);
+function mutateNumeral(traversal: Traversal, element: XmlElement, scope: EditScope): void {
+  const range = scope.source.range(element);
   const value = Number(childText(element, 'IntValue'));
-  if (range) add(walk, place, 'off-by-one', { ...range, replacement: String(value + 1) });
+  if (range) addEdit(traversal, scope, 'off-by-one', { ...range, replacement: String(value + 1) });
 }
 
-function swapArguments(walk: Walk, element: XmlElement, place: Place): void {
-  const ranges = walk.syntax.operands(element).map((each) => place.source.range(each));
-  const whole = place.source.range(element);
-  for (const [at, a] of ranges.entries()) {
-    const b = ranges[at + 1];
+function swapArguments(traversal: Traversal, element: XmlElement, scope: EditScope): void {
+  const ranges = traversal.syntax.operands(element).map((each) => scope.source.range(each));
+  const whole = scope.source.range(element);
+  for (const [index, a] of ranges.entries()) {
+    const b = ranges[index + 1];
     if (!a || !b || !whole || a.end > b.start) continue;
-    const { text } = place.source;
+    const { text } = scope.source;
     const [left, gap, right] = [
       text.slice(a.start, a.end),
       text.slice(a.end, b.start),
@@ -304,7 +320,7 @@ function swapArguments(walk: Walk, element: XmlElement, place: Place): void {
     // Swap only plain names. Other expressions rarely have the same type, so their mutants would
     // fail trivially.
     if (!/^\w+$/.test(left) || !/^\w+$/.test(right) || !/^\s*,\s*$/.test(gap)) continue;
-    const piece = { start: a.start, end: b.end, replacement: right + gap + left };
-    add(walk, place, 'swap-arguments', piece, { ...whole, replacement: failing });
+    const change = { start: a.start, end: b.end, replacement: right + gap + left };
+    addEdit(traversal, scope, 'swap-arguments', change, { ...whole, replacement: probeExpression });
   }
 }

@@ -25,25 +25,26 @@ export interface TypescriptParser {
 /** TypeScript 7 has no parser API. The second package is TypeScript 6, installed alongside it. */
 const parserPackages = ['typescript', '@typescript/typescript6'] as const;
 
-export function typescriptOf(root: string): TypescriptParser {
-  const resolve = createRequire(join(root, 'package.json'));
-  const seen: string[] = [];
+export function loadTypescriptParser(root: string): TypescriptParser {
+  const requireFromProject = createRequire(join(root, 'package.json'));
+  const unusable: string[] = [];
   for (const name of parserPackages) {
     try {
-      const found = resolve(name) as Partial<TypescriptParser>;
+      const found = requireFromProject(name) as Partial<TypescriptParser>;
       if (typeof found.createSourceFile === 'function' && found.SyntaxKind) {
         return found as TypescriptParser;
       }
-      seen.push(`${name} ${found.version ?? ''}`.trim());
+      unusable.push(`${name} ${found.version ?? ''}`.trim());
     } catch {
       continue;
     }
   }
-  const has = seen.length === 0 ? 'none' : `only ${seen.join(', ')}, which has no parser API`;
-  const install = seen.length === 0 ? 'typescript@6' : '@typescript/typescript6';
+  const installed =
+    unusable.length === 0 ? 'none' : `only ${unusable.join(', ')}, which has no parser API`;
+  const install = unusable.length === 0 ? 'typescript@6' : '@typescript/typescript6';
   throw new UsageError(
     'no-typescript',
-    `code mutants need the project's own TypeScript, but ${root} has ${has}`,
+    `code mutants need the project's own TypeScript, but ${root} has ${installed}`,
     `npm install --save-dev ${install}, or mutate only the spec with --spec.`,
   );
 }

@@ -3,7 +3,7 @@
 
 import type { Obligation, Query } from '../smt/translation.ts';
 import type { ProofRequest } from './request.ts';
-import type { Answers } from './solver/answers.ts';
+import type { AnswerCache } from './solver/answerCache.ts';
 import type { Answer } from './solver/solver.ts';
 import type { Settings } from './solver/strategies.ts';
 
@@ -53,17 +53,17 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
   }
   // Unneeded quantified hypotheses are the usual reason why the solver diverges. A proof without
   // them is short, so an attempt with a subset of the lemmas gets a small limit.
-  const briefly = (subset: readonly string[]): Attempt => ({
+  const quickAttempt = (subset: readonly string[]): Attempt => ({
     rlimit: Math.ceil(rlimit / (isFirstRound ? 8 : 20)),
     lemmas: subset,
     isSelective: true,
   });
-  if (isFirstRound) return kind === 'consecution' ? [briefly(withGoal([])), ...full] : full;
+  if (isFirstRound) return kind === 'consecution' ? [quickAttempt(withGoal([])), ...full] : full;
   const others = lemmas.filter((name) => name !== goal);
   return [
-    ...others.map((name) => briefly(withGoal([name]))),
+    ...others.map((name) => quickAttempt(withGoal([name]))),
     ...full,
-    ...others.map((name) => briefly(lemmas.filter((other) => other !== name))),
+    ...others.map((name) => quickAttempt(lemmas.filter((other) => other !== name))),
   ];
 }
 
@@ -71,7 +71,7 @@ export function attemptsAt({ kind, action, goal }: Obligation, round: Round): At
 export async function decide(
   query: Query,
   attempts: readonly Attempt[],
-  answers: Answers,
+  answers: AnswerCache,
 ): Promise<Answer> {
   for (const { lemmas, isSelective, ...settings } of attempts) {
     const script = query.script(lemmas, isSelective);

@@ -1,6 +1,6 @@
 // Proves that an invariant is inductive and implies the properties.
 
-import { placeText } from '../report/proofText.ts';
+import { locationText } from '../report/proofText.ts';
 import type { ProofProblem, ProofReport } from '../report/schemas/proveReport.ts';
 import { Untranslatable } from '../smt/translation.ts';
 import { defaultRlimit, escalatingLimits } from './portfolio.ts';
@@ -17,7 +17,7 @@ import type { ProofTools, Run } from './run.ts';
 import type { Scope, WidestScope } from './scope.ts';
 import { Scopes } from './scope.ts';
 import { ScopeProof } from './scopeProof.ts';
-import { Answers } from './solver/answers.ts';
+import { AnswerCache } from './solver/answerCache.ts';
 
 export interface Proof {
   readonly verdict: ProofReport['result'];
@@ -34,7 +34,7 @@ export async function prove(request: ProofRequest, tools: ProofTools): Promise<P
     ...tools,
     request,
     scopes: new Scopes(request, tools.signal),
-    answers: new Answers(tools.solver, tools.cache),
+    answers: new AnswerCache(tools.solver, tools.cache),
     limits: escalatingLimits(request.rlimit ?? defaultRlimit),
     startedMs: performance.now(),
   };
@@ -129,7 +129,7 @@ function reportOf(run: Run, proof: ScopeProof, obstacles: WidestScope['obstacles
   const constants = translation.constants.map((constant) => {
     const obstacle = obstacles.get(constant.name);
     if (obstacle === undefined) return constant;
-    const place = obstacle.span ? `${placeText(locate(run.request, obstacle.span))}: ` : '';
+    const place = obstacle.span ? `${locationText(locate(run.request, obstacle.span))}: ` : '';
     return { ...constant, reason: place + obstacle.message };
   });
   const failures = [...run.answers.failures]

@@ -1,7 +1,7 @@
 import type { Cache } from '../sources/cache.ts';
 import type { ProofRequest } from './request.ts';
 import type { Scopes } from './scope.ts';
-import type { Answers } from './solver/answers.ts';
+import type { AnswerCache } from './solver/answerCache.ts';
 import type { Solver } from './solver/solver.ts';
 
 export interface ProofProgress {
@@ -25,7 +25,7 @@ export interface ProofTools {
 export interface Run extends ProofTools {
   readonly request: ProofRequest;
   readonly scopes: Scopes;
-  readonly answers: Answers;
+  readonly answers: AnswerCache;
   readonly limits: readonly number[];
   /** If set, each query gets one attempt and is skipped if that attempt does not decide it. */
   readonly isPreliminary?: boolean;

@@ -1,7 +1,7 @@
 // The proof for one scope. Contradictory hypotheses prove anything, so a proof must also show that
 // its hypotheses are satisfiable.
 
-import { grouped } from '../report/columns.ts';
+import { formatInteger } from '../report/columns.ts';
 import type {
   ObligationReport,
   ProofProblem,
@@ -161,7 +161,7 @@ export class ScopeProof {
 
   async #tryToProve(goal: Goal, rlimit: number): Promise<void> {
     const { request, solver, answers, limits, isPreliminary } = this.#run;
-    this.#announce(`${goal.obligation.id}, resource limit ${grouped(rlimit)}`);
+    this.#reportProgress(`${goal.obligation.id}, resource limit ${formatInteger(rlimit)}`);
     const started = performance.now();
     const attempts = attemptsAt(goal.obligation, {
       rlimit,
@@ -182,7 +182,7 @@ export class ScopeProof {
 
   async #tryToRefute(goal: Goal, rlimit: number): Promise<void> {
     if (goal.refutation !== undefined) return;
-    this.#announce(`looking for a counterexample to ${goal.obligation.id}`);
+    this.#reportProgress(`looking for a counterexample to ${goal.obligation.id}`);
     const started = performance.now();
     goal.refutation = await refute(this.#run, this.scope, goal.obligation.id, rlimit);
     // A model of a special case rules out a proof, even if the engine cannot confirm it.
@@ -194,7 +194,7 @@ export class ScopeProof {
     const reports: SatisfiabilityReport[] = [];
     for (const check of this.scope.translation.satisfiability) {
       if (check.kind !== kind) continue;
-      this.#announce(`looking for a model of ${check.name}`);
+      this.#reportProgress(`looking for a model of ${check.name}`);
       const answer = await isSatisfiable(this.#run, this.scope, check);
       const location = locate(this.#run.request, check.span);
       reports.push({ kind, name: check.name, location, answer });
@@ -205,7 +205,7 @@ export class ScopeProof {
     return problem === undefined;
   }
 
-  #announce(activity: string): void {
+  #reportProgress(activity: string): void {
     this.#run.signal?.throwIfAborted();
     this.#run.onProgress?.({
       isInstance: this.scope.open.length === 0,
@@ -249,7 +249,7 @@ export class ScopeProof {
     const cause =
       givenUp === 'sat'
         ? 'the solver reports a counterexample, but no finite one was found'
-        : `no answer within the resource limit of ${grouped(this.#run.limits.at(-1) ?? 0)}`;
+        : `no answer within the resource limit of ${formatInteger(this.#run.limits.at(-1) ?? 0)}`;
     const reason = undefinedAt === undefined ? cause : `${cause} (${undefinedAt.reason})`;
     return { ...report, status: 'undecided', reason };
   }

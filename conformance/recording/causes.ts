@@ -15,7 +15,7 @@ import { partitionPoint } from '../value/partitionPoint.ts';
 import type { RecordedEvent } from './recording.ts';
 
 /** The first `count` events of a recording. */
-export interface Place {
+export interface RecordingPrefix {
   readonly recording: number;
   readonly count: number;
 }
@@ -24,7 +24,7 @@ export interface Place {
  * A precondition of an event: at least one of these prefixes has happened. There are several if the
  * sender of a message is unknown.
  */
-export type Cause = readonly Place[];
+export type Cause = readonly RecordingPrefix[];
 
 interface RecordedProcess {
   readonly events: readonly RecordedEvent[];
@@ -34,7 +34,10 @@ interface RecordedProcess {
  * The events of a recording, grouped by process, since one recording may contain several processes.
  * `count` is the event's one-based position in the recording.
  */
-type ByProcess = ReadonlyMap<string, readonly { readonly clock: number; readonly count: number }[]>;
+type EventsByProcess = ReadonlyMap<
+  string,
+  readonly { readonly clock: number; readonly count: number }[]
+>;
 
 /**
  * Returns the causes of each event, indexed by recording and then by event. A cause is omitted if
@@ -42,58 +45,60 @@ type ByProcess = ReadonlyMap<string, readonly { readonly clock: number; readonly
  */
 export function causesOf(recordings: readonly RecordedProcess[]): Cause[][][] {
   const isTimed = recordings.some(({ events }) => events.some(({ span }) => span !== undefined));
-  const trusts = !isTimed && jumpsAreTold(recordings);
-  const acted = recordings.map(byProcess);
-  return recordings.map(({ events }, own) => {
-    const waited = recordings.map(() => 0);
-    const isNews = (cause: Cause): boolean => {
+  const canTrustJumps = !isTimed && jumpsComeFromMessages(recordings);
+  const eventsByProcess = recordings.map(groupByProcess);
+  return recordings.map(({ events }, receiver) => {
+    const impliedCounts = recordings.map(() => 0);
+    const isNewConstraint = (cause: Cause): boolean => {
       const [first, second] = cause;
-      const isMet = ({ recording, count }: Place): boolean =>
-        recording === own || count <= waited[recording]!;
+      const isMet = ({ recording, count }: RecordingPrefix): boolean =>
+        recording === receiver || count <= impliedCounts[recording]!;
       if (first === undefined || cause.some(isMet)) return false;
-      if (second === undefined) waited[first.recording] = first.count;
+      if (second === undefined) impliedCounts[first.recording] = first.count;
       return true;
     };
-    const ended = recordings.map(() => 0);
+    const endedCounts = recordings.map(() => 0);
     return events.map((event) => {
-      const named = Object.entries(event.heardFrom ?? {});
-      const jump = event.jumped && trusts ? [event.clock - 1] : [];
+      const knownSenders = Object.entries(event.heardFrom ?? {});
+      const jump = event.jumped && canTrustJumps ? [event.clock - 1] : [];
       // Timed events are split into lanes, and no single lane shows which messages its process had
       // received, so clock values without a sender are ignored.
-      const unnamed = event.span ? [] : [...(event.heard ?? []), ...jump];
+      const anonymousClocks = event.span ? [] : [...(event.heard ?? []), ...jump];
       return [
-        ...endedBefore(event, recordings, ended),
-        ...named.flatMap(([process, clock]) => doneBy(process, clock, acted)),
-        ...named.map(([, clock]) => originsOf(clock, recordings)),
-        ...unnamed.map((clock) => ledFrom(clock, recordings, own)),
-      ].filter(isNews);
+        ...endedBefore(event, recordings, endedCounts),
+        ...knownSenders.flatMap(([process, clock]) =>
+          eventsOfSender(process, clock, eventsByProcess),
+        ),
+        ...knownSenders.map(([, clock]) => originsOf(clock, recordings)),
+        ...anonymousClocks.map((clock) => causeOfAnonymousMessage(clock, recordings, receiver)),
+      ].filter(isNewConstraint);
     });
   });
 }
 
 /**
- * Returns, for each recording, the prefix that ended before this event began. `ended` keeps a
+ * Returns, for each recording, the prefix that ended before this event began. `endedCounts` keeps a
  * cursor per recording between calls, which is valid because begin times never decrease in a lane.
  */
 function endedBefore(
   { span }: RecordedEvent,
   recordings: readonly RecordedProcess[],
-  ended: number[],
+  endedCounts: number[],
 ): Cause[] {
   if (span === undefined) return [];
   return recordings.map(({ events }, recording) => {
-    let count = ended[recording]!;
+    let count = endedCounts[recording]!;
     while ((events[count]?.span?.end ?? Infinity) < span.begin) count += 1;
-    ended[recording] = count;
+    endedCounts[recording] = count;
     return [{ recording, count }];
   });
 }
 
-function byProcess({ events }: RecordedProcess): ByProcess {
+function groupByProcess({ events }: RecordedProcess): EventsByProcess {
   const all = new Map<string, { clock: number; count: number }[]>();
-  for (const [at, { process, clock }] of events.entries()) {
+  for (const [index, { process, clock }] of events.entries()) {
     if (!all.has(process)) all.set(process, []);
-    all.get(process)!.push({ clock, count: at + 1 });
+    all.get(process)!.push({ clock, count: index + 1 });
   }
   return all;
 }
@@ -102,10 +107,14 @@ function byProcess({ events }: RecordedProcess): ByProcess {
  * Returns the events of `process` up to `clock`, as one cause for each recording that has any. A
  * process with concurrent operations has several recordings (lanes).
  */
-function doneBy(process: string, clock: number, acted: readonly ByProcess[]): Cause[] {
-  return acted.flatMap((each, recording) => {
-    const own = each.get(process) ?? [];
-    const last = own[countUpTo(own, clock) - 1];
+function eventsOfSender(
+  process: string,
+  clock: number,
+  eventsByProcess: readonly EventsByProcess[],
+): Cause[] {
+  return eventsByProcess.flatMap((each, recording) => {
+    const processEvents = each.get(process) ?? [];
+    const last = processEvents[countUpTo(processEvents, clock) - 1];
     return last === undefined ? [] : [[{ recording, count: last.count }]];
   });
 }
@@ -125,32 +134,41 @@ function originsOf(clock: number, recordings: readonly RecordedProcess[]): Cause
  * Returns the cause implied by a message from an unknown sender: the event that produced its clock
  * value. If that may be the receiver's own event, another process must have sent the value back.
  */
-function ledFrom(clock: number, recordings: readonly RecordedProcess[], own: number): Cause {
+function causeOfAnonymousMessage(
+  clock: number,
+  recordings: readonly RecordedProcess[],
+  receiver: number,
+): Cause {
   const origins = originsOf(clock, recordings);
-  const mayBeOwn = origins.some(({ recording }) => recording === own);
-  return mayBeOwn ? sendersAt(clock, recordings, own) : origins;
+  const mayBeOwn = origins.some(({ recording }) => recording === receiver);
+  return mayBeOwn ? possibleSenders(clock, recordings, receiver) : origins;
 }
 
 /**
  * Returns every other recording that may have sent a message with this clock value, with the events
  * that it had recorded by then.
  */
-function sendersAt(clock: number, recordings: readonly RecordedProcess[], own: number): Cause {
+function possibleSenders(
+  clock: number,
+  recordings: readonly RecordedProcess[],
+  receiver: number,
+): Cause {
   return recordings.flatMap(({ events }, recording) => {
     const count = countUpTo(events, clock);
     const next = events[count];
     // Between two events, a clock changes only when its process receives a message.
-    const stood = events[count - 1]?.clock === clock || next === undefined || tells(next, clock);
+    const hadClockValue =
+      events[count - 1]?.clock === clock || next === undefined || hasReceived(next, clock);
     // The message that advanced a lane's clock may be recorded in another lane.
-    const mayHave = stood || next.span !== undefined;
-    return mayHave && recording !== own ? [{ recording, count }] : [];
+    const mayHaveSent = hadClockValue || next.span !== undefined;
+    return mayHaveSent && recording !== receiver ? [{ recording, count }] : [];
   });
 }
 
-const tells = ({ heard, heardFrom, jumped, clock }: RecordedEvent, of: number): boolean =>
-  heard?.includes(of) === true ||
-  Object.values(heardFrom ?? {}).includes(of) ||
-  (jumped === true && clock - 1 === of);
+const hasReceived = ({ heard, heardFrom, jumped, clock }: RecordedEvent, value: number): boolean =>
+  heard?.includes(value) === true ||
+  Object.values(heardFrom ?? {}).includes(value) ||
+  (jumped === true && clock - 1 === value);
 
 /** Counts the events whose clock is at most `clock`. Clocks only increase within a recording. */
 function countUpTo(events: readonly { readonly clock: number }[], clock: number): number {
@@ -161,7 +179,7 @@ function countUpTo(events: readonly { readonly clock: number }[], clock: number)
  * Whether jumps of the clocks can be attributed to messages. Wall clocks jump without any message,
  * so a single jump to a value that no event produced shows that these are not Lamport clocks.
  */
-function jumpsAreTold(recordings: readonly RecordedProcess[]): boolean {
+function jumpsComeFromMessages(recordings: readonly RecordedProcess[]): boolean {
   const clocks = new Set(recordings.flatMap(({ events }) => events.map(({ clock }) => clock)));
   return recordings.every(({ events }) =>
     events.every(({ jumped, clock }) => !jumped || clocks.has(clock - 1)),

@@ -16,7 +16,7 @@ export class BadValueError extends Error {
 export const integerMax = 2 ** 31 - 1;
 const depthMax = 200;
 
-export interface Decoding {
+export interface DecodeOptions {
   /**
    * Strings with these names are decoded as model values, since recordings encode both as strings.
    */
@@ -25,51 +25,60 @@ export interface Decoding {
 
 type Json = Readonly<Record<string, unknown>>;
 
-function refuse(at: string, what: string): never {
+function throwBadValue(at: string, what: string): never {
   throw new BadValueError(`${at} is ${what}`);
 }
 
-const shown = (json: unknown): string => {
+const preview = (json: unknown): string => {
   const text = JSON.stringify(json);
   return text.length > 80 ? `${text.slice(0, 77)}...` : text;
 };
 
 /** `at` describes the position of the value, for error messages. */
-export function decodeValue(json: unknown, at: string, o: Decoding, depth = 0): TlaValue {
-  if (depth > depthMax) return refuse(at.slice(0, 200), 'nested too deeply');
+export function decodeValue(
+  json: unknown,
+  at: string,
+  options: DecodeOptions,
+  depth = 0,
+): TlaValue {
+  if (depth > depthMax) return throwBadValue(at.slice(0, 200), 'nested too deeply');
   switch (typeof json) {
     case 'boolean':
       return json;
     case 'number':
-      return integer(Number.isSafeInteger(json) ? json : NaN, at, shown(json));
+      return checkInteger(Number.isSafeInteger(json) ? json : NaN, at, preview(json));
     case 'string':
-      if (o.modelValues.has(json)) return modelValue(json);
-      return /\p{Surrogate}/u.test(json) ? refuse(at, 'not a well-formed Unicode string') : json;
+      if (options.modelValues.has(json)) return modelValue(json);
+      return /\p{Surrogate}/u.test(json)
+        ? throwBadValue(at, 'not a well-formed Unicode string')
+        : json;
     case 'object':
-      if (json === null) return refuse(at, 'null, which is not a TLA+ value');
+      if (json === null) return throwBadValue(at, 'null, which is not a TLA+ value');
       if (Array.isArray(json)) {
-        return json.map((each, i) => decodeValue(each, `${at}[${i}]`, o, depth + 1));
+        return json.map((each, i) => decodeValue(each, `${at}[${i}]`, options, depth + 1));
       }
-      return decodeObject(json as Json, at, o, depth + 1);
+      return decodeObject(json as Json, at, options, depth + 1);
     default:
-      return refuse(at, `${typeof json}, which is not a TLA+ value`);
+      return throwBadValue(at, `${typeof json}, which is not a TLA+ value`);
   }
 }
 
-function integer(value: number, at: string, text: string): number {
-  if (Number.isNaN(value)) return refuse(at, `${text}, which is not an integer`);
+function checkInteger(value: number, at: string, text: string): number {
+  if (Number.isNaN(value)) return throwBadValue(at, `${text}, which is not an integer`);
   if (Math.abs(value) <= integerMax) return value;
-  return refuse(
+  return throwBadValue(
     at,
     `${text}: TLC's integers are limited to ±${integerMax}; record relative values`,
   );
 }
 
-function list(json: unknown, at: string): readonly unknown[] {
-  return Array.isArray(json) ? (json as unknown[]) : refuse(at, `${shown(json)}, not a list`);
+function expectList(json: unknown, at: string): readonly unknown[] {
+  return Array.isArray(json)
+    ? (json as unknown[])
+    : throwBadValue(at, `${preview(json)}, not a list`);
 }
 
-function decodeObject(json: Json, at: string, o: Decoding, depth: number): TlaValue {
+function decodeObject(json: Json, at: string, options: DecodeOptions, depth: number): TlaValue {
   const names = Object.keys(json);
   const [first = ''] = names;
   const inner = json[first];
@@ -77,66 +86,80 @@ function decodeObject(json: Json, at: string, o: Decoding, depth: number): TlaVa
     const record: Record<string, TlaValue> = {};
     // Uses defineProperty instead of assignment, because a field may be called __proto__.
     for (const name of names) {
-      const value = decodeValue(json[name], `${at}.${name}`, o, depth);
+      const value = decodeValue(json[name], `${at}.${name}`, options, depth);
       Object.defineProperty(record, name, { value, enumerable: true });
     }
     return record;
   }
-  if (names.length > 1) return refuse(at, `${shown(json)}, which is not an ITF value`);
+  if (names.length > 1) return throwBadValue(at, `${preview(json)}, which is not an ITF value`);
   switch (first) {
     case '#bigint':
-      return bigInteger(inner, at);
+      return decodeBigInteger(inner, at);
     case '#tup':
-      return list(inner, at).map((each, i) => decodeValue(each, `${at}[${i}]`, o, depth));
+      return expectList(inner, at).map((each, i) =>
+        decodeValue(each, `${at}[${i}]`, options, depth),
+      );
     case '#set':
-      return new Set(list(inner, at).map((each) => exact(each, `an element of ${at}`, o, depth)));
+      return new Set(
+        expectList(inner, at).map((each) =>
+          decodeWithoutPatterns(each, `an element of ${at}`, options, depth),
+        ),
+      );
     case '#map':
-      return new Map(list(inner, at).map((pair) => decodePair(pair, at, o, depth)));
+      return new Map(expectList(inner, at).map((pair) => decodePair(pair, at, options, depth)));
     default:
-      return decodePattern(json, at, o, depth);
+      return decodePattern(json, at, options, depth);
   }
 }
 
-function decodePattern(json: Json, at: string, o: Decoding, depth: number): TlaValue {
+function decodePattern(json: Json, at: string, options: DecodeOptions, depth: number): TlaValue {
   const [marker, inner] = Object.entries(json)[0]!;
   if (!['#partial', '#size', '#has'].includes(marker))
-    return refuse(at, `${shown(json)}, which is not an ITF value`);
-  const value = decodeValue(marker === '#has' ? list(inner, at) : inner, at, o, depth);
+    return throwBadValue(at, `${preview(json)}, which is not an ITF value`);
+  const value = decodeValue(marker === '#has' ? expectList(inner, at) : inner, at, options, depth);
   if (marker === '#size' && !(typeof value === 'number' && value >= 0))
-    refuse(at, `${shown(json)}, but #size takes a count`);
+    throwBadValue(at, `${preview(json)}, but #size takes a count`);
   if (marker !== '#partial') return { [marker]: value };
   const entries =
-    entriesOf(value) ?? refuse(at, `${shown(json)}, but #partial takes a record, a list or a #map`);
+    entriesOf(value) ??
+    throwBadValue(at, `${preview(json)}, but #partial takes a record, a list or a #map`);
   // Functions are often keyed by model values, such as nodes, but JSON keys can only be strings.
   const isByModelValue = entries.every(
-    ([key]) => typeof key === 'string' && o.modelValues.has(key),
+    ([key]) => typeof key === 'string' && options.modelValues.has(key),
   );
   if (!isByModelValue) return { [marker]: value };
   return { [marker]: new Map(entries.map(([key, each]) => [modelValue(key as string), each])) };
 }
 
-function exact(json: unknown, at: string, o: Decoding, depth: number): TlaValue {
-  const value = decodeValue(json, at, o, depth);
-  return hasPattern(value) ? refuse(at, 'a pattern; use #has to match elements or keys') : value;
+function decodeWithoutPatterns(
+  json: unknown,
+  at: string,
+  options: DecodeOptions,
+  depth: number,
+): TlaValue {
+  const value = decodeValue(json, at, options, depth);
+  return hasPattern(value)
+    ? throwBadValue(at, 'a pattern; use #has to match elements or keys')
+    : value;
 }
 
-function bigInteger(json: unknown, at: string): number {
+function decodeBigInteger(json: unknown, at: string): number {
   if (typeof json !== 'string' || !/^-?\d{1,40}$/.test(json)) {
-    return refuse(at, `${shown(json)}, which is not an integer`);
+    return throwBadValue(at, `${preview(json)}, which is not an integer`);
   }
-  return integer(Number(json), at, json);
+  return checkInteger(Number(json), at, json);
 }
 
 function decodePair(
   json: unknown,
   at: string,
-  o: Decoding,
+  options: DecodeOptions,
   depth: number,
 ): readonly [TlaValue, TlaValue] {
-  const pair = list(json, at);
-  if (pair.length !== 2) refuse(at, `a function with ${shown(json)} instead of a pair`);
+  const pair = expectList(json, at);
+  if (pair.length !== 2) throwBadValue(at, `a function with ${preview(json)} instead of a pair`);
   return [
-    exact(pair[0], `a key of ${at}`, o, depth),
-    decodeValue(pair[1], `a value of ${at}`, o, depth),
+    decodeWithoutPatterns(pair[0], `a key of ${at}`, options, depth),
+    decodeValue(pair[1], `a value of ${at}`, options, depth),
   ];
 }

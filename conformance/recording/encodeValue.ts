@@ -21,29 +21,29 @@ shareClass(NotRecordableError, 'NotRecordableError');
 
 const depthMax = 200;
 
-function refuse(what: string, at: string): never {
+function throwNotRecordable(what: string, at: string): never {
   throw new NotRecordableError(`${at} is ${what}, which is not a TLA+ value`);
 }
 
 /** `at` describes the position of the value, for error messages. */
 export const encodeValue = (value: TlaValue, at: string): JsonValue => encodePart(value, at, []);
 
-/** `around` lists the values that contain this one, outermost first. */
-function encodePart(value: TlaValue, at: string, around: object[]): JsonValue {
-  if (around.length > depthMax) refuse('nested too deeply', at.slice(0, 200));
+/** `ancestors` lists the values that contain this one, outermost first. */
+function encodePart(value: TlaValue, at: string, ancestors: object[]): JsonValue {
+  if (ancestors.length > depthMax) throwNotRecordable('nested too deeply', at.slice(0, 200));
   switch (typeof value) {
     case 'boolean':
       return value;
     case 'string':
-      return wholeString(value, at);
+      return checkWellFormed(value, at);
     case 'number':
-      return Number.isSafeInteger(value) ? value : refuse(String(value), at);
+      return Number.isSafeInteger(value) ? value : throwNotRecordable(String(value), at);
     case 'bigint':
       return { '#bigint': String(value) };
     case 'object':
-      return encodeInside(value, at, around);
+      return encodeWithCycleCheck(value, at, ancestors);
     default:
-      return refuse(typeof value, at);
+      return throwNotRecordable(typeof value, at);
   }
 }
 
@@ -51,65 +51,73 @@ function encodePart(value: TlaValue, at: string, around: object[]): JsonValue {
  * Rejects a cycle as soon as it closes. The depth limit alone would encode the cycle's contents
  * again on every lap.
  */
-function encodeInside(value: TlaValue & object, at: string, around: object[]): JsonValue {
+function encodeWithCycleCheck(
+  value: TlaValue & object,
+  at: string,
+  ancestors: object[],
+): JsonValue {
   // There are few ancestors, so a linear search is cheaper than a set.
-  if (around.includes(value)) refuse('in a cycle', at.slice(0, 200));
-  around.push(value);
-  const encoded = encodeObject(value, at, around);
-  around.pop();
+  if (ancestors.includes(value)) throwNotRecordable('in a cycle', at.slice(0, 200));
+  ancestors.push(value);
+  const encoded = encodeObject(value, at, ancestors);
+  ancestors.pop();
   return encoded;
 }
 
 /** A lone surrogate would be decoded as a different character. */
-function wholeString(text: string, at: string): string {
+function checkWellFormed(text: string, at: string): string {
   return /\p{Surrogate}/u.test(text)
-    ? refuse('a string that is not well-formed Unicode', at)
+    ? throwNotRecordable('a string that is not well-formed Unicode', at)
     : text;
 }
 
-function encodeObject(value: TlaValue & object, at: string, around: object[]): JsonValue {
-  if (value === null) return refuse('null', at);
+function encodeObject(value: TlaValue & object, at: string, ancestors: object[]): JsonValue {
+  if (value === null) return throwNotRecordable('null', at);
   if (isModelValue(value)) return value.name;
   if (Array.isArray(value)) {
     const all: JsonValue[] = [];
     // Iterates by index so that holes in a sparse array are rejected.
     for (let i = 0; i < value.length; i++) {
-      all.push(encodePart(value[i] as TlaValue, `${at}[${i}]`, around));
+      all.push(encodePart(value[i] as TlaValue, `${at}[${i}]`, ancestors));
     }
     return all;
   }
   if (value instanceof Set) {
     const elements = [...(value as ReadonlySet<TlaValue>)];
-    return { '#set': elements.map((each) => encodePart(each, `an element of ${at}`, around)) };
+    return { '#set': elements.map((each) => encodePart(each, `an element of ${at}`, ancestors)) };
   }
   if (value instanceof Map) {
     const pairs = [...(value as ReadonlyMap<TlaValue, TlaValue>)];
     const encoded = pairs.map(([key, each]) => [
-      encodePart(key, `a key of ${at}`, around),
-      encodePart(each, `a value of ${at}`, around),
+      encodePart(key, `a key of ${at}`, ancestors),
+      encodePart(each, `a value of ${at}`, ancestors),
     ]);
     return { '#map': encoded };
   }
-  return encodeRecord(value as Readonly<Record<string, TlaValue>>, at, around);
+  return encodeRecord(value as Readonly<Record<string, TlaValue>>, at, ancestors);
 }
 
 function encodeRecord(
   value: Readonly<Record<string, TlaValue>>,
   at: string,
-  around: object[],
+  ancestors: object[],
 ): JsonValue {
   const prototype: unknown = Object.getPrototypeOf(value);
   if (prototype !== null && prototype !== Object.prototype) {
-    refuse(`an instance of ${String(value.constructor?.name)}`, at);
+    throwNotRecordable(`an instance of ${String(value.constructor?.name)}`, at);
   }
   const names = Object.keys(value);
   // A record with such a field would decode as something else, so it is encoded as a function.
   if (names.some((name) => name.startsWith('#') || name === '__proto__')) {
-    return encodeObject(new Map(Object.entries(value)), at, around);
+    return encodeObject(new Map(Object.entries(value)), at, ancestors);
   }
   const record: Record<string, JsonValue> = {};
   for (const name of names) {
-    record[wholeString(name, at)] = encodePart(value[name] as TlaValue, `${at}.${name}`, around);
+    record[checkWellFormed(name, at)] = encodePart(
+      value[name] as TlaValue,
+      `${at}.${name}`,
+      ancestors,
+    );
   }
   return record;
 }

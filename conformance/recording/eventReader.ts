@@ -6,8 +6,8 @@ import { UsageError } from '../sources/usageError.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
 import type { ChangeKind, PartChange } from './change.ts';
-import { BadValueError, decodeValue, type Decoding } from './decodeValue.ts';
-import { withLanes } from './lanes.ts';
+import { BadValueError, decodeValue, type DecodeOptions } from './decodeValue.ts';
+import { assignLanes } from './lanes.ts';
 import type {
   RecordedChange,
   RecordedEvent,
@@ -19,9 +19,9 @@ import { UnreadFields } from './unreadFields.ts';
 
 type Json = Record<string, unknown>;
 
-const kinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
-const versionRead = 1;
-const next =
+const changeKinds: readonly ChangeKind[] = ['put', 'add', 'remove', 'append', 'drop'];
+const supportedVersion = 1;
+const formatHint =
   'A recording starts with {"bisim":"trace","version":1,"process":"NAME"}, followed by one line per action; for other formats use --map. See docs/bisim/recordings.md.';
 export const eventFields: readonly string[] = [
   'action',
@@ -37,7 +37,7 @@ export const eventFields: readonly string[] = [
 ];
 export const headerFields: readonly string[] = ['process', 'run', 'state', 'snapshot', 'constants'];
 const headerLineFields = [...headerFields, 'bisim', 'version', 'clock'];
-const partFields = ['at', ...kinds];
+const partFields = ['at', ...changeKinds];
 /** The maximum number of events that are held in memory at once. */
 export const eventsMax = 200_000;
 /** Bounds the notes, because a followed log can restart any number of times. */
@@ -46,13 +46,13 @@ const notesMax = 1000;
  * The reason that a recorder gives on reaching `maxBytes`, which is the only intentional early
  * stop.
  */
-const atItsLimit = /^the recording reached its limit of \d+ bytes$/;
+const sizeLimitReason = /^the recording reached its limit of \d+ bytes$/;
 
 function isObject(value: unknown): value is Json {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-export function isWhole(text: string): boolean {
+export function isCompleteJsonObject(text: string): boolean {
   try {
     return isObject(JSON.parse(text));
   } catch {
@@ -60,33 +60,33 @@ export function isWhole(text: string): boolean {
   }
 }
 
-export interface ReaderOptions extends Decoding {
+export interface ReaderOptions extends DecodeOptions {
   /** The file's name in errors and reports. */
   readonly name: string;
 }
 
 export class EventReader {
-  readonly #o: ReaderOptions;
+  readonly #options: ReaderOptions;
   #events: RecordedEvent[] = [];
   #previous: RecordedEvent | undefined;
   #count = 0;
   readonly #unread = new UnreadFields();
   readonly #notes: string[] = [];
-  readonly #doubts: string[] = [];
+  readonly #inconclusiveReasons: string[] = [];
   #line = 0;
   #header: { process: string; run: string | undefined } | undefined;
   #start: RecordedStart | undefined;
   #constants: Values = new Map();
   /** The clock value at which the process started recording, if the header gives it. */
-  #began: number | undefined;
+  #startClock: number | undefined;
   /**
    * A line that is not valid JSON. It is tolerated only if the next line is the header of a
    * restart.
    */
-  #broken: { line: number; why: string } | undefined;
+  #malformedLine: { line: number; why: string } | undefined;
 
-  constructor(o: ReaderOptions) {
-    this.#o = o;
+  constructor(options: ReaderOptions) {
+    this.#options = options;
   }
 
   get count(): number {
@@ -94,8 +94,10 @@ export class EventReader {
   }
 
   get notes(): string[] {
-    const { name } = this.#o;
-    const broken = this.#broken ? [`${name}:${this.#broken.line}: ${this.#broken.why}`] : [];
+    const { name } = this.#options;
+    const broken = this.#malformedLine
+      ? [`${name}:${this.#malformedLine.line}: ${this.#malformedLine.why}`]
+      : [];
     return [...this.#notes, ...broken, ...this.#unread.notes(name)];
   }
 
@@ -107,30 +109,30 @@ export class EventReader {
     this.#line += 1;
     if (text.trim() === '') return;
     const json = this.#parse(text);
-    if (json !== undefined) this.object(json, this.#line);
+    if (json !== undefined) this.addParsedLine(json, this.#line);
   }
 
   /** Adds a parsed header or event. */
-  protected object(json: Json, line: number): void {
+  protected addParsedLine(json: Json, line: number): void {
     this.#line = line;
     // Some languages write null for an absent field.
     for (const [name, value] of Object.entries(json)) if (value === null) delete json[name];
-    if (this.#broken && !('bisim' in json)) this.#failBroken();
-    if (this.#broken) this.noteTruncated(this.#broken.line);
-    this.#broken = undefined;
-    if ('bisim' in json) this.#takeHeader(json);
-    else this.#takeEvent(json);
+    if (this.#malformedLine && !('bisim' in json)) this.#failOnMalformedLine();
+    if (this.#malformedLine) this.noteTruncated(this.#malformedLine.line);
+    this.#malformedLine = undefined;
+    if ('bisim' in json) this.#readHeader(json);
+    else this.#readEvent(json);
   }
 
   /**
    * Reads a final line that has no newline. A truncated JSON object never parses, so a line that
    * parses is complete.
    */
-  last(text: string): void {
-    if (isWhole(text) || text.trim() === '') return this.line(text);
+  readLastLine(text: string): void {
+    if (isCompleteJsonObject(text) || text.trim() === '') return this.line(text);
     this.#line += 1;
-    if (this.#header === undefined) this.#noHeader();
-    if (this.#broken) this.#failBroken();
+    if (this.#header === undefined) this.#failWithoutHeader();
+    if (this.#malformedLine) this.#failOnMalformedLine();
     this.noteTruncated(this.#line);
   }
 
@@ -148,44 +150,46 @@ export class EventReader {
 
   /** Call once, after the last line. */
   end(): void {
-    if (this.#header === undefined) this.#noHeader();
-    if (this.#broken) this.#failBroken();
+    if (this.#header === undefined) this.#failWithoutHeader();
+    if (this.#malformedLine) this.#failOnMalformedLine();
   }
 
   recording(): Recording {
-    if (this.#header === undefined) this.#noHeader();
+    if (this.#header === undefined) this.#failWithoutHeader();
     const { process, run } = this.#header;
     return {
-      file: this.#o.name,
+      file: this.#options.name,
       process,
       run,
       constants: this.#constants,
       start: this.#start,
-      events: withLanes(this.#events),
+      events: assignLanes(this.#events),
       notes: this.notes,
-      doubts: this.#doubts,
+      doubts: this.#inconclusiveReasons,
     };
   }
 
   fail(message: string, line = this.#line): never {
-    throw new UsageError('bad-trace', `${this.#o.name}:${line}: ${message}`, next);
+    throw new UsageError('bad-trace', `${this.#options.name}:${line}: ${message}`, formatHint);
   }
 
-  #noHeader(): never {
+  #failWithoutHeader(): never {
     const what = this.#line === 0 ? 'the file is empty' : 'there is no header line';
     this.fail(`${what}: not a recording`, 1);
   }
 
-  note(text: string): void {
+  addNote(text: string): void {
     if (this.#notes.length < notesMax) this.#notes.push(text);
   }
 
   protected noteTruncated(line: number): void {
-    this.note(`${this.#o.name}:${line}: skipped a truncated line, probably left by a crash`);
+    this.addNote(
+      `${this.#options.name}:${line}: skipped a truncated line, probably left by a crash`,
+    );
   }
 
-  #failBroken(): never {
-    const { line, why } = this.#broken!;
+  #failOnMalformedLine(): never {
+    const { line, why } = this.#malformedLine!;
     this.fail(why, line);
   }
 
@@ -195,64 +199,69 @@ export class EventReader {
       json = JSON.parse(text) as unknown;
     } catch (error) {
       const why = `not one JSON value: ${(error as Error).message.slice(0, 200)}`;
-      if (this.#header === undefined || this.#broken) this.fail(why);
-      this.#broken = { line: this.#line, why };
+      if (this.#header === undefined || this.#malformedLine) this.fail(why);
+      this.#malformedLine = { line: this.#line, why };
       return undefined;
     }
     if (!isObject(json)) this.fail('not a JSON object');
     return json;
   }
 
-  #takeHeader(json: Json): void {
+  #readHeader(json: Json): void {
     if (json['bisim'] === 'stopped') {
       const reason = String(json['reason']).slice(0, 300);
-      this.note(`${this.#o.name}:${this.#line}: the recorder stopped here: ${reason}`);
-      if (!atItsLimit.test(reason) && this.#doubts.length < notesMax)
-        this.#doubts.push(`${this.#o.name}:${this.#line}: later events were not recorded`);
+      this.addNote(`${this.#options.name}:${this.#line}: the recorder stopped here: ${reason}`);
+      if (!sizeLimitReason.test(reason) && this.#inconclusiveReasons.length < notesMax)
+        this.#inconclusiveReasons.push(
+          `${this.#options.name}:${this.#line}: later events were not recorded`,
+        );
       return;
     }
     if (json['bisim'] !== 'trace') this.fail('not the header of a recording');
-    if (json['version'] !== versionRead) {
+    if (json['version'] !== supportedVersion) {
       this.fail(
         `unsupported recording version ${JSON.stringify(json['version'])}; expected version 1`,
       );
     }
     const { process, run, state, constants, clock } = json;
     this.#unread.add(json, headerLineFields, ' (header)');
-    if (typeof clock === 'number') this.#began = clock;
+    if (typeof clock === 'number') this.#startClock = clock;
     if (typeof process !== 'string') this.fail('the header names no process');
     if (run !== undefined && typeof run !== 'string') this.fail('the header’s run is not a string');
     if (this.#header === undefined) {
       this.#header = { process, run };
-      if (state !== undefined) this.#takeStart(state, json['snapshot'] === true);
-      if (constants !== undefined) this.#constants = this.#values(constants, 'constants');
+      if (state !== undefined) this.#readStartState(state, json['snapshot'] === true);
+      if (constants !== undefined) this.#constants = this.#parseValues(constants, 'constants');
       return;
     }
-    const { process: was, run: ran } = this.#header;
-    if (process !== was || run !== ran) this.fail(`the header belongs to another process or run`);
-    if (constants !== undefined) this.#takeConstantsAgain(constants);
+    const { process: firstProcess, run: firstRun } = this.#header;
+    if (process !== firstProcess || run !== firstRun)
+      this.fail(`the header belongs to another process or run`);
+    if (constants !== undefined) this.#mergeRestartConstants(constants);
     // A crash changes variables, and the event that records it may come after this header, so the
     // header's state cannot be checked.
     const unread = state === undefined ? '' : '; the state in this header is not checked';
-    this.note(`${this.#o.name}:${this.#line}: the process restarted its recording here${unread}`);
+    this.addNote(
+      `${this.#options.name}:${this.#line}: the process restarted its recording here${unread}`,
+    );
   }
 
-  #takeConstantsAgain(constants: unknown): void {
+  #mergeRestartConstants(constants: unknown): void {
     const table = new ValueTable();
-    const again = this.#values(constants, 'constants');
-    for (const [name, value] of again) {
+    const restartConstants = this.#parseValues(constants, 'constants');
+    for (const [name, value] of restartConstants) {
       if (table.intern(this.#constants.get(name) ?? value) !== table.intern(value))
-        this.note(
-          `${this.#o.name}:${this.#line}: the constant ${name} differs; using the value from the first header`,
+        this.addNote(
+          `${this.#options.name}:${this.#line}: the constant ${name} differs; using the value from the first header`,
         );
     }
-    this.#constants = new Map([...again, ...this.#constants]);
+    this.#constants = new Map([...restartConstants, ...this.#constants]);
   }
 
-  #takeStart(state: unknown, isSnapshot: boolean): void {
-    const values = this.#values(state, 'state');
+  #readStartState(state: unknown, isSnapshot: boolean): void {
+    const values = this.#parseValues(state, 'state');
     this.#start = {
-      file: this.#o.name,
+      file: this.#options.name,
       line: this.#line,
       values,
       ...(isSnapshot && { isSnapshot }),
@@ -261,43 +270,44 @@ export class EventReader {
 
   #checkSpelling(json: Json): void {
     if (Object.keys(json).every((name) => eventFields.includes(name))) return;
-    const { name, meant } = misspeltIn(json) ?? {};
+    const { name, meant } = findMisspeltField(json) ?? {};
     this.#unread.add(json, name === undefined ? eventFields : [...eventFields, name]);
     if (name === undefined) return;
-    if (!mayBeOwn.includes(name.toLowerCase()))
+    if (!ambiguousAliases.includes(name.toLowerCase()))
       this.fail(`unknown field \`${name}\`: did you mean \`${meant}\`?`);
-    const note = `${this.#o.name}: \`${name}\` is ignored; did you mean \`${meant}\`?`;
-    if (!this.#notes.includes(note)) this.note(note);
+    const message = `${this.#options.name}: \`${name}\` is ignored; did you mean \`${meant}\`?`;
+    if (!this.#notes.includes(message)) this.addNote(message);
   }
 
-  #takeEvent(json: Json): void {
-    if (this.#header === undefined) this.#noHeader();
+  #readEvent(json: Json): void {
+    if (this.#header === undefined) this.#failWithoutHeader();
     const { clock = this.#count + 1, process = this.#header.process } = json;
-    const last = this.#previous?.clock;
-    const before = last ?? -1;
+    const lastClock = this.#previous?.clock;
+    const before = lastClock ?? -1;
     if (typeof clock !== 'number' || !Number.isSafeInteger(clock) || clock < 0) {
       this.fail(`the clock is ${JSON.stringify(clock)}, not an integer`);
     }
     if (clock <= before) this.fail(`the clock goes from ${before} to ${clock}: it must increase`);
     if (typeof process !== 'string') this.fail('the process is not a string');
-    const actions = this.#actions(json);
+    const actions = this.#parseActions(json);
     this.#checkSpelling(json);
-    const span = this.#span(json);
-    const heard = this.#heard(json, clock);
+    const span = this.#parseSpan(json);
+    const heard = this.#parseReceivedClocks(json, clock);
     // Bisim's recorders increment the clock by one, starting from the header's value. In files
     // without that value, a jump of the clock means nothing.
-    const stood = this.#began === undefined ? Infinity : Math.max(last ?? 0, this.#began);
+    const previousClock =
+      this.#startClock === undefined ? Infinity : Math.max(lastClock ?? 0, this.#startClock);
     this.#previous = {
-      file: this.#o.name,
+      file: this.#options.name,
       line: this.#line,
       clock,
       ...heard,
-      ...(Object.keys(heard).length === 0 && clock > stood + 1 && { jumped: true }),
+      ...(Object.keys(heard).length === 0 && clock > previousClock + 1 && { jumped: true }),
       ...(span && { span }),
       process,
       actions,
-      args: this.#args(json['args'], actions),
-      changed: this.#changed(json['changed']),
+      args: this.#parseArgs(json['args'], actions),
+      changed: this.#parseChanged(json['changed']),
       partial: json['partial'] === true,
     };
     this.#events.push(this.#previous);
@@ -307,7 +317,7 @@ export class EventReader {
   /**
    * Parses the clock values of received messages, which must be lower than the event's own clock.
    */
-  #heard(json: Json, clock: number): Pick<RecordedEvent, 'heard' | 'heardFrom'> {
+  #parseReceivedClocks(json: Json, clock: number): Pick<RecordedEvent, 'heard' | 'heardFrom'> {
     const { heard = [], heardFrom = {} } = json;
     const isEarlier = (each: unknown): boolean =>
       Number.isSafeInteger(each) && (each as number) < clock;
@@ -326,16 +336,16 @@ export class EventReader {
   }
 
   /** Parses `begin` and `end`, which either all events of a file or none of them must have. */
-  #span(json: Json): RecordedEvent['span'] {
+  #parseSpan(json: Json): RecordedEvent['span'] {
     const { begin, end } = json;
     const isTimed = begin !== undefined || end !== undefined;
-    const others = this.#previous?.span !== undefined;
-    if (this.#count > 0 && others !== isTimed) {
-      const is = isTimed
+    const earlierAreTimed = this.#previous?.span !== undefined;
+    if (this.#count > 0 && earlierAreTimed !== isTimed) {
+      const description = isTimed
         ? 'has times and those before it have'
         : 'has no times and those before it have';
       this.fail(
-        `this event ${is} ${isTimed ? 'none' : 'some'}: give \`begin\` and \`end\` to all or none`,
+        `this event ${description} ${isTimed ? 'none' : 'some'}: give \`begin\` and \`end\` to all or none`,
       );
     }
     if (!isTimed) return undefined;
@@ -347,14 +357,14 @@ export class EventReader {
     return { begin: begin as number, end: end as number };
   }
 
-  #actions(json: Json): string[] {
+  #parseActions(json: Json): string[] {
     const { action } = json;
     if (action === undefined) {
-      const strange = Object.keys(json).find((name) => !eventFields.includes(name));
+      const unknownField = Object.keys(json).find((name) => !eventFields.includes(name));
       // An event without an action matches any step, so a line in another format would pass
       // unchecked.
-      if (strange !== undefined)
-        this.fail(`the event name belongs in \`action\`, not in \`${strange}\``);
+      if (unknownField !== undefined)
+        this.fail(`the event name belongs in \`action\`, not in \`${unknownField}\``);
       return [];
     }
     const all = Array.isArray(action) ? (action as unknown[]) : [action];
@@ -365,61 +375,68 @@ export class EventReader {
     return named;
   }
 
-  #args(args: unknown, actions: readonly string[]): ReadonlyMap<string, TlaValue>[] {
+  #parseArgs(args: unknown, actions: readonly string[]): ReadonlyMap<string, TlaValue>[] {
     if (args === undefined) return [];
-    if (!Array.isArray(args)) return [this.#values(args, 'args')];
+    if (!Array.isArray(args)) return [this.#parseValues(args, 'args')];
     if (args.length !== actions.length) this.fail('expected one set of arguments per action');
-    return args.map((each) => this.#values(each, 'args'));
+    return args.map((each) => this.#parseValues(each, 'args'));
   }
 
-  #changed(changed: unknown): ReadonlyMap<string, RecordedChange> | undefined {
+  #parseChanged(changed: unknown): ReadonlyMap<string, RecordedChange> | undefined {
     if (changed === undefined) return undefined;
     if (!isObject(changed)) this.fail('changed must be an object keyed by variable');
     const all = new Map<string, RecordedChange>();
-    for (const [name, json] of Object.entries(changed)) all.set(name, this.#change(json, name));
+    for (const [name, json] of Object.entries(changed))
+      all.set(name, this.#parseChange(json, name));
     return all;
   }
 
-  #change(json: unknown, name: string): RecordedChange {
+  #parseChange(json: unknown, name: string): RecordedChange {
     if (!isObject(json) || !('#change' in json)) {
-      return { kind: 'is', value: this.#value(json, name) };
+      return { kind: 'is', value: this.#parseValue(json, name) };
     }
     const parts = json['#change'];
     if (!Array.isArray(parts)) this.fail(`${name}: #change must be a list`);
-    return { kind: 'parts', parts: parts.map((part) => this.#part(part, name)) };
+    return { kind: 'parts', parts: parts.map((part) => this.#parsePart(part, name)) };
   }
 
-  #part(json: unknown, name: string): PartChange {
-    const kind = isObject(json) ? kinds.filter((each) => each in json) : [];
+  #parsePart(json: unknown, name: string): PartChange {
+    const presentKinds = isObject(json) ? changeKinds.filter((each) => each in json) : [];
     const path = isObject(json) ? (json['at'] ?? []) : undefined;
-    if (!isObject(json) || kind.length !== 1 || !Array.isArray(path)) {
-      this.fail(`${name}: a partial change needs a path \`at\` and one of ${kinds.join(', ')}`);
+    if (!isObject(json) || presentKinds.length !== 1 || !Array.isArray(path)) {
+      this.fail(
+        `${name}: a partial change needs a path \`at\` and one of ${changeKinds.join(', ')}`,
+      );
     }
     this.#unread.add(json, partFields, ' (#change)');
-    const [one] = kind as [ChangeKind];
-    const value = this.#value(json[one], name);
-    if ((one === 'add' || one === 'remove') && !(value instanceof Set)) {
+    const [changeKind] = presentKinds as [ChangeKind];
+    const value = this.#parseValue(json[changeKind], name);
+    if ((changeKind === 'add' || changeKind === 'remove') && !(value instanceof Set)) {
       this.fail(`${name}: add and remove take a set`);
     }
-    if (one === 'append' && !Array.isArray(value)) {
+    if (changeKind === 'append' && !Array.isArray(value)) {
       this.fail(`${name}: append takes a list`);
     }
-    if (one === 'drop' && !(typeof value === 'number' && value >= 0)) {
+    if (changeKind === 'drop' && !(typeof value === 'number' && value >= 0)) {
       this.fail(`${name}: drop takes a count`);
     }
-    return { kind: one, path: path.map((key) => this.#value(key, `a key of ${name}`)), value };
+    return {
+      kind: changeKind,
+      path: path.map((key) => this.#parseValue(key, `a key of ${name}`)),
+      value,
+    };
   }
 
-  #values(json: unknown, what: string): ReadonlyMap<string, TlaValue> {
+  #parseValues(json: unknown, what: string): ReadonlyMap<string, TlaValue> {
     if (!isObject(json)) this.fail(`${what} must be an object keyed by name`);
     const all = new Map<string, TlaValue>();
-    for (const [name, each] of Object.entries(json)) all.set(name, this.#value(each, name));
+    for (const [name, each] of Object.entries(json)) all.set(name, this.#parseValue(each, name));
     return all;
   }
 
-  #value(json: unknown, at: string): TlaValue {
+  #parseValue(json: unknown, at: string): TlaValue {
     try {
-      return decodeValue(json, at, this.#o);
+      return decodeValue(json, at, this.#options);
     } catch (error) {
       if (error instanceof BadValueError) this.fail(error.message);
       throw error;
@@ -427,26 +444,26 @@ export class EventReader {
   }
 }
 
-const otherNames = {
+const fieldAliases = {
   args: ['args', 'arg', 'argument', 'arguments', 'params', 'parameters'],
   changed: ['changed', 'change', 'changes', 'state'],
   heardFrom: ['heardFrom'],
 };
 
 /** Programs also use these names for their own fields. */
-const mayBeOwn: readonly string[] = ['params', 'parameters', 'state'];
+const ambiguousAliases: readonly string[] = ['params', 'parameters', 'state'];
 
 /** Ignores case, separators and the order of letters. */
 const lettersOf = (name: string): string =>
   [...name.toLowerCase().replace(/[-_ ]/g, '')].sort().join('');
 
-const meantBy = new Map(
-  Object.entries(otherNames).flatMap(([meant, names]) =>
+const fieldByLetters = new Map(
+  Object.entries(fieldAliases).flatMap(([meant, names]) =>
     names.map((name) => [lettersOf(name), meant] as const),
   ),
 );
 
-const isByName = (value: unknown): boolean =>
+const isKeyedObject = (value: unknown): boolean =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /**
@@ -454,12 +471,12 @@ const isByName = (value: unknown): boolean =>
  * their own fields, so a field is suspect only if its name and shape match one that the event
  * lacks.
  */
-function misspeltIn(
+function findMisspeltField(
   event: Readonly<Record<string, unknown>>,
 ): { readonly name: string; readonly meant: string } | undefined {
   for (const [name, value] of Object.entries(event)) {
-    if (name in otherNames || ![value].flat().some(isByName)) continue;
-    const meant = meantBy.get(lettersOf(name));
+    if (name in fieldAliases || ![value].flat().some(isKeyedObject)) continue;
+    const meant = fieldByLetters.get(lettersOf(name));
     if (meant !== undefined && !(meant in event)) return { name, meant };
   }
   return undefined;

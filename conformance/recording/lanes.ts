@@ -12,7 +12,7 @@ import type { RecordedEvent } from './recording.ts';
 const hasTimes = ({ span }: RecordedEvent): boolean => span !== undefined;
 
 /** Assigns each event of one file to a lane of its process, so that no events in a lane overlap. */
-export function withLanes(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
+export function assignLanes(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
   if (!events.some(hasTimes)) return events;
   const lanes: { readonly process: string; end: number }[] = [];
   return events.map((event) => {
@@ -34,38 +34,38 @@ export function groupLanes<T>(
   for (const each of all) {
     const { file, lane = 0 } = eventOf(each);
     const key = `${lane} ${file}`;
-    const known = lanes.get(key);
-    if (known === undefined) lanes.set(key, [each]);
-    else known.push(each);
+    const members = lanes.get(key);
+    if (members === undefined) lanes.set(key, [each]);
+    else members.push(each);
   }
   return [...lanes.values()];
 }
 
 /** Sorts events by end time, as far as their causes permit. */
-export function inOrderOfTime(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
+export function sortByTime(events: readonly RecordedEvent[]): readonly RecordedEvent[] {
   const lanes = groupLanes(events, (event) => event);
   const causes = causesOf(lanes.map((each) => ({ events: each })));
-  const at = lanes.map(() => 0);
+  const cursors = lanes.map(() => 0);
   const isMet = (cause: Cause): boolean =>
-    cause.some(({ recording, count }) => at[recording]! >= count);
+    cause.some(({ recording, count }) => cursors[recording]! >= count);
   const ordered: RecordedEvent[] = [];
   while (ordered.length < events.length) {
     let [first, earliest]: [number | undefined, number] = [undefined, Infinity];
     for (const [i, lane] of lanes.entries()) {
-      const event = lane[at[i]!];
+      const event = lane[cursors[i]!];
       // An event without times is placed as early as its messages allow.
       const end = event?.span?.end ?? -Infinity;
       if (event === undefined || (first !== undefined && end >= earliest)) continue;
-      if (causes[i]![at[i]!]!.every(isMet)) [first, earliest] = [i, end];
+      if (causes[i]![cursors[i]!]!.every(isMet)) [first, earliest] = [i, end];
     }
-    if (first === undefined) refuseCircle(lanes.flatMap((lane, i) => lane[at[i]!] ?? []));
-    ordered.push(lanes[first]![at[first]!]!);
-    at[first]! += 1;
+    if (first === undefined) throwCycleError(lanes.flatMap((lane, i) => lane[cursors[i]!] ?? []));
+    ordered.push(lanes[first]![cursors[first]!]!);
+    cursors[first]! += 1;
   }
   return ordered;
 }
 
-function refuseCircle(waiting: readonly RecordedEvent[]): never {
+function throwCycleError(waiting: readonly RecordedEvent[]): never {
   const places = waiting.slice(0, 4).map(({ file, line }) => `${file}:${line}`);
   throw new UsageError(
     'circular',

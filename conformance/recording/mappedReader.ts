@@ -15,7 +15,7 @@ import {
   EventReader,
   eventsMax,
   headerFields,
-  isWhole,
+  isCompleteJsonObject,
   type ReaderOptions,
 } from './eventReader.ts';
 import type { MappedLine, MappingModule } from './logMapping.ts';
@@ -23,7 +23,8 @@ import type { Recording } from './recording.ts';
 
 type Json = Record<string, unknown>;
 
-const next = 'Correct the mapping, or return nothing to skip such lines. See docs/bisim/logs.md.';
+const mappingHint =
+  'Correct the mapping, or return nothing to skip such lines. See docs/bisim/logs.md.';
 const mappedEventFields = [...eventFields, 'line'];
 const depthMax = 200;
 
@@ -42,16 +43,16 @@ export class MappedReader extends EventReader {
   #header: { fields: Json; line: number } | undefined;
   /** Starts at 1 so that the exported header is attributed to the first line. */
   #line = 1;
-  #read = 0;
-  #skipped = 0;
+  #linesRead = 0;
+  #linesSkipped = 0;
 
-  constructor(mapping: MappingModule, o: MappedReaderOptions) {
-    super(o);
+  constructor(mapping: MappingModule, options: MappedReaderOptions) {
+    super(options);
     this.#mapping = mapping;
-    this.#file = o.name;
-    this.#hash = o.hash;
-    this.#lineMsMax = o.lineMsMax ?? 10_000;
-    this.#header = { fields: { bisim: 'trace', version: 1, process: o.name }, line: 1 };
+    this.#file = options.name;
+    this.#hash = options.hash;
+    this.#lineMsMax = options.lineMsMax ?? 10_000;
+    this.#header = { fields: { bisim: 'trace', version: 1, process: options.name }, line: 1 };
     if (mapping.header !== undefined) this.#addHeader(mapping.header);
     this.#line = 0;
   }
@@ -64,7 +65,7 @@ export class MappedReader extends EventReader {
     const rest = texts[Symbol.iterator]();
     let text = rest.next();
     while (!text.done) {
-      this.#limited(() => {
+      this.#runWithTimeout(() => {
         const sliceEnd = performance.now() + this.#lineMsMax / 100;
         for (; !text.done && performance.now() < sliceEnd; text = rest.next())
           this.line(text.value);
@@ -77,18 +78,18 @@ export class MappedReader extends EventReader {
     if (text.trim() === '') return;
     const position = { file: this.#file, line: this.#line };
     const items = this.#call(() => this.#mapping.map(text, position), text);
-    this.#read += 1;
-    if (items.length === 0) this.#skipped += 1;
+    this.#linesRead += 1;
+    if (items.length === 0) this.#linesSkipped += 1;
     for (const item of items) this.#addItem(item);
   }
 
   /** A last line without a newline counts as truncated only if the mapping fails to parse it. */
-  override last(text: string): void {
+  override readLastLine(text: string): void {
     try {
       this.lines([text]);
     } catch (error) {
       const isUnparsed = error instanceof UsageError && error.cause instanceof SyntaxError;
-      if (!isUnparsed || this.#read === 0 || isWhole(text)) throw error;
+      if (!isUnparsed || this.#linesRead === 0 || isCompleteJsonObject(text)) throw error;
       this.noteTruncated(this.#line);
     }
   }
@@ -100,24 +101,28 @@ export class MappedReader extends EventReader {
   override end(): void {
     const { end } = this.#mapping;
     if (end !== undefined)
-      this.#limited(() => this.#call(end).forEach((item) => this.#addItem(item)));
+      this.#runWithTimeout(() => this.#call(end).forEach((item) => this.#addItem(item)));
     this.#emitHeader();
   }
 
   override recording(): Recording {
     const recording = super.recording();
-    if (this.#skipped === 0) return recording;
-    const note = `${this.#file}: the mapping returned nothing for ${this.#skipped} of ${this.#read} lines`;
+    if (this.#linesSkipped === 0) return recording;
+    const note = `${this.#file}: the mapping returned nothing for ${this.#linesSkipped} of ${this.#linesRead} lines`;
     return { ...recording, notes: [...recording.notes, note] };
   }
 
   override fail(message: string): never {
-    throw new UsageError('mapping', `${this.#place()}: in the mapping's result, ${message}`, next);
+    throw new UsageError(
+      'mapping',
+      `${this.#location()}: in the mapping's result, ${message}`,
+      mappingHint,
+    );
   }
 
-  #limited(work: () => void): void {
+  #runWithTimeout(work: () => void): void {
     if (finishesWithin(this.#lineMsMax, work)) return;
-    const message = `${this.#place()}: the mapping did not return within ${this.#lineMsMax / 1000} s`;
+    const message = `${this.#location()}: the mapping did not return within ${this.#lineMsMax / 1000} s`;
     throw new UsageError(
       'mapping',
       message,
@@ -125,7 +130,7 @@ export class MappedReader extends EventReader {
     );
   }
 
-  #place(): string {
+  #location(): string {
     return `${this.#file}:${this.#line}`;
   }
 
@@ -143,8 +148,8 @@ export class MappedReader extends EventReader {
       const input =
         text === undefined ? 'at the end of the log' : `on ${JSON.stringify(text.slice(0, 200))}`;
       const thrown = `${String(cause)}${frameIn(this.#mapping.path, cause)}`;
-      const message = `${this.#place()}: the mapping threw ${thrown}\n  ${input}`;
-      throw new UsageError('mapping', message, next, cause);
+      const message = `${this.#location()}: the mapping threw ${thrown}\n  ${input}`;
+      throw new UsageError('mapping', message, mappingHint, cause);
     }
     if (count > eventsMax) this.fail(`one line has more than ${eventsMax} events`);
     return items;
@@ -166,10 +171,10 @@ export class MappedReader extends EventReader {
     this.#emit(event, line);
   }
 
-  #addHeader(given: unknown): void {
+  #addHeader(header: unknown): void {
     if (this.#header === undefined) this.fail('a header must come before the first event');
     const { fields } = this.#header;
-    for (const [name, value] of Object.entries(this.#fields(given, 'a header', headerFields))) {
+    for (const [name, value] of Object.entries(this.#fields(header, 'a header', headerFields))) {
       const earlier = fields[name];
       fields[name] = isPlain(earlier) && isPlain(value) ? { ...earlier, ...value } : value;
     }
@@ -185,7 +190,7 @@ export class MappedReader extends EventReader {
     // The cache key hashes the mapping's results rather than its source, because a mapping can
     // import code and read its environment.
     this.#hash?.update(`${line} ${JSON.stringify(json)}\n`);
-    this.object(json, line);
+    this.addParsedLine(json, line);
   }
 
   #fields(item: unknown, what: string, known: readonly string[]): Json {
@@ -257,7 +262,7 @@ function frameIn(path: string, error: unknown): string {
   return line === null ? '' : ` (${basename(path)}:${line[0]})`;
 }
 
-const call = new Script('work()');
+const workScript = new Script('work()');
 let context: Context | undefined;
 
 /**
@@ -269,7 +274,7 @@ function finishesWithin(timeoutMs: number, work: () => void): boolean {
   context ??= createContext();
   context['work'] = work;
   try {
-    call.runInContext(context, { timeout: timeoutMs, displayErrors: false });
+    workScript.runInContext(context, { timeout: timeoutMs, displayErrors: false });
     return true;
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return false;

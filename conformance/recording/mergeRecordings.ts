@@ -10,7 +10,7 @@
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
 import { ValueTable } from '../value/table.ts';
-import { inOrderOfTime } from './lanes.ts';
+import { sortByTime } from './lanes.ts';
 import type { Recording, RecordedEvent, RecordedStart, Values } from './recording.ts';
 
 /** One run, with its events in the order in which they are checked. */
@@ -30,34 +30,44 @@ export interface MergedTrace {
  */
 export function mergeRecordings(
   recordings: readonly Recording[],
-  o: { readonly merge: boolean },
+  options: { readonly merge: boolean },
 ): MergedTrace[] {
   const runs = new Map<string, Recording[]>();
   for (const [i, recording] of recordings.entries()) {
-    const own = recording.run === undefined ? `file ${i}` : `run ${recording.run}`;
-    const key = o.merge ? 'all' : own;
+    const runKey = recording.run === undefined ? `file ${i}` : `run ${recording.run}`;
+    const key = options.merge ? 'all' : runKey;
     runs.set(key, [...(runs.get(key) ?? []), recording]);
   }
-  return [...runs.values()].map(merged);
+  return [...runs.values()].map(mergeRun);
 }
 
-function merged(recordings: readonly Recording[]): MergedTrace {
+function mergeRun(recordings: readonly Recording[]): MergedTrace {
   const [first] = recordings;
   const events = recordings.flatMap((each) => each.events);
   const notes = [...recordings.flatMap((each) => each.notes), ...unreadArguments(events)];
-  const doubts = [...recordings.flatMap((each) => each.doubts ?? []), ...nothingSaid(events)];
+  const inconclusiveReasons = [
+    ...recordings.flatMap((each) => each.doubts ?? []),
+    ...vacuityWarnings(events),
+  ];
   const starts = recordings.flatMap(({ start }) => (start === undefined ? [] : [start]));
   const constants = constantsOf(recordings);
   const isTimed = recordings.some(({ events }) => events.some(({ span }) => span !== undefined));
   if (recordings.length === 1) {
-    const ordered = isTimed ? inOrderOfTime(events) : events;
-    return { name: first!.file, constants, starts, events: ordered, notes, doubts };
+    const ordered = isTimed ? sortByTime(events) : events;
+    return {
+      name: first!.file,
+      constants,
+      starts,
+      events: ordered,
+      notes,
+      doubts: inconclusiveReasons,
+    };
   }
   assertDistinct(recordings);
   const name = first!.run ?? recordings.map(({ file }) => file).join(' + ');
   notes.push(...unknownSenders(recordings, events));
-  const ordered = isTimed ? inOrderOfTime(events) : events.sort(byClock);
-  return { name, constants, starts, events: ordered, notes, doubts };
+  const ordered = isTimed ? sortByTime(events) : events.sort(byClock);
+  return { name, constants, starts, events: ordered, notes, doubts: inconclusiveReasons };
 }
 
 /** An event without an action and without changes matches any step of any spec. */
@@ -67,7 +77,7 @@ const constrainsStep = ({ actions, changed, partial }: RecordedEvent): boolean =
 const hasUnreadArguments = ({ actions, args }: RecordedEvent): boolean =>
   actions.length === 0 && (args[0]?.size ?? 0) > 0;
 
-function nothingSaid(events: readonly RecordedEvent[]): string[] {
+function vacuityWarnings(events: readonly RecordedEvent[]): string[] {
   const [first] = events;
   if (first === undefined || events.some(constrainsStep)) return [];
   return [`${first.file}: no event names an action or a change: nothing was checked`];
@@ -86,9 +96,9 @@ function unknownSenders(
 ): string[] {
   const known = new Set([...recordings, ...events].map(({ process }) => process));
   return events.flatMap(({ file, line, heardFrom = {} }) => {
-    const strangers = Object.keys(heardFrom).filter((name) => !known.has(name));
-    for (const name of strangers) known.add(name);
-    return strangers.map(
+    const unrecorded = Object.keys(heardFrom).filter((name) => !known.has(name));
+    for (const name of unrecorded) known.add(name);
+    return unrecorded.map(
       (name) =>
         `${file}:${line}: process ${name} has no recording, so its earlier events impose no order`,
     );

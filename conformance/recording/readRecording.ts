@@ -8,7 +8,7 @@
  */
 import type { Hash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { unpacked } from '../history/file/unpacked.ts';
+import { unpack } from '../history/file/unpack.ts';
 import { HistoryError } from '../history/operation.ts';
 import { LineRuns, linesOfRun } from '../sources/lineRuns.ts';
 import { readHead } from '../sources/readHead.ts';
@@ -18,7 +18,7 @@ import { loadMapping } from './logMapping.ts';
 import { MappedReader } from './mappedReader.ts';
 import type { Recording } from './recording.ts';
 
-interface ReadRecording extends ReaderOptions {
+interface ReadRecordingOptions extends ReaderOptions {
   /** The absolute path of a module that maps the file's lines to events. */
   readonly map?: string | undefined;
   /** Receives every byte that is read, to form the cache key of the verdict. */
@@ -26,35 +26,43 @@ interface ReadRecording extends ReaderOptions {
 }
 
 /** Reads and parses a recording for trace validation. */
-export async function readRecording(path: string, o: ReadRecording): Promise<Recording> {
-  const reader = await createReader(o);
-  const splitter = new LineSplitter(o.name);
-  for await (const bytes of textOf(path, o)) {
-    o.hash?.update(bytes);
+export async function readRecording(
+  path: string,
+  options: ReadRecordingOptions,
+): Promise<Recording> {
+  const reader = await createReader(options);
+  const splitter = new LineSplitter(options.name);
+  for await (const bytes of readUtf8Chunks(path, options)) {
+    options.hash?.update(bytes);
     reader.lines(splitter.lines(bytes));
     if (reader.count > eventsMax) {
       throw new UsageError(
         'too-long',
-        `${o.name} contains more than ${eventsMax} events`,
+        `${options.name} contains more than ${eventsMax} events`,
         'Use --follow, or record shorter runs, each from a known state (the recorder’s `state`).',
       );
     }
   }
   const { rest } = splitter;
-  if (rest !== undefined) reader.last(rest);
+  if (rest !== undefined) reader.readLastLine(rest);
   reader.end();
   return reader.recording();
 }
 
-export async function createReader(o: ReadRecording): Promise<EventReader> {
-  return o.map === undefined ? new EventReader(o) : new MappedReader(await loadMapping(o.map), o);
+export async function createReader(options: ReadRecordingOptions): Promise<EventReader> {
+  return options.map === undefined
+    ? new EventReader(options)
+    : new MappedReader(await loadMapping(options.map), options);
 }
 
 /** Yields the file's text as UTF-8, decompressing gzip and converting UTF-16 if necessary. */
-async function* textOf(path: string, { name }: ReadRecording): AsyncIterable<Buffer> {
+async function* readUtf8Chunks(
+  path: string,
+  { name }: ReadRecordingOptions,
+): AsyncIterable<Buffer> {
   const source = createReadStream(path, { highWaterMark: 1 << 18 });
   try {
-    yield* unpacked(source, readHead(path, 256), name) ?? (source as AsyncIterable<Buffer>);
+    yield* unpack(source, readHead(path, 256), name) ?? (source as AsyncIterable<Buffer>);
   } catch (error) {
     if (!(error instanceof HistoryError)) throw error;
     const [message = '', next = 'save it as plain text'] =
@@ -66,8 +74,11 @@ async function* textOf(path: string, { name }: ReadRecording): AsyncIterable<Buf
 }
 
 /** The start of a file's text, decompressed and decoded. */
-export async function openingText(path: string, o: ReadRecording): Promise<string> {
-  for await (const bytes of textOf(path, o))
+export async function readOpeningText(
+  path: string,
+  options: ReadRecordingOptions,
+): Promise<string> {
+  for await (const bytes of readUtf8Chunks(path, options))
     return new TextDecoder().decode(bytes.subarray(0, 4096));
   return '';
 }
@@ -90,7 +101,7 @@ export class LineSplitter {
     for (const run of this.#runs.runs(bytes)) {
       for (const line of linesOfRun(run)) {
         this.#line += 1;
-        yield decoded(line);
+        yield decodeLine(line);
       }
     }
     if (this.#runs.rest.length > lineBytesMax) {
@@ -102,7 +113,7 @@ export class LineSplitter {
   /** The text after the last newline, if there is any. */
   get rest(): string | undefined {
     if (this.#runs.rest.length === 0) return undefined;
-    const text = decoded(this.#runs.rest);
+    const text = decodeLine(this.#runs.rest);
     // A mapping would receive the whole log as one line, and might check only its first event.
     if (this.#line === 1 && text.includes('\r')) {
       const message = `${this.#name}: lines end with a carriage return alone`;
@@ -112,7 +123,7 @@ export class LineSplitter {
   }
 }
 
-function decoded(bytes: Uint8Array): string {
+function decodeLine(bytes: Uint8Array): string {
   const text = decoder.decode(bytes);
   return text.endsWith('\r') ? text.slice(0, -1) : text;
 }

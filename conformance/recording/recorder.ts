@@ -21,7 +21,7 @@ export interface Clock {
 /**
  * The causal predecessors of the next event on a clock, apart from its recorder's previous event.
  */
-interface Before {
+interface Predecessors {
   /** The clock values of messages from unknown senders. */
   readonly heard: Set<number>;
   /** The latest clock value received from each other process. */
@@ -30,12 +30,12 @@ interface Before {
 }
 
 /** Keyed by clock, so that recorders that share a clock also order each other's events. */
-const beforeNext = new WeakMap<Clock, Before>();
+const predecessorsByClock = new WeakMap<Clock, Predecessors>();
 /**
  * The limit on clock values from unknown senders per event. Beyond it the oldest are dropped, and
  * the event is ordered only after the remaining ones.
  */
-const heardMax = 64;
+const receivedClocksMax = 64;
 
 /** TLA+ values keyed by parameter, variable or constant name. */
 export type RecordedValues = Readonly<Record<string, TlaValue>>;
@@ -109,7 +109,7 @@ const newline = 10;
  * must exceed them all, or they would seem to precede those messages. The gap is kept small because
  * programs may also record clock values as 32-bit integers.
  */
-const beyondSent = 2 ** 20;
+const restartClockGap = 2 ** 20;
 
 /** Reads the end of an existing file: whether its last line is torn, and its last clock value. */
 function readTail(fd: number): { torn: boolean; time: number; size: number } {
@@ -133,45 +133,46 @@ function readTail(fd: number): { torn: boolean; time: number; size: number } {
  * Recorders with buffered lines. They are flushed at exit, because otherwise a run that ends
  * without `close()` would be validated only up to its last flush.
  */
-const unwritten = new Set<Recorder>();
-let isListening = false;
+const unflushedRecorders = new Set<Recorder>();
+let hasExitHandler = false;
 
 function flushAtExit(recorder: Recorder): void {
-  unwritten.add(recorder);
-  if (isListening) return;
-  isListening = true;
-  process.once('exit', () => unwritten.forEach((each) => each.flush()));
+  unflushedRecorders.add(recorder);
+  if (hasExitHandler) return;
+  hasExitHandler = true;
+  process.once('exit', () => unflushedRecorders.forEach((each) => each.flush()));
 }
 
 class FileRecorder implements Recorder {
-  readonly #o: RecorderOptions;
+  readonly #options: RecorderOptions;
   readonly #clock: Clock;
-  readonly #before: Before;
+  readonly #predecessors: Predecessors;
   #fd: number | undefined;
   #bytes = 0;
-  #gathered: string[] = [];
-  #gatheredBytes = 0;
+  #buffer: string[] = [];
+  #bufferedBytes = 0;
   #error: Error | undefined;
 
-  constructor(o: RecorderOptions) {
-    this.#o = o;
-    this.#clock = o.clock ?? { time: 0 };
-    this.#before = beforeNext.get(this.#clock) ?? {
+  constructor(options: RecorderOptions) {
+    this.#options = options;
+    this.#clock = options.clock ?? { time: 0 };
+    this.#predecessors = predecessorsByClock.get(this.#clock) ?? {
       heard: new Set(),
       heardFrom: new Map(),
     };
-    beforeNext.set(this.#clock, this.#before);
-    this.#guarded(() => {
-      this.#fd = openSync(o.file, 'a+');
+    predecessorsByClock.set(this.#clock, this.#predecessors);
+    this.#stopOnError(() => {
+      this.#fd = openSync(options.file, 'a+');
       const { torn, time, size } = readTail(this.#fd);
       this.#bytes = size;
-      this.#clock.time = Math.max(this.#clock.time, size > 0 ? time + beyondSent : 0);
-      const header = { bisim: 'trace', version, process: o.process };
-      const run = o.run === undefined ? {} : { run: o.run };
-      const state = o.state === undefined ? {} : { state: encoded(o.state) };
-      const constants = o.constants === undefined ? {} : { constants: encoded(o.constants) };
-      const facts = { ...header, ...run, clock: this.#clock.time, ...state, ...constants };
-      const line = JSON.stringify(facts);
+      this.#clock.time = Math.max(this.#clock.time, size > 0 ? time + restartClockGap : 0);
+      const header = { bisim: 'trace', version, process: options.process };
+      const run = options.run === undefined ? {} : { run: options.run };
+      const state = options.state === undefined ? {} : { state: encodeValues(options.state) };
+      const constants =
+        options.constants === undefined ? {} : { constants: encodeValues(options.constants) };
+      const headerFields = { ...header, ...run, clock: this.#clock.time, ...state, ...constants };
+      const line = JSON.stringify(headerFields);
       // Terminates a torn last line from a crashed run, so that the header starts on its own line.
       this.#write(`${torn ? '\n' : ''}${line}\n`);
     });
@@ -189,15 +190,15 @@ class FileRecorder implements Recorder {
   ): void {
     if (this.#fd === undefined) return;
     this.#clock.time += 1;
-    const heard = this.#takeHeard();
-    this.#guarded(() => {
+    const predecessors = this.#takePredecessors();
+    this.#stopOnError(() => {
       const line = JSON.stringify({
         clock: this.#clock.time,
-        ...heard,
-        process: this.#o.process,
+        ...predecessors,
+        process: this.#options.process,
         action,
-        ...(args !== undefined && { args: encoded(args) }),
-        ...(changed !== undefined && { changed: encoded(changed) }),
+        ...(args !== undefined && { args: encodeValues(args) }),
+        ...(changed !== undefined && { changed: encodeValues(changed) }),
         ...(options.partial === true && { partial: true }),
       });
       this.#add(`${line}\n`);
@@ -208,27 +209,29 @@ class FileRecorder implements Recorder {
     return this.#clock.time;
   }
 
-  receive(given: number | string, from?: string): void {
-    const token = ['string', 'bigint'].includes(typeof given) ? Number(given) : (given as number);
-    if (!Number.isSafeInteger(token) || token <= 0) return;
-    this.#clock.time = Math.max(this.#clock.time, token);
-    const { heard, heardFrom } = this.#before;
+  receive(received: number | string, from?: string): void {
+    const clockValue = ['string', 'bigint'].includes(typeof received)
+      ? Number(received)
+      : (received as number);
+    if (!Number.isSafeInteger(clockValue) || clockValue <= 0) return;
+    this.#clock.time = Math.max(this.#clock.time, clockValue);
+    const { heard, heardFrom } = this.#predecessors;
     if (from !== undefined) {
-      heardFrom.set(from, Math.max(token, heardFrom.get(from) ?? 0));
+      heardFrom.set(from, Math.max(clockValue, heardFrom.get(from) ?? 0));
       return;
     }
-    heard.add(token);
+    heard.add(clockValue);
     const [oldest] = heard;
-    if (heard.size > heardMax) heard.delete(oldest!);
+    if (heard.size > receivedClocksMax) heard.delete(oldest!);
   }
 
   flush(): void {
-    unwritten.delete(this);
-    if (this.#gathered.length === 0) return;
-    const text = this.#gathered.join('');
-    this.#gathered = [];
-    this.#gatheredBytes = 0;
-    this.#guarded(() => this.#write(text));
+    unflushedRecorders.delete(this);
+    if (this.#buffer.length === 0) return;
+    const text = this.#buffer.join('');
+    this.#buffer = [];
+    this.#bufferedBytes = 0;
+    this.#stopOnError(() => this.#write(text));
   }
 
   close(): void {
@@ -240,12 +243,12 @@ class FileRecorder implements Recorder {
    * Returns and clears the next event's predecessors: received messages, and the last event of
    * another recorder that shares this clock.
    */
-  #takeHeard(): { heard?: number[]; heardFrom?: Record<string, number> } {
-    const { heard, heardFrom, last } = this.#before;
-    const { process } = this.#o;
+  #takePredecessors(): { heard?: number[]; heardFrom?: Record<string, number> } {
+    const { heard, heardFrom, last } = this.#predecessors;
+    const { process } = this.#options;
     if (last !== undefined && last.process !== process) heardFrom.set(last.process, last.time);
     const [clocks, byProcess] = [[...heard], Object.fromEntries(heardFrom)];
-    this.#before.last = { process, time: this.#clock.time };
+    this.#predecessors.last = { process, time: this.#clock.time };
     heard.clear();
     heardFrom.clear();
     return {
@@ -256,13 +259,13 @@ class FileRecorder implements Recorder {
 
   #add(line: string): void {
     const bytes = Buffer.byteLength(line);
-    const { maxBytes = Infinity, batchBytes = 0 } = this.#o;
-    if (this.#bytes + this.#gatheredBytes + bytes > maxBytes) {
+    const { maxBytes = Infinity, batchBytes = 0 } = this.#options;
+    if (this.#bytes + this.#bufferedBytes + bytes > maxBytes) {
       throw new Error(`the recording reached its limit of ${maxBytes} bytes`);
     }
-    this.#gathered.push(line);
-    this.#gatheredBytes += bytes;
-    if (this.#gatheredBytes >= batchBytes) this.flush();
+    this.#buffer.push(line);
+    this.#bufferedBytes += bytes;
+    if (this.#bufferedBytes >= batchBytes) this.flush();
     else flushAtExit(this);
   }
 
@@ -274,14 +277,14 @@ class FileRecorder implements Recorder {
   }
 
   /** Runs `step`. An exception stops the recording instead of reaching the program. */
-  #guarded(step: () => void): void {
+  #stopOnError(step: () => void): void {
     try {
       step();
     } catch (thrown) {
       if (this.#error !== undefined) return;
       this.#error = thrown instanceof Error ? thrown : new Error(String(thrown));
       this.#stop(this.#error.message);
-      this.#o.onError?.(this.#error);
+      this.#options.onError?.(this.#error);
     }
   }
 
@@ -291,8 +294,8 @@ class FileRecorder implements Recorder {
   #stop(reason: string): void {
     const fd = this.#fd;
     if (fd === undefined) return;
-    const text = this.#gathered.join('');
-    this.#gathered = [];
+    const text = this.#buffer.join('');
+    this.#buffer = [];
     try {
       writeSync(fd, `${text}${JSON.stringify({ bisim: 'stopped', reason })}\n`);
     } catch {
@@ -312,7 +315,7 @@ class FileRecorder implements Recorder {
   }
 }
 
-function encoded(values: RecordedChanges): Record<string, JsonValue> {
+function encodeValues(values: RecordedChanges): Record<string, JsonValue> {
   const all: Record<string, JsonValue> = {};
   for (const [name, value] of Object.entries(values)) {
     all[name] = value instanceof Change ? encodeChange(value, name) : encodeValue(value, name);

@@ -94,7 +94,8 @@ function constantsOf({ params }: NamedTrace, declared: readonly string[]): Value
   const constants = new Map<string, TlaValue>();
   for (const name of declared) {
     const value = params?.get(name);
-    if (value !== undefined && oversized(value) === undefined) constants.set(name, value);
+    if (value !== undefined && findOversizedInteger(value) === undefined)
+      constants.set(name, value);
   }
   return constants;
 }
@@ -107,7 +108,7 @@ function notesOf({ loop, params }: NamedTrace, file: string, constants: Values):
 }
 
 function assertFits(value: TlaValue, at: string): void {
-  const found = oversized(value);
+  const found = findOversizedInteger(value);
   if (found === undefined) return;
   throw new UsageError(
     'too-large',
@@ -117,13 +118,13 @@ function assertFits(value: TlaValue, at: string): void {
 }
 
 /** The first integer in `value` that exceeds TLC's 32 bits. */
-function oversized(value: TlaValue): number | bigint | undefined {
+function findOversizedInteger(value: TlaValue): number | bigint | undefined {
   if (typeof value === 'bigint' || typeof value === 'number')
     return value < -integerMax || value > integerMax ? value : undefined;
   if (typeof value !== 'object' || isModelValue(value)) return undefined;
   const parts = value instanceof Map || value instanceof Set ? value : Object.values(value);
   for (const part of parts as Iterable<TlaValue>) {
-    const found = oversized(part);
+    const found = findOversizedInteger(part);
     if (found !== undefined) return found;
   }
   return undefined;

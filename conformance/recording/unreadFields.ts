@@ -14,9 +14,9 @@ export class UnreadFields {
     for (const name of Object.keys(json)) {
       if (known.includes(name)) continue;
       const escaped = JSON.stringify(name.slice(0, nameLengthMax)).slice(1, -1);
-      const shown = `\`${escaped}\`${where}`;
-      if (this.#names.size < namesMax) this.#names.add(shown);
-      else this.#hasMore ||= !this.#names.has(shown);
+      const label = `\`${escaped}\`${where}`;
+      if (this.#names.size < namesMax) this.#names.add(label);
+      else this.#hasMore ||= !this.#names.has(label);
     }
   }
 

@@ -15,10 +15,10 @@ import {
 import type { ParameterNames } from '../spec/parameterNames.ts';
 
 /** Called with each state that an action can lead to. Returning true stops the iteration. */
-export type Visit<S> = (result: S, choice: unknown) => boolean | void;
+export type ResultVisitor<S> = (result: S, choice: unknown) => boolean | void;
 
 /** The function of a binding that was running. */
-export type During =
+export type BindingPhase =
   | 'init'
   | 'decode'
   | 'view'
@@ -31,11 +31,11 @@ export type During =
   | 'stop';
 
 /** Wraps an exception from a binding, and records which of its functions threw. */
-export class Thrown extends Error {
-  readonly during: During;
+export class BindingCallError extends Error {
+  readonly during: BindingPhase;
   readonly choice: unknown;
 
-  constructor(during: During, cause: unknown, choice?: unknown) {
+  constructor(during: BindingPhase, cause: unknown, choice?: unknown) {
     super(cause instanceof Error ? cause.message : String(cause), { cause });
     this.name = 'BindingCallError';
     this.during = during;
@@ -43,8 +43,8 @@ export class Thrown extends Error {
   }
 
   summary(kind: 'threw' | 'mutated'): string {
-    const who = this.during === 'action' ? 'the action' : `${this.during} of the binding`;
-    return `${who} ${kind === 'threw' ? kind : 'mutated its input state'}: ${this.message}`;
+    const culprit = this.during === 'action' ? 'the action' : `${this.during} of the binding`;
+    return `${culprit} ${kind === 'threw' ? kind : 'mutated its input state'}: ${this.message}`;
   }
 }
 
@@ -63,16 +63,16 @@ export class ActionInvoker<S> {
   /** The number of calls to the code's actions so far. */
   count = 0;
 
-  constructor(o: {
+  constructor(options: {
     binding: Binding<S>;
     labels: readonly EdgeLabel[];
     parameterNames: ParameterNames;
     constants: Constants;
   }) {
-    this.binding = o.binding;
-    this.parameterNames = o.parameterNames;
-    this.constants = o.constants;
-    for (const label of o.labels) this.add(label);
+    this.binding = options.binding;
+    this.parameterNames = options.parameterNames;
+    this.constants = options.constants;
+    for (const label of options.labels) this.add(label);
   }
 
   /** Returns the label's index, and registers the label when it is first seen. */
@@ -86,9 +86,9 @@ export class ActionInvoker<S> {
     const ignored = this.binding.ignored?.includes(label.action) === true;
     return (
       this.calls.push({
-        action: ignored ? notRun : boundAction(this.binding, label.action),
+        action: ignored ? ignoredAction : boundAction(this.binding, label.action),
         args: namedArguments(label, this.parameterNames[label.action]),
-        choices: own(this.binding.choices ?? {}, label.action),
+        choices: getOwn(this.binding.choices ?? {}, label.action),
       }) - 1
     );
   }
@@ -97,11 +97,11 @@ export class ActionInvoker<S> {
     return (this.calls[label] as Call<S>).args;
   }
 
-  /** Visits each result of the label's action in `state`. Throws `Thrown` if the binding throws. */
-  visit(state: S, label: number, visit: Visit<S>): void {
+  /** Visits each result of the label's action in `state`. Throws `BindingCallError` if the binding throws. */
+  visit(state: S, label: number, visit: ResultVisitor<S>): void {
     const call = this.calls[label] as Call<S>;
     if (call.choices === undefined) {
-      this.one(state, call, undefined, visit);
+      this.invoke(state, call, undefined, visit);
       return;
     }
     let choices: Iterable<unknown>;
@@ -109,18 +109,18 @@ export class ActionInvoker<S> {
       choices = call.choices(state, call.args, this.constants);
       if (!Array.isArray(choices) && !(choices instanceof Set)) choices = [...choices];
     } catch (error) {
-      throw new Thrown('choices', error);
+      throw new BindingCallError('choices', error);
     }
-    for (const choice of choices) if (this.one(state, call, choice, visit)) return;
+    for (const choice of choices) if (this.invoke(state, call, choice, visit)) return;
   }
 
-  private one(state: S, call: Call<S>, choice: unknown, visit: Visit<S>): boolean {
+  private invoke(state: S, call: Call<S>, choice: unknown, visit: ResultVisitor<S>): boolean {
     this.count += 1;
     let result: S | readonly (S | undefined)[] | undefined;
     try {
       result = call.action(state, call.args, choice, this.constants);
     } catch (error) {
-      throw new Thrown('action', error, choice);
+      throw new BindingCallError('action', error, choice);
     }
     if (result === undefined) return false;
     if (!Array.isArray(result)) return visit(result as S, choice) === true;
@@ -131,24 +131,24 @@ export class ActionInvoker<S> {
   }
 }
 
-/** Runs one function of a binding, and wraps any exception in `Thrown`. */
-export function attempt<T>(during: During, work: () => T): T {
+/** Runs one function of a binding, and wraps any exception in `BindingCallError`. */
+export function callBinding<T>(during: BindingPhase, work: () => T): T {
   try {
     return work();
   } catch (error) {
-    throw new Thrown(during, error);
+    throw new BindingCallError(during, error);
   }
 }
 
 /** Replaces an ignored action, so that its label keeps its index but no code runs. */
-const notRun = (): undefined => undefined;
+const ignoredAction = (): undefined => undefined;
 
-export function own<V>(record: Readonly<Record<string, V>>, key: string): V | undefined {
+export function getOwn<V>(record: Readonly<Record<string, V>>, key: string): V | undefined {
   return Object.hasOwn(record, key) ? record[key] : undefined;
 }
 
 function boundAction<S>(binding: Binding<S>, name: string): BoundAction<S> {
-  const action = own(binding.actions, name);
+  const action = getOwn(binding.actions, name);
   if (action === undefined) {
     throw new BindingError('missing-action', `binding ${binding.name} lacks ${name}`, 'add it');
   }

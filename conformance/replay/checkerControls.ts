@@ -9,7 +9,7 @@ import { checkLinearizable } from '../history/linearizability.ts';
 import type { Operation } from '../history/operation.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { runTlc } from '../tlc/run.ts';
-import { graphReader } from '../model/surroundings.ts';
+import { graphReaderHash } from '../model/environmentHash.ts';
 import { type NegativeControl, negativeControl } from './negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { writeFileSync } from 'node:fs';
@@ -41,18 +41,18 @@ export async function runCheckerControls(
   context: RunContext,
   tools: TaskTools,
 ): Promise<NegativeControl[]> {
-  const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReader()]);
+  const key = hashParts(['known-bad', moduleText, context.tlc?.sha256 ?? '', graphReaderHash()]);
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  let rejected = (await cache.getJson(key)) as NegativeControl[] | undefined;
-  if (rejected === undefined) {
-    rejected = [];
-    for (const one of cases) rejected.push(await rejects(one, context, tools));
-    if (rejected.every((one) => one.rejected)) await cache.putJson(key, rejected);
+  let controls = (await cache.getJson(key)) as NegativeControl[] | undefined;
+  if (controls === undefined) {
+    controls = [];
+    for (const control of cases) controls.push(await runTlcControl(control, context, tools));
+    if (controls.every((control) => control.rejected)) await cache.putJson(key, controls);
   }
-  return [staleRead(), ...rejected];
+  return [runStaleReadControl(), ...controls];
 }
 
-async function rejects(
+async function runTlcControl(
   { line, kind }: (typeof cases)[number],
   context: RunContext,
   tools: TaskTools,
@@ -73,12 +73,12 @@ async function rejects(
   // A search that was interrupted has neither accepted nor rejected the spec.
   tools.signal.throwIfAborted();
   const rejected = result.verdict === 'violation' && result.kind === kind;
-  const said = rejected ? '' : `: TLC says ${result.verdict}, ${result.message ?? 'no message'}`;
-  return { check: 'TLC', what: `a spec with ${line}${said}`, rejected };
+  const detail = rejected ? '' : `: TLC says ${result.verdict}, ${result.message ?? 'no message'}`;
+  return { check: 'TLC', what: `a spec with ${line}${detail}`, rejected };
 }
 
 /** A read that began after a write had completed, but did not see it. */
-function staleRead(): NegativeControl {
+function runStaleReadControl(): NegativeControl {
   const put: Operation = {
     process: 1,
     op: 'put',

@@ -7,7 +7,7 @@
  */
 import type { EdgeLabel, StateGraph } from '../graph/graph.ts';
 import { callText, labelText } from './coverage.ts';
-import { asking, type FailureKind, type FailureReport } from './failure.ts';
+import { withAttemptedStep, type FailureKind, type FailureReport } from './failure.ts';
 import type { FailureLocator } from './failureLocator.ts';
 
 /** The nodes at which the code may be: one, or several if variables are hidden. */
@@ -26,7 +26,7 @@ export function edgesOf({ graph }: OnGraph, nodes: Nodes, label?: number): numbe
   return edges;
 }
 
-export function targets({ graph }: OnGraph, edges: readonly number[]): Nodes {
+export function targetNodes({ graph }: OnGraph, edges: readonly number[]): Nodes {
   if (edges.length === 1) return [graph.edgeTarget[edges[0]!]!];
   return [...new Set(edges.map((edge) => graph.edgeTarget[edge]!))].sort((a, b) => a - b);
 }
@@ -50,7 +50,7 @@ export interface Rejection {
 }
 
 /** Thrown to end the current path at a failed step. */
-export class Rejected extends Error {
+export class RejectionError extends Error {
   override readonly name = 'RejectionError';
 
   constructor(readonly rejection: Rejection) {
@@ -111,49 +111,55 @@ interface Position {
   readonly row: Int32Array | undefined;
 }
 
-export function reportOf(where: FailureLocator, at: Position, rejection: Rejection): FailureReport {
+export function reportOf(
+  locator: FailureLocator,
+  position: Position,
+  rejection: Rejection,
+): FailureReport {
   const { kind, summary, label, choice, edge, refused, error } = rejection;
-  const probe = label === undefined ? -1 : where.graph.labels.indexOf(label);
-  const asked = edge !== undefined ? { edge } : probe < 0 ? undefined : { probe };
+  const probe = label === undefined ? -1 : locator.graph.labels.indexOf(label);
+  const attemptedStep = edge !== undefined ? { edge } : probe < 0 ? undefined : { probe };
   return {
     kind,
     summary,
-    ...(label !== undefined && where.label(label)),
-    ...(choice !== undefined && { choice: where.choice(choice) }),
-    ...(asked === undefined ? at.place : asking(at.place, asked)),
-    ...differences(where, at, rejection, probe),
+    ...(label !== undefined && locator.label(label)),
+    ...(choice !== undefined && { choice: locator.choice(choice) }),
+    ...(attemptedStep === undefined
+      ? position.place
+      : withAttemptedStep(position.place, attemptedStep)),
+    ...differences(locator, position, rejection, probe),
     ...(refused !== undefined && { refused }),
     ...(error !== undefined && { error }),
   };
 }
 
 function differences(
-  where: FailureLocator,
+  locator: FailureLocator,
   { nodes, row: before }: Position,
   { kind, rows = [], expected, allowed }: Rejection,
   label: number,
 ): Pick<FailureReport, 'after' | 'differences' | 'comparedWith' | 'alike'> {
-  const { graph } = where;
+  const { graph } = locator;
   if (before === undefined) return { differences: [] };
   if (expected !== undefined) {
-    const target = where.row(expected);
-    const nearest = where.nearest(target, rows);
+    const target = locator.row(expected);
+    const nearest = locator.nearest(target, rows);
     return {
-      ...(nearest !== undefined && { after: where.view(nearest) }),
-      differences: where.differences(nearest ?? before, target),
+      ...(nearest !== undefined && { after: locator.view(nearest) }),
+      differences: locator.differences(nearest ?? before, target),
       comparedWith: kind === 'init' ? 'the requested initial state' : 'its state after the step',
     };
   }
   const [row] = rows;
   if (row === undefined) return { differences: [] };
-  const rowOf = (edge: number): Int32Array => where.row(graph.edgeTarget[edge]!);
-  const nearest = where.nearest(row, allowed ?? edgesOf(where, nodes, label).map(rowOf));
-  const alike = edgesOf(where, nodes)
-    .filter((edge) => graph.edgeLabel[edge] !== label && where.isSameView(row, rowOf(edge)))
+  const rowOf = (edge: number): Int32Array => locator.row(graph.edgeTarget[edge]!);
+  const nearest = locator.nearest(row, allowed ?? edgesOf(locator, nodes, label).map(rowOf));
+  const alike = edgesOf(locator, nodes)
+    .filter((edge) => graph.edgeLabel[edge] !== label && locator.isSameView(row, rowOf(edge)))
     .map((edge) => labelText(graph, graph.edgeLabel[edge]!));
   return {
-    after: where.view(row),
-    differences: where.differences(row, nearest ?? before),
+    after: locator.view(row),
+    differences: locator.differences(row, nearest ?? before),
     comparedWith:
       nearest === undefined ? 'the state before the step' : 'the nearest of its successors',
     alike: [...new Set(alike)],

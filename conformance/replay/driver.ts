@@ -19,7 +19,7 @@ import type { Failure } from './failure.ts';
 import type { PathEdge } from './failureLocator.ts';
 import { PureDriver } from './pure/pureDriver.ts';
 import type { ReplayOptions, ReplayResult } from './pure/replayGraph.ts';
-import type { Awaitable } from './running/answerLimit.ts';
+import type { Awaitable } from './running/callTimeLimit.ts';
 import { RunningDriver } from './running/runningDriver.ts';
 
 export type CodeBinding = AnyBinding | AnyRunningBinding;

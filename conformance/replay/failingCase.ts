@@ -4,16 +4,16 @@
  */
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
 import { pathTree } from '../graph/tour.ts';
-import { edgesOf, targets } from './compare.ts';
+import { edgesOf, targetNodes } from './compare.ts';
 import { capabilitiesOf, driverFor } from './driver.ts';
 import type { CodeBinding, DriverOptions, Probe } from './driver.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
 import type { FailingCase, Failure } from './failure.ts';
 import { withHint } from './failureText.ts';
 import { traceOf } from './pure/behaviours.ts';
-import { savedTrace } from './savedFailure.ts';
+import { serializeFailureTrace } from './savedFailure.ts';
 import type { ShardFailure } from './shards/shard.ts';
-import { notReproduced, Shrinker } from './shrink.ts';
+import { withNotReproducedHint, Shrinker } from './shrink.ts';
 
 export type RunCase = (failing: FailingCase) => Promise<Failure | undefined>;
 
@@ -23,7 +23,7 @@ interface CaseContext {
   readonly options: DriverOptions;
 }
 
-interface Found {
+interface FoundFailure {
   readonly failure: Failure;
   readonly failing: FailingCase;
 }
@@ -55,7 +55,7 @@ export function probeOf(
   const { variables, states } = graph;
   const width = variables.length;
   const successors = (from: readonly number[], label: number): readonly number[] =>
-    targets({ graph }, edgesOf({ graph }, from, label));
+    targetNodes({ graph }, edgesOf({ graph }, from, label));
   let nodes = [endOf(graph, failing)];
   if (hidden.length > 0 && !capabilitiesOf(binding).hasImmutableStates) {
     const looksLike = (a: number) => (b: number) =>
@@ -76,30 +76,31 @@ function endOf(graph: StateGraph, { start, edges }: FailingCase): number {
 }
 
 /** Returns the failure together with the trace that reproduces it. */
-export function savedCase(
+export function toSavedFailure(
   { graph, binding, options }: CaseContext,
-  { failure, failing }: Found,
+  { failure, failing }: FoundFailure,
   foundSteps: number,
 ): ShardFailure {
   const path = traceOf(graph, { start: failing.start, edges: Int32Array.from(failing.edges) });
   const probe = probeOf(graph, failing, binding);
-  const trace = savedTrace(path, options.parameterNames, binding.name, failure, probe);
+  const trace = serializeFailureTrace(path, options.parameterNames, binding.name, failure, probe);
   return { failure: { ...failure, failing }, trace, steps: failing.edges.length, foundSteps };
 }
 
-/** `watched` wraps the runner, for a failure that is detected outside the path's own calls. */
+/** `wrapRunner` wraps the runner, for a failure that is detected outside the path's own calls. */
 export async function shrinkFailure(
   context: CaseContext,
   failure: Failure,
-  watched = (run: RunCase): RunCase => run,
+  wrapRunner = (run: RunCase): RunCase => run,
 ): Promise<ShardFailure> {
   const { signal } = context.options;
   const isStopped = (): boolean => signal?.aborted === true;
   const { failing } = failure;
   if (failing === undefined || isStopped()) return { failure };
-  const run = watched(caseRunner(context));
-  const small = await shrinkCase(context.graph, { failure, failing }, run, signal);
-  if (small === undefined) return { failure: isStopped() ? failure : notReproduced(failure) };
+  const run = wrapRunner(caseRunner(context));
+  const shrunk = await shrinkCase(context.graph, { failure, failing }, run, signal);
+  if (shrunk === undefined)
+    return { failure: isStopped() ? failure : withNotReproducedHint(failure) };
   // An adapter process serves many paths, so the cause may be state left behind by earlier ones. A
   // crash or a hang has already been repeated in a new process.
   const adapter = adapterOf(context.binding);
@@ -107,9 +108,9 @@ export async function shrinkFailure(
     await adapter.restart();
     const hint =
       'the failure did not recur in a new process: check that the adapter resets all state at "start"';
-    if (!(await run(small.failing)) && !isStopped()) return { failure: withHint(failure, hint) };
+    if (!(await run(shrunk.failing)) && !isStopped()) return { failure: withHint(failure, hint) };
   }
-  return savedCase(context, small, failing.edges.length);
+  return toSavedFailure(context, shrunk, failing.edges.length);
 }
 
 /**
@@ -118,10 +119,10 @@ export async function shrinkFailure(
  */
 export async function shrinkCase(
   graph: StateGraph,
-  found: Found,
+  found: FoundFailure,
   run: RunCase,
   signal?: AbortSignal,
-): Promise<Found | undefined> {
+): Promise<FoundFailure | undefined> {
   let { failure } = found;
   const shrinker = new Shrinker(found.failing, { runsMax: 500, signal }, async (failing) => {
     const result = await run(failing);
@@ -174,13 +175,18 @@ function withSteps(
   const valueOf = (edge: number, column: number): number =>
     states[edgeTarget[edge]! * variables.length + column]!;
   const edges: number[] = [];
-  for (const [i, like] of steps.entries()) {
-    const options = edgesOf({ graph }, [endOf(graph, { ...failing, edges })], edgeLabel[like]);
+  for (const [i, originalEdge] of steps.entries()) {
+    const candidates = edgesOf(
+      { graph },
+      [endOf(graph, { ...failing, edges })],
+      edgeLabel[originalEdge],
+    );
     // Prefer the edge whose target state is most similar to the original target.
-    const likeness = (edge: number): number =>
-      variables.filter((_, column) => valueOf(edge, column) === valueOf(like, column)).length;
-    if (options.length > 0)
-      edges.push(options.reduce((a, b) => (likeness(b) > likeness(a) ? b : a)));
+    const similarity = (edge: number): number =>
+      variables.filter((_, column) => valueOf(edge, column) === valueOf(originalEdge, column))
+        .length;
+    if (candidates.length > 0)
+      edges.push(candidates.reduce((a, b) => (similarity(b) > similarity(a) ? b : a)));
     // Without its last step the case checks nothing.
     else if (i === steps.length - 1 && failing.probe === undefined) return undefined;
   }

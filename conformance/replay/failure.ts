@@ -104,14 +104,17 @@ export interface FailureCount {
  * The number of failures retained per kind and action. The rest are only counted, to leave room for
  * different failures.
  */
-const sameMax = 3;
+const retainedPerActionMax = 3;
 
 /** Retains the first failures and counts the rest. */
 export class FailureLog {
   readonly failures: Failure[] = [];
   total = 0;
   private readonly max: number;
-  private readonly seen = new Map<string, { kind: FailureKind; action?: string; count: number }>();
+  private readonly countsByKey = new Map<
+    string,
+    { kind: FailureKind; action?: string; count: number }
+  >();
 
   constructor(max: number) {
     this.max = max;
@@ -121,15 +124,15 @@ export class FailureLog {
   add(kind: FailureKind, action: string | undefined, report: () => FailureReport): void {
     this.total += 1;
     const key = `${kind} ${action ?? ''}`;
-    const entry = this.seen.get(key) ?? { kind, ...(action && { action }), count: 0 };
-    this.seen.set(key, entry);
+    const entry = this.countsByKey.get(key) ?? { kind, ...(action && { action }), count: 0 };
+    this.countsByKey.set(key, entry);
     entry.count += 1;
-    if (this.failures.length >= this.max || entry.count > sameMax) return;
+    if (this.failures.length >= this.max || entry.count > retainedPerActionMax) return;
     this.failures.push(withText(report()));
   }
 
   counts(): FailureCount[] {
-    return [...this.seen.values()];
+    return [...this.countsByKey.values()];
   }
 }
 
@@ -137,14 +140,14 @@ export class FailureLog {
  * Extends the failing case with its last attempted step: an edge of the model, or a label that has
  * no such edge.
  */
-export function asking(
-  place: Partial<FailureReport>,
-  asked: { readonly edge: number } | { readonly probe: number },
+export function withAttemptedStep(
+  location: Partial<FailureReport>,
+  attempted: { readonly edge: number } | { readonly probe: number },
 ): Partial<FailureReport> {
-  const { failing } = place;
-  if (failing === undefined) return place;
-  const more = 'edge' in asked ? { edges: [...failing.edges, asked.edge] } : asked;
-  return { ...place, failing: { ...failing, ...more } };
+  const { failing } = location;
+  if (failing === undefined) return location;
+  const extension = 'edge' in attempted ? { edges: [...failing.edges, attempted.edge] } : attempted;
+  return { ...location, failing: { ...failing, ...extension } };
 }
 
 /** The summary that distinguishes an extra initial state from a missing one. */

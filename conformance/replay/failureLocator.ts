@@ -47,13 +47,14 @@ export class FailureLocator {
   /** Formats the variables that the code exposes, omitting hidden ones. */
   view(row: Int32Array): Record<string, string> {
     const { variables, values } = this.graph;
-    const shown = Array.from(this.columns, (i) => [variables[i]!, values.format(row[i]!)]);
-    return Object.fromEntries(shown) as Record<string, string>;
+    const entries = Array.from(this.columns, (i) => [variables[i]!, values.format(row[i]!)]);
+    return Object.fromEntries(entries) as Record<string, string>;
   }
 
   /** The action and its arguments, for a report. */
-  label(given: number | EdgeLabel): { action: string; args: readonly NamedArgument[] } {
-    const label = typeof given === 'number' ? this.graph.labels[given]! : given;
+  label(labelOrIndex: number | EdgeLabel): { action: string; args: readonly NamedArgument[] } {
+    const label =
+      typeof labelOrIndex === 'number' ? this.graph.labels[labelOrIndex]! : labelOrIndex;
     const names = this.parameterNames[label.action] ?? [];
     const args = argumentTexts(this.graph, label).map((value, i) => ({
       name: names[i] ?? '?',
@@ -66,7 +67,7 @@ export class FailureLocator {
    * Reports the node, its state, the path to it and its enabled calls. Without `steps`, uses a
    * shortest path.
    */
-  of(node: number, steps?: readonly PathEdge[]): Partial<FailureReport> {
+  describeNode(node: number, steps?: readonly PathEdge[]): Partial<FailureReport> {
     const path = steps ?? this.shortestPath(node);
     const first = path?.[0];
     const initial = first === undefined ? node : edgeSource(this.graph, first.edge);

@@ -9,37 +9,39 @@ const enabledMax = 30;
 /** The maximum column width. Wider values are printed one below the other. */
 const columnMax = 44;
 
-function short(text: string, max = lineMax): string {
+function truncate(text: string, max = lineMax): string {
   const line = text.replaceAll(/\s+/g, ' ');
   return line.length <= max ? line : `${line.slice(0, max - 1)}…`;
 }
 
-function change({ at, code, model }: PartDifference): string {
+function formatChange({ at, code, model }: PartDifference): string {
   if (at.endsWith(' has')) {
     const set = at.slice(0, -' has'.length);
     return code === undefined
-      ? `${set} loses ${short(model ?? '')}`
-      : `${set} gains ${short(code)}`;
+      ? `${set} loses ${truncate(model ?? '')}`
+      : `${set} gains ${truncate(code)}`;
   }
-  return `${at} = ${short(code ?? '(gone)')}`;
+  return `${at} = ${truncate(code ?? '(gone)')}`;
 }
 
 function stepLines(step: FailureStep, number: number): string[] {
-  const choice = step.choice === undefined ? '' : `  with ${short(step.choice)}`;
-  const hidden = (step.hiddenChanges ?? []).map((each) => `${change(each)}  (model only)`);
-  const all = [...step.changes.map(change), ...hidden];
+  const choice = step.choice === undefined ? '' : `  with ${truncate(step.choice)}`;
+  const hidden = (step.hiddenChanges ?? []).map((each) => `${formatChange(each)}  (model only)`);
+  const all = [...step.changes.map(formatChange), ...hidden];
   const changes = all.slice(0, partsMax).map((each) => `       ${each}`);
   const more = all.length - changes.length;
   if (more > 0) changes.push(`       and ${more} more`);
   if (all.length === 0) changes.push('       (nothing changes)');
-  return [`  ${String(number).padStart(2)}. ${short(step.label)}${choice}`, ...changes];
+  return [`  ${String(number).padStart(2)}. ${truncate(step.label)}${choice}`, ...changes];
 }
 
 function pathLines(failure: FailureReport): string[] {
   const { path, initial } = failure;
   if (initial === undefined) return [];
   if (path === undefined) return ['unreachable from the initial states of the graph'];
-  const start = Object.entries(initial).map(([name, value]) => `       ${name} = ${short(value)}`);
+  const start = Object.entries(initial).map(
+    ([name, value]) => `       ${name} = ${truncate(value)}`,
+  );
   const steps = path.flatMap((step, i) => stepLines(step, i + 1));
   return [
     `path (${path.length} ${path.length === 1 ? 'step' : 'steps'}):`,
@@ -50,15 +52,15 @@ function pathLines(failure: FailureReport): string[] {
 }
 
 /** Formats the differences in two columns: each part's value in the code and in the model. */
-function sideBySide(differences: readonly VariableDifference[], model: string): string[] {
+function differenceTable(differences: readonly VariableDifference[], model: string): string[] {
   const parts = differences.flatMap((each) => each.parts);
   if (parts.length === 0) return [];
   const rows = parts
     .slice(0, partsMax)
     .map(({ at, code, model: other }): string[] => [
-      short(at),
-      short(code ?? '(nothing)'),
-      short(other ?? '(nothing)'),
+      truncate(at),
+      truncate(code ?? '(nothing)'),
+      truncate(other ?? '(nothing)'),
     ]);
   const more = parts.length > partsMax ? [`and ${parts.length - partsMax} more`] : [];
   const head = ['', 'code', `model: ${model}`];
@@ -88,16 +90,19 @@ function sideBySide(differences: readonly VariableDifference[], model: string): 
  */
 function failingLines(failure: FailureReport): string[] {
   const { action, args = [], choice, path, initial, differences, comparedWith } = failure;
-  const table = sideBySide(differences, comparedWith ?? 'its state');
+  const table = differenceTable(differences, comparedWith ?? 'its state');
   if (action === undefined) return table;
   const call =
     args.length === 0 ? action : `${action}(${args.map(({ value }) => value).join(', ')})`;
   const isLast = path !== undefined && initial !== undefined;
   const number = isLast ? `  ${String(path.length + 1).padStart(2)}. ` : 'step: ';
-  const what = failure.overlap?.orders
-    ? short(overlapLabel(failure.overlap.calls))
-    : `${short(call)}${choice === undefined ? '' : `  with ${short(choice)}`}`;
-  return [`${number}${what}  <- code and model diverge`, ...table.map((line) => `       ${line}`)];
+  const description = failure.overlap?.orders
+    ? truncate(overlapLabel(failure.overlap.calls))
+    : `${truncate(call)}${choice === undefined ? '' : `  with ${truncate(choice)}`}`;
+  return [
+    `${number}${description}  <- code and model diverge`,
+    ...table.map((line) => `       ${line}`),
+  ];
 }
 
 export function withText(report: FailureReport): Failure {
@@ -121,9 +126,9 @@ function failureText(failure: FailureReport): string {
   if (alike !== undefined && alike.length > 0)
     lines.push(`the model produces the same result for: ${alike.join(', ')}`);
   if (enabled !== undefined) {
-    const shown = enabled.slice(0, enabledMax).join(', ');
+    const listed = enabled.slice(0, enabledMax).join(', ');
     const more = enabled.length > enabledMax ? ` and ${enabled.length - enabledMax} more` : '';
-    lines.push(`the model allows there: ${enabled.length === 0 ? 'nothing' : shown + more}`);
+    lines.push(`the model allows there: ${enabled.length === 0 ? 'nothing' : listed + more}`);
   }
   if (failure.refused !== undefined && failure.refused.length > 0)
     lines.push(`the code refused there: ${failure.refused.slice(0, enabledMax).join(', ')}`);

@@ -53,14 +53,21 @@ export async function withFalseGuards(
 function runOf({ kind, action, args = [], state, enabled }: Failure): Run[] {
   if (kind !== 'forbidden' || action === undefined || !state || !enabled) return [];
   const table = new ValueTable();
-  const parsed = (texts: readonly (readonly [string, string])[]) =>
+  const parseValues = (texts: readonly (readonly [string, string])[]) =>
     new Map(texts.map(([name, text]) => [name, table.value(table.parse(text))]));
-  const place = { file: 'the failure', line: 1 };
+  const location = { file: 'the failure', line: 1 };
   try {
-    const start = { ...place, values: parsed(Object.entries(state)), isSnapshot: true };
-    const given = parsed(args.map(({ name, value }) => [name, value]));
-    const call = { actions: [action], args: [given], hasSpareArgs: true };
-    const event = { ...place, ...call, clock: 1, process: '', changed: undefined, partial: true };
+    const start = { ...location, values: parseValues(Object.entries(state)), isSnapshot: true };
+    const parsedArgs = parseValues(args.map(({ name, value }) => [name, value]));
+    const call = { actions: [action], args: [parsedArgs], hasSpareArgs: true };
+    const event = {
+      ...location,
+      ...call,
+      clock: 1,
+      process: '',
+      changed: undefined,
+      partial: true,
+    };
     return [{ starts: [start], events: [event] }];
   } catch (error) {
     if (error instanceof ValueError) return [];

@@ -9,24 +9,24 @@ import { edgeTours, pathTree } from '../graph/tour.ts';
 import { checkLinearizable } from '../history/linearizability.ts';
 import { kv } from '../history/models/kv.ts';
 import { historyOf, type Operation } from '../history/operation.ts';
-import type { ShownHistory } from '../report/reportPage.ts';
+import type { HistoryView } from '../report/reportPage.ts';
 import { driverFor, type PathResult } from './driver.ts';
 import { type NegativeControl, negativeControl } from './negativeControls.ts';
-import type { Awaitable } from './running/answerLimit.ts';
+import type { Awaitable } from './running/callTimeLimit.ts';
 import type { ShardResult } from './shards/shard.ts';
 import type { ReplayContext } from './strategies.ts';
 
-export interface Histories {
+export interface HistoryCheckResult {
   /** The number of behaviours with at least one client operation. */
   readonly count: number;
   readonly problems: readonly string[];
   /** Timelines of the violations. */
-  readonly shown: readonly ShownHistory[];
+  readonly shown: readonly HistoryView[];
 }
 
 /** Tours are a little longer than the graph is deep, so that there are many and each gets far. */
 const tourLengthMin = 30;
-const tourBeyondDepth = 10;
+const tourExtraLength = 10;
 const problemsMax = 5;
 /** The checker's step limit per history. The histories are short, so it should never be reached. */
 const historyStepsMax = 5_000_000;
@@ -40,7 +40,7 @@ export async function checkHistories(context: ReplayContext): Promise<ShardResul
     if (traces !== undefined)
       return await check.run(traces, (each) => driver.followTrace(each.trace));
     const deepest = pathTree(graph).depth.reduce((a, b) => Math.max(a, b), 0);
-    const maxLength = Math.max(tourLengthMin, deepest + tourBeyondDepth);
+    const maxLength = Math.max(tourLengthMin, deepest + tourExtraLength);
     const tours = edgeTours(graph, { maxLength, seed: settings.seed });
     return await check.run(tours, (path) => driver.follow(path));
   } finally {
@@ -53,23 +53,26 @@ class HistoryCheck {
   #count = 0;
   #undecided = 0;
   readonly #problems: string[] = [];
-  readonly #shown: ShownHistory[] = [];
+  readonly #timelines: HistoryView[] = [];
   /** A history with a read, for the negative control. */
-  #withRead: readonly Operation[] | undefined;
+  #historyWithRead: readonly Operation[] | undefined;
 
   constructor(private readonly context: ReplayContext) {}
 
-  async run<B>(all: Iterable<B>, run: (one: B) => Awaitable<PathResult>): Promise<ShardResult> {
+  async run<B>(
+    behaviours: Iterable<B>,
+    run: (behaviour: B) => Awaitable<PathResult>,
+  ): Promise<ShardResult> {
     const { settings, options } = this.context;
-    const enough = Math.min(problemsMax, settings.maxFailures);
-    for (const behaviour of all) {
+    const problemLimit = Math.min(problemsMax, settings.maxFailures);
+    for (const behaviour of behaviours) {
       const { events, failure, verdict } = await run(behaviour);
       this.#behaviours += 1;
       if (verdict === 'unknown') this.#undecided += 1;
-      if (failure !== undefined) this.#violated(failure.text);
+      if (failure !== undefined) this.#addProblem(failure.text);
       const operations = historyOf(events);
       if (operations.length > 0) await this.#check(operations);
-      if (this.#problems.length >= enough || options.signal?.aborted === true) break;
+      if (this.#problems.length >= problemLimit || options.signal?.aborted === true) break;
       if (this.#behaviours % yieldEvery !== 0) continue;
       options.onProgress?.(this.#behaviours);
       // Yields to the event loop, so that a message to stop the run can arrive.
@@ -80,7 +83,7 @@ class HistoryCheck {
 
   async #check(operations: readonly Operation[]): Promise<void> {
     this.#count += 1;
-    this.#withRead ??= operations.some(isRead) ? operations : undefined;
+    this.#historyWithRead ??= operations.some(isRead) ? operations : undefined;
     const checked = checkLinearizable(operations, kv, { maxSteps: historyStepsMax });
     const { verdict, reason, operationsInvolved = operations } = checked;
     if (verdict === 'unknown') this.#undecided += 1;
@@ -88,12 +91,12 @@ class HistoryCheck {
     const { timelineHtml } = await import('../history/timeline/timelineHtml.tsx');
     const title = `${this.context.settings.histories}, behaviour ${this.#behaviours}`;
     const timeline = timelineHtml(operations, checked, { title, model: kv });
-    this.#shown.push({ title, verdict, ...(reason !== undefined && { reason }), timeline });
+    this.#timelines.push({ title, verdict, ...(reason !== undefined && { reason }), timeline });
     const involved = operationsInvolved.map((operation) => JSON.stringify(operation));
-    this.#violated(['history is not linearizable', reason ?? '', ...involved].join('\n'));
+    this.#addProblem(['history is not linearizable', reason ?? '', ...involved].join('\n'));
   }
 
-  #violated(problem: string): void {
+  #addProblem(problem: string): void {
     const { seed } = this.context.settings;
     this.#problems.push(`behaviour ${this.#behaviours} (seed ${seed}): ${problem}`);
   }
@@ -114,8 +117,8 @@ class HistoryCheck {
       paths,
       steps: 0,
       failures: [],
-      knownBad: failed ? [] : this.#controls(),
-      histories: { count, problems, shown: this.#shown },
+      knownBad: failed ? [] : this.#negativeControls(),
+      histories: { count, problems, shown: this.#timelines },
     };
   }
 
@@ -123,8 +126,8 @@ class HistoryCheck {
    * Builds a negative control, by making the first read of a real history return a value that was
    * never written.
    */
-  #controls(): NegativeControl[] {
-    const history = this.#withRead;
+  #negativeControls(): NegativeControl[] {
+    const history = this.#historyWithRead;
     if (history === undefined) return [];
     const at = history.findIndex(isRead);
     const corrupted = history.with(at, { ...history[at]!, result: 'never written' });

@@ -12,10 +12,10 @@ import { TimeLimitError, timerMsMax } from '../sources/watchdog.ts';
 import { type CodeBinding, type Driver, driverFor, type Probe } from './driver.ts';
 import { BehaviourRunner as UnguardedRunner } from './pure/behaviours.ts';
 import type { BehaviourOptions, BehaviourResult } from './pure/behaviours.ts';
-import { replayEdges, type ReplayResult, resultOf } from './pure/replayGraph.ts';
-import { type ReplayOptions, Subject } from './pure/subject.ts';
+import { replayEdges, type ReplayResult, buildReplayResult } from './pure/replayGraph.ts';
+import { type ReplayOptions, PureReplayContext } from './pure/pureReplayContext.ts';
 import { ConcurrentRunner, type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
-import { lateReason, ThreadGuard } from './timeLimit.ts';
+import { timeoutReason, ThreadGuard } from './timeLimit.ts';
 import { runWalks, type WalkOptions } from './walks.ts';
 
 type TimeLimit = Pick<ReplayOptions, 'timeoutMs'>;
@@ -30,12 +30,15 @@ export function replayGraph<S>(
   options: ReplayOptions,
 ): ReplayResult {
   const guard = new ThreadGuard(binding, options.timeoutMs);
-  const subject = new Subject(graph, guard.binding, options);
+  const subject = new PureReplayContext(graph, guard.binding, options);
   try {
     return guard.runSync(() => replayEdges(subject));
   } catch (error) {
     if (!(error instanceof TimeLimitError)) throw error;
-    return { ...resultOf(subject, { pairs: 0, reason: error.message }), verdict: 'unknown' };
+    return {
+      ...buildReplayResult(subject, { pairs: 0, reason: error.message }),
+      verdict: 'unknown',
+    };
   }
 }
 
@@ -101,18 +104,18 @@ async function runGuarded(
   options: RunnerOptions & TimeLimit,
   strategy: (driver: Driver) => Promise<GraphRun>,
 ): Promise<GraphRun> {
-  const { timeoutMs = Infinity, signal: given = new AbortController().signal } = options;
+  const { timeoutMs = Infinity, signal: callerSignal = new AbortController().signal } = options;
   if (timeoutMs > timerMsMax) return strategy(driverFor(graph, binding, options));
   const guard = new ThreadGuard(binding, timeoutMs);
-  return withDeadline(given, timeoutMs, async (signal) => {
+  return withDeadline(callerSignal, timeoutMs, async (signal) => {
     const driver = driverFor(graph, guard.binding, { ...options, signal });
     // This runner runs nothing. It provides an empty result with the elapsed time if the strategy
     // has to be abandoned.
     const idle = new ConcurrentRunner(driver, options);
     try {
       const run = await guard.run(() => strategy(driver));
-      const isLate = run.reason !== undefined && signal.aborted && !given.aborted;
-      return isLate ? { ...run, reason: lateReason(timeoutMs) } : run;
+      const timedOut = run.reason !== undefined && signal.aborted && !callerSignal.aborted;
+      return timedOut ? { ...run, reason: timeoutReason(timeoutMs) } : run;
     } catch (error) {
       if (!(error instanceof TimeLimitError)) throw error;
       const empty = await idle.result(() => Promise.resolve());

@@ -10,7 +10,7 @@ import { resolve } from 'node:path';
 import {
   modelBehaviours,
   modelGraph,
-  tlcIfAny,
+  findTlcIfAvailable,
   type GraphSettings,
   type ModelFacts,
 } from '../check/modelGraph.ts';
@@ -18,23 +18,28 @@ import { GraphError } from '../graph/graphError.ts';
 import { readItf } from '../graph/traces/itf.ts';
 import { readNdjsonTrace } from '../graph/traces/ndjsonTrace.ts';
 import { SimulationReader, type Trace } from '../graph/traces/simulation.ts';
-import { ownNames, unfitArguments } from '../graph/traces/traceFile.ts';
+import { parameterNamesOf, argumentWarnings } from '../graph/traces/traceFile.ts';
 import { ModelUndecided } from '../model/modelUndecided.ts';
 import { requireFile, type SpecFiles } from '../model/specFiles.ts';
 import { behaviourText } from '../report/behaviourText.ts';
-import { shownBehaviour } from '../report/shownBehaviour.ts';
+import { toBehaviourView } from '../report/behaviourView.ts';
 import { Cache } from '../sources/cache.ts';
 import { hashParts } from '../sources/contentHash.ts';
-import { savedText, unpackedFile } from '../sources/savedText.ts';
+import { decodeText, readDecompressed } from '../sources/textEncoding.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { prepareModel } from '../spec/graphOf.ts';
-import { modelValuesOf } from '../spec/instances.ts';
+import { collectModelValues } from '../spec/instances.ts';
 import { withPicked } from '../spec/parameterNames.ts';
 import { wrap } from '../spec/wrap.ts';
 import { ValueTable } from '../value/table.ts';
 import type { TlaValue } from '../value/value.ts';
-import { keptFacts, type KeptFacts } from './savedFailure.ts';
-import { keyOf, packTraces, type PackedProbe, type PackedTraces } from './shards/packedTraces.ts';
+import { parseSavedFailure, type SavedFailureInfo } from './savedFailure.ts';
+import {
+  hashTraces,
+  packTraces,
+  type PackedProbe,
+  type PackedTraces,
+} from './shards/packedTraces.ts';
 
 /** The path of a trace file, or the text of an ITF trace. */
 export type TraceSource = string | { readonly itf: string };
@@ -43,7 +48,7 @@ interface TraceFile {
   readonly path: string;
   readonly trace: Trace;
   /** The failure for which the file was saved, if Bisim wrote it. */
-  readonly kept?: KeptFacts;
+  readonly savedFailure?: SavedFailureInfo;
 }
 
 interface TraceFilesOptions {
@@ -56,60 +61,68 @@ interface TraceFilesOptions {
 }
 
 const bytesMax = 256 << 20;
-const next = 'Pass a trace in ITF, NDJSON or TLC’s simulation format.';
+const formatHint = 'Pass a trace in ITF, NDJSON or TLC’s simulation format.';
 
-export function readTraceFiles(paths: readonly TraceSource[], o: TraceFilesOptions): TraceFile[] {
-  return paths.map((given) =>
-    typeof given === 'string'
-      ? readTraceFile(given, o)
-      : { path: '', ...readJsonTrace(given.itf, 'the trace', o) },
+export function readTraceFiles(
+  paths: readonly TraceSource[],
+  options: TraceFilesOptions,
+): TraceFile[] {
+  return paths.map((source) =>
+    typeof source === 'string'
+      ? readTraceFile(source, options)
+      : { path: '', ...readJsonTrace(source.itf, 'the trace', options) },
   );
 }
 
-function simulated(
+function readSimulationTrace(
   bytes: Buffer,
   { values, variables, parameterNames }: TraceFilesOptions,
-  given: string,
+  file: string,
 ): Trace {
   try {
     const trace = new SimulationReader({ values, variables }).read(bytes);
     // TLC reports `Next` if it cannot split that formula, which identifies no action.
     const labels = trace.labels.map(
-      (label) => label && ownNames(parameterNames, label.action) && label,
+      (label) => label && parameterNamesOf(parameterNames, label.action) && label,
     );
     return { ...trace, labels };
   } catch (error) {
     if (!(error instanceof GraphError)) throw error;
     const { code, message } = error;
-    throw new GraphError(code, `${given} is not a valid trace: ${message}`, next);
+    throw new GraphError(code, `${file} is not a valid trace: ${message}`, formatHint);
   }
 }
 
-function readTraceFile(given: string, o: TraceFilesOptions): TraceFile {
-  const path = requireFile(resolve(o.from, given), 'trace', next);
+function readTraceFile(file: string, options: TraceFilesOptions): TraceFile {
+  const path = requireFile(resolve(options.from, file), 'trace', formatHint);
   const { size } = statSync(path);
   if (size === 0)
-    throw new GraphError('no-states', `${given} is empty: it contains no trace`, next);
+    throw new GraphError('no-states', `${file} is empty: it contains no trace`, formatHint);
   if (size > bytesMax) {
-    const what = `${given} has ${size} bytes, which exceeds the limit for a trace (${bytesMax})`;
-    throw new UsageError('too-large', what, next);
+    const problem = `${file} has ${size} bytes, which exceeds the limit for a trace (${bytesMax})`;
+    throw new UsageError('too-large', problem, formatHint);
   }
-  const bytes = unpackedFile(path, given);
-  const head = savedText(bytes.subarray(0, 4096)).trimStart();
+  const bytes = readDecompressed(path, file);
+  const head = decodeText(bytes.subarray(0, 4096)).trimStart();
   if (!head.startsWith('{')) {
-    return { path, trace: simulated(bytes, o, given) };
+    return { path, trace: readSimulationTrace(bytes, options, file) };
   }
-  return { path, ...readJsonTrace(savedText(bytes), given, o) };
+  return { path, ...readJsonTrace(decodeText(bytes), file, options) };
 }
 
-function readJsonTrace(text: string, given: string, o: TraceFilesOptions): Omit<TraceFile, 'path'> {
-  const { values, variables, parameterNames, modelValues } = o;
-  const named = { file: given, values, variables, parameterNames, modelValues };
-  const isLines = /\.(ndjson|jsonl)$/.test(given);
-  const trace = isLines ? readNdjsonTrace(text, named) : readItf(text, named);
-  for (const text of unfitArguments(trace, parameterNames)) o.onWarning?.(`${given}: ${text}`);
-  const kept = keptFacts(trace.facts);
-  return { trace, ...(kept !== undefined && { kept }) };
+function readJsonTrace(
+  text: string,
+  file: string,
+  options: TraceFilesOptions,
+): Omit<TraceFile, 'path'> {
+  const { values, variables, parameterNames, modelValues } = options;
+  const named = { file, values, variables, parameterNames, modelValues };
+  const isNdjson = /\.(ndjson|jsonl)$/.test(file);
+  const trace = isNdjson ? readNdjsonTrace(text, named) : readItf(text, named);
+  for (const text of argumentWarnings(trace, parameterNames))
+    options.onWarning?.(`${file}: ${text}`);
+  const savedFailure = parseSavedFailure(trace.facts);
+  return { trace, ...(savedFailure !== undefined && { savedFailure }) };
 }
 
 export interface ModelTraces {
@@ -122,27 +135,27 @@ export interface ModelTraces {
 
 export async function simulatedTraces(
   files: SpecFiles,
-  o: GraphSettings & { readonly num: number; readonly depth: number },
+  options: GraphSettings & { readonly num: number; readonly depth: number },
 ): Promise<ModelTraces> {
-  const tlc = await tlcIfAny(o.jar, o.signal);
+  const tlc = await findTlcIfAvailable(options.jar, options.signal);
   if (tlc === undefined) {
-    const next =
+    const installHint =
       'Install Java 11 or newer, or use --mode tours, which runs without Java on a recorded graph.';
-    throw new UsageError('no-java', 'simulation needs TLC, but Java was not found', next);
+    throw new UsageError('no-java', 'simulation needs TLC, but Java was not found', installHint);
   }
-  const { num, depth, seed } = o;
-  const { traces, facts } = await modelBehaviours(files, o, { num, depth, seed });
+  const { num, depth, seed } = options;
+  const { traces, facts } = await modelBehaviours(files, options, { num, depth, seed });
   const { variables, values } = traces[0]!;
   const packed = packTraces(values, traces, { variables, labels: [] });
   const { constants, parameterNames, boundedLeaves, warnings = [] } = facts;
   return {
     traces: packed,
     facts: { constants, parameterNames, boundedLeaves, warnings },
-    key: keyOf(packed),
+    key: hashTraces(packed),
   };
 }
 
-interface Spec {
+interface SpecInfo {
   readonly facts: ModelFacts;
   readonly variables: readonly string[];
   readonly labels: readonly { readonly action: string; readonly args: readonly TlaValue[] }[];
@@ -153,10 +166,10 @@ interface Spec {
  * Reads the spec's variables, actions and constants, with two short Java runs or, without Java,
  * from the recorded graph.
  */
-async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
-  const tlc = await tlcIfAny(o.jar, o.signal);
+async function loadSpecInfo(files: SpecFiles, options: GraphSettings): Promise<SpecInfo> {
+  const tlc = await findTlcIfAvailable(options.jar, options.signal);
   if (tlc === undefined) {
-    const { graph, facts } = await modelGraph(files, o);
+    const { graph, facts } = await modelGraph(files, options);
     return { facts, variables: graph.variables, labels: graph.labels, values: graph.values };
   }
   const { module, cfg, libraryPaths, bound } = files;
@@ -166,28 +179,33 @@ async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
       cfg,
       libraryPaths,
       bound,
-      signal: o.signal,
+      signal: options.signal,
       jar: { jar: tlc.jar },
-      cache: new Cache({ folder: o.cache, warn: o.onWarning }),
+      cache: new Cache({ folder: options.cache, warn: options.onWarning }),
       isOnlyRun: true,
     },
     'simulate',
   );
   if (model === undefined) {
-    if (o.signal.aborted) throw new ModelUndecided('interrupted');
-    const what = failed === undefined ? 'it cannot be read' : behaviourText(shownBehaviour(failed));
-    throw new UsageError('model-fails', `TLC rejects the model: ${what}`, 'Run bisim check first.');
+    if (options.signal.aborted) throw new ModelUndecided('interrupted');
+    const problem =
+      failed === undefined ? 'it cannot be read' : behaviourText(toBehaviourView(failed));
+    throw new UsageError(
+      'model-fails',
+      `TLC rejects the model: ${problem}`,
+      'Run bisim check first.',
+    );
   }
-  const { spec, cfg: read, arguments: run } = model;
+  const { spec, cfg: parsedCfg, arguments: runArguments } = model;
   return {
     facts: {
-      constants: run.constants,
+      constants: runArguments.constants,
       parameterNames: Object.fromEntries(spec.actions.map(({ name, params }) => [name, params])),
-      boundedLeaves: read.actionConstraints.length > 0,
-      warnings: run.warnings ?? [],
+      boundedLeaves: parsedCfg.actionConstraints.length > 0,
+      warnings: runArguments.warnings ?? [],
     },
     variables: spec.declarations.variables,
-    labels: wrap(spec, run, read).labels.filter(({ action }) =>
+    labels: wrap(spec, runArguments, parsedCfg).labels.filter(({ action }) =>
       spec.actions.some(({ name }) => name === action),
     ),
     values: new ValueTable(),
@@ -197,29 +215,29 @@ async function specOf(files: SpecFiles, o: GraphSettings): Promise<Spec> {
 export async function fileTraces(
   files: SpecFiles,
   paths: readonly TraceSource[],
-  o: GraphSettings & { readonly from: string },
+  options: GraphSettings & { readonly from: string },
 ): Promise<ModelTraces> {
-  const spec = await specOf(files, o);
+  const spec = await loadSpecInfo(files, options);
   const { values, variables, facts, labels } = spec;
   const parameterNames = withPicked(facts.parameterNames, files.picked);
-  const read = readTraceFiles(paths, {
-    from: o.from,
+  const traceFiles = readTraceFiles(paths, {
+    from: options.from,
     values,
     variables,
     parameterNames,
     modelValues: modelValuesIn(spec),
-    onWarning: o.onWarning,
+    onWarning: options.onWarning,
   });
-  const traces = read.map(({ trace }) => trace);
-  const probes = read.some(({ kept }) => kept !== undefined)
-    ? read.map(({ kept }) => kept?.probe)
+  const traces = traceFiles.map(({ trace }) => trace);
+  const probes = traceFiles.some(({ savedFailure }) => savedFailure !== undefined)
+    ? traceFiles.map(({ savedFailure }) => savedFailure?.probe)
     : undefined;
   const packed = packTraces(values, traces, { variables, labels });
   return {
     traces: packed,
     facts,
     ...(probes !== undefined && { probes }),
-    key: hashParts([keyOf(packed), JSON.stringify(probes ?? [])]),
+    key: hashParts([hashTraces(packed), JSON.stringify(probes ?? [])]),
   };
 }
 
@@ -231,10 +249,12 @@ export function modelValuesIn({
   facts,
   values,
   labels,
-}: Pick<Spec, 'values' | 'labels'> & { readonly facts: Pick<ModelFacts, 'constants'> }): string[] {
+}: Pick<SpecInfo, 'values' | 'labels'> & {
+  readonly facts: Pick<ModelFacts, 'constants'>;
+}): string[] {
   const found = new Set<string>();
   for (const text of Object.values(facts.constants))
-    modelValuesOf(values.value(values.parse(text)), found);
-  for (const { args } of labels) for (const arg of args) modelValuesOf(arg, found);
+    collectModelValues(values.value(values.parse(text)), found);
+  for (const { args } of labels) for (const arg of args) collectModelValues(arg, found);
   return [...found];
 }

@@ -48,11 +48,11 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   const options = { constants, parameterNames, boundedLeaves, labels, seed: settings.seed };
   const run = async (
     what: string,
-    on: StateGraph,
+    modelGraph: StateGraph,
     follow: (driver: Driver) => ReturnType<Driver['follow']>,
     tries = 1,
   ): Promise<NegativeControl[]> => {
-    const driver = driverFor(on, binding, options);
+    const driver = driverFor(modelGraph, binding, options);
     const drivers = Array.from({ length: tries }, () => driver);
     const limits = { ...options, lanes: 1, maxFailures: 1 };
     return [negativeControl(what, await runPaths(driver, limits, drivers, follow))];
@@ -90,10 +90,13 @@ export async function runNegativeControls(context: ReplayContext): Promise<Negat
   if (tour === undefined) return [];
   const controls = await withCorruptedState('tour', traceOf(graph, tour));
   const triesDisabled = !hasImmutableStates && settings.offers && hidden === undefined;
-  const lacking = triesDisabled ? new VisibleGraph(graph, binding).withDisabledStep() : undefined;
-  if (lacking === undefined) return controls;
-  const what = `${name} on a model that lacks a step of ${lacking.action}`;
-  return [...controls, ...(await run(what, lacking.graph, (on) => on.follow(lacking.path)))];
+  const reduced = triesDisabled ? new VisibleGraph(graph, binding).withDisabledStep() : undefined;
+  if (reduced === undefined) return controls;
+  const what = `${name} on a model that lacks a step of ${reduced.action}`;
+  return [
+    ...controls,
+    ...(await run(what, reduced.graph, (driver) => driver.follow(reduced.path))),
+  ];
 }
 
 /** Guided walks have no stored graph, so they are repeated with one of the model's steps corrupted or missing. */
@@ -113,7 +116,7 @@ export async function runGuidedControls({ setting, witness }: Walker): Promise<N
       step.label === witness.label ? change(step) : [step];
     const walker = new Walker({ ...setting, strategy, limits, corrupt, onProgress: undefined });
     let rejected = false;
-    for (let tries = 0; tries < guidedTries && !rejected && !walker.isOver; tries++)
+    for (let tries = 0; tries < guidedTries && !rejected && !walker.isFinished; tries++)
       rejected = 'failure' in ((await walker.walk(witness.parent)) ?? {});
     return { check: 'replay', what: `guided walks of ${binding.name} ${what}`, rejected };
   };
@@ -134,17 +137,17 @@ export async function runGuidedControls({ setting, witness }: Walker): Promise<N
  * Returns a copy in which one visible variable of these states has a value that no code produces.
  */
 function corruptStates<T extends Pick<Trace, 'variables' | 'values' | 'states'>>(
-  given: T,
+  original: T,
   rows: readonly number[],
   hidden: readonly string[] = [],
 ): T | undefined {
-  const { variables, values } = given;
+  const { variables, values } = original;
   const column = variables.findIndex((name) => !hidden.includes(name));
   if (column < 0) return undefined;
-  const states = given.states.slice();
+  const states = original.states.slice();
   for (const row of rows)
     states[row * variables.length + column] = values.intern('bisim: corrupted');
-  return { ...given, states };
+  return { ...original, states };
 }
 
 /**
@@ -163,8 +166,8 @@ export function corruptedGraphs(
   if (edge === undefined) return [];
   const action = visible.actionOf(edge);
   // Under an action constraint, a state without edges is not expanded.
-  const without = (removable !== undefined || !boundedLeaves) && visible.without(edge);
-  const redirected = visible.redirected(edge);
+  const without = (removable !== undefined || !boundedLeaves) && visible.withoutEdge(edge);
+  const redirected = visible.withRedirectedEdge(edge);
   return [
     ...(without ? [{ what: `without one edge of ${action}`, graph: without }] : []),
     ...(redirected ? [{ what: `with one edge of ${action} redirected`, graph: redirected }] : []),
@@ -185,9 +188,9 @@ class VisibleGraph {
   }
 
   /**
-   * Returns the edge nearest to an initial state that satisfies `fits` and that the code must take.
+   * Returns the edge nearest to an initial state that satisfies `predicate` and that the code must take.
    */
-  findEdge(fits: (edge: number) => boolean): number | undefined {
+  findEdge(predicate: (edge: number) => boolean): number | undefined {
     const { initial, edgeTarget } = this.graph;
     const { binding } = this;
     // With `decode`, the states behind ignored steps are replayed too.
@@ -197,7 +200,7 @@ class VisibleGraph {
       for (const edge of edgesOf(this, [node])) {
         const isRun = binding.ignored?.includes(this.actionOf(edge)) !== true;
         if (isRun || decodes) nodes.add(edgeTarget[edge]!);
-        if (isRun && !this.#isControlOnly(node, edgeTarget[edge]!) && fits(edge)) return edge;
+        if (isRun && !this.#isControlOnly(node, edgeTarget[edge]!) && predicate(edge)) return edge;
       }
     }
     return undefined;
@@ -205,22 +208,24 @@ class VisibleGraph {
 
   /** Whether the edge's source still has an outgoing edge once this step is removed. */
   hasOtherSteps(edge: number): boolean {
-    return this.#twinsOf(edge).length < edgesOf(this, [edgeSource(this.graph, edge)]).length;
+    return (
+      this.#equivalentEdges(edge).length < edgesOf(this, [edgeSource(this.graph, edge)]).length
+    );
   }
 
-  without(edge: number): StateGraph {
+  withoutEdge(edge: number): StateGraph {
     const { graph } = this;
     const source = edgeSource(graph, edge);
-    const twins = this.#twinsOf(edge);
-    const { length } = twins;
-    const isKept = (_: number, each: number): boolean => !twins.includes(each);
+    const equivalent = this.#equivalentEdges(edge);
+    const { length } = equivalent;
+    const isRetained = (_: number, each: number): boolean => !equivalent.includes(each);
     return {
       ...graph,
       edgeOffset: graph.edgeOffset.map((offset, node) =>
         node > source ? offset - length : offset,
       ),
-      edgeTarget: graph.edgeTarget.filter(isKept),
-      edgeLabel: graph.edgeLabel.filter(isKept),
+      edgeTarget: graph.edgeTarget.filter(isRetained),
+      edgeLabel: graph.edgeLabel.filter(isRetained),
       edgeCount: graph.edgeCount - length,
       rawEdgeCount: graph.rawEdgeCount - length,
     };
@@ -234,10 +239,11 @@ class VisibleGraph {
     const isLoop = (edge: number): boolean =>
       this.graph.edgeTarget[edge] === edgeSource(this.graph, edge);
     const edge = this.findEdge(
-      (each) => this.hasOtherSteps(each) && this.#ofSameCall(each).length === 1 && !isLoop(each),
+      (each) =>
+        this.hasOtherSteps(each) && this.#edgesOfSameCall(each).length === 1 && !isLoop(each),
     );
     if (edge === undefined) return undefined;
-    const graph = this.without(edge);
+    const graph = this.withoutEdge(edge);
     const path = shortestPath(graph, edgeSource(this.graph, edge));
     return { graph, path, action: this.actionOf(edge) };
   }
@@ -245,12 +251,12 @@ class VisibleGraph {
   /**
    * Redirects the edge to a node whose visible state differs from every result of the same call.
    */
-  redirected(edge: number): StateGraph | undefined {
+  withRedirectedEdge(edge: number): StateGraph | undefined {
     const { graph } = this;
     const source = edgeSource(graph, edge);
-    const targets = this.#ofSameCall(edge).map((other) => graph.edgeTarget[other]!);
+    const targets = this.#edgesOfSameCall(edge).map((other) => graph.edgeTarget[other]!);
     for (let node = 0; node < graph.nodeCount; node += 1) {
-      if (targets.some((target) => this.#lookAlike(target, node))) continue;
+      if (targets.some((target) => this.#hasSameView(target, node))) continue;
       if (this.#isControlOnly(source, node)) continue;
       return { ...graph, edgeTarget: graph.edgeTarget.with(edge, node) };
     }
@@ -265,18 +271,18 @@ class VisibleGraph {
    * Returns the edges that the code cannot tell from this one, because they differ only in hidden
    * variables.
    */
-  #twinsOf(edge: number): number[] {
+  #equivalentEdges(edge: number): number[] {
     const { edgeTarget } = this.graph;
-    return this.#ofSameCall(edge).filter((other) =>
-      this.#lookAlike(edgeTarget[other]!, edgeTarget[edge]!),
+    return this.#edgesOfSameCall(edge).filter((other) =>
+      this.#hasSameView(edgeTarget[other]!, edgeTarget[edge]!),
     );
   }
 
-  #ofSameCall(edge: number): number[] {
+  #edgesOfSameCall(edge: number): number[] {
     return edgesOf(this, [edgeSource(this.graph, edge)], this.graph.edgeLabel[edge]);
   }
 
-  #lookAlike(a: number, b: number): boolean {
+  #hasSameView(a: number, b: number): boolean {
     const { states } = this.graph;
     return this.#reader.equal(states.subarray(a * this.#width), states, b * this.#width);
   }

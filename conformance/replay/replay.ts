@@ -10,16 +10,16 @@ import type { StateGraph } from '../graph/graph.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import { untakenActions } from '../report/guidedText.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
-import { type ActionCoverage, EdgeCoverage, neverEnabled } from './coverage.ts';
+import { type ActionCoverage, EdgeCoverage, neverEnabledMessage } from './coverage.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
 import { emptyFailure } from './failureText.ts';
 import { withFalseGuards } from './falseGuards.ts';
 import type { GuidedModel } from './guided/guidedModel.ts';
-import { timeoutBeyond } from './guided/walkLimits.ts';
+import { timeoutAfterBudget } from './guided/walkLimits.ts';
 import type { ModelTraces } from './modelTraces.ts';
-import { onlyIgnored } from './pure/replayGraph.ts';
-import { sumResults, wholeRun } from './shards/shard.ts';
-import type { ReplaySettings, Shard, ShardJob, ShardResult, Total } from './shards/shard.ts';
+import { onlyIgnoredEdgesMessage } from './pure/replayGraph.ts';
+import { sumResults, singleShard } from './shards/shard.ts';
+import type { ReplaySettings, Shard, ShardJob, ShardResult, MergedResult } from './shards/shard.ts';
 import { type PoolOptions, runShards } from './shards/shardPool.ts';
 
 /** What the code is checked against: a graph, traces, or a model that is evaluated during the walks. */
@@ -50,7 +50,7 @@ export interface CoverageGap {
   readonly text: string;
 }
 
-export interface ReplayRun extends Total {
+export interface ReplayRun extends MergedResult {
   /** For an adapter, the target's labels also include the arguments that its actions pick. */
   readonly target: ReplayTarget;
   readonly shards: readonly ShardResult[];
@@ -59,9 +59,13 @@ export interface ReplayRun extends Total {
   readonly gaps: readonly CoverageGap[];
 }
 
-export async function replay(given: ReplayTarget, request: ReplayRequest): Promise<ReplayRun> {
-  const { settings, signal, shard = wholeRun, parallel = 1, subjects, spec, onDetail } = request;
-  const target = (await adapterOf(request.binding)?.prepare(given, signal)) ?? given;
+export async function replay(
+  originalTarget: ReplayTarget,
+  request: ReplayRequest,
+): Promise<ReplayRun> {
+  const { settings, signal, shard = singleShard, parallel = 1, subjects, spec, onDetail } = request;
+  const target =
+    (await adapterOf(request.binding)?.prepare(originalTarget, signal)) ?? originalTarget;
   const { graph, traces, guided } = target;
   const { constants, parameterNames, boundedLeaves } = target.facts;
   const jobs = Array.from({ length: parallel }, (_, i): ShardJob => ({
@@ -82,7 +86,7 @@ export async function replay(given: ReplayTarget, request: ReplayRequest): Promi
     const all = done.reduce((a, b) => a + b, 0);
     onDetail?.(total === undefined ? `${all} ${guided ? 'steps' : 'paths'}` : `${all} of ${total}`);
   };
-  const timeoutMs = timeoutBeyond(guided ? settings : {}, request.timeoutMs);
+  const timeoutMs = timeoutAfterBudget(guided ? settings : {}, request.timeoutMs);
   const shards = await runShards(jobs, { ...request, timeoutMs, onProgress });
   const run = mergeResults(shards, target, request);
   if (spec === undefined) return run;
@@ -91,7 +95,7 @@ export async function replay(given: ReplayTarget, request: ReplayRequest): Promi
   return { ...run, failures: run.failures.map((each, i) => ({ ...each, failure: explained[i]! })) };
 }
 
-const noControl =
+const noControlReason =
   'self-test skipped: no known-bad case can be built from the variables that the binding exposes';
 
 /** Computes the verdict of a replay from the results of its shards or parts. */
@@ -100,7 +104,7 @@ export function mergeResults(
   target: ReplayTarget,
   request: Pick<ReplayRequest, 'settings' | 'shard' | 'binding' | 'part'>,
 ): ReplayRun {
-  const { settings, shard = wholeRun, binding, part } = request;
+  const { settings, shard = singleShard, binding, part } = request;
   const total = sumResults(shards);
   const { graph, facts } = target;
   const coverage = graph && new EdgeCoverage(graph, binding?.ignored ?? total.ignored);
@@ -117,12 +121,14 @@ export function mergeResults(
   // The caller of a partial run merges the parts later. A history check detects an empty run
   // itself.
   if (total.verdict !== 'ok' || part !== undefined || settings.histories !== undefined) return run;
-  const empty = whyEmpty(run, settings, shard);
+  const empty = emptyRunReason(run, settings, shard);
   if (empty !== undefined) {
     const failures = [{ failure: emptyFailure(empty) }];
     return { ...run, verdict: 'violation', failures, failureCount: 1, gaps: [] };
   }
-  return total.knownBad.length > 0 || settings.firstFailureOnly === true ? run : fail(noControl);
+  return total.knownBad.length > 0 || settings.firstFailureOnly === true
+    ? run
+    : fail(noControlReason);
 }
 
 /**
@@ -134,11 +140,11 @@ export function edgeCoverageFindings(
   isPure: boolean,
 ): { readonly problem?: string; readonly warning?: string } {
   if (verdict !== 'ok' || histories !== undefined || coverage === undefined) return {};
-  const left = coverage.taken.length - coverage.replayed - coverage.ignoredEdges;
-  if (left <= 0) return {};
+  const uncovered = coverage.taken.length - coverage.replayed - coverage.ignoredEdges;
+  if (uncovered <= 0) return {};
   return isPure
-    ? { problem: `${left} edges were not replayed` }
-    : { warning: `${left} edges were not taken` };
+    ? { problem: `${uncovered} edges were not replayed` }
+    : { warning: `${uncovered} edges were not taken` };
 }
 
 /** The coverage rule of test suites: an action that was not tested fails, unless it is in `mayMiss`. */
@@ -152,13 +158,17 @@ export function actionCoverageProblems(
 }
 
 /** Returns the reason why the run checked nothing, or undefined if it checked something. */
-function whyEmpty(run: ReplayRun, settings: ReplaySettings, shard: Shard): string | undefined {
+function emptyRunReason(
+  run: ReplayRun,
+  settings: ReplaySettings,
+  shard: Shard,
+): string | undefined {
   const { mode } = settings;
   const { coverage, target } = run;
   if (run.paths === 0) {
-    const what = target.traces ? 'trace' : mode === 'overlap' ? mode : 'tour';
+    const noun = target.traces ? 'trace' : mode === 'overlap' ? mode : 'tour';
     const where = shard.count > 1 ? ` for shard ${shard.index + 1} of ${shard.count}` : '';
-    return `there is no ${what} to run${where}`;
+    return `there is no ${noun} to run${where}`;
   }
   if (target.traces !== undefined && run.steps === 0) {
     if (run.dropped > 0) return 'no trace has a step before its first ignored action';
@@ -167,13 +177,13 @@ function whyEmpty(run: ReplayRun, settings: ReplaySettings, shard: Shard): strin
   }
   if (coverage === undefined || coverage.replayed > 0) return undefined;
   if (settings.mayStandStill === true && run.phases === undefined) return undefined;
-  if (coverage.ignoredEdges === coverage.taken.length) return onlyIgnored;
+  if (coverage.ignoredEdges === coverage.taken.length) return onlyIgnoredEdgesMessage;
   // One shard of several may have only states without edges.
   if (shard.count > 1) return undefined;
-  return mode === 'edges' ? onlyIgnored : 'the code took no step of the model';
+  return mode === 'edges' ? onlyIgnoredEdgesMessage : 'the code took no step of the model';
 }
 
-function gapsOf(actions: readonly ActionCoverage[], { guided }: Total): CoverageGap[] {
+function gapsOf(actions: readonly ActionCoverage[], { guided }: MergedResult): CoverageGap[] {
   if (guided !== undefined) {
     const kind = 'never-taken';
     return untakenActions(guided).map((action) => ({
@@ -184,7 +194,7 @@ function gapsOf(actions: readonly ActionCoverage[], { guided }: Total): Coverage
   }
   return actions.flatMap(({ action, edges, replayed, ignored }): CoverageGap[] => {
     if (ignored === true || (edges > 0 && replayed === edges)) return [];
-    if (edges === 0) return [{ action, kind: 'never-enabled', text: neverEnabled(action) }];
+    if (edges === 0) return [{ action, kind: 'never-enabled', text: neverEnabledMessage(action) }];
     if (replayed === 0)
       return [{ action, kind: 'never-taken', text: `${action}: never taken by the code` }];
     const text = `${action}: ${replayed} of ${edges} edges taken`;

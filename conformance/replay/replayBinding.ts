@@ -12,16 +12,16 @@ import type { ReplayReport } from '../report/schemas/replayReport.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
-import { hasLockfile, surroundings } from '../model/surroundings.ts';
+import { hasLockfile, environmentHash } from '../model/environmentHash.ts';
 import { mergeResults, replay, type ReplayTarget } from './replay.ts';
 import { relativeTo, replayReport } from './replayReport.ts';
 import { capabilitiesOf, refuseSimulationIfRefining } from './driver.ts';
 import { type GraphSettings, type ModelGraph, modelGraph } from '../check/modelGraph.ts';
 import { fileTraces, simulatedTraces } from './modelTraces.ts';
-import { guidedModel } from './guided/guidedModel.ts';
+import { loadGuidedModel } from './guided/guidedModel.ts';
 import { walkLimits } from './guided/walkLimits.ts';
 import type { ReplayMode, Shard, ShardResult, ReplaySettings } from './shards/shard.ts';
-import { replaySettings, wholeRun } from './shards/shard.ts';
+import { replaySettings, singleShard } from './shards/shard.ts';
 
 /** Options for {@link replayBinding}. Most correspond to flags of `bisim replay`. */
 export interface ReplayBindingOptions {
@@ -73,7 +73,7 @@ const timeoutMsDefault = 600_000;
 const memoryMbDefault = 2_048;
 const numDefault = 1_000;
 const simulationDepth = 100;
-const form = 'replay-2';
+const cacheFormat = 'replay-2';
 
 /** Runs model-based tests of a pure or running binding, like `bisim replay`. */
 export async function replayBinding(
@@ -94,12 +94,12 @@ async function replayWithCache(
   options: ReplayBindingOptions,
   folder: string,
 ): Promise<ReplayOutcome> {
-  const begun = performance.now();
+  const startedMs = performance.now();
   const { binding, files } = bound;
-  const { shard = wholeRun, jar, onDetail, onWarning, from = process.cwd() } = options;
+  const { shard = singleShard, jar, onDetail, onWarning, from = process.cwd() } = options;
   const { signal = new AbortController().signal, timeoutMs = timeoutMsDefault } = options;
   const settings = settingsOf(bound, options);
-  const { target, key, model } = await targetOf(files, settings.mode, options, {
+  const { target, key, model } = await loadTarget(files, settings.mode, options, {
     jar,
     timeoutMs,
     signal,
@@ -110,38 +110,49 @@ async function replayWithCache(
     ...(onWarning && { onWarning }),
   });
   const cache = new Cache({ folder, warn: onWarning });
-  const code = [bound.hash, basename(bound.path), binding.name, surroundings(files.root)];
-  const entry =
+  const codeIdentity = [
+    bound.hash,
+    basename(bound.path),
+    binding.name,
+    environmentHash(files.root),
+  ];
+  const cacheKey =
     key !== undefined && bound.closure.opaque === undefined && hasLockfile(files.root)
-      ? hashParts([form, key, ...code, JSON.stringify([settings, shard, target.facts])])
+      ? hashParts([
+          cacheFormat,
+          key,
+          ...codeIdentity,
+          JSON.stringify([settings, shard, target.facts]),
+        ])
       : undefined;
-  const known = entry === undefined ? undefined : unpacked(await cache.get(entry));
-  const run = known
-    ? mergeResults(known, target, { settings, shard, binding })
+  const cachedShards =
+    cacheKey === undefined ? undefined : deserializeResults(await cache.get(cacheKey));
+  const run = cachedShards
+    ? mergeResults(cachedShards, target, { settings, shard, binding })
     : await replay(target, {
         binding,
         settings,
         shard,
         signal,
         onDetail,
-        ...threadsOf(binding, settings, options),
+        ...planThreads(binding, settings, options),
         path: options.here === true ? undefined : bound.path,
         timeoutMs,
-        spentMs: performance.now() - begun,
+        spentMs: performance.now() - startedMs,
         spec: { files, cache: folder, ...(jar !== undefined && { jar }) },
       });
-  const isNewPass = entry !== undefined && known === undefined && run.verdict === 'ok';
+  const isNewPass = cacheKey !== undefined && cachedShards === undefined && run.verdict === 'ok';
   if (isNewPass && isUnchanged(projectRoot(dirname(bound.path)), bound))
-    await cache.put(entry, packed(run.shards));
+    await cache.put(cacheKey, serializeResults(run.shards));
   const report = replayReport(run, {
     bound,
     settings,
     shard,
     source: model?.source ?? null,
-    cached: known !== undefined,
+    cached: cachedShards !== undefined,
     traceFlags: traceFlags(settings.mode, options),
     save: options.save === undefined ? undefined : resolve(from, options.save),
-    seconds: (performance.now() - begun) / 1000,
+    seconds: (performance.now() - startedMs) / 1000,
   });
   const { graph, facts } = run.target;
   if (model === undefined) return { report };
@@ -157,14 +168,14 @@ function settingsOf(bound: BoundModel, options: ReplayBindingOptions): ReplaySet
 }
 
 /** `key` identifies the target in the cache. Guided walks have none, since they depend on the clock. */
-async function targetOf(
+async function loadTarget(
   files: BoundModel['files'],
   mode: ReplayMode,
   options: ReplayBindingOptions,
   common: GraphSettings,
 ): Promise<{ target: ReplayTarget; key?: string; model?: ModelGraph }> {
   if (mode === 'guided') {
-    const guided = await guidedModel(files, common);
+    const guided = await loadGuidedModel(files, common);
     return { target: { facts: guided.facts, guided } };
   }
   if (mode === 'trace' || mode === 'simulation') {
@@ -178,7 +189,7 @@ async function targetOf(
   return { target: { facts: model.facts, graph: model.graph }, key: model.key, model };
 }
 
-function threadsOf(
+function planThreads(
   binding: BoundModel['binding'],
   { mode }: ReplaySettings,
   options: ReplayBindingOptions,
@@ -200,10 +211,10 @@ function threadsOf(
 /** Undefined selects all default strategies of a running binding. */
 function modeOf(
   { binding }: BoundModel,
-  { mode: given, traces, budgetMs }: ReplayBindingOptions,
+  { mode: requestedMode, traces, budgetMs }: ReplayBindingOptions,
 ): ReplayMode | undefined {
   // Reports keep the older name.
-  const mode = given === 'simulate' ? 'simulation' : given;
+  const mode = requestedMode === 'simulate' ? 'simulation' : requestedMode;
   if (budgetMs !== undefined && mode !== 'guided')
     throw new UsageError(
       'budget-mode',
@@ -225,7 +236,7 @@ function modeOf(
     if (mode === undefined || mode === 'trace') return 'trace';
     throw new UsageError(
       'trace-mode',
-      `--trace cannot be combined with --mode ${given}`,
+      `--trace cannot be combined with --mode ${requestedMode}`,
       'Remove one of the two flags.',
     );
   }
@@ -244,7 +255,7 @@ function traceFlags(
 }
 
 /** Serializes results as JSON, with their coverage in base64. */
-function packed(results: readonly ShardResult[]): Buffer {
+function serializeResults(results: readonly ShardResult[]): Buffer {
   const plain = results.map(({ taken, ...rest }) => ({
     ...rest,
     ...(taken && { taken: Buffer.from(taken).toString('base64') }),
@@ -252,7 +263,7 @@ function packed(results: readonly ShardResult[]): Buffer {
   return Buffer.from(JSON.stringify(plain));
 }
 
-function unpacked(bytes: Buffer | undefined): ShardResult[] | undefined {
+function deserializeResults(bytes: Buffer | undefined): ShardResult[] | undefined {
   if (bytes === undefined) return undefined;
   try {
     const plain = JSON.parse(bytes.toString('utf8')) as (Omit<ShardResult, 'taken'> & {

@@ -6,13 +6,13 @@ import { renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { capabilitiesOf } from './driver.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
-import { columns, grouped, seconds } from '../report/columns.ts';
+import { formatColumns, formatInteger, formatSeconds } from '../report/columns.ts';
 import { guidedLines } from '../report/guidedText.ts';
 import type { ReplayFailure, ReplayReport } from '../report/schemas/replayReport.ts';
 import { hashParts } from '../sources/contentHash.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import { shellWord } from '../sources/shellWord.ts';
-import { byCause, type Cause } from './causes.ts';
+import { groupByCause, type Cause } from './causes.ts';
 import { adapterOf } from './exec/adapterDriver.ts';
 import type { ReplayRun } from './replay.ts';
 import {
@@ -34,8 +34,8 @@ interface ReportOptions extends Pick<ReplayReport, 'source' | 'cached' | 'second
 
 const uncoveredMax = 100;
 
-export function replayReport(run: ReplayRun, o: ReportOptions): ReplayReport {
-  const { bound, settings, shard } = o;
+export function replayReport(run: ReplayRun, options: ReportOptions): ReplayReport {
+  const { bound, settings, shard } = options;
   const { coverage, phases, guided } = run;
   const { graph, facts } = run.target;
   const untested = run.gaps.filter(({ kind }) => kind === 'never-enabled').map(({ text }) => text);
@@ -49,8 +49,8 @@ export function replayReport(run: ReplayRun, o: ReportOptions): ReplayReport {
     mode: settings.mode,
     seed: settings.seed,
     shard: shard.count > 1 ? `${shard.index + 1}/${shard.count}` : null,
-    source: o.source,
-    cached: o.cached,
+    source: options.source,
+    cached: options.cached,
     states: graph?.nodeCount ?? 0,
     edges: graph?.edgeCount ?? 0,
     replayed: coverage?.replayed ?? 0,
@@ -62,22 +62,28 @@ export function replayReport(run: ReplayRun, o: ReportOptions): ReplayReport {
     diverged: run.diverged,
     actions: run.actions.map((each) => ({ ...each, ignored: each.ignored === true })),
     uncovered: coverage?.uncoveredLabels(uncoveredMax) ?? [],
-    failures: run.failures.map((failure) => reported(failure, run, o)),
+    failures: run.failures.map((failure) => toReportedFailure(failure, run, options)),
     failureCount: run.failureCount,
     failureCounts: [...run.counts],
     knownBad: [...run.knownBad],
     warnings: [...(facts.warnings ?? []), ...run.warning, ...untested],
-    seconds: o.seconds,
+    seconds: options.seconds,
   };
 }
 
-function reported(found: ShardFailure, run: ReplayRun, o: ReportOptions): ReplayFailure {
+function toReportedFailure(
+  found: ShardFailure,
+  run: ReplayRun,
+  options: ReportOptions,
+): ReplayFailure {
   const { failure, trace, steps, foundSteps } = found;
   const { failing: _, node: __, step: ___, alike: ____, error: _____, ...rest } = failure;
   const saved =
-    o.save === undefined ? undefined : trace && save(o.save, o.bound.binding.name, trace);
-  const flags = saved ? savedFlags(saved, o) : repeatFlags(found, run, o);
-  const repeat = [...replayWords(o.bound), ...flags].map(shellWord).join(' ');
+    options.save === undefined
+      ? undefined
+      : trace && save(options.save, options.bound.binding.name, trace);
+  const flags = saved ? savedFlags(saved, options) : repeatFlags(found, run, options);
+  const repeat = [...replayWords(options.bound), ...flags].map(shellWord).join(' ');
   return JSON.parse(JSON.stringify({ ...rest, steps, foundSteps, repeat, saved })) as ReplayFailure;
 }
 
@@ -95,7 +101,7 @@ function savedFlags(path: string, { bound: { binding }, settings }: ReportOption
 function repeatFlags(
   { failure, source = 0 }: ShardFailure,
   { shards }: ReplayRun,
-  { settings, shard: given, traceFlags = [] }: ReportOptions,
+  { settings, shard: requestedShard, traceFlags = [] }: ReportOptions,
 ): string[] {
   const defaults = replaySettings();
   const { depth, coverage, inRow } = settings;
@@ -104,8 +110,11 @@ function repeatFlags(
   // Guided walks are repeated by the shard that failed, with enough steps instead of a time budget.
   const isGuided = mode === 'guided';
   const shard = isGuided
-    ? { index: given.index + source * given.count, count: given.count * shards.length }
-    : given;
+    ? {
+        index: requestedShard.index + source * requestedShard.count,
+        count: requestedShard.count * shards.length,
+      }
+    : requestedShard;
   const steps = isGuided ? (shards[source]!.steps + 1) * shard.count : settings.steps;
   const walks = isGuided || mode === undefined || mode === 'walk' || mode === 'overlap';
   const words = [...(mode ? ['--mode', mode] : []), ...traceFlags, '--seed', String(settings.seed)];
@@ -119,8 +128,8 @@ function repeatFlags(
 }
 
 export function relativeTo(path: string): string {
-  const way = relative(process.cwd(), path);
-  return way.startsWith('-') ? `./${way}` : way;
+  const relativePath = relative(process.cwd(), path);
+  return relativePath.startsWith('-') ? `./${relativePath}` : relativePath;
 }
 
 /**
@@ -142,18 +151,18 @@ function save(folder: string, binding: string, trace: string): string {
   return path;
 }
 
-const uncoveredShown = 10;
+const uncoveredPrintedMax = 10;
 
 export function replayText(report: ReplayReport): string {
   const lines = [
-    ...byCause(report.failures).flatMap((cause, i) => causeLines(cause, i + 1, report)),
-    ...moreLines(report),
+    ...groupByCause(report.failures).flatMap((cause, i) => causeLines(cause, i + 1, report)),
+    ...footerLines(report),
     ...actionLines(report),
     ...uncoveredLines(report),
     ...(report.guided === undefined ? [] : guidedLines(report.guided)),
     ...knownBadLines(report),
     ...(report.reason === null ? [] : [report.reason]),
-    closing(report),
+    summaryLine(report),
   ];
   return `${lines.join('\n')}\n`;
 }
@@ -164,11 +173,11 @@ function causeLines(
   number: number,
   { failureCounts = [] }: ReplayReport,
 ): string[] {
-  const isAlike = (of: { kind: string; action?: string | undefined }): boolean =>
-    failures.some(({ kind, action }) => kind === of.kind && action === of.action);
-  const counted = failureCounts.filter(isAlike).reduce((sum, { count }) => sum + count, 0);
+  const isSimilar = (failure: { kind: string; action?: string | undefined }): boolean =>
+    failures.some(({ kind, action }) => kind === failure.kind && action === failure.action);
+  const counted = failureCounts.filter(isSimilar).reduce((sum, { count }) => sum + count, 0);
   const count = Math.max(counted, failures.length);
-  const title = `failure ${number}${count > 1 ? `, the shortest of ${grouped(count)} similar failures` : ''}`;
+  const title = `failure ${number}${count > 1 ? `, the shortest of ${formatInteger(count)} similar failures` : ''}`;
   const saved = failures.filter((each) => each !== first && each.saved !== undefined);
   return failureLines(first, title, saved.length);
 }
@@ -191,18 +200,18 @@ function failureLines(failure: ReplayFailure, title: string, others: number): st
   ];
 }
 
-function moreLines({ failures, failureCounts = [], mode }: ReplayReport): string[] {
-  const lines = unseen(failures, failureCounts);
-  const keepable = failures.some(
+function footerLines({ failures, failureCounts = [], mode }: ReplayReport): string[] {
+  const lines = unlistedFailureLines(failures, failureCounts);
+  const canBeSaved = failures.some(
     ({ saved, steps, kind }) => saved === undefined && steps !== undefined && kind !== 'model',
   );
-  if (keepable && mode !== 'trace')
+  if (canBeSaved && mode !== 'trace')
     lines.push('use --save FOLDER to save each failure as a replayable trace');
   return lines.length === 0 ? [] : [...lines, ''];
 }
 
 /** Summarizes the failures whose cause has no retained example. */
-function unseen(
+function unlistedFailureLines(
   failures: ReplayReport['failures'],
   counts: NonNullable<ReplayReport['failureCounts']>,
 ): string[] {
@@ -210,29 +219,31 @@ function unseen(
   const others = counts.filter(({ action }) => !seen.has(action));
   const count = others.reduce((sum, each) => sum + each.count, 0);
   if (count === 0) return [];
-  const of = [...new Set(others.flatMap(({ action }) => action ?? []))].join(', ');
-  return [`and ${grouped(count)} more failures${of === '' ? '' : ` of ${of}`}`];
+  const actionNames = [...new Set(others.flatMap(({ action }) => action ?? []))].join(', ');
+  return [
+    `and ${formatInteger(count)} more failures${actionNames === '' ? '' : ` of ${actionNames}`}`,
+  ];
 }
 
 function actionLines({ actions }: ReplayReport): string[] {
   if (actions.length === 0) return [];
   const rows = actions.map(({ action, edges, replayed, ignored }) => [
     action,
-    grouped(replayed),
-    `of ${grouped(edges)}`,
+    formatInteger(replayed),
+    `of ${formatInteger(edges)}`,
     ignored ? 'ignored: not implemented by the code' : replayed === 0 ? 'never taken' : '',
   ]);
-  return ['edges by action', ...columns(rows, { right: [1, 2] }), ''];
+  return ['edges by action', ...formatColumns(rows, { right: [1, 2] }), ''];
 }
 
 function uncoveredLines({ uncovered, edges, replayed, ignored }: ReplayReport): string[] {
-  const left = edges - replayed;
-  if (left === 0) return [];
-  const shown = uncovered.slice(0, uncoveredShown).join(', ');
-  const more = uncovered.length > uncoveredShown ? ', …' : '';
-  const part = ignored > 0 ? `, ${grouped(ignored)} of them for ignored actions` : '';
-  const subject = left === 1 ? '1 edge was' : `${grouped(left)} edges were`;
-  return [`${subject} not taken${part}: ${shown}${more}`, ''];
+  const untaken = edges - replayed;
+  if (untaken === 0) return [];
+  const listed = uncovered.slice(0, uncoveredPrintedMax).join(', ');
+  const more = uncovered.length > uncoveredPrintedMax ? ', …' : '';
+  const part = ignored > 0 ? `, ${formatInteger(ignored)} of them for ignored actions` : '';
+  const subject = untaken === 1 ? '1 edge was' : `${formatInteger(untaken)} edges were`;
+  return [`${subject} not taken${part}: ${listed}${more}`, ''];
 }
 
 function knownBadLines({ knownBad, verdict }: ReplayReport): string[] {
@@ -244,30 +255,32 @@ function knownBadLines({ knownBad, verdict }: ReplayReport): string[] {
   return [...lines, `known-bad cases: ${rejected} of ${knownBad.length} rejected`];
 }
 
-function closing(report: ReplayReport): string {
+function summaryLine(report: ReplayReport): string {
   const { verdict, binding, model, mode, edges, replayed, steps, cached } = report;
-  const ran =
+  const workText =
     mode === 'edges'
-      ? `${grouped(replayed)} of ${grouped(edges)} edges`
-      : `${pathsText(report)}, ${grouped(steps)} ${steps === 1 ? 'step' : 'steps'}` +
-        (edges > 0 ? `, ${grouped(replayed)} of ${grouped(edges)} edges` : '');
+      ? `${formatInteger(replayed)} of ${formatInteger(edges)} edges`
+      : `${pathsText(report)}, ${formatInteger(steps)} ${steps === 1 ? 'step' : 'steps'}` +
+        (edges > 0 ? `, ${formatInteger(replayed)} of ${formatInteger(edges)} edges` : '');
   const parts = [
     report.shard === null ? '' : `shard ${report.shard}`,
     report.diverged > 0 ? `${report.diverged} diverged` : '',
     report.source === 'recording' ? 'on the recorded graph' : '',
-    cached ? 'cached' : `${seconds(report.seconds)} s`,
+    cached ? 'cached' : `${formatSeconds(report.seconds)} s`,
   ];
   const passed = mode === 'guided' ? 'no mismatch found (not exhaustive)' : 'conforms';
-  const said = verdict === 'ok' ? passed : verdict === 'violation' ? 'VIOLATION' : 'INCONCLUSIVE';
-  return `${said}: ${binding} on ${model}: ${[ran, ...parts.filter((part) => part !== '')].join(', ')}`;
+  const verdictText =
+    verdict === 'ok' ? passed : verdict === 'violation' ? 'VIOLATION' : 'INCONCLUSIVE';
+  return `${verdictText}: ${binding} on ${model}: ${[workText, ...parts.filter((part) => part !== '')].join(', ')}`;
 }
 
 /** For example, "3 tours, 120 walks". */
 function pathsText(report: ReplayReport): string {
   const { mode } = report;
-  const only = mode === 'tours' ? 'tour' : mode === 'walk' || mode === 'guided' ? 'walk' : 'trace';
-  const { phases = [{ name: only, paths: report.paths }] } = report;
+  const pathNoun =
+    mode === 'tours' ? 'tour' : mode === 'walk' || mode === 'guided' ? 'walk' : 'trace';
+  const { phases = [{ name: pathNoun, paths: report.paths }] } = report;
   return phases
-    .map(({ name, paths }) => `${grouped(paths)} ${name}${paths === 1 ? '' : 's'}`)
+    .map(({ name, paths }) => `${formatInteger(paths)} ${name}${paths === 1 ? '' : 's'}`)
     .join(', ');
 }

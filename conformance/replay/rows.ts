@@ -35,7 +35,7 @@ export class RowReader {
   /** The columns of the variables that the view exposes. */
   readonly columns: Int32Array;
   /** The columns of hidden PlusCal control variables. */
-  private readonly control: readonly number[];
+  private readonly controlColumns: readonly number[];
   private readonly names: readonly string[];
   private readonly values: ValueTable;
   private readonly baseView: (CodeView[string] | undefined)[];
@@ -46,7 +46,7 @@ export class RowReader {
     this.variables = variables;
     const visible = [...variables.keys()].filter((i) => !hidden.includes(variables[i] as string));
     this.columns = Int32Array.from(visible);
-    this.control = controlVariables
+    this.controlColumns = controlVariables
       .filter((name) => hidden.includes(name))
       .map((name) => variables.indexOf(name));
     this.names = visible.map((i) => variables[i] as string);
@@ -104,9 +104,9 @@ export class RowReader {
    * without a program counter has no corresponding step.
    */
   isControlOnly(states: Int32Array, from: number, to: number): boolean {
-    if (this.control.length === 0 || from === to) return false;
+    if (this.controlColumns.length === 0 || from === to) return false;
     for (let i = 0; i < this.variables.length; i += 1) {
-      if (states[from + i] !== states[to + i] && !this.control.includes(i)) return false;
+      if (states[from + i] !== states[to + i] && !this.controlColumns.includes(i)) return false;
     }
     return true;
   }

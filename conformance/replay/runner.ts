@@ -11,7 +11,7 @@ import type { ActionCoverage, EdgeCoverage } from './coverage.ts';
 import type { Driver, DriverOptions, PathResult } from './driver.ts';
 import type { Failure } from './failure.ts';
 import { emptyFailure } from './failureText.ts';
-import type { Awaitable } from './running/answerLimit.ts';
+import type { Awaitable } from './running/callTimeLimit.ts';
 
 export interface RunnerOptions extends DriverOptions {
   /** How many instances may exist at once. Default: the binding's `subjects`, or 1. */
@@ -46,13 +46,13 @@ const yieldEveryMs = 50;
 export class ConcurrentRunner {
   steps = 0;
   readonly lanes: number;
-  readonly #begun = performance.now();
+  readonly #startedMs = performance.now();
   readonly #failed: GraphRun['failed'][number][] = [];
   readonly #histories: (readonly HistoryEvent[])[] = [];
   #paths = 0;
   #diverged = 0;
   #undecided = 0;
-  #yieldedAt = this.#begun;
+  #yieldedAt = this.#startedMs;
 
   constructor(
     private readonly driver: Driver,
@@ -77,7 +77,7 @@ export class ConcurrentRunner {
       while (!this.isOver) {
         const next = queue.next();
         if (next.done === true) return;
-        this.#ended(this.#paths++, await run(next.value));
+        this.#recordResult(this.#paths++, await run(next.value));
         if (performance.now() - this.#yieldedAt < yieldEveryMs) continue;
         await setImmediate();
         this.#yieldedAt = performance.now();
@@ -96,7 +96,7 @@ export class ConcurrentRunner {
       paths === 0 && !driver.isStopped
         ? [{ number: 0, failure: emptyFailure('there is no path to run') }]
         : this.#failed.sort((a, b) => a.number - b.number);
-    const reason = this.#reason();
+    const reason = this.#inconclusiveReason();
     return {
       verdict: failed.length > 0 ? 'violation' : reason === undefined ? 'ok' : 'unknown',
       ...(reason !== undefined && { reason }),
@@ -107,11 +107,11 @@ export class ConcurrentRunner {
       histories: this.#histories,
       coverage: driver.coverage,
       perAction: driver.coverage.actions(Object.keys(this.options.parameterNames)),
-      seconds: (performance.now() - this.#begun) / 1000,
+      seconds: (performance.now() - this.#startedMs) / 1000,
     };
   }
 
-  #ended(number: number, result: PathResult): void {
+  #recordResult(number: number, result: PathResult): void {
     const { verdict, steps, events, failure } = result;
     this.options.onPath?.(number, result);
     this.options.onProgress?.(this.#paths);
@@ -122,7 +122,7 @@ export class ConcurrentRunner {
     if (events.length > 0 && this.#histories.length < historiesMax) this.#histories.push(events);
   }
 
-  #reason(): string | undefined {
+  #inconclusiveReason(): string | undefined {
     if (this.driver.isStopped) return `the run was stopped after ${this.#paths} paths`;
     if (this.#undecided === 0) return undefined;
     return `${this.#undecided} paths could not be followed within the restart limit`;

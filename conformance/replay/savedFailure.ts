@@ -12,9 +12,9 @@ import { argumentTexts } from './coverage.ts';
 import type { Probe } from './driver.ts';
 import type { Failure } from './failure.ts';
 
-const factName = 'bisim';
+const metadataKey = 'bisim';
 
-const factSchema = z.object({
+const savedFailureSchema = z.object({
   binding: z.string(),
   kind: z.string(),
   action: z.string().optional(),
@@ -26,17 +26,17 @@ const factSchema = z.object({
     .optional(),
 });
 
-export type KeptFacts = z.output<typeof factSchema>;
+export type SavedFailureInfo = z.output<typeof savedFailureSchema>;
 
 /** Serializes the trace and its failure as ITF text. */
-export function savedTrace(
+export function serializeFailureTrace(
   trace: Trace,
   parameterNames: ParameterNames,
   binding: string,
   { kind, action, summary }: Failure,
   probe?: Probe,
 ): string {
-  const saved: KeptFacts = {
+  const saved: SavedFailureInfo = {
     binding,
     kind,
     action,
@@ -45,17 +45,19 @@ export function savedTrace(
       allowed: probe.allowed.map((row) => stateText(trace, row)),
     },
   };
-  const facts = { description: `${kind}: ${summary}`, [factName]: JSON.stringify(saved) };
+  const facts = { description: `${kind}: ${summary}`, [metadataKey]: JSON.stringify(saved) };
   return writeItf(trace, { parameterNames, facts });
 }
 
 /** Undefined if the trace is not a saved failure. */
-export function keptFacts(facts: Readonly<Record<string, string>>): KeptFacts | undefined {
-  const text = facts[factName];
+export function parseSavedFailure(
+  facts: Readonly<Record<string, string>>,
+): SavedFailureInfo | undefined {
+  const text = facts[metadataKey];
   if (text === undefined) return undefined;
   try {
-    const read = factSchema.safeParse(JSON.parse(text));
-    return read.success ? read.data : undefined;
+    const parsed = savedFailureSchema.safeParse(JSON.parse(text));
+    return parsed.success ? parsed.data : undefined;
   } catch {
     return undefined;
   }

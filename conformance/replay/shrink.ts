@@ -7,7 +7,7 @@
 import { performance } from 'node:perf_hooks';
 import type { Failure } from './failure.ts';
 import { withHint } from './failureText.ts';
-import type { Awaitable } from './running/answerLimit.ts';
+import type { Awaitable } from './running/callTimeLimit.ts';
 
 const shrinkMs = 10_000;
 
@@ -28,7 +28,7 @@ export class Shrinker<Case> {
     private readonly check: (candidate: Case) => Awaitable<Case | undefined>,
   ) {}
 
-  get isSpent(): boolean {
+  get isExhausted(): boolean {
     const { runsMax, signal } = this.limits;
     return this.#runs >= runsMax || performance.now() > this.#deadline || signal?.aborted === true;
   }
@@ -43,7 +43,7 @@ export class Shrinker<Case> {
 
   async adoptFirst(candidates: Iterable<Case>): Promise<boolean> {
     for (const candidate of candidates) {
-      if (this.isSpent) break;
+      if (this.isExhausted) break;
       if (await this.adopt(candidate)) return true;
     }
     return false;
@@ -51,14 +51,14 @@ export class Shrinker<Case> {
 
   /** Delta debugging: drops runs of steps, from half of the case down to single ones. */
   async dropSteps(
-    stepsOf: (given: Case) => number,
-    without: (given: Case, from: number, count: number) => Case | undefined,
+    countSteps: (candidate: Case) => number,
+    without: (candidate: Case, from: number, count: number) => Case | undefined,
   ): Promise<void> {
-    for (let before = Infinity; stepsOf(this.best) < before;) {
-      before = stepsOf(this.best);
+    for (let before = Infinity; countSteps(this.best) < before;) {
+      before = countSteps(this.best);
       for (let size = (before + 1) >> 1; size >= 1; size = size > 4 ? size >> 1 : size - 1) {
-        for (let from = 0; from < stepsOf(this.best);) {
-          if (this.isSpent) return;
+        for (let from = 0; from < countSteps(this.best);) {
+          if (this.isExhausted) return;
           const shorter = without(this.best, from, size);
           if (shorter === undefined || !(await this.adopt(shorter))) from += size > 4 ? size : 1;
         }
@@ -70,7 +70,7 @@ export class Shrinker<Case> {
 /** The kinds of failure that can recur when a path is run alone. */
 const reproducible: ReadonlySet<string> = new Set(['missing', 'forbidden', 'threw', 'no-answer']);
 
-export function notReproduced(failure: Failure): Failure {
+export function withNotReproducedHint(failure: Failure): Failure {
   if (failure.overlap === undefined && !reproducible.has(failure.kind)) return failure;
   const causes = failure.overlap
     ? 'real time, real I/O or unseeded randomness (see `deterministic` in the binding)'

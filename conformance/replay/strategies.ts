@@ -17,10 +17,10 @@ import { runNegativeControls } from './negativeControls.ts';
 import { runOverlaps } from './overlap/overlapPhase.ts';
 import { tracePrefix } from './pure/behaviours.ts';
 import { type GraphRun, type RunnerOptions, runPaths } from './runner.ts';
-import { savedTrace } from './savedFailure.ts';
+import { serializeFailureTrace } from './savedFailure.ts';
 import { emptyResult, shardOf, sumResults } from './shards/shard.ts';
 import type { ReplayMode, ReplaySettings, Shard, ShardResult } from './shards/shard.ts';
-import { followedTours, toursOf } from './tours.ts';
+import { runAdaptiveTours, toursOf } from './tours.ts';
 import { runWalks } from './walks.ts';
 
 export interface ReplayContext {
@@ -100,7 +100,7 @@ export const tourStrategy: Strategy = {
     const driver = driverFor(graph, binding, options);
     // Each shard runs all of these tours, because a shard cannot know which states the others
     // reach.
-    if (capabilitiesOf(binding).refines) return resultOf(await followedTours(driver, options));
+    if (capabilitiesOf(binding).refines) return resultOf(await runAdaptiveTours(driver, options));
     const tours = paths ?? shardOf(toursOf(graph, binding.ignored, settings), shard);
     return resultOf(await runPaths(driver, options, tours, (path) => driver.follow(path)));
   },
@@ -116,9 +116,10 @@ const walkStrategy: Strategy = {
     const steps = Math.ceil(settings.steps / shard.count);
     const walks = { ...options, budgetMs, seed, depth, steps, shard };
     const run = await runWalks(driverFor(graph, binding, walks), walks);
-    const isCut = run.verdict === 'ok' && run.steps < steps && run.seconds * 1000 >= budgetMs;
+    const ranOutOfTime =
+      run.verdict === 'ok' && run.steps < steps && run.seconds * 1000 >= budgetMs;
     const warning = `the walks stopped at their time budget of ${budgetMs / 1000} s; use --steps, or steps in models.json, to run a fixed number`;
-    return { ...resultOf(run), ...(isCut && { warning }) };
+    return { ...resultOf(run), ...(ranOutOfTime && { warning }) };
   },
 };
 
@@ -151,7 +152,7 @@ const traceStrategy: Strategy = {
       const { trace, probe } = items[number]!;
       if (trace.length === 0 || probe !== undefined) return { failure };
       const failing = tracePrefix(trace, failure.step ?? Infinity);
-      const saved = savedTrace(failing, options.parameterNames, binding.name, failure);
+      const saved = serializeFailureTrace(failing, options.parameterNames, binding.name, failure);
       return { failure, trace: saved, steps: failing.length - 1, foundSteps: trace.length - 1 };
     });
     const dropped = traces.reduce(
@@ -220,11 +221,11 @@ export async function runStrategies(context: ReplayContext): Promise<ShardResult
   }
   if (results.some(({ verdict }) => verdict !== 'ok') || settings.firstFailureOnly === true)
     return sumResults(results);
-  return sumResults([...results, await controlStrategy.run(context), neverTaken(context)]);
+  return sumResults([...results, await controlStrategy.run(context), neverTakenWarnings(context)]);
 }
 
 /** Refusing an action everywhere is a valid refinement, but rarely what was meant. */
-function neverTaken({ binding, coverage }: ReplayContext): ShardResult {
+function neverTakenWarnings({ binding, coverage }: ReplayContext): ShardResult {
   const warning = (capabilitiesOf(binding).refines ? coverage.actions([]) : [])
     .filter(({ edges, replayed, ignored }) => edges > 0 && replayed === 0 && ignored !== true)
     .map(({ action }) => `the code never takes ${action}, which \`refines\` permits`);

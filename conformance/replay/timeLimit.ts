@@ -10,11 +10,11 @@ import type { CodeBinding } from './driver.ts';
 /** The time that code gets to stop its instances. */
 export const graceMs = 1_500;
 
-export const lateReason = (timeoutMs: number): string =>
+export const timeoutReason = (timeoutMs: number): string =>
   `the time limit of ${timeoutMs / 1000} s was exceeded`;
 
 export const blockedReason = (timeoutMs: number, activity: string): string =>
-  `${lateReason(timeoutMs)}, and the code was still blocking its thread when the run was stopped (${activity})`;
+  `${timeoutReason(timeoutMs)}, and the code was still blocking its thread when the run was stopped (${activity})`;
 
 /** Shared by all guards, because a new context costs a millisecond. */
 let context: Context | undefined;
@@ -45,24 +45,28 @@ export class ThreadGuard<B extends CodeBinding> {
       return runInContext('work()', context, { timeout, displayErrors: false }) as T;
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
-      throw code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? this.#blocked() : error;
+      throw code === 'ERR_SCRIPT_EXECUTION_TIMEOUT' ? this.#blockedError() : error;
     } finally {
       context['work'] = undefined;
     }
   }
 
-  /** `leftMs` is the part of the limit that is still unused. */
-  async run<T>(work: () => Promise<T>, leftMs = this.timeoutMs): Promise<T> {
+  /** `remainingMs` is the part of the limit that is still unused. */
+  async run<T>(work: () => Promise<T>, remainingMs = this.timeoutMs): Promise<T> {
     const activity = this.#cells;
     if (activity === undefined) return work();
-    const watch = { timeoutMs: leftMs + graceMs, activities: activitiesOf(this.binding), activity };
+    const watch = {
+      timeoutMs: remainingMs + graceMs,
+      activities: activitiesOf(this.binding),
+      activity,
+    };
     return withWatchdog(work, watch).catch((error: unknown) => {
-      throw error instanceof TimeLimitError ? this.#blocked(error.interrupted) : error;
+      throw error instanceof TimeLimitError ? this.#blockedError(error.interrupted) : error;
     });
   }
 
   /** After an interruption the run calls `stop`, so the cells no longer name the blocked function. */
-  #blocked(interrupted?: string): TimeLimitError {
+  #blockedError(interrupted?: string): TimeLimitError {
     const activity = interrupted ?? activitiesOf(this.binding)[this.#cells![0]!]!;
     return new TimeLimitError(blockedReason(this.timeoutMs, activity));
   }
@@ -78,15 +82,15 @@ export function activityCells(): Int32Array {
 }
 
 export function activitiesOf({ actions, choices = {} }: CodeBinding): string[] {
-  const choosing = Object.keys(choices).map((name) => `the choices of ${name}`);
-  const names = [...Object.keys(actions), ...choosing, ...hooks];
+  const choiceNames = Object.keys(choices).map((name) => `the choices of ${name}`);
+  const names = [...Object.keys(actions), ...choiceNames, ...hooks];
   return ['before any action began', ...names.map((name) => `last started: ${name}`)];
 }
 
 /** A copy of the binding whose functions record their calls. */
 export function withActivity<B extends CodeBinding>(binding: B, cells: Int32Array): B {
   let count = 0;
-  const recording = (owner: object, names: readonly string[]): Record<string, Callback> => {
+  const wrapFunctions = (owner: object, names: readonly string[]): Record<string, Callback> => {
     const wrappers: Record<string, Callback> = {};
     // Actions that share a function are outcomes of one call, and must still share it.
     const shared = new Map<Callback, Callback>();
@@ -106,15 +110,15 @@ export function withActivity<B extends CodeBinding>(binding: B, cells: Int32Arra
     return wrappers;
   };
   const { actions, choices } = binding;
-  const recorded = {
-    actions: { ...actions, ...recording(actions, Object.keys(actions)) },
-    ...(choices && { choices: { ...choices, ...recording(choices, Object.keys(choices)) } }),
-    ...recording(binding, hooks),
+  const wrapped = {
+    actions: { ...actions, ...wrapFunctions(actions, Object.keys(actions)) },
+    ...(choices && { choices: { ...choices, ...wrapFunctions(choices, Object.keys(choices)) } }),
+    ...wrapFunctions(binding, hooks),
   };
   // The binding may be an instance of the user's own class.
   return Object.assign(
     Object.create(Object.getPrototypeOf(binding) as object) as B,
     binding,
-    recorded,
+    wrapped,
   );
 }

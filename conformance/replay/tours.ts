@@ -1,7 +1,7 @@
 /** Tours: paths from the initial states that together cover the graph. */
 import { coverTours, type TourCoverage } from '../graph/coverTours.ts';
 import { edgeSource, type StateGraph } from '../graph/graph.ts';
-import { inWhole, withoutLabels } from '../graph/subgraph.ts';
+import { toFullGraphPath, withoutLabels } from '../graph/subgraph.ts';
 import type { Path } from '../graph/tour.ts';
 import { ignoredLabels } from './coverage.ts';
 import type { Driver } from './driver.ts';
@@ -16,7 +16,8 @@ export function* toursOf(
   const { coverage, seed, inRow } = options;
   const part = withoutLabels(graph, ignoredLabels(graph, ignored));
   if (part.graph.edgeCount === 0) return;
-  for (const tour of coverTours(part.graph, { coverage, seed, inRow })) yield inWhole(part, tour);
+  for (const tour of coverTours(part.graph, { coverage, seed, inRow }))
+    yield toFullGraphPath(part, tour);
 }
 
 /**
@@ -24,7 +25,7 @@ export function* toursOf(
  * code never reaches, so these follow the code instead: every edge is tried once from every state
  * that the code has reached.
  */
-export async function followedTours(driver: Driver, options: RunnerOptions): Promise<GraphRun> {
+export async function runAdaptiveTours(driver: Driver, options: RunnerOptions): Promise<GraphRun> {
   const frontier = new Frontier(driver);
   // One lane, because each tour depends on what the previous ones reached.
   const run = await runPaths(driver, { ...options, lanes: 1 }, frontier.tours(), async (path) => {
@@ -67,7 +68,7 @@ class Frontier {
         for (let edge = first; edge < end; edge += 1) {
           if (this.tried[edge] === 0) {
             found = true;
-            yield this.extended(this.pathTo(node, reachedBy), edge);
+            yield this.extendPath(this.pathTo(node, reachedBy), edge);
           }
           const target = graph.edgeTarget[edge]!;
           if (coverage.has(edge) && !reachedBy.has(target)) reachedBy.set(target, edge);
@@ -89,16 +90,17 @@ class Frontier {
   /**
    * Extends the path with `edge`, and then with more untried edges in case the code follows them.
    */
-  private extended({ start, edges }: Path, edge: number): Path {
+  private extendPath({ start, edges }: Path, edge: number): Path {
     const { edgeOffset, edgeTarget } = this.driver.graph;
     this.tried[edge] = 1;
-    const more = new Set([edge]);
-    for (const last of more) {
+    const extension = new Set([edge]);
+    for (const last of extension) {
       const node = edgeTarget[last]!;
       let next = edgeOffset[node]!;
-      while (next < edgeOffset[node + 1]! && (this.tried[next] === 1 || more.has(next))) next += 1;
-      if (next < edgeOffset[node + 1]! && more.size < tourLengthMax) more.add(next);
+      while (next < edgeOffset[node + 1]! && (this.tried[next] === 1 || extension.has(next)))
+        next += 1;
+      if (next < edgeOffset[node + 1]! && extension.size < tourLengthMax) extension.add(next);
     }
-    return { start, edges: Int32Array.from([...edges, ...more]) };
+    return { start, edges: Int32Array.from([...edges, ...extension]) };
   }
 }

@@ -26,30 +26,30 @@ export interface WalkOptions extends RunnerOptions {
   readonly shard?: { readonly index: number; readonly count: number };
 }
 
-const walkSteps = 10_000;
-const walkDepth = 200;
+const defaultSteps = 10_000;
+const defaultDepth = 200;
 const walksPerRound = 16;
 /**
  * The disabled actions are retested on one in this many repeat visits to a node, because the code's
  * state may depend on the path.
  */
-const againEvery = 8;
+const retestOneIn = 8;
 const searchNodesMax = 512;
-const anywhereEvery = 8;
+const randomChoiceOneIn = 8;
 
 export function runWalks(driver: Driver, options: WalkOptions): Promise<GraphRun> {
   const { graph, binding } = driver;
-  const { steps = walkSteps, budgetMs = Infinity, shard = { index: 0, count: 1 } } = options;
+  const { steps = defaultSteps, budgetMs = Infinity, shard = { index: 0, count: 1 } } = options;
   const guide = new Guide(graph, ignoredLabels(graph, binding.ignored));
   const runner = new ConcurrentRunner(driver, options);
-  const until = performance.now() + budgetMs;
+  const deadline = performance.now() + budgetMs;
   // Pure walks run one at a time, so each can learn from the one before.
   const size = capabilitiesOf(binding).hasImmutableStates
     ? 1
     : Math.max(walksPerRound, runner.lanes);
   let walks = 0;
   function* round(guides: Guide[]): Generator<Walk, void, void> {
-    while (guides.length < size && performance.now() < until) {
+    while (guides.length < size && performance.now() < deadline) {
       guides.push(size === 1 ? guide : guide.copy());
       const random = new Random(options.seed, walks++ * shard.count + shard.index);
       yield new Walk(driver, guides.at(-1)!, random, options);
@@ -81,7 +81,7 @@ class Walk {
 
   run(): ReturnType<Driver['execute']> {
     const { driver, guide, random, planned } = this;
-    const { depth = walkDepth } = this.options;
+    const { depth = defaultDepth } = this.options;
     return driver.execute(random.pick([...driver.graph.initial]), async (execution) => {
       await execution.checkInitial();
       for (let at = 0; at < depth && !driver.isStopped; at += 1) {
@@ -111,10 +111,10 @@ class Walk {
 
   private isOfferDue(nodes: Nodes): boolean {
     const { driver, random, offered } = this;
-    const isAgain = random.below(againEvery) === 0;
+    const isRetest = random.below(retestOneIn) === 0;
     const isLeaf = (node: number): boolean => edgesOf(driver, [node]).length === 0;
     if (!driver.offers || (this.options.boundedLeaves === true && nodes.some(isLeaf))) return false;
-    if (!isAgain && nodes.every((node) => offered.has(node))) return false;
+    if (!isRetest && nodes.every((node) => offered.has(node))) return false;
     for (const node of nodes) offered.add(node);
     return true;
   }
@@ -149,10 +149,10 @@ class Walk {
 class Guide {
   private readonly graph: StateGraph;
   private readonly taken: Uint8Array;
-  private readonly labels: Uint8Array;
+  private readonly takenLabels: Uint8Array;
   private readonly ignored: Uint8Array;
   /** Indexed by node: 1 if no untaken edge can be reached from it. */
-  private readonly spent: Uint8Array;
+  private readonly exhausted: Uint8Array;
   private readonly avoided = new Set<number>();
 
   /** `ignored` is 1 for each label whose edges are never taken. */
@@ -160,22 +160,23 @@ class Guide {
     this.graph = graph;
     this.ignored = ignored;
     this.taken = new Uint8Array(graph.edgeCount);
-    this.labels = new Uint8Array(graph.labels.length);
-    this.spent = new Uint8Array(graph.nodeCount);
+    this.takenLabels = new Uint8Array(graph.labels.length);
+    this.exhausted = new Uint8Array(graph.nodeCount);
   }
 
   copy(): Guide {
     const copy = new Guide(this.graph, this.ignored);
     copy.taken.set(this.taken);
-    copy.labels.set(this.labels);
-    copy.spent.set(this.spent);
+    copy.takenLabels.set(this.takenLabels);
+    copy.exhausted.set(this.exhausted);
     for (const edge of this.avoided) copy.avoided.add(edge);
     return copy;
   }
 
   merge(other: Guide): void {
     for (let i = 0; i < this.taken.length; i += 1) if (other.taken[i] === 1) this.taken[i] = 1;
-    for (let i = 0; i < this.labels.length; i += 1) if (other.labels[i] === 1) this.labels[i] = 1;
+    for (let i = 0; i < this.takenLabels.length; i += 1)
+      if (other.takenLabels[i] === 1) this.takenLabels[i] = 1;
     for (const edge of other.avoided) this.avoided.add(edge);
   }
 
@@ -186,24 +187,24 @@ class Guide {
 
   take(edge: number): void {
     this.taken[edge] = 1;
-    this.labels[this.graph.edgeLabel[edge]!] = 1;
+    this.takenLabels[this.graph.edgeLabel[edge]!] = 1;
   }
 
   /** Whether the walk should end, because nothing new can be reached from the node. */
   isDone(node: number, random: Random): boolean {
-    return this.spent[node] === 1 && random.below(anywhereEvery) === 0;
+    return this.exhausted[node] === 1 && random.below(randomChoiceOneIn) === 0;
   }
 
   /** The edge to try from one of `nodes`; -1 if none leaves them. */
   next(nodes: readonly number[], random: Random): number {
     const edges = nodes.flatMap((node) => this.edgesOf(node));
     if (edges.length === 0) return -1;
-    const { graph, labels, taken } = this;
-    const unseen = edges.filter((edge) => labels[graph.edgeLabel[edge]!] === 0);
+    const { graph, takenLabels, taken } = this;
+    const unseen = edges.filter((edge) => takenLabels[graph.edgeLabel[edge]!] === 0);
     if (unseen.length > 0) return random.pick(unseen);
     const untaken = edges.filter((edge) => taken[edge] === 0);
     if (untaken.length > 0) return random.pick(untaken);
-    if (random.below(anywhereEvery) === 0) return random.pick(edges);
+    if (random.below(randomChoiceOneIn) === 0) return random.pick(edges);
     const route = this.routeFrom(nodes[0]!);
     return route >= 0 ? route : random.pick(edges);
   }
@@ -220,21 +221,21 @@ class Guide {
    * Returns the first edge of a shortest path to an untaken edge, or -1 if there is none nearby.
    */
   private routeFrom(from: number): number {
-    if (this.spent[from] === 1) return -1;
+    if (this.exhausted[from] === 1) return -1;
     const first = new Map<number, number>([[from, -1]]);
     const queue = [from];
     for (let i = 0; i < queue.length && queue.length < searchNodesMax; i += 1) {
       const node = queue[i]!;
       for (const edge of this.edgesOf(node)) {
-        const begun = first.get(node)!;
-        if (this.taken[edge] === 0) return begun < 0 ? edge : begun;
+        const firstEdge = first.get(node)!;
+        if (this.taken[edge] === 0) return firstEdge < 0 ? edge : firstEdge;
         const target = this.graph.edgeTarget[edge]!;
         if (first.has(target) || this.avoided.has(edge)) continue;
-        first.set(target, begun < 0 ? edge : begun);
+        first.set(target, firstEdge < 0 ? edge : firstEdge);
         queue.push(target);
       }
     }
-    if (queue.length < searchNodesMax) for (const node of queue) this.spent[node] = 1;
+    if (queue.length < searchNodesMax) for (const node of queue) this.exhausted[node] = 1;
     return -1;
   }
 }

@@ -1,11 +1,11 @@
 /** Formats numbers and aligned tables for text reports. */
 
 /** Formats a number with commas between thousands, as TLC does. */
-export function grouped(value: number): string {
+export function formatInteger(value: number): string {
   return String(value).replace(/\B(?=(\d{3})+$)/g, ',');
 }
 
-export function seconds(value: number): string {
+export function formatSeconds(value: number): string {
   return value < 100 ? value.toFixed(1) : String(Math.round(value));
 }
 
@@ -16,17 +16,18 @@ interface ColumnOptions {
 }
 
 /** Returns one line per row, with each column as wide as its widest cell. */
-export function columns(
+export function formatColumns(
   rows: readonly (readonly string[])[],
   { indent = '  ', right = [] }: ColumnOptions = {},
 ): string[] {
   const widths: number[] = [];
   for (const row of rows) {
-    for (const [at, cell] of row.entries()) widths[at] = Math.max(widths[at] ?? 0, cell.length);
+    for (const [index, cell] of row.entries())
+      widths[index] = Math.max(widths[index] ?? 0, cell.length);
   }
   return rows.map((row) => {
-    const cells = row.map((cell, at) =>
-      right.includes(at) ? cell.padStart(widths[at] ?? 0) : cell.padEnd(widths[at] ?? 0),
+    const cells = row.map((cell, index) =>
+      right.includes(index) ? cell.padStart(widths[index] ?? 0) : cell.padEnd(widths[index] ?? 0),
     );
     return (indent + cells.join('  ')).trimEnd();
   });

@@ -11,25 +11,25 @@ import type { Outcome, ReportCase } from './outcome.ts';
 
 /** Returns one workflow command per line. GitHub shows a case without a file on the job itself. */
 export function githubAnnotations(outcome: Outcome, workspace?: Workspace): string {
-  const cases = outcome.cases.map((one) => {
-    const { file } = one;
-    const isMoved = file !== undefined && workspace !== undefined;
-    return isMoved ? { ...one, file: repositoryPath(file, workspace) } : one;
+  const cases = outcome.cases.map((reportCase) => {
+    const { file } = reportCase;
+    const needsRebasing = file !== undefined && workspace !== undefined;
+    return needsRebasing ? { ...reportCase, file: repositoryPath(file, workspace) } : reportCase;
   });
-  const failed = cases.filter(isFailure).map(annotation);
+  const commands = cases.filter(isFailure).map(errorAnnotation);
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
   if (skipped.length > 0) {
     const list = skipped.slice(0, skippedMax).map(({ name, message }) => `${name}: ${message}`);
     const more = skipped.length > skippedMax ? [`and ${skipped.length - skippedMax} more`] : [];
     const text = [`${skipped.length} skipped`, ...list, ...more].join('\n');
-    failed.push(`::notice title=bisim::${data(text)}`);
+    commands.push(`::notice title=bisim::${escapeData(text)}`);
   }
-  return [...failed, ...cases.flatMap(warnings)].map((line) => `${line}\n`).join('');
+  return [...commands, ...cases.flatMap(warningAnnotations)].map((line) => `${line}\n`).join('');
 }
 
-function warnings(one: ReportCase): string[] {
-  return (one.warnings ?? []).map((text) => {
-    return `::warning ${placeAndTitle(one)}::${data(shortened(text))}`;
+function warningAnnotations(reportCase: ReportCase): string[] {
+  return (reportCase.warnings ?? []).map((text) => {
+    return `::warning ${annotationProperties(reportCase)}::${escapeData(truncateAnnotation(text))}`;
   });
 }
 
@@ -43,19 +43,19 @@ function isFailure({ verdict }: ReportCase): boolean {
   return verdict === 'failed' || verdict === 'error';
 }
 
-function annotation(one: ReportCase): string {
-  const text = shortened(withDetails(one.message ?? '', one.details));
-  return `::error ${placeAndTitle(one)}::${data(text || titleOf(one))}`;
+function errorAnnotation(reportCase: ReportCase): string {
+  const text = truncateAnnotation(withDetails(reportCase.message ?? '', reportCase.details));
+  return `::error ${annotationProperties(reportCase)}::${escapeData(text || titleOf(reportCase))}`;
 }
 
 const titleOf = ({ group, name }: ReportCase): string =>
   group === name ? name : `${group}: ${name}`;
 
-function placeAndTitle(one: ReportCase): string {
-  const { file, line } = one;
-  const place = file === undefined ? [] : [`file=${property(file)}`];
-  if (file !== undefined && line !== undefined) place.push(`line=${line}`);
-  return [...place, `title=${property(titleOf(one))}`].join(',');
+function annotationProperties(reportCase: ReportCase): string {
+  const { file, line } = reportCase;
+  const location = file === undefined ? [] : [`file=${escapeProperty(file)}`];
+  if (file !== undefined && line !== undefined) location.push(`line=${line}`);
+  return [...location, `title=${escapeProperty(titleOf(reportCase))}`].join(',');
 }
 
 /**
@@ -66,17 +66,17 @@ function withDetails(message: string, details = ''): string {
   return [message, details].filter((part) => part !== '').join('\n');
 }
 
-function shortened(text: string): string {
+function truncateAnnotation(text: string): string {
   if (text.length <= annotationMax) return text;
   return `${text.slice(0, annotationMax)}\n… see the report for the full text`;
 }
 
-function data(text: string): string {
+function escapeData(text: string): string {
   return text.replaceAll('%', '%25').replaceAll('\r', '%0D').replaceAll('\n', '%0A');
 }
 
-function property(text: string): string {
-  return data(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
+function escapeProperty(text: string): string {
+  return escapeData(text).replaceAll(':', '%3A').replaceAll(',', '%2C');
 }
 
 /** Markdown for $GITHUB_STEP_SUMMARY. */
@@ -84,9 +84,9 @@ export function githubSummary({ report, cases, page }: Outcome): string {
   const count = (wanted: ReportCase['verdict']): number =>
     cases.filter(({ verdict }) => verdict === wanted).length;
   const failed = cases.filter(isFailure);
-  const verb = report.schema.split('.')[1] ?? '';
+  const command = report.schema.split('.')[1] ?? '';
   const lines = [
-    `### ${plain(page?.title ?? `bisim ${verb}`)}: ${plain(report.verdict)}`,
+    `### ${escapeMarkdown(page?.title ?? `bisim ${command}`)}: ${escapeMarkdown(report.verdict)}`,
     '',
     `${count('passed')} passed, ${failed.length} failed, ${count('skipped')} skipped`,
     ...factTable(page?.facts ?? []),
@@ -97,38 +97,48 @@ export function githubSummary({ report, cases, page }: Outcome): string {
   return `${lines.join('\n')}\n`;
 }
 
-function warningLines(one: ReportCase): string[] {
-  return (one.warnings ?? []).flatMap((text) => [
+function warningLines(reportCase: ReportCase): string[] {
+  return (reportCase.warnings ?? []).flatMap((text) => [
     '',
-    `${plain(titleOf(one))}: warning: ${plain(text)}`,
+    `${escapeMarkdown(titleOf(reportCase))}: warning: ${escapeMarkdown(text)}`,
   ]);
 }
 
 function factTable(facts: readonly (readonly [string, string])[]): string[] {
   if (facts.length === 0) return [];
-  const rows = facts.map(([label, value]) => `| ${plain(label)} | ${plain(value)} |`);
+  const rows = facts.map(
+    ([label, value]) => `| ${escapeMarkdown(label)} | ${escapeMarkdown(value)} |`,
+  );
   return ['', '| | |', '| --- | --- |', ...rows];
 }
 
-function failureLines(one: ReportCase): string[] {
-  const { message = '', details = '' } = one;
+function failureLines(reportCase: ReportCase): string[] {
+  const { message = '', details = '' } = reportCase;
   const body = details.slice(0, detailsLengthMax);
-  const cut = details.length > body.length ? ['(truncated: see the report for the full text)'] : [];
-  const title = plain(titleOf(one));
-  const text = body === '' ? [] : fenced(body);
-  return ['', `#### ${title}`, '', plain(message), ...(text.length ? ['', ...text] : []), ...cut];
+  const truncationNote =
+    details.length > body.length ? ['(truncated: see the report for the full text)'] : [];
+  const title = escapeMarkdown(titleOf(reportCase));
+  const text = body === '' ? [] : codeBlock(body);
+  return [
+    '',
+    `#### ${title}`,
+    '',
+    escapeMarkdown(message),
+    ...(text.length ? ['', ...text] : []),
+    ...truncationNote,
+  ];
 }
 
 // Wraps text in a code fence that is longer than any run of backticks in it, so it cannot end
 // early.
-function fenced(text: string): string[] {
+function codeBlock(text: string): string[] {
   const runs = text.match(/`+/g) ?? [];
   const fence = '`'.repeat(runs.reduce((longest, run) => Math.max(longest, run.length + 1), 3));
   return [fence, text, fence];
 }
 
 // Replaces each character that Markdown or HTML might interpret with a character reference.
-function plain(text: string): string {
+function escapeMarkdown(text: string): string {
   return text.replace(/[^\p{L}\p{N} .,;/()%='-]/gu, (c) =>
     /\s/.test(c) ? ' ' : `&#${c.codePointAt(0)};`,
   );
@@ -145,15 +155,15 @@ interface Workspace {
  * repository is returned unchanged.
  */
 function repositoryPath(file: string, { cwd, environment }: Workspace): string {
-  const root = rootAbove(cwd) ?? environment['GITHUB_WORKSPACE'];
+  const root = findGitRoot(cwd) ?? environment['GITHUB_WORKSPACE'];
   if (root === undefined || root === '') return file;
   const path = relative(root, resolve(cwd, file));
   const isInside = path !== '' && !path.startsWith('..') && !isAbsolute(path);
   return isInside ? path.split(sep).join('/') : file;
 }
 
-function rootAbove(folder: string): string | undefined {
-  if (existsSync(join(folder, '.git'))) return folder;
-  const above = dirname(folder);
-  return above === folder ? undefined : rootAbove(above);
+function findGitRoot(directory: string): string | undefined {
+  if (existsSync(join(directory, '.git'))) return directory;
+  const parent = dirname(directory);
+  return parent === directory ? undefined : findGitRoot(parent);
 }

@@ -1,7 +1,7 @@
 /**
  * Formats the coverage of guided walks. The text always states that the walks are not exhaustive.
  */
-import { columns, grouped } from './columns.ts';
+import { formatColumns, formatInteger } from './columns.ts';
 import type { GuidedCoverage } from './schemas/guidedCoverage.ts';
 
 const guardsShownMax = 10;
@@ -15,7 +15,7 @@ export function guidedSummary({ states, actions, guards }: GuidedCoverage): stri
   const taken = actions.filter((each) => each.taken > 0).length;
   const both = guards.filter(({ wasTrue, wasFalse }) => wasTrue && wasFalse).length;
   return (
-    `not exhaustive: ${grouped(states)} states, ${taken} of ${actions.length} actions, ` +
+    `not exhaustive: ${formatInteger(states)} states, ${taken} of ${actions.length} actions, ` +
     `${both} of ${guards.length} guards both true and false`
   );
 }
@@ -26,7 +26,7 @@ export function guidedLines(coverage: GuidedCoverage): string[] {
   if (endedBy === 'failure') return [];
   const rows = actions.map(({ action, taken, ignored }) => [
     action,
-    grouped(taken),
+    formatInteger(taken),
     ignored ? 'ignored: not implemented by the code' : taken === 0 ? 'never taken' : '',
   ]);
   const gaps = guards
@@ -41,15 +41,20 @@ export function guidedLines(coverage: GuidedCoverage): string[] {
       : [];
   return [
     'transitions checked, by action',
-    ...columns(rows, { right: [1] }),
+    ...formatColumns(rows, { right: [1] }),
     '',
     ...(gaps.length === 0
       ? []
-      : ['guards not fully covered', ...columns(gaps.slice(0, guardsShownMax), {}), ...more, '']),
+      : [
+          'guards not fully covered',
+          ...formatColumns(gaps.slice(0, guardsShownMax), {}),
+          ...more,
+          '',
+        ]),
     `checked at every step: ${checked.join(', ') || 'no invariant; the cfg names none'}`,
     ...(unchecked.length === 0
       ? []
       : [`not checked, since walks are finite: ${unchecked.join(', ')}`]),
-    `${guidedSummary(coverage)}; longest path ${grouped(depth)} steps`,
+    `${guidedSummary(coverage)}; longest path ${formatInteger(depth)} steps`,
   ];
 }

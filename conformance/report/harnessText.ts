@@ -1,7 +1,7 @@
 /**
  * Formats the results of harnesses, which are shown separately from those of models and bindings.
  */
-import { columns, grouped } from './columns.ts';
+import { formatColumns, formatInteger } from './columns.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';
 
 export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): string {
@@ -16,7 +16,7 @@ export function runsSummary({ tours, counterexamples, seeds }: HarnessReport): s
 
 export function countsSummary(counts: HarnessReport['counts']): string {
   return Object.entries(counts)
-    .map(([what, count]) => `${grouped(count)} ${what}`)
+    .map(([name, count]) => `${formatInteger(count)} ${name}`)
     .join(', ');
 }
 
@@ -31,7 +31,9 @@ export function deviationText({
 
 export function harnessTable(reports: readonly HarnessReport[], verbose: boolean): string {
   if (reports.length === 0) return '';
-  const rows = columns(reports.map((report) => [report.name, report.verdict, runsSummary(report)]));
+  const rows = formatColumns(
+    reports.map((report) => [report.name, report.verdict, runsSummary(report)]),
+  );
   const lines = reports.flatMap(({ counts, deviations }, index) => {
     const details = [countsSummary(counts), ...deviations.map(deviationText)];
     return [rows[index]!, ...(verbose ? details.map((line) => `    ${line}`) : [])];

@@ -6,17 +6,18 @@
  */
 import type { Outcome, ReportCase } from './outcome.ts';
 
-export function junit({ cases }: Outcome): string {
+export function formatJunit({ cases }: Outcome): string {
   const groups = new Map<string, ReportCase[]>();
-  for (const one of cases) groups.set(one.group, [...(groups.get(one.group) ?? []), one]);
+  for (const reportCase of cases)
+    groups.set(reportCase.group, [...(groups.get(reportCase.group) ?? []), reportCase]);
   const suites = [...groups].flatMap(([group, list]) => [
-    `  <testsuite${attributes({ name: group, ...totals(list) })}>`,
+    `  <testsuite${formatAttributes({ name: group, ...totals(list) })}>`,
     ...list.flatMap(caseLines),
     '  </testsuite>',
   ]);
   return [
     '<?xml version="1.0" encoding="UTF-8"?>',
-    `<testsuites${attributes({ name: 'bisim', ...totals(cases) })}>`,
+    `<testsuites${formatAttributes({ name: 'bisim', ...totals(cases) })}>`,
     ...suites,
     '</testsuites>',
     '',
@@ -38,37 +39,43 @@ function totals(list: readonly ReportCase[]): Record<string, string> {
 
 const elements = { failed: 'failure', error: 'error', skipped: 'skipped' } as const;
 
-function caseLines(one: ReportCase): string[] {
-  const { group, name, verdict, seconds = 0, message = '', details = '', file, line } = one;
-  const opening = `    <testcase${attributes({
+function caseLines(reportCase: ReportCase): string[] {
+  const { group, name, verdict, seconds = 0, message = '', details = '', file, line } = reportCase;
+  const opening = `    <testcase${formatAttributes({
     name,
     classname: group,
     time: seconds.toFixed(3),
     ...(file === undefined ? {} : { file }),
     ...(line === undefined ? {} : { line: String(line) }),
   })}`;
-  const warned = one.warnings?.map((text) => `warning: ${text}\n`).join('') ?? '';
-  const told = warned === '' ? [] : [`      <system-err>${escaped(warned)}</system-err>`];
+  const warningText = reportCase.warnings?.map((text) => `warning: ${text}\n`).join('') ?? '';
+  const systemErr =
+    warningText === '' ? [] : [`      <system-err>${escapeXml(warningText)}</system-err>`];
   if (verdict === 'passed') {
-    return told.length === 0 ? [`${opening}/>`] : [`${opening}>`, ...told, '    </testcase>'];
+    return systemErr.length === 0
+      ? [`${opening}/>`]
+      : [`${opening}>`, ...systemErr, '    </testcase>'];
   }
   const element = elements[verdict];
-  const said = `      <${element}${attributes(message === '' ? {} : { message })}`;
-  const inner = details === '' ? `${said}/>` : `${said}>${escaped(details)}</${element}>`;
-  return [`${opening}>`, inner, ...told, '    </testcase>'];
+  const openingTag = `      <${element}${formatAttributes(message === '' ? {} : { message })}`;
+  const inner =
+    details === '' ? `${openingTag}/>` : `${openingTag}>${escapeXml(details)}</${element}>`;
+  return [`${opening}>`, inner, ...systemErr, '    </testcase>'];
 }
 
-function attributes(values: Readonly<Record<string, string>>): string {
+function formatAttributes(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
-    .map(([name, value]) => ` ${name}="${escaped(value).replace(/[\t\n\r]/g, numbered)}"`)
+    .map(
+      ([name, value]) => ` ${name}="${escapeXml(value).replace(/[\t\n\r]/g, characterReference)}"`,
+    )
     .join('');
 }
 
-const numbered = (char: string): string => `&#${char.charCodeAt(0)};`;
+const characterReference = (char: string): string => `&#${char.charCodeAt(0)};`;
 
 // XML 1.0 cannot represent these characters, even as character references.
 const forbidden = /[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/g;
 
-function escaped(text: string): string {
-  return text.replace(forbidden, '\ufffd').replace(/[&<>"']/g, numbered);
+function escapeXml(text: string): string {
+  return text.replace(forbidden, '\ufffd').replace(/[&<>"']/g, characterReference);
 }

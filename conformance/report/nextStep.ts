@@ -1,6 +1,6 @@
-import { valueNext } from '../sources/pluscal.ts';
+import { missingConstantHint } from '../sources/pluscal.ts';
 import { javaFailureAdvice, limitAdvice, useNewerTlc } from '../tlc/limitAdvice.ts';
-import { missingModule } from '../tlc/missingModule.ts';
+import { missingModuleHint } from '../tlc/missingModule.ts';
 
 /** Returns advice for the user when TLC reached no verdict, given the error's kind and message. */
 export function nextStep(kind: string, message = ''): string {
@@ -8,13 +8,13 @@ export function nextStep(kind: string, message = ''): string {
     return 'Specify the behaviour in the cfg: INIT Init and NEXT Next, or SPECIFICATION Spec.';
   }
   const constant = /constant parameter (\S+) is not assigned a value/.exec(message)?.[1];
-  if (constant !== undefined) return valueNext([constant]);
+  if (constant !== undefined) return missingConstantHint([constant]);
   if (message.includes('needs --allow-writes')) return 'If you trust the spec, add --allow-writes.';
   if (message.startsWith('the environment variable')) return 'Set it, and run the command again.';
   if (message.startsWith('The simulation stalled'))
     return `Move the constraint into Next, or ${useNewerTlc}.`;
   if (message.startsWith('cannot read ')) return 'Correct the file or its path.';
-  const steps: Record<string, string> = {
+  const adviceByKind: Record<string, string> = {
     parse: 'Correct the spec at the reported location.',
     config: 'Correct the cfg: its constants and properties must be those of the spec.',
     disagreement:
@@ -30,7 +30,9 @@ export function nextStep(kind: string, message = ''): string {
   };
   // These kinds also cover valid TLA+ that this TLC cannot run.
   const advice = ['parse', 'config', 'evaluation'].includes(kind)
-    ? (missingModule(message) ?? limitAdvice(message))
+    ? (missingModuleHint(message) ?? limitAdvice(message))
     : undefined;
-  return advice ?? steps[kind] ?? 'Check the expression named above: it could not be evaluated.';
+  return (
+    advice ?? adviceByKind[kind] ?? 'Check the expression named above: it could not be evaluated.'
+  );
 }

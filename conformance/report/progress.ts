@@ -4,7 +4,7 @@
  * Invariants: control characters are written only to a terminal, and colour is used only if
  * NO_COLOR is unset.
  */
-import { grouped } from './columns.ts';
+import { formatInteger } from './columns.ts';
 
 export interface ProgressSink {
   readonly isTTY?: boolean | undefined;
@@ -38,7 +38,7 @@ export function makeProgress({ sink, environment, total }: ProgressOptions): Pro
   const colour = live && environment['NO_COLOR'] === undefined;
   const running = new Map<string, string>();
   let done = 0;
-  const count = (): string => `[${grouped(done)}/${grouped(total)}]`;
+  const count = (): string => `[${formatInteger(done)}/${formatInteger(total)}]`;
   const draw = (): void => {
     if (!live) return;
     const tasks = [...running].map(([task, text]) => (text === '' ? task : `${task} ${text}`));

@@ -1,8 +1,8 @@
 /** Formats the result of a proof as plain text. */
 import type { NamedArgument } from '../value/stepText.ts';
 import { behaviourText } from './behaviourText.ts';
-import { columns, grouped, seconds } from './columns.ts';
-import type { ShownBehaviour } from './reportPage.ts';
+import { formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import type { BehaviourView } from './reportPage.ts';
 import type {
   ObligationReport,
   ProofCounterexample,
@@ -12,11 +12,11 @@ import type {
   SourceLocation,
 } from './schemas/proveReport.ts';
 import type { Suggestion } from './schemas/suggestion.ts';
-import { shownSteps } from './shownSteps.ts';
+import { toStepViews } from './stepView.ts';
 
 const maxCounterexamples = 3;
 
-export function placeText({ file, line, column }: SourceLocation): string {
+export function locationText({ file, line, column }: SourceLocation): string {
   return `${file}:${line}:${column}`;
 }
 
@@ -80,10 +80,11 @@ export function obligationCounts({ obligations }: ProofReport): string {
     obligations.filter(({ status }) => status === wanted).length;
   const others = ['refuted', 'undecided', 'skipped']
     .filter((status) => count(status) > 0)
-    .map((status) => `${grouped(count(status))} ${status}`);
-  return [`${grouped(count('proved'))} of ${grouped(obligations.length)} proved`, ...others].join(
-    ', ',
-  );
+    .map((status) => `${formatInteger(count(status))} ${status}`);
+  return [
+    `${formatInteger(count('proved'))} of ${formatInteger(obligations.length)} proved`,
+    ...others,
+  ].join(', ');
 }
 
 /**
@@ -94,7 +95,7 @@ export function proofWarnings({ satisfiability, instance, result }: ProofReport)
     .filter(({ kind, answer }) => kind === 'action' && answer !== 'sat')
     .map(({ name, location, answer }) => {
       const finding = answer === 'unsat' ? 'is never enabled' : 'was not shown to be enabled';
-      return `${placeText(location)}: ${name} ${finding}`;
+      return `${locationText(location)}: ${name} ${finding}`;
     });
   if (instance === 'excluded')
     warnings.push('the cfg’s constants violate an ASSUME, so the result does not cover them');
@@ -106,7 +107,7 @@ export function proofWarnings({ satisfiability, instance, result }: ProofReport)
 }
 
 export function problemText({ message, location, next }: ProofProblem): string {
-  const text = location === undefined ? message : `${placeText(location)}: ${message}`;
+  const text = location === undefined ? message : `${locationText(location)}: ${message}`;
   return next === undefined ? text : `${text}\nnext: ${next}`;
 }
 
@@ -114,13 +115,13 @@ function failureLine(obligation: ObligationReport): string {
   const { location, status, reason } = obligation;
   const text =
     status === 'refuted' ? reason : `undecided whether ${obligationTitle(obligation)}: ${reason}`;
-  return `${placeText(location)}: ${text}`;
+  return `${locationText(location)}: ${text}`;
 }
 
 export function failureText(obligation: ObligationReport): string {
   const { counterexample } = obligation;
   if (counterexample === undefined) return failureLine(obligation);
-  const text = behaviourText(shownCounterexample(counterexample));
+  const text = behaviourText(toCounterexampleView(counterexample));
   return counterexample.confirmed ? text : `${failureLine(obligation)}\n${text}`;
 }
 
@@ -159,27 +160,27 @@ export function nextSteps(proof: ProofReport): string[] {
 }
 
 function suggestionHint({ obligations }: ProofReport): string {
-  const found = obligations.flatMap(({ counterexample }) =>
+  const reachabilities = obligations.flatMap(({ counterexample }) =>
     counterexample?.confirmed ? [counterexample.reachability] : [],
   );
-  return found.length === 0 || found.includes('reachable')
+  return reachabilities.length === 0 || reachabilities.includes('reachable')
     ? ''
     : 'next: Pass --suggest to search for the missing lemmas.';
 }
 
-function closing(report: ProveReport): string {
+function closingLine(report: ProveReport): string {
   const { result, invariants, properties, cached, exitCode } = report;
-  const ending = `in ${seconds(report.seconds)} s${cached ? ', cached' : ''} (exit ${exitCode})`;
+  const ending = `in ${formatSeconds(report.seconds)} s${cached ? ', cached' : ''} (exit ${exitCode})`;
   if (result !== 'proved') return `${result.toUpperCase()} ${ending}`;
   const implied = properties.length === 0 ? '' : ` and implies ${properties.join(', ')}`;
-  const claim = `${invariants.join(' /\\ ')} is inductive${implied} ${scopeText(report)}`;
-  return `${claim.trimEnd()}\nproved ${ending}`;
+  const statement = `${invariants.join(' /\\ ')} is inductive${implied} ${scopeText(report)}`;
+  return `${statement.trimEnd()}\nproved ${ending}`;
 }
 
 export function proofText(report: ProveReport): string {
   const { constants, lemmas, obligations, unused, notes, instance, result } = report;
   const summary = {
-    Constants: columns(
+    Constants: formatColumns(
       constants.map((each) => [each.name, constantText(each)]),
       { indent: '' },
     ),
@@ -197,7 +198,7 @@ export function proofText(report: ProveReport): string {
   );
   const paragraphs = [
     `bisim prove: ${report.spec} with ${report.cfg}, ${solverText(report)}`,
-    columns(rows, { indent: '' }).join('\n'),
+    formatColumns(rows, { indent: '' }).join('\n'),
     ...failureParagraphs(report),
     nextSteps(report)
       .map((text) => `next: ${text}`)
@@ -206,7 +207,7 @@ export function proofText(report: ProveReport): string {
       .map((text) => `WARNING: ${text}`)
       .join('\n'),
     report.suggestion ? suggestionText(report.suggestion) : suggestionHint(report),
-    closing(report),
+    closingLine(report),
   ];
   return `${paragraphs.filter(Boolean).join('\n\n')}\n`;
 }
@@ -217,33 +218,33 @@ const advice: Readonly<Record<ProofCounterexample['reachability'], string>> = {
   unknown: 'State 1 may be unreachable. If so, add a lemma that excludes it.',
 };
 
-const listed = (values: readonly NamedArgument[]): string =>
+const formatAssignments = (values: readonly NamedArgument[]): string =>
   values.map(({ name, value }) => `${name} = ${value}`).join(', ');
 
 function culpritLine(culprit: NonNullable<ProofCounterexample['culprit']>): string {
   const { text, location, bindings, undefinedReason } = culprit;
   const fault = undefinedReason === undefined ? 'is false' : `has no value: ${undefinedReason}`;
-  const where = bindings.length === 0 ? '' : ` for ${listed(bindings)}`;
-  return `${text || 'an expression'} ${fault}${where} (${location.file}:${location.line}:${location.column})`;
+  const bindingsText = bindings.length === 0 ? '' : ` for ${formatAssignments(bindings)}`;
+  return `${text || 'an expression'} ${fault}${bindingsText} (${location.file}:${location.line}:${location.column})`;
 }
 
 /** Converts a failed proof obligation to a behaviour, for the text and HTML reports. */
-export function shownCounterexample(found: ProofCounterexample): ShownBehaviour {
-  const { title, culprit, unconfirmedReason, reachability } = found;
-  const constants = Object.entries(found.constants)
+export function toCounterexampleView(counterexample: ProofCounterexample): BehaviourView {
+  const { title, culprit, unconfirmedReason, reachability } = counterexample;
+  const constants = Object.entries(counterexample.constants)
     .filter(([name, value]) => name !== value)
     .map(([name, value]) => ({ name, value }));
   const lines = [
     unconfirmedReason !== undefined && `not confirmed by the engine: ${unconfirmedReason}`,
     culprit !== undefined && culpritLine(culprit),
-    constants.length > 0 && `Constants: ${listed(constants)}`,
-    found.confirmed && found.steps.length > 0 && advice[reachability],
+    constants.length > 0 && `Constants: ${formatAssignments(constants)}`,
+    counterexample.confirmed && counterexample.steps.length > 0 && advice[reachability],
   ];
-  const label = found.confirmed ? 'a state that the lemmas allow' : "the solver's state";
+  const label = counterexample.confirmed ? 'a state that the lemmas allow' : "the solver's state";
   return {
     title,
     reason: lines.filter((line) => line !== false).join('\n'),
-    steps: shownSteps(found.steps).map((step, i) =>
+    steps: toStepViews(counterexample.steps).map((step, i) =>
       i === 0 && reachability !== 'reachable' ? { ...step, label } : step,
     ),
   };
@@ -270,8 +271,8 @@ export function suggestionText({
   const invariant = definitions.at(-1)?.name;
   if (invariant === undefined) return `No lemmas to suggest: ${detail}.`;
   const evidence = truncated
-    ? `${grouped(states)} sampled reachable states (the search was truncated)`
-    : `all ${grouped(states)} reachable states of the cfg's model`;
+    ? `${formatInteger(states)} sampled reachable states (the search was truncated)`
+    : `all ${formatInteger(states)} reachable states of the cfg's model`;
   return [
     `Suggested ${definitions.length > 1 ? 'lemmas' : 'invariant'}, true in ${evidence}:`,
     definitionsText(definitions),

@@ -1,6 +1,6 @@
 /** Converts the result of `bisim prove` to the outcome that every reporter consumes. */
 import { basename } from 'node:path';
-import { seconds } from './columns.ts';
+import { formatSeconds } from './columns.ts';
 import { exitCodes } from './exitCodes.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
 import {
@@ -13,10 +13,10 @@ import {
   proofText,
   proofWarnings,
   scopeText,
-  shownCounterexample,
+  toCounterexampleView,
   solverText,
 } from './proofText.ts';
-import type { ShownBehaviour } from './reportPage.ts';
+import type { BehaviourView } from './reportPage.ts';
 import type { ObligationReport, ProofReport, ProveReport } from './schemas/proveReport.ts';
 import type { FailureOrigin } from './failureOrigin.ts';
 
@@ -51,17 +51,17 @@ function obligationCase(group: string, obligation: ObligationReport): ReportCase
 function proofCases(group: string, name: string, proof: ProofReport): ReportCase[] {
   const problems = proof.problems.map((problem): ReportCase => {
     const { kind, message, location } = problem;
-    const place = location && { file: location.file, line: location.line };
+    const sourcePosition = location && { file: location.file, line: location.line };
     return {
       group,
       name: `${name}: ${kind}`,
       verdict: 'error',
       message,
       details: problemText(problem),
-      ...place,
+      ...sourcePosition,
     };
   });
-  const whole: ReportCase = {
+  const overall: ReportCase = {
     group,
     name,
     verdict: caseVerdicts[proof.result],
@@ -70,7 +70,7 @@ function proofCases(group: string, name: string, proof: ProofReport): ReportCase
     warnings: proofWarnings(proof),
   };
   return [
-    whole,
+    overall,
     ...failedObligations(proof).map((each) => obligationCase(group, each)),
     ...problems,
   ];
@@ -79,7 +79,7 @@ function proofCases(group: string, name: string, proof: ProofReport): ReportCase
 export function confirmedCounterexamples(
   proof: ProofReport,
   model?: FailureOrigin,
-): ShownBehaviour[] {
+): BehaviourView[] {
   // A cfg cannot list an unnamed conjunct such as Inv!2.
   const names = new Set([...proof.lemmas, ...proof.invariants, ...proof.properties]);
   const invariants = [...names].filter((name) => /^\w+$/.test(name));
@@ -89,7 +89,7 @@ export function confirmedCounterexamples(
       Object.entries(counterexample.constants).filter(([name]) => chosenConstants.includes(name)),
     );
     const origin = model && { ...model, constants, invariants, isUnconstrained: true };
-    return [{ ...shownCounterexample(counterexample), origin }];
+    return [{ ...toCounterexampleView(counterexample), origin }];
   });
 }
 
@@ -120,7 +120,7 @@ export function proveOutcome(
         ['Scope', scopeText(proof) || '–'],
         ['Obligations', obligationCounts(proof)],
         ['Solver', solverText(proof)],
-        ['Seconds', seconds(proof.seconds)],
+        ['Seconds', formatSeconds(proof.seconds)],
       ],
       problems: [...proof.problems.map(problemText), ...undecided.map(failureText)],
       proofs: [{ name, ...proof }],

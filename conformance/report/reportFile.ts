@@ -14,19 +14,19 @@ import { EnvironmentError } from '../tlc/environmentError.ts';
 
 export function writeReport(file: string, text: string): void {
   const path = resolve(file);
-  attempt(path, () => {
+  withDiskError(path, () => {
     makeFolder(dirname(path));
-    const there = statSync(path, { throwIfNoEntry: false });
-    if (there !== undefined && !there.isFile()) writeFileSync(path, text);
+    const existing = statSync(path, { throwIfNoEntry: false });
+    if (existing !== undefined && !existing.isFile()) writeFileSync(path, text);
     else writeAtomicallySync(path, text);
   });
 }
 
 export function appendReport(file: string, text: string): void {
-  attempt(file, () => appendFileSync(file, text));
+  withDiskError(file, () => appendFileSync(file, text));
 }
 
-function attempt(path: string, write: () => void): void {
+function withDiskError(path: string, write: () => void): void {
   try {
     write();
   } catch (error) {

@@ -15,18 +15,18 @@ export interface ReportPage {
   /** Pairs of a label and a value, shown in the page's header. */
   readonly facts: readonly (readonly [label: string, value: string])[];
   readonly models?: readonly ModelRow[];
-  readonly proofs?: readonly ShownProof[];
+  readonly proofs?: readonly ProofView[];
   readonly combinations?: readonly CombinationsReport[];
   readonly harnesses?: readonly HarnessReport[];
-  readonly graphs?: readonly DrawnGraph[];
+  readonly graphs?: readonly GraphView[];
   readonly coverage?: readonly CoverageRow[];
-  readonly counterexamples?: readonly ShownBehaviour[];
-  readonly histories?: readonly ShownHistory[];
-  readonly mutants?: readonly ShownMutant[];
+  readonly counterexamples?: readonly BehaviourView[];
+  readonly histories?: readonly HistoryView[];
+  readonly mutants?: readonly MutantView[];
   readonly problems?: readonly string[];
 }
 
-export interface ShownProof extends ProofReport {
+export interface ProofView extends ProofReport {
   readonly name: string;
 }
 
@@ -41,7 +41,7 @@ export interface ModelRow {
 }
 
 /** A state graph. The page draws a small graph, and summarises a large one. */
-export interface DrawnGraph {
+export interface GraphView {
   readonly name: string;
   readonly states: number;
   readonly edges: number;
@@ -70,13 +70,13 @@ export interface CoverageRow {
   readonly reached: number;
 }
 
-export interface ShownStep extends StepText {
+export interface StepView extends StepText {
   /** Describes a first state that need not be an initial state. */
   readonly label?: string;
   /** Names of the variables that this step changed. */
   readonly changed: readonly string[];
   /** The changed parts of those variables. Absent for the initial state, or if not computed. */
-  readonly changes?: readonly ShownChange[];
+  readonly changes?: readonly ChangeView[];
   /**
    * Present if code and model diverge at this step. It lists the parts in which their resulting
    * states differ. The outer `model` says which state of the model was compared.
@@ -99,7 +99,7 @@ export interface ShownStep extends StepText {
 /**
  * A change to one part of a variable. An added part has no `before`, and a removed one no `after`.
  */
-export interface ShownChange {
+export interface ChangeView {
   readonly variable: string;
   /** The path to the part, such as `log["r1"][2]`. For an element of a set, the path to the set. */
   readonly at: string;
@@ -111,14 +111,14 @@ export interface ShownChange {
 /**
  * A counterexample, a failing replay or a rejected trace, as a list of steps with their changes.
  */
-export interface ShownBehaviour {
+export interface BehaviourView {
   readonly title: string;
   readonly reason: string;
-  readonly steps: readonly ShownStep[];
+  readonly steps: readonly StepView[];
   /** Either the last state repeats for ever, or the behaviour loops back to this step (from 1). */
   readonly lasso?: 'stuttering' | number;
   /** The step that closes the loop. */
-  readonly back?: Pick<ShownStep, 'action' | 'args'>;
+  readonly back?: Pick<StepView, 'action' | 'args'>;
   /** The command that reproduces the behaviour. */
   readonly repeat?: string;
   /** The command that opens the behaviour in the explorer. */
@@ -129,7 +129,7 @@ export interface ShownBehaviour {
   readonly modelSteps?: readonly GivenStep[];
 }
 
-export interface ShownHistory {
+export interface HistoryView {
   readonly title: string;
   readonly verdict: string;
   readonly reason?: string;
@@ -137,7 +137,7 @@ export interface ShownHistory {
   readonly timeline: string;
 }
 
-export interface ShownMutant {
+export interface MutantView {
   readonly id: string;
   readonly file: string;
   /** A description of the mutation. */

@@ -36,6 +36,6 @@ export function isReportingCommand(name: string): name is ReportingCommand {
   return Object.hasOwn(loaders, name);
 }
 
-export function reportSchema(verb: ReportingCommand): Promise<ReportSchema> {
-  return loaders[verb]();
+export function reportSchema(command: ReportingCommand): Promise<ReportSchema> {
+  return loaders[command]();
 }

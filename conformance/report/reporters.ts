@@ -42,20 +42,20 @@ export function parseReporter(text: string): Reporter {
  * Rejects reporters with conflicting destinations. Call it before the run, so that it fails fast.
  */
 export function checkReporters(reporters: readonly Reporter[]): void {
-  const printed = reporters.filter(({ file }) => file === undefined);
-  if (printed.length > 1) {
+  const stdoutReporters = reporters.filter(({ file }) => file === undefined);
+  if (stdoutReporters.length > 1) {
     throw new UsageError(
       'reporters',
-      `${printed.map(({ kind }) => kind).join(' and ')} would both print on stdout`,
+      `${stdoutReporters.map(({ kind }) => kind).join(' and ')} would both print on stdout`,
       'Give all but one a file: --reporter junit=FILE.',
     );
   }
   const files = reporters.flatMap(({ file }) => (file === undefined ? [] : [resolve(file)]));
-  const twice = files.find((file, at) => files.indexOf(file) < at);
-  if (twice === undefined) return;
+  const duplicate = files.find((file, index) => files.indexOf(file) < index);
+  if (duplicate === undefined) return;
   throw new UsageError(
     'reporters',
-    `two reporters would write ${twice}`,
+    `two reporters would write ${duplicate}`,
     'Use a different file for each reporter.',
   );
 }
@@ -78,7 +78,7 @@ export async function printOutcome(
 ): Promise<number> {
   checkReporters(reporters);
   const toStdout = reporters.find(({ file }) => file === undefined)?.kind ?? 'text';
-  stdout.write(await rendered(outcome, toStdout, environment));
+  stdout.write(await render(outcome, toStdout, environment));
   const failures: EnvironmentError[] = [];
   const attempt = async (write: () => void | Promise<void>): Promise<void> => {
     try {
@@ -93,10 +93,10 @@ export async function printOutcome(
     if (file === undefined) continue;
     await attempt(async () => {
       const { writeReport } = await import('./reportFile.ts');
-      writeReport(file, await rendered(outcome, kind, environment));
+      writeReport(file, await render(outcome, kind, environment));
     });
   }
-  await attempt(() => forActions(outcome, reporters, { stderr, environment }));
+  await attempt(() => reportToGithubActions(outcome, reporters, { stderr, environment }));
   for (const { message, next } of failures) stderr?.write(`bisim: ${message}\nnext: ${next}\n`);
   const passed = outcome.exitCode === exitCodes.ok;
   return failures.length > 0 && passed ? exitCodes.environment : outcome.exitCode;
@@ -105,7 +105,7 @@ export async function printOutcome(
 /**
  * Writes the annotations and job summary of GitHub Actions, even if the user did not request them.
  */
-async function forActions(
+async function reportToGithubActions(
   outcome: Outcome,
   reporters: readonly Reporter[],
   {
@@ -113,18 +113,18 @@ async function forActions(
     environment,
   }: { stderr: Sink | undefined; environment: NonNullable<Sinks['environment']> },
 ): Promise<void> {
-  const asked = reporters.some(({ kind }) => kind === 'github');
+  const isRequested = reporters.some(({ kind }) => kind === 'github');
   const inActions = environment['GITHUB_ACTIONS'] === 'true';
-  if (inActions && !asked) stderr?.write(await rendered(outcome, 'github', environment));
+  if (inActions && !isRequested) stderr?.write(await render(outcome, 'github', environment));
   const summary = environment['GITHUB_STEP_SUMMARY'] ?? '';
-  if (summary === '' || (!inActions && !asked)) return;
+  if (summary === '' || (!inActions && !isRequested)) return;
   const { githubSummary } = await import('./github.ts');
   const { appendReport } = await import('./reportFile.ts');
   appendReport(summary, githubSummary(outcome));
 }
 
 // Each reporter is loaded on demand, because most runs only print text.
-async function rendered(
+async function render(
   outcome: Outcome,
   kind: Reporter['kind'],
   environment: NonNullable<Sinks['environment']>,
@@ -135,7 +135,7 @@ async function rendered(
     case 'json':
       return `${JSON.stringify(outcome.report)}\n`;
     case 'junit':
-      return (await import('./junit.ts')).junit(outcome);
+      return (await import('./junit.ts')).formatJunit(outcome);
     case 'github':
       return (await import('./github.ts')).githubAnnotations(outcome, {
         cwd: process.cwd(),

@@ -1,6 +1,6 @@
 // Describes whether a result comes from TLC alone or is confirmed by the engine.
 
-import { grouped } from './columns.ts';
+import { formatInteger } from './columns.ts';
 import type { SecondOpinion } from './schemas/secondOpinion.ts';
 
 export function secondOpinionText({
@@ -15,7 +15,7 @@ export function secondOpinionText({
     case 'agreed':
       return `TLC and the engine agree on safety${liveness}`;
     case 'partial':
-      return `TLC only; the engine found no difference in the ${grouped(distinct)} states within its budget (see --engine-timeout)`;
+      return `TLC only; the engine found no difference in the ${formatInteger(distinct)} states within its budget (see --engine-timeout)`;
     case 'disagreed':
       return 'TLC and the engine disagree';
     case 'unavailable':

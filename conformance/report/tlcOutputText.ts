@@ -1,5 +1,5 @@
 /** Formats the output of a TLC run other than its result, in the same way for every command. */
-import { grouped } from './columns.ts';
+import { formatInteger } from './columns.ts';
 
 const linesMax = 40;
 
@@ -9,9 +9,10 @@ const linesMax = 40;
  */
 export function printedText(prints: readonly string[] = []): string {
   if (prints.length === 0) return '';
-  const left = prints.length - linesMax;
-  const more = left > 0 ? [`… ${grouped(left)} earlier lines omitted (see --json)`] : [];
-  const lines = [...more, ...prints.slice(-linesMax)];
+  const omitted = prints.length - linesMax;
+  const omissionNote =
+    omitted > 0 ? [`… ${formatInteger(omitted)} earlier lines omitted (see --json)`] : [];
+  const lines = [...omissionNote, ...prints.slice(-linesMax)];
   return ['printed by the spec:', ...lines.map((line) => `  ${line}`), ''].join('\n');
 }
 

@@ -3,4 +3,4 @@ import { shellWord } from '../sources/shellWord.ts';
 /**
  * The `bisim verify` command that reruns one model or mutant, with its name quoted for the shell.
  */
-export const verifyOnly = (name: string): string => `bisim verify --only ${shellWord(name)}`;
+export const verifyOnlyCommand = (name: string): string => `bisim verify --only ${shellWord(name)}`;

@@ -2,42 +2,42 @@
  * Converts the report of `bisim verify` to the outcome that every reporter consumes: its text, a
  * case for each item that was checked, and the sections of the HTML page.
  */
-import { grouped, seconds } from './columns.ts';
+import { formatInteger, formatSeconds } from './columns.ts';
 import { combinationsSummary, combinationsWarnings } from './combinationsText.ts';
 import type { CombinationsReport } from './schemas/combinationsReport.ts';
 import { guidedSummary } from './guidedText.ts';
 import { countsSummary, runsSummary } from './harnessText.ts';
 import type { HarnessReport } from './schemas/harnessReport.ts';
 import type { Outcome, ReportCase } from './outcome.ts';
-import { verifyPage, type PageOptions } from './page.ts';
+import { formatVerifyReport, type PageOptions } from './verifyText.ts';
 import { failedObligations, proofSummary, proofWarnings } from './proofText.ts';
-import type { DrawnGraph, ReportPage, ShownBehaviour, ShownHistory } from './reportPage.ts';
+import type { GraphView, ReportPage, BehaviourView, HistoryView } from './reportPage.ts';
 import type {
   ModelReport,
   MutantReport,
   VerifiedProof,
   VerifyReport,
 } from './schemas/verifyReport.ts';
-import { verifyOnly } from './verifyOnly.ts';
+import { verifyOnlyCommand } from './verifyOnly.ts';
 
 /** Content for the HTML page that is too large to include in the JSON report. */
-export interface VerifyPictures {
-  readonly graphs: readonly DrawnGraph[];
-  readonly counterexamples: readonly ShownBehaviour[];
-  readonly histories: readonly ShownHistory[];
+export interface ReportAttachments {
+  readonly graphs: readonly GraphView[];
+  readonly counterexamples: readonly BehaviourView[];
+  readonly histories: readonly HistoryView[];
 }
 
 export function verifyOutcome(
   report: VerifyReport,
-  pictures: VerifyPictures,
+  attachments: ReportAttachments,
   options: PageOptions = {},
 ): Outcome {
   return {
     exitCode: report.exitCode,
     report,
-    text: verifyPage(report, options),
+    text: formatVerifyReport(report, options),
     cases: casesOf(report),
-    page: pageOf(report, pictures),
+    page: pageOf(report, attachments),
   };
 }
 
@@ -59,15 +59,15 @@ function casesOf(report: VerifyReport): ReportCase[] {
     ...harnesses.map(harnessCase),
     ...mutants.list.map(mutantCase),
   ];
-  const others = problems.filter(
+  const otherProblems = problems.filter(
     (text) =>
-      !saidBy(text, [...models, ...combinations, ...harnesses], mutants.list) &&
+      !isReportedInCase(text, [...models, ...combinations, ...harnesses], mutants.list) &&
       !proofs.some(({ name }) => text.startsWith(`${name}: `)),
   );
   return [
     ...cases,
-    ...(knownBad.total === 0 ? [] : [knownBadCase(knownBad)]),
-    ...others.map((text): ReportCase => {
+    ...(knownBad.total === 0 ? [] : [negativeControlsCase(knownBad)]),
+    ...otherProblems.map((text): ReportCase => {
       const [message = ''] = text.split('\n');
       return { group: 'verify', name: message, verdict: 'error', message, details: text };
     }),
@@ -81,16 +81,16 @@ function casesOf(report: VerifyReport): ReportCase[] {
 }
 
 // Whether a problem is already reported in the case of a model or a mutant.
-function saidBy(
+function isReportedInCase(
   text: string,
   models: readonly Pick<ModelReport, 'name' | 'problems'>[],
   mutants: readonly MutantReport[],
 ): boolean {
-  const ofModel = models.some(
+  const belongsToModel = models.some(
     ({ name, problems }) => problems.length > 0 && text.startsWith(`${name}: `),
   );
   return (
-    ofModel ||
+    belongsToModel ||
     mutants.some(({ id, file }) => text.startsWith(`mutant ${id} (`) && text.includes(file))
   );
 }
@@ -104,25 +104,25 @@ const modelVerdicts = {
 } as const;
 
 function modelCase(model: ModelReport): ReportCase {
-  const { name, room, problems, seconds: time, replaySeconds } = model;
+  const { name, room: specDirectory, problems, seconds: time, replaySeconds } = model;
   const verdict = modelVerdicts[model.verdict];
   const [first = `the verdict is ${model.verdict}`] = problems.join('\n').split('\n');
   const { warnings = [] } = model;
   const base = {
-    group: room,
+    group: specDirectory,
     name,
     verdict,
     seconds: time + replaySeconds,
     ...(warnings.length > 0 && { warnings }),
   };
   if (verdict === 'passed') return base;
-  const details = [...problems, `repeat: ${verifyOnly(name)}`].join('\n');
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)}`].join('\n');
   return { ...base, message: first, details };
 }
 
 function proofCase(proof: VerifiedProof, problems: readonly string[]): ReportCase {
-  const { name, room, verdict, seconds: time } = proof;
-  const base = { group: room, name, verdict: modelVerdicts[verdict], seconds: time };
+  const { name, room: specDirectory, verdict, seconds: time } = proof;
+  const base = { group: specDirectory, name, verdict: modelVerdicts[verdict], seconds: time };
   if (verdict === 'ok')
     return { ...base, message: proofSummary(proof), warnings: proofWarnings(proof) };
   const problem = problems.find((text) => text.startsWith(`${name}: `)) ?? proof.result;
@@ -131,25 +131,35 @@ function proofCase(proof: VerifiedProof, problems: readonly string[]): ReportCas
     ...base,
     ...(location && { file: location.file, line: location.line }),
     message: problem.split('\n')[0] ?? '',
-    details: `${problem}\nrepeat: ${verifyOnly(name)}`,
+    details: `${problem}\nrepeat: ${verifyOnlyCommand(name)}`,
   };
 }
 
 function harnessCase(report: HarnessReport): ReportCase {
-  const { name, room, verdict, problems, seconds: time } = report;
-  const base = { group: room, name, verdict: modelVerdicts[verdict], seconds: time };
+  const { name, room: specDirectory, verdict, problems, seconds: time } = report;
+  const base = { group: specDirectory, name, verdict: modelVerdicts[verdict], seconds: time };
   if (verdict === 'ok')
     return { ...base, message: `${runsSummary(report)}: ${countsSummary(report.counts)}` };
-  const details = [...problems, `repeat: ${verifyOnly(name)} --tier ${report.tier}`].join('\n');
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${report.tier}`].join(
+    '\n',
+  );
   return { ...base, message: details.split('\n')[0] ?? '', details };
 }
 
 function combinationsCase(report: CombinationsReport): ReportCase {
-  const { name, room, verdict, problems, seconds: time } = report;
+  const { name, room: specDirectory, verdict, problems, seconds: time } = report;
   const warnings = combinationsWarnings(report);
-  const base = { group: room, name, verdict: modelVerdicts[verdict], seconds: time, warnings };
+  const base = {
+    group: specDirectory,
+    name,
+    verdict: modelVerdicts[verdict],
+    seconds: time,
+    warnings,
+  };
   if (verdict === 'ok') return { ...base, message: combinationsSummary([report]) };
-  const details = [...problems, `repeat: ${verifyOnly(name)} --tier ${report.tier}`].join('\n');
+  const details = [...problems, `repeat: ${verifyOnlyCommand(name)} --tier ${report.tier}`].join(
+    '\n',
+  );
   return { ...base, message: details.split('\n')[0] ?? '', details };
 }
 
@@ -179,18 +189,18 @@ function mutantCase({
   return {
     ...base,
     message: `${verdict}: ${reason}`,
-    details: `repeat: ${verifyOnly(model)}`,
+    details: `repeat: ${verifyOnlyCommand(model)}`,
     file,
   };
 }
 
-function knownBadCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
+function negativeControlsCase({ rejected, total }: VerifyReport['knownBad']): ReportCase {
   const message = `${rejected} of ${total} known-bad cases rejected`;
   const verdict = rejected === total ? 'passed' : 'failed';
   return { group: 'verify', name: 'known-bad cases', verdict, message };
 }
 
-function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
+function pageOf(report: VerifyReport, attachments: ReportAttachments): ReportPage {
   const { models, proofs = [], mutants, problems, verdict } = report;
   return {
     title: 'bisim verify',
@@ -219,18 +229,20 @@ function pageOf(report: VerifyReport, pictures: VerifyPictures): ReportPage {
         reached: replayed,
       })),
     ),
-    mutants: mutants.list.map(({ id, title, file, model, property, verdict: found, reason }) => ({
-      id,
-      file,
-      what: title,
-      verdict: found === 'skipped' ? 'error' : found,
-      by: `${property} in ${model}`,
-      reason,
-    })),
+    mutants: mutants.list.map(
+      ({ id, title, file, model, property, verdict: mutantVerdict, reason }) => ({
+        id,
+        file,
+        what: title,
+        verdict: mutantVerdict === 'skipped' ? 'error' : mutantVerdict,
+        by: `${property} in ${model}`,
+        reason,
+      }),
+    ),
     proofs,
     combinations: report.combinations ?? [],
     harnesses: report.harnesses ?? [],
-    ...pictures,
+    ...attachments,
   };
 }
 
@@ -240,16 +252,16 @@ function factsOf(report: VerifyReport): ReportPage['facts'] {
     ['TLC', environment.tlc ?? 'none'],
     ['Java', environment.java ?? 'none'],
     ['Node', environment.node],
-    ['Edges replayed', `${grouped(report.edges)} of ${grouped(report.edgesTotal)}`],
+    ['Edges replayed', `${formatInteger(report.edges)} of ${formatInteger(report.edgesTotal)}`],
     ...report.models.flatMap(({ name, guided }) =>
       guided ? [[`Guided walks of ${name}`, guidedSummary(guided)] as const] : [],
     ),
-    ['Behaviours', grouped(report.behaviours)],
-    ['Histories', grouped(report.histories)],
+    ['Behaviours', formatInteger(report.behaviours)],
+    ['Histories', formatInteger(report.histories)],
     ['Mutants killed', `${mutants.killed} of ${mutants.total}`],
     ['Known bad rejected', `${knownBad.rejected} of ${knownBad.total}`],
-    ['Skipped', grouped(report.skipped.length)],
+    ['Skipped', formatInteger(report.skipped.length)],
     ['Seed', String(report.seed)],
-    ['Seconds', seconds(report.seconds)],
+    ['Seconds', formatSeconds(report.seconds)],
   ];
 }

@@ -22,7 +22,7 @@ export interface Environment {
   random(): number;
 }
 
-export const current = new AsyncLocalStorage<Environment>();
+export const currentEnvironment = new AsyncLocalStorage<Environment>();
 
 type Callable = (...args: unknown[]) => unknown;
 type Replacement = (environment: Environment, args: unknown[], original: Callable) => unknown;
@@ -52,7 +52,7 @@ function replace(holder: object, name: string, wrap: (original: Callable) => Cal
 function route(holder: object, name: string, replacement: Replacement): boolean {
   return replace(holder, name, (original) => {
     function routed(this: unknown, ...args: unknown[]): unknown {
-      const environment = current.getStore();
+      const environment = currentEnvironment.getStore();
       if (environment === undefined) return original.apply(this, args);
       return replacement(environment, args, original.bind(this));
     }
@@ -117,7 +117,7 @@ function startTimer(repeats: boolean): Replacement {
 function clearTimer(original: Callable): Callable {
   return (handle) => {
     const isVirtualId = typeof handle !== 'object' && Number(handle) >= firstVirtualId;
-    const owner = isVirtualId ? current.getStore() : owners.get(handle as object);
+    const owner = isVirtualId ? currentEnvironment.getStore() : owners.get(handle as object);
     return owner === undefined ? original(handle) : owner.clearTimer(handle);
   };
 }
@@ -161,7 +161,7 @@ function routeClocks(): boolean[] {
 function virtualDate(original: Callable): Callable {
   const proxy = new Proxy(original, {
     construct: (target, args, newTarget) => {
-      const now = args.length === 0 ? current.getStore()?.now : undefined;
+      const now = args.length === 0 ? currentEnvironment.getStore()?.now : undefined;
       return Reflect.construct(target, now === undefined ? args : [now], newTarget) as object;
     },
     apply: () => new Date().toString(),

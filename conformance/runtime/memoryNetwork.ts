@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Network, NetworkFaults, Packet, Receiver } from './runtime.ts';
 
 /** The parts of the runtime that automatic delivery needs. */
-interface Carrier {
+interface DeliveryScheduler {
   random(): number;
   /** Runs the callback after the delay, in a seeded order among others that are due. */
   later(callback: () => void, ms: number): void;
@@ -22,7 +22,7 @@ export class MemoryNetwork<Body> implements Network<Body> {
   private isolated: ReadonlySet<string> = new Set();
 
   constructor(
-    private readonly carrier: Carrier,
+    private readonly scheduler: DeliveryScheduler,
     private readonly faults: NetworkFaults | undefined,
   ) {
     if (faults !== undefined) checkFaults(faults);
@@ -69,9 +69,9 @@ export class MemoryNetwork<Body> implements Network<Body> {
 
   private post(entry: Entry<Body>): void {
     const { loss = 0, duplication = 0 } = this.faults ?? {};
-    if (loss > 0 && this.carrier.random() < loss) return;
+    if (loss > 0 && this.scheduler.random() < loss) return;
     this.enqueue(entry);
-    if (duplication > 0 && this.carrier.random() < duplication) this.enqueue(entry);
+    if (duplication > 0 && this.scheduler.random() < duplication) this.enqueue(entry);
   }
 
   private enqueue(template: Entry<Body>): void {
@@ -82,13 +82,13 @@ export class MemoryNetwork<Body> implements Network<Body> {
     const arrive = (): void => {
       if (this.remove(entry) && !this.isBlocked(entry)) this.receive(entry);
     };
-    this.carrier.later(arrive, Math.floor(this.carrier.random() * (maxDelayMs + 1)));
+    this.scheduler.later(arrive, Math.floor(this.scheduler.random() * (maxDelayMs + 1)));
   }
 
   private receive({ packet: { from, to, body }, receiver, onReply }: Entry<Body>): void {
-    const reply = (answer: Body): void =>
+    const reply = (replyBody: Body): void =>
       this.post({
-        packet: { from: to, to: from, body: answer },
+        packet: { from: to, to: from, body: replyBody },
         receiver: onReply,
         onReply: undefined,
       });

@@ -26,11 +26,11 @@ export class Random {
   }
 
   shuffled<T>(list: readonly T[]): T[] {
-    const made = [...list];
-    for (let i = made.length - 1; i > 0; i -= 1) {
+    const result = [...list];
+    for (let i = result.length - 1; i > 0; i -= 1) {
       const j = this.below(i + 1);
-      [made[i], made[j]] = [made[j]!, made[i]!];
+      [result[i], result[j]] = [result[j]!, result[i]!];
     }
-    return made;
+    return result;
   }
 }

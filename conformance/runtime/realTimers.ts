@@ -3,4 +3,4 @@
  */
 import { clearImmediate, clearTimeout, setImmediate, setTimeout } from 'node:timers';
 
-export const real = { setImmediate, clearImmediate, setTimeout, clearTimeout };
+export const realTimers = { setImmediate, clearImmediate, setTimeout, clearTimeout };

@@ -5,9 +5,9 @@
  */
 import { createRequire } from 'node:module';
 import type * as FastCheck from 'fast-check';
-import { current, type Environment, installGlobals } from './globals.ts';
+import { currentEnvironment, type Environment, installGlobals } from './globals.ts';
 import { MemoryNetwork } from './memoryNetwork.ts';
-import { real } from './realTimers.ts';
+import { realTimers } from './realTimers.ts';
 import type { NetworkFaults, Runtime, RuntimeOptions } from './runtime.ts';
 import { VirtualClock } from './virtualClock.ts';
 
@@ -74,7 +74,7 @@ export class SubjectRuntime implements Environment {
 
   /** Runs a function of the binding inside the runtime. A synchronous result stays synchronous. */
   run<T>(call: () => T | PromiseLike<T>): T | PromiseLike<T> {
-    const result = current.run(this, call);
+    const result = currentEnvironment.run(this, call);
     if (typeof (result as Partial<PromiseLike<T>> | undefined)?.then !== 'function') return result;
     return new Promise<T>((resolve, reject) => {
       this.calls.add(reject);
@@ -86,7 +86,9 @@ export class SubjectRuntime implements Environment {
           finish(value);
         };
       // A lazy thenable starts its work in `then`.
-      current.run(this, () => (result as PromiseLike<T>).then(end(resolve), end(reject)));
+      currentEnvironment.run(this, () =>
+        (result as PromiseLike<T>).then(end(resolve), end(reject)),
+      );
     });
   }
 
@@ -121,9 +123,9 @@ export class SubjectRuntime implements Environment {
   }
 
   setImmediate(callback: () => void): unknown {
-    const handle = real.setImmediate(() => {
+    const handle = realTimers.setImmediate(() => {
       this.immediates.delete(handle);
-      if (!this.closed) this.guarded(callback);
+      if (!this.closed) this.runGuarded(callback);
     });
     this.immediates.add(handle);
     return handle;
@@ -131,11 +133,11 @@ export class SubjectRuntime implements Environment {
 
   clearImmediate(handle: unknown): void {
     this.immediates.delete(handle);
-    real.clearImmediate(handle as NodeJS.Immediate);
+    realTimers.clearImmediate(handle as NodeJS.Immediate);
   }
 
   later(callback: () => void, ms: number): void {
-    const enter = (): void => void this.pause().then(() => this.guarded(callback));
+    const enter = (): void => void this.pause().then(() => this.runGuarded(callback));
     if (ms === 0) enter();
     else this.setTimer(enter, ms, false);
   }
@@ -172,9 +174,9 @@ export class SubjectRuntime implements Environment {
     });
   }
 
-  private guarded(callback: () => void): void {
+  private runGuarded(callback: () => void): void {
     try {
-      current.run(this, callback);
+      currentEnvironment.run(this, callback);
     } catch (error) {
       this.failure ??= { error };
       for (const reject of this.calls) reject(error);
@@ -189,16 +191,16 @@ export class SubjectRuntime implements Environment {
   private async runUntilIdle(): Promise<void> {
     this.busyTurns = 0;
     for (let working = true; working;) {
-      await new Promise((resolve) => real.setImmediate(resolve));
+      await new Promise((resolve) => realTimers.setImmediate(resolve));
       working = false;
-      if (!this.closed) this.guarded(() => (working = this.turn()));
+      if (!this.closed) this.runGuarded(() => (working = this.turn()));
     }
     this.loop = undefined;
   }
 
   /** Releases one piece of work. Returns false if there is none. */
   private turn(): boolean {
-    const isWaitedFor = this.calls.size > 0 && this.requests.length === 0;
+    const isCallWaiting = this.calls.size > 0 && this.requests.length === 0;
     if (this.scheduler !== undefined && this.scheduler.count() > 0) {
       void this.scheduler.waitNext(1);
       return true;
@@ -208,7 +210,7 @@ export class SubjectRuntime implements Environment {
     const wasBusy = this.busyTurns > busyTurnsMax;
     this.busyTurns = 0;
     if (this.serveRequest()) return true;
-    if (!isWaitedFor) return false;
+    if (!isCallWaiting) return false;
     if (!this.autoAdvance || !this.clock.hasTimers || this.now >= this.horizon) return wasBusy;
     if (isUsingFiles()) return true;
     return this.horizon === Infinity ? this.clock.fireNext() : this.clock.fireNextBy(this.horizon);

@@ -142,14 +142,14 @@ class Sizes {
   add(value: Value): void {
     if (++this.#components > maxComponents) return;
     if (value.kind === 'scalar') {
-      if (value.expr.sort === 'Int') this.#note(this.numbers, value.expr);
+      if (value.expr.sort === 'Int') this.#collect(this.numbers, value.expr);
     } else if (value.kind === 'variant') {
       for (const each of value.cases) this.add(each.value);
     } else if (value.kind === 'set') {
       for (const each of this.#elements(value)) this.add(each);
     } else {
       const domain = domainOf(value);
-      if (domain.range) this.#note(this.numbers, domain.range.high);
+      if (domain.range) this.#collect(this.numbers, domain.range.high);
       const keys = this.#elements(domain);
       if (keys.length === 0 && domain.range)
         keys.push(...firstIndexes.map((index) => scalar(integer(index))));
@@ -160,11 +160,11 @@ class Sizes {
   #elements(set: SetValue): Value[] {
     const parts = set.parts(maxElements).filter(({ variables }) => variables.length === 0);
     // Try to remove the last elements first, so that those which the cfg lists first remain.
-    for (const { guard } of parts.toReversed()) this.#note(this.memberships, guard);
+    for (const { guard } of parts.toReversed()) this.#collect(this.memberships, guard);
     return parts.map(({ value }) => value);
   }
 
-  #note(into: Set<Expr>, expr: Expr): void {
+  #collect(into: Set<Expr>, expr: Expr): void {
     if (expr.literal === undefined && expr.height === 0) into.add(expr);
   }
 }
@@ -233,7 +233,7 @@ class Shrinker {
 type Values = ReadonlyMap<string, Value>;
 
 /** The symbolic counterpart of a `Model`. */
-export interface Subject {
+export interface SymbolicModel {
   readonly atoms: Atoms;
   readonly constants: Values;
   readonly before: Values | undefined;
@@ -250,7 +250,7 @@ async function ifPossible<T>(run: () => T | Promise<T>): Promise<T | undefined> 
   }
 }
 
-async function readModel(reader: ModelReader, subject: Subject): Promise<Model> {
+async function readModel(reader: ModelReader, symbolic: SymbolicModel): Promise<Model> {
   const list = async (values: Iterable<Value>): Promise<TlaValue[]> => {
     const results: TlaValue[] = [];
     for (const value of values) results.push(await reader.value(value));
@@ -261,19 +261,19 @@ async function readModel(reader: ModelReader, subject: Subject): Promise<Model> 
     return results && Object.fromEntries([...values.keys()].map((name, i) => [name, results[i]!]));
   };
   return {
-    constants: await state(subject.constants),
-    before: await state(subject.before),
-    after: await state(subject.after),
-    args: await ifPossible(() => subject.args && list(subject.args())),
+    constants: await state(symbolic.constants),
+    before: await state(symbolic.before),
+    after: await state(symbolic.after),
+    args: await ifPossible(() => symbolic.args && list(symbolic.args())),
   };
 }
 
 export async function findModel(
   assertions: readonly Expr[],
-  subject: Subject,
+  symbolic: SymbolicModel,
   send: SendCommands,
 ): Promise<Model | 'unsat' | 'unknown'> {
-  const { constants, before, after, args, atoms } = subject;
+  const { constants, before, after, args, atoms } = symbolic;
   const groups = [new Sizes(), new Sizes()] as const;
   await ifPossible(() => {
     for (const value of constants.values()) groups[0].add(value);
@@ -286,9 +286,9 @@ export async function findModel(
   const answer = await checkSat(send);
   if (answer !== 'sat') return answer === 'unsat' ? answer : 'unknown';
   // Read a model before shrinking, because the solver may fail to find one again.
-  const first = await readModel(new ModelReader(script, send), subject);
+  const first = await readModel(new ModelReader(script, send), symbolic);
   const shrinker = new Shrinker(script, send);
   for (const sizes of groups) await ifPossible(() => shrinker.shrink(sizes));
   if ((await checkSat(send)) !== 'sat') return first;
-  return readModel(new ModelReader(script, send), subject);
+  return readModel(new ModelReader(script, send), symbolic);
 }

@@ -2,7 +2,7 @@
 // symbolic values.
 
 import type { TermReader } from '../engine/term.ts';
-import { Evaluator, located, type Environment } from './evaluate/evaluator.ts';
+import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';
 import { builtinOf, operandsOf, type Closure, type Names } from './evaluate/scope.ts';
 import { arbitrary, FreeUnknowns, Slot } from './symbolic/arbitrary.ts';
 import { listedSet } from './symbolic/equality.ts';
@@ -98,7 +98,7 @@ export class TypedValues {
     for (const fact of this.facts.filter((each) => each.name === name)) {
       const { alternatives } = fact;
       try {
-        const value = located(alternatives[0]!.operand.term.span, () =>
+        const value = withLocation(alternatives[0]!.operand.term.span, () =>
           elementOf(union(alternatives.map((each) => allowedBy(e, each)))),
         );
         this.usedFacts.set(name, fact);

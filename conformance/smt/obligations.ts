@@ -15,7 +15,7 @@ import {
   type Branch,
 } from './evaluate/branches.ts';
 import type { Checked, Condition } from './evaluate/definedness.ts';
-import { Evaluator, located, type Environment } from './evaluate/evaluator.ts';
+import { Evaluator, withLocation, type Environment } from './evaluate/evaluator.ts';
 import { builtinOf, operandsOf, type Closure } from './evaluate/scope.ts';
 import type { Invariant, LemmaFormula } from './lemmas.ts';
 import { allOf, and, not } from './logic/operators.ts';
@@ -113,7 +113,7 @@ export function readActions(
   // The definedness conditions of a quantifier's set are assigned to the first action within it.
   const pending: Condition[] = [];
   const check = <T>({ term }: Closure, evaluate: () => T): T => {
-    const { result, conditions } = definedness.collect(() => located(term.span, evaluate));
+    const { result, conditions } = definedness.collect(() => withLocation(term.span, evaluate));
     pending.push(...conditions);
     return result;
   };
@@ -174,7 +174,7 @@ export class Obligations {
     const { types, others, state } = invariant;
     this.#current = new Evaluator(constants.environment, (name) => state.get(name)!);
     this.#hypotheses = [...types, ...others].map((lemma) => ({
-      ...this.#checked(this.#current, lemma.formula),
+      ...this.#evaluateChecked(this.#current, lemma.formula),
       lemma,
       isType: types.includes(lemma),
     }));
@@ -184,10 +184,15 @@ export class Obligations {
     const ofLemmas = this.#hypotheses.flatMap(({ lemma, isType, conditions }, i) => {
       if (isType) return [];
       const hypotheses = this.#hypotheses.slice(0, i);
-      return obligation('definedness', undefined, lemma, this.#defined({ hypotheses }, conditions));
+      return obligation(
+        'definedness',
+        undefined,
+        lemma,
+        this.#definednessQueries({ hypotheses }, conditions),
+      );
     });
     const ofActions = [this.init, ...this.actions].map((action) => {
-      const queries = this.#defined(this.#premises(action), action.conditions);
+      const queries = this.#definednessQueries(this.#premises(action), action.conditions);
       return obligation('definedness', action, undefined, queries);
     });
     return [...ofLemmas, ...ofActions];
@@ -196,12 +201,12 @@ export class Obligations {
   induction(): readonly Obligation[] {
     return [this.init, ...this.actions].flatMap((action) => {
       const kind = action === this.init ? 'initiation' : 'consecution';
-      const evaluators = action.steps.map((step) => this.#across(step).primed);
+      const evaluators = action.steps.map((step) => this.#stepEvaluator(step).primed);
       return this.#hypotheses.map(({ lemma, isType }) => {
         const queries = action.steps.flatMap((step, i) => {
           const [premises, after] = [{ ...this.#premises(action), step }, evaluators[i]!];
           return isType
-            ? this.#definedAndTrue(premises, after, [lemma.formula])
+            ? this.#validityQueries(premises, after, [lemma.formula])
             : this.#query(premises, not(after.boolean(lemma.formula)));
         });
         return obligation(kind, action, lemma, queries);
@@ -215,13 +220,14 @@ export class Obligations {
       const formulas = action === this.init ? initially : eachStep;
       if (formulas.length === 0) return [];
       const queries = action.steps.flatMap((step) => {
-        const e = action === this.init ? this.#across(step).primed : this.#across(step);
-        return this.#definedAndTrue({ ...this.#premises(action), step }, e, formulas);
+        const e =
+          action === this.init ? this.#stepEvaluator(step).primed : this.#stepEvaluator(step);
+        return this.#validityQueries({ ...this.#premises(action), step }, e, formulas);
       });
       return obligation('implication', action, property, queries);
     });
     if (always.length === 0) return ofSteps;
-    const queries = this.#definedAndTrue({ hypotheses: this.#hypotheses }, this.#current, always);
+    const queries = this.#validityQueries({ hypotheses: this.#hypotheses }, this.#current, always);
     return [obligation('implication', undefined, property, queries), ...ofSteps];
   }
 
@@ -248,15 +254,15 @@ export class Obligations {
     return { hypotheses: action === this.init ? undefined : this.#hypotheses };
   }
 
-  #across(step: Step): Evaluator {
+  #stepEvaluator(step: Step): Evaluator {
     return new Evaluator(this.constants.environment, this.#current.state, assignedState(step));
   }
 
-  #checked(e: Evaluator, formula: Closure): Checked<Expr> {
+  #evaluateChecked(e: Evaluator, formula: Closure): Checked<Expr> {
     return e.definedness.collect(() => e.boolean(formula));
   }
 
-  #defined(premises: Premises, conditions: readonly Condition[]): readonly Query[] {
+  #definednessQueries(premises: Premises, conditions: readonly Condition[]): readonly Query[] {
     return conditions.flatMap(({ formula, reason, span }) =>
       this.#query(premises, not(formula)).map((query) => ({
         ...query,
@@ -265,10 +271,13 @@ export class Obligations {
     );
   }
 
-  #definedAndTrue(premises: Premises, e: Evaluator, formulas: readonly Closure[]): Query[] {
+  #validityQueries(premises: Premises, e: Evaluator, formulas: readonly Closure[]): Query[] {
     return formulas.flatMap((formula) => {
-      const { result, conditions } = this.#checked(e, formula);
-      return [...this.#defined(premises, conditions), ...this.#query(premises, not(result))];
+      const { result, conditions } = this.#evaluateChecked(e, formula);
+      return [
+        ...this.#definednessQueries(premises, conditions),
+        ...this.#query(premises, not(result)),
+      ];
     });
   }
 

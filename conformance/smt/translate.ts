@@ -1,7 +1,7 @@
 // Translates a spec and a candidate inductive invariant into SMT queries.
 
 import { isTemporal, readBehaviour, type Behaviour, type Part } from '../engine/behaviour.ts';
-import { isStackOverflow, UnsupportedError } from '../engine/refused.ts';
+import { isStackOverflow, UnsupportedError } from '../engine/errors.ts';
 import { TermReader } from '../engine/term.ts';
 import type { Cfg } from '../spec/cfg.ts';
 import type { SpecSyntax } from '../spec/syntax.ts';
@@ -18,7 +18,7 @@ import {
 } from './translation.ts';
 
 /** Runs with fresh size limits, and converts every unsupported construct to `Untranslatable`. */
-function translating<T>(run: () => T): T {
+function runTranslation<T>(run: () => T): T {
   resetExpressions();
   try {
     return run();
@@ -35,8 +35,8 @@ function translating<T>(run: () => T): T {
 
 function behaviourOf(reader: TermReader, names: Names, cfg: Cfg, properties: string[]): Behaviour {
   const { symmetry: _symmetry, view: _view, ...rest } = cfg;
-  const claims = { invariants: [], properties, constraints: [], actionConstraints: [] };
-  return readBehaviour(reader, { ...rest, ...claims }, names.declared);
+  const checks = { invariants: [], properties, constraints: [], actionConstraints: [] };
+  return readBehaviour(reader, { ...rest, ...checks }, names.declared);
 }
 
 function readProperty(reader: TermReader, names: Names, cfg: Cfg, name: string): Property {
@@ -62,11 +62,11 @@ function readProperty(reader: TermReader, names: Names, cfg: Cfg, name: string):
   };
 }
 
-const named = ({ name, span }: Named): Named => ({ name, span });
+const toNamed = ({ name, span }: Named): Named => ({ name, span });
 
 /** Throws `Untranslatable`. */
 export function translate(input: TranslationInput): Translation {
-  return translating(() => {
+  return runTranslation(() => {
     const { syntax, cfg } = input;
     if (input.invariants.length === 0) throw new Untranslatable('there is no invariant to prove');
     const reader = new TermReader(syntax);
@@ -86,10 +86,10 @@ export function translate(input: TranslationInput): Translation {
     const obligations = new Obligations(constants, invariant, init, actions);
     return {
       constants: constants.scopes,
-      init: named(init),
-      actions: actions.map(named),
+      init: toNamed(init),
+      actions: actions.map(toNamed),
       lemmas: [...invariant.types, ...invariant.others].map(({ formula: _, ...lemma }) => lemma),
-      properties: properties.map(named),
+      properties: properties.map(toNamed),
       obligations: [
         ...obligations.definedness(),
         ...obligations.induction(),
@@ -106,7 +106,7 @@ export function translate(input: TranslationInput): Translation {
  */
 export function openableConstants(syntax: SpecSyntax, cfg: Cfg): string[] {
   try {
-    return translating(() => openableEntries(syntax, cfg));
+    return runTranslation(() => openableEntries(syntax, cfg));
   } catch (error) {
     if (error instanceof Untranslatable) return [];
     throw error;

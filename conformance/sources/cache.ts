@@ -19,7 +19,7 @@ const digestBytes = 32;
 const cacheBytesMax = 2 * 2 ** 30;
 /** Entries are never modified in place. A user who can write the folder replaces them instead. */
 const entryMode = 0o644;
-const othersWrite = 0o022;
+const groupOrOthersWrite = 0o022;
 
 interface CacheOptions {
   /** Default: BISIM_CACHE, or else the platform's cache folder. */
@@ -29,8 +29,10 @@ interface CacheOptions {
 
 /** The default location of the cache. */
 export function cacheFolder(environment: Readonly<Record<string, string | undefined>>): string {
-  const chosen = environment['BISIM_CACHE'];
-  return chosen !== undefined && chosen !== '' ? chosen : envPaths('bisim', { suffix: '' }).cache;
+  const configured = environment['BISIM_CACHE'];
+  return configured !== undefined && configured !== ''
+    ? configured
+    : envPaths('bisim', { suffix: '' }).cache;
 }
 
 /** The key for a result computed from `parts`. The boundaries between the parts affect the key. */
@@ -57,11 +59,11 @@ export class Cache {
    * Returns the bytes stored under `key`, or undefined if the entry is missing or corrupt. Set
    * `isCode` if the bytes will be executed.
    */
-  async get(key: string, o: { readonly isCode?: boolean } = {}): Promise<Buffer | undefined> {
+  async get(key: string, options: { readonly isCode?: boolean } = {}): Promise<Buffer | undefined> {
     const path = this.path(key);
     let entry: Buffer | undefined;
     try {
-      entry = await readEntry(path, o.isCode === true);
+      entry = await readEntry(path, options.isCode === true);
     } catch (error) {
       if (!isCode(error, 'ENOENT'))
         this.warn(`the cache entry ${path} cannot be read: ${String(error)}`);
@@ -83,17 +85,17 @@ export class Cache {
   /** Stores `bytes` under `key`. An I/O error, such as a full disk, is only a warning. */
   async put(key: string, bytes: Uint8Array): Promise<void> {
     const path = this.path(key);
-    const aside = `${path}.${process.pid}.${randomUUID()}.part`;
+    const temporaryPath = `${path}.${process.pid}.${randomUUID()}.part`;
     try {
       makeFolder(join(this.folder, key.slice(0, 2)));
-      await writeFile(aside, Buffer.concat([magic, sha256(bytes), bytes]), {
+      await writeFile(temporaryPath, Buffer.concat([magic, sha256(bytes), bytes]), {
         flag: 'wx',
         mode: entryMode,
       });
-      await rename(aside, path);
+      await rename(temporaryPath, path);
     } catch (error) {
       this.warn(`the cache cannot store ${path}: ${String(error)}`);
-      await rm(aside, { force: true }).catch(() => undefined);
+      await rm(temporaryPath, { force: true }).catch(() => undefined);
     }
   }
 
@@ -126,16 +128,16 @@ export class Cache {
   async prune(bytesMax = cacheBytesMax): Promise<number> {
     const entries = await this.entries();
     entries.sort((a, b) => b.usedMs - a.usedMs);
-    let kept = 0;
-    let freed = 0;
+    let retainedBytes = 0;
+    let freedBytes = 0;
     for (const entry of entries) {
-      kept += entry.bytes;
-      if (kept <= bytesMax) continue;
+      retainedBytes += entry.bytes;
+      if (retainedBytes <= bytesMax) continue;
       await rm(entry.path, { force: true }).catch(() => undefined);
-      kept -= entry.bytes;
-      freed += entry.bytes;
+      retainedBytes -= entry.bytes;
+      freedBytes += entry.bytes;
     }
-    return freed;
+    return freedBytes;
   }
 
   private async entries(): Promise<{ path: string; bytes: number; usedMs: number }[]> {
@@ -144,9 +146,9 @@ export class Cache {
       if (!/^[0-9a-f]{2}$/.test(prefix)) continue;
       for (const name of await readdir(join(this.folder, prefix)).catch(() => [])) {
         const path = join(this.folder, prefix, name);
-        const information = await stat(path).catch(() => undefined);
-        if (information === undefined) continue;
-        found.push({ path, bytes: information.size, usedMs: information.mtimeMs });
+        const stats = await stat(path).catch(() => undefined);
+        if (stats === undefined) continue;
+        found.push({ path, bytes: stats.size, usedMs: stats.mtimeMs });
       }
     }
     return found;
@@ -166,16 +168,19 @@ export class Cache {
 async function readEntry(path: string, isCode: boolean): Promise<Buffer | undefined> {
   const file = await open(path);
   try {
-    return isCode && !isOwn(await file.stat()) ? undefined : await file.readFile();
+    return isCode && !isTrustedFile(await file.stat()) ? undefined : await file.readFile();
   } finally {
     await file.close();
   }
 }
 
 /** Whether only this user or root can write the file. Always true on Windows, which has no uids. */
-function isOwn({ uid, mode }: Stats): boolean {
-  const own = process.getuid?.();
-  return own === undefined || ((uid === own || uid === 0) && (mode & othersWrite) === 0);
+function isTrustedFile({ uid, mode }: Stats): boolean {
+  const currentUid = process.getuid?.();
+  return (
+    currentUid === undefined ||
+    ((uid === currentUid || uid === 0) && (mode & groupOrOthersWrite) === 0)
+  );
 }
 
 function sha256(bytes: Uint8Array): Buffer {

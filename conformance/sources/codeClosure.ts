@@ -28,21 +28,21 @@ const typeImport = /^import type (?:\{[\w\s,$]*\}|(?:\* as )?[\w$]+) from\b/gm;
 const computedImport =
   /\bimport\s*\(\s*(?!(?:'[^'\n]*'|"[^"\n]*")\s*[,)])|\brequire\s*\(|\bcreateRequire\b/;
 /** Globals through which code can reach other programs or the machine without an import. */
-const globalReader = /(?<![.\w])fetch\s*\(|\bnew\s+(WebSocket|EventSource)\b|\bglobalThis\b/;
+const globalIoPattern = /(?<![.\w])fetch\s*\(|\bnew\s+(WebSocket|EventSource)\b|\bglobalThis\b/;
 /**
  * Uses of `process` (accessed, spread, assigned or passed as an argument) and of `import.meta.env`.
  * The word "process" in a sentence does not match.
  */
-const environment =
+const environmentPattern =
   /(?:(?<![.\w])|\.\.\.|\bglobal\.)process\s*(?:[?!]?\.|\[)|(?:(?<![=!<>])=|\.\.\.)\s*process\b(?!\s*\()|[(,]\s*process\s*\)|\(\s*process\s*(?:,|as\b)|\bimport\s*\.\s*meta\s*\??\.\s*env\b|=\s*import\s*\.\s*meta\b(?!\s*\??\.)/;
 /** Randomness and clocks. */
-const chance =
+const nondeterminismPattern =
   /\bMath\s*\.\s*random\b|\bDate\s*\.\s*now\b|\bnew\s+Date\s*(\(\s*\)|[^\s(])|\bperformance\s*\.|\brandom(UUID|Bytes|Int)\b|\bgetRandomValues\b/;
 /** Built-in modules through which code can read inputs that are not imports. */
-const readers =
+const ioModulePattern =
   /^(node:)?(fs|fs\/promises|child_process|cluster|worker_threads|net|tls|dgram|dns|http|https|http2|module|vm|sqlite|os|process)$/;
-const toolkitRoots = ['../../..', '../..'].map((way) =>
-  fileURLToPath(new URL(way, import.meta.url)).replace(/[\\/]$/, ''),
+const toolkitRoots = ['../../..', '../..'].map((relativePath) =>
+  fileURLToPath(new URL(relativePath, import.meta.url)).replace(/[\\/]$/, ''),
 );
 
 /**
@@ -52,13 +52,13 @@ export function codeClosure(entry: string): CodeClosure {
   const files = new Set<string>();
   const packages = new Set<string>();
   let opaque: string | undefined;
-  const open = [resolve(entry)];
-  for (let path = open.pop(); path !== undefined; path = open.pop()) {
+  const pending = [resolve(entry)];
+  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     if (files.has(path)) continue;
     files.add(path);
     if (!/\.[cm]?[jt]sx?$/.test(path)) continue;
     const text = readFileSync(path, 'utf8');
-    opaque ??= opaqueText(path, text);
+    opaque ??= opaqueReason(path, text);
     for (const [, ...quoted] of text.replace(typeImport, '').matchAll(literalImport)) {
       const name = quoted.find((one) => one !== undefined) ?? '';
       if (!name.startsWith('.')) {
@@ -69,9 +69,9 @@ export function codeClosure(entry: string): CodeClosure {
         if (found.length === 0) opaque ??= `${path} imports ${name}, which does not exist`;
         if (existsSync(resolve(dirname(path), name, 'package.json')))
           opaque ??= `${path} imports ${name}, whose package.json may name any file`;
-        open.push(...found);
+        pending.push(...found);
       }
-      if (readers.test(name) && !isToolkit(path)) opaque ??= `${path} imports ${name}`;
+      if (ioModulePattern.test(name) && !isToolkit(path)) opaque ??= `${path} imports ${name}`;
     }
   }
   return {
@@ -90,12 +90,12 @@ function isToolkit(path: string): boolean {
   return toolkitRoots.some((root) => path.startsWith(join(root, 'conformance') + sep));
 }
 
-function opaqueText(path: string, text: string): string | undefined {
+function opaqueReason(path: string, text: string): string | undefined {
   if (isToolkit(path)) return undefined;
   if (computedImport.test(text)) return `${path} imports by a computed name`;
-  if (globalReader.test(text) || environment.test(text))
+  if (globalIoPattern.test(text) || environmentPattern.test(text))
     return `${path} depends on other programs or the environment`;
-  if (chance.test(text)) return `${path} depends on randomness or the clock`;
+  if (nondeterminismPattern.test(text)) return `${path} depends on randomness or the clock`;
   return undefined;
 }
 
@@ -107,9 +107,9 @@ function isLocked(from: string, name: string): boolean {
   if (isBuiltin(name)) return true;
   const [packageName = ''] = /^(@[^/]+\/)?[^/]+/.exec(name) ?? [];
   for (let folder = dirname(from); ; folder = dirname(folder)) {
-    const place = join(folder, 'node_modules', packageName);
-    if (existsSync(place)) {
-      const real = realpathSync(place);
+    const packagePath = join(folder, 'node_modules', packageName);
+    if (existsSync(packagePath)) {
+      const real = realpathSync(packagePath);
       return /[\\/]node_modules[\\/]/.test(real) || toolkitRoots.includes(real);
     }
     if (folder === dirname(folder)) return false;
@@ -123,6 +123,11 @@ const extensions = ['js', 'mjs', 'cjs', 'ts', 'tsx', 'mts', 'cts', 'mtsx', 'ctsx
 function candidatesOf(from: string, name: string): string[] {
   const base = resolve(dirname(from), name);
   const source = base.replace(/\.([cm]?)js(x?)$/, '.$1ts$2');
-  const completed = extensions.flatMap((end) => [`${base}.${end}`, join(base, `index.${end}`)]);
-  return [base, source, ...completed].filter((path) => existsSync(path) && statSync(path).isFile());
+  const withExtensions = extensions.flatMap((extension) => [
+    `${base}.${extension}`,
+    join(base, `index.${extension}`),
+  ]);
+  return [base, source, ...withExtensions].filter(
+    (path) => existsSync(path) && statSync(path).isFile(),
+  );
 }

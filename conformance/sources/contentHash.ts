@@ -27,12 +27,12 @@ export function hashFiles(root: string, paths: Iterable<string>): string {
 }
 
 /** Recursively lists the files under a folder that pass the filter, sorted by path. */
-export function filesBelow(folder: string, keep: (path: string) => boolean): string[] {
+export function listFilesUnder(folder: string, shouldInclude: (path: string) => boolean): string[] {
   const found: string[] = [];
   for (const entry of readdirSync(folder, { withFileTypes: true })) {
     const path = join(folder, entry.name);
-    if (entry.isDirectory()) found.push(...filesBelow(path, keep));
-    else if (keep(path)) found.push(path);
+    if (entry.isDirectory()) found.push(...listFilesUnder(path, shouldInclude));
+    else if (shouldInclude(path)) found.push(path);
   }
   return found.sort();
 }
@@ -41,18 +41,21 @@ export function filesBelow(folder: string, keep: (path: string) => boolean): str
  * Whether the inputs of a result still have this hash. Callers check this before they cache the
  * result of a long computation, during which files may have been edited or deleted.
  */
-export function isStill(hash: string, now: () => string): boolean {
+export function isHashUnchanged(hash: string, computeHash: () => string): boolean {
   try {
-    return now() === hash;
+    return computeHash() === hash;
   } catch {
     return false;
   }
 }
 
-/** Like `isStill`, for a hash that is computed asynchronously. */
-export async function isStillAsync(hash: string, now: () => Promise<string>): Promise<boolean> {
+/** Like `isHashUnchanged`, for a hash that is computed asynchronously. */
+export async function isHashUnchangedAsync(
+  hash: string,
+  computeHash: () => Promise<string>,
+): Promise<boolean> {
   try {
-    return (await now()) === hash;
+    return (await computeHash()) === hash;
   } catch {
     return false;
   }

@@ -12,7 +12,7 @@ import { isMainThread } from 'node:worker_threads';
 import { withDefaultSignals } from './signals.ts';
 import { TimeLimitError, withWatchdog } from './watchdog.ts';
 import { isBundled, preferBundle } from './bundle.ts';
-import { unreadForm } from './savedText.ts';
+import { detectSpecialEncoding } from './textEncoding.ts';
 import { UsageError } from './usageError.ts';
 
 export interface LoadOptions {
@@ -36,7 +36,7 @@ export async function loadModule(
   path: string,
   options: LoadOptions = {},
 ): Promise<Record<string, unknown>> {
-  refuseOther(path);
+  checkSourceFile(path);
   const { createJiti } = await import('jiti');
   const jiti = createJiti(path, {
     moduleCache: false,
@@ -103,14 +103,14 @@ const sourceName = /\.(?:[cm]?[jt]sx?|json)$/;
 /**
  * Returns the reason why the file cannot be loaded and a hint, or undefined if it is source text.
  */
-function unreadable(path: string): readonly [reason: string, hint: string] | undefined {
-  const another = 'Name the file that exports the binding or the config.';
-  if (!sourceName.test(path)) return ['is not TypeScript or JavaScript', another];
+function findFormatProblem(path: string): readonly [reason: string, hint: string] | undefined {
+  const nameOtherFileHint = 'Name the file that exports the binding or the config.';
+  if (!sourceName.test(path)) return ['is not TypeScript or JavaScript', nameOtherFileHint];
   const bytes = readFileSync(path);
-  const form = unreadForm(bytes);
-  if (form === 'gzip') return ['is gzip-compressed', 'Unpack it first: gunzip.'];
-  if (form === 'utf-16') return ['is saved as UTF-16', 'Save it as UTF-8 in your editor.'];
-  return bytes.includes(0) ? ['is not a text file', another] : undefined;
+  const encoding = detectSpecialEncoding(bytes);
+  if (encoding === 'gzip') return ['is gzip-compressed', 'Unpack it first: gunzip.'];
+  if (encoding === 'utf-16') return ['is saved as UTF-16', 'Save it as UTF-8 in your editor.'];
+  return bytes.includes(0) ? ['is not a text file', nameOtherFileHint] : undefined;
 }
 
 /** No handwritten source file is larger. */
@@ -118,17 +118,17 @@ const sourceBytesMax = 16 << 20;
 
 // Rejects anything that is not a source file. The loader's own error for a folder is confusing, and
 // it would read a huge file in full.
-function refuseOther(path: string): void {
-  const there = statSync(path, { throwIfNoEntry: false });
-  if (there?.isDirectory() === true) {
+function checkSourceFile(path: string): void {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isDirectory() === true) {
     throw new UsageError('load-failed', `${path} is a folder`, 'Name the file itself.');
   }
-  if ((there?.size ?? 0) > sourceBytesMax) {
-    const next = 'Name a TypeScript or JavaScript file.';
-    throw new UsageError('load-failed', `${path} is larger than any source file`, next);
+  if ((stats?.size ?? 0) > sourceBytesMax) {
+    const hint = 'Name a TypeScript or JavaScript file.';
+    throw new UsageError('load-failed', `${path} is larger than any source file`, hint);
   }
-  const found = there?.isFile() === true ? unreadable(path) : undefined;
-  if (found === undefined) return;
-  const [what, next] = found;
-  throw new UsageError('load-failed', `${path} ${what}`, next);
+  const problem = stats?.isFile() === true ? findFormatProblem(path) : undefined;
+  if (problem === undefined) return;
+  const [reason, hint] = problem;
+  throw new UsageError('load-failed', `${path} ${reason}`, hint);
 }

@@ -10,20 +10,21 @@ import { dirname, resolve } from 'node:path';
 /** Returns the topmost folder that it created, or undefined if all of them existed. */
 export function makeFolder(path: string): string | undefined {
   const missing: string[] = [];
-  for (let at = resolve(path); !existsSync(at); at = dirname(at)) {
-    missing.push(at);
+  for (let ancestor = resolve(path); !existsSync(ancestor); ancestor = dirname(ancestor)) {
+    missing.push(ancestor);
     // The root itself is missing, as with a Windows drive that does not exist.
-    if (dirname(at) === at) break;
+    if (dirname(ancestor) === ancestor) break;
   }
   // If the path exists but is not a folder, let mkdir throw the operating system's error.
   if (missing.length === 0 && !statSync(path).isDirectory()) mkdirSync(path);
-  for (const each of missing.toReversed()) {
+  for (const folder of missing.toReversed()) {
     try {
-      mkdirSync(each);
+      mkdirSync(folder);
     } catch (error) {
       // Another process may have created the folder first.
-      const isThere = (error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(each);
-      if (!isThere) throw error;
+      const alreadyExists =
+        (error as NodeJS.ErrnoException).code === 'EEXIST' && existsSync(folder);
+      if (!alreadyExists) throw error;
     }
   }
   return missing.at(-1);

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
 export function ownPackage(): { folder: string; version: string } | undefined {
-  for (const place of ['../../../', '../../']) {
+  for (const relativePath of ['../../../', '../../']) {
     try {
-      const folder = new URL(place, import.meta.url);
+      const folder = new URL(relativePath, import.meta.url);
       const manifest: unknown = JSON.parse(readFileSync(new URL('package.json', folder), 'utf8'));
       const { name, version } = manifest as { name?: string; version?: string };
       if (name === 'bisim' && version !== undefined)

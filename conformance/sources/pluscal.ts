@@ -11,12 +11,12 @@ export const isUntranslated = (text: string): boolean =>
 export const hasAlgorithm = (text: string): boolean => algorithm.test(text);
 
 /** The cfg line that is needed if the algorithm declares a variable without an initial value. */
-export const defaultLine = 'CONSTANT defaultInitValue = defaultInitValue';
+export const defaultInitValueLine = 'CONSTANT defaultInitValue = defaultInitValue';
 
 /** The hint for constants to which the cfg assigns no value. */
-export function valueNext([first, ...others]: readonly string[]): string {
+export function missingConstantHint([first, ...others]: readonly string[]): string {
   if (first === 'defaultInitValue' && others.length === 0) {
-    return `Add a line to the cfg: ${defaultLine}`;
+    return `Add a line to the cfg: ${defaultInitValueLine}`;
   }
   return `Add a line to the cfg for each: CONSTANT ${first} = …`;
 }

@@ -18,7 +18,7 @@ const impure = new RegExp(
   ].join('|'),
 );
 /** Standard and proof modules that have no impure operators other than those listed above. */
-const known = new Set([
+const knownModules = new Set([
   'Naturals',
   'Integers',
   'Reals',
@@ -53,21 +53,21 @@ function codeOf(text: string): string {
  * Returns the name of an operator or module that may change the verdict between runs, or undefined
  * if there is none. `files` are the paths of all available modules.
  */
-export function unrepeatable(files: readonly string[], cfg = ''): string | undefined {
+export function findUnrepeatableName(files: readonly string[], cfg = ''): string | undefined {
   const texts = files.map((path) => readFileSync(path, 'utf8'));
-  const own = new Set(files.map((path) => basename(path, '.tla')));
+  const localModules = new Set(files.map((path) => basename(path, '.tla')));
   for (const text of texts) {
-    for (const [, name = ''] of codeOf(text).matchAll(/\bMODULE\s+(\w+)/g)) own.add(name);
+    for (const [, name = ''] of codeOf(text).matchAll(/\bMODULE\s+(\w+)/g)) localModules.add(name);
   }
   for (const text of [cfg, ...texts]) {
     const word = impure.exec(text)?.[0];
     if (word !== undefined) return word;
     for (const [, list = ''] of codeOf(text).matchAll(imports)) {
       const names = list.split(',');
-      const other = names
+      const unknownModule = names
         .map((name) => name.trim())
-        .find((name) => !known.has(name) && !own.has(name));
-      if (other !== undefined) return other;
+        .find((name) => !knownModules.has(name) && !localModules.has(name));
+      if (unknownModule !== undefined) return unknownModule;
     }
   }
   return undefined;

@@ -1,20 +1,21 @@
 /** Handlers for the signals that terminate a command. */
 import { setImmediate } from 'node:timers/promises';
 
-const endSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
+const terminationSignals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const handlers = new Set<() => void>();
 let suspensions = 0;
 let isSignalled = false;
 
-function listen(method: 'on' | 'off', some: Iterable<() => void>): void {
-  for (const handler of some) for (const name of endSignals) process[method](name, handler);
+function listen(method: 'on' | 'off', selected: Iterable<() => void>): void {
+  for (const handler of selected)
+    for (const name of terminationSignals) process[method](name, handler);
 }
 
 /** Calls the callback on a termination signal. Returns a function that removes the handler. */
-export function onEndSignal(end: () => void): () => void {
+export function onTerminationSignal(callback: () => void): () => void {
   const handler = (): void => {
     isSignalled = true;
-    end();
+    callback();
   };
   handlers.add(handler);
   if (suspensions === 0) listen('on', [handler]);

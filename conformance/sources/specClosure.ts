@@ -14,33 +14,33 @@ export interface SpecClosure {
   readonly files: readonly string[];
 }
 
-/** `counted` selects the part of a module's text to scan for imports. Default: all of it. */
+/** `textToScan` selects the part of a module's text to scan for imports. Default: all of it. */
 export function specClosure(
   module: string,
   libraries: readonly string[],
-  counted = (text: string): string => text,
+  textToScan = (text: string): string => text,
 ): SpecClosure {
   const root = resolve(module);
   if (!existsSync(root)) {
     throw new UsageError('no-spec', `there is no spec ${module}`, 'Correct the path of the model.');
   }
-  const known = new Map<string, string>();
+  const pathsByModule = new Map<string, string>();
   for (const folder of [...libraries].reverse().concat(dirname(root))) {
     if (!existsSync(folder)) continue;
     for (const name of readdirSync(folder)) {
-      if (name.endsWith('.tla')) known.set(name.slice(0, -4), resolve(folder, name));
+      if (name.endsWith('.tla')) pathsByModule.set(name.slice(0, -4), resolve(folder, name));
     }
   }
   const files = new Set<string>();
-  const open = [root];
-  for (let path = open.pop(); path !== undefined; path = open.pop()) {
+  const pending = [root];
+  for (let path = pending.pop(); path !== undefined; path = pending.pop()) {
     if (files.has(path)) continue;
     files.add(path);
-    for (const [word] of counted(readFileSync(path, 'utf8')).matchAll(/\w+/g)) {
-      const found = known.get(word);
+    for (const [word] of textToScan(readFileSync(path, 'utf8')).matchAll(/\w+/g)) {
+      const importedPath = pathsByModule.get(word);
       // The name may belong to a folder or to a dangling symbolic link.
-      const isFile = found && statSync(found, { throwIfNoEntry: false })?.isFile();
-      if (isFile) open.push(found);
+      const isFile = importedPath && statSync(importedPath, { throwIfNoEntry: false })?.isFile();
+      if (isFile) pending.push(importedPath);
     }
   }
   return { module: root, files: [...files].sort() };

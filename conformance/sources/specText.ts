@@ -8,29 +8,29 @@
  * delimiters are significant.
  */
 export function commentEnd(text: string, from: number): number {
-  const mark = /\(\*|\*\)/g;
-  mark.lastIndex = from;
+  const delimiter = /\(\*|\*\)/g;
+  delimiter.lastIndex = from;
   for (let depth = 1; depth > 0;) {
-    const found = mark.exec(text);
-    if (found === null) return text.length;
-    depth += found[0] === '(*' ? 1 : -1;
+    const match = delimiter.exec(text);
+    if (match === null) return text.length;
+    depth += match[0] === '(*' ? 1 : -1;
   }
-  return mark.lastIndex;
+  return delimiter.lastIndex;
 }
 
 export function withoutComments(text: string, replacement = ''): string {
-  const piece = /"(?:[^"\\\n]|\\.)*"|\\\*[^\r\n]*|\(\*|\*\)/g;
-  const kept: string[] = [];
+  const tokenPattern = /"(?:[^"\\\n]|\\.)*"|\\\*[^\r\n]*|\(\*|\*\)/g;
+  const segments: string[] = [];
   let from = 0;
-  for (let found = piece.exec(text); found !== null; found = piece.exec(text)) {
-    if (found[0].startsWith('"')) continue;
-    kept.push(text.slice(from, found.index));
-    if (found[0] === '(*') piece.lastIndex = commentEnd(text, piece.lastIndex);
-    from = piece.lastIndex;
+  for (let match = tokenPattern.exec(text); match !== null; match = tokenPattern.exec(text)) {
+    if (match[0].startsWith('"')) continue;
+    segments.push(text.slice(from, match.index));
+    if (match[0] === '(*') tokenPattern.lastIndex = commentEnd(text, tokenPattern.lastIndex);
+    from = tokenPattern.lastIndex;
   }
-  kept.push(text.slice(from));
-  const lines = kept.join(replacement).split(/\r?\n/);
+  segments.push(text.slice(from));
+  const lines = segments.join(replacement).split(/\r?\n/);
   const first = lines.findIndex((line) => /^\s*-{4,}\s*MODULE\b/.test(line));
-  const whole = lines.slice(Math.max(0, first)).map((line) => line.trimEnd());
-  return whole.filter((line) => line !== '').join('\n');
+  const moduleLines = lines.slice(Math.max(0, first)).map((line) => line.trimEnd());
+  return moduleLines.filter((line) => line !== '').join('\n');
 }

@@ -34,20 +34,24 @@ export function stageCode({ root, closure, replaced, temporary }: StageCodeOptio
       'Name a model whose binding imports the mutated file.',
     );
   }
-  const slot = freeSlot();
+  const slot = allocateSlot();
   // Node loads files other than TypeScript itself and caches them by path for the life of the
   // process, so their copies need a path that has not been used before.
-  const isAnew = closure.files.some((path) => !/\.[cm]?tsx?$/.test(path));
-  const folder = join(temporary, `code-${threadId}-${slot}${isAnew ? `-${(copies += 1)}` : ''}`);
+  const needsFreshPath = closure.files.some((path) => !/\.[cm]?tsx?$/.test(path));
+  const folder = join(
+    temporary,
+    `code-${threadId}-${slot}${needsFreshPath ? `-${(copyCount += 1)}` : ''}`,
+  );
   const dispose = (): void => {
     rmSync(folder, { recursive: true, force: true });
-    used.delete(slot);
+    usedSlots.delete(slot);
   };
   try {
     mkdirSync(folder, { recursive: true });
     for (const path of closure.files) copyInto(folder, root, path, replaced.get(path));
     linkPackages(folder, root);
-    for (const inner of foldersBelow(root, closure.files)) linkInner(folder, root, inner);
+    for (const subfolder of intermediateFolders(root, closure.files))
+      linkNestedPackages(folder, root, subfolder);
   } catch (error) {
     dispose();
     throw error;
@@ -68,28 +72,28 @@ export async function withStagedCode<T>(
   }
 }
 
-const used = new Set<number>();
-let copies = 0;
+const usedSlots = new Set<number>();
+let copyCount = 0;
 
 // Reuses the lowest free folder number, so that files that are the same in successive mutants are
 // transpiled only once.
-function freeSlot(): number {
+function allocateSlot(): number {
   let slot = 0;
-  while (used.has(slot)) slot += 1;
-  used.add(slot);
+  while (usedSlots.has(slot)) slot += 1;
+  usedSlots.add(slot);
   return slot;
 }
 
 function copyInto(folder: string, root: string, path: string, text: string | undefined): void {
-  const inside = relative(root, path);
-  if (inside.startsWith('..')) {
+  const relativePath = relative(root, path);
+  if (relativePath.startsWith('..')) {
     throw new UsageError(
       'outside-project',
       `${path} lies outside of ${root}`,
       'Put the config file at the root of all the code that a binding imports.',
     );
   }
-  const target = join(folder, inside);
+  const target = join(folder, relativePath);
   mkdirSync(dirname(target), { recursive: true });
   if (text === undefined) copyFileSync(path, target);
   else writeFileSync(target, text);
@@ -99,28 +103,33 @@ function linkPackages(folder: string, root: string): void {
   const manifest = join(root, 'package.json');
   if (existsSync(manifest)) copyFileSync(manifest, join(folder, 'package.json'));
   else writeFileSync(join(folder, 'package.json'), '{"type":"module"}');
-  for (let at = resolve(root); ; at = dirname(at)) {
-    const packages = join(at, 'node_modules');
+  for (let ancestor = resolve(root); ; ancestor = dirname(ancestor)) {
+    const packages = join(ancestor, 'node_modules');
     if (existsSync(packages))
       return symlinkSync(packages, join(folder, 'node_modules'), 'junction');
-    if (at === dirname(at)) return;
+    if (ancestor === dirname(ancestor)) return;
   }
 }
 
 /** The folders between the root and the files. In a workspace, they may have their own packages. */
-function foldersBelow(root: string, files: readonly string[]): Set<string> {
+function intermediateFolders(root: string, files: readonly string[]): Set<string> {
   const found = new Set<string>();
   for (const file of files) {
-    for (let at = dirname(file); at.startsWith(`${root}${sep}`); at = dirname(at)) found.add(at);
+    for (
+      let ancestor = dirname(file);
+      ancestor.startsWith(`${root}${sep}`);
+      ancestor = dirname(ancestor)
+    )
+      found.add(ancestor);
   }
   return found;
 }
 
-function linkInner(folder: string, root: string, inner: string): void {
-  const target = join(folder, relative(root, inner));
-  const manifest = join(inner, 'package.json');
+function linkNestedPackages(folder: string, root: string, subfolder: string): void {
+  const target = join(folder, relative(root, subfolder));
+  const manifest = join(subfolder, 'package.json');
   if (existsSync(manifest)) copyFileSync(manifest, join(target, 'package.json'));
-  const packages = join(inner, 'node_modules');
+  const packages = join(subfolder, 'node_modules');
   if (existsSync(packages)) symlinkSync(packages, join(target, 'node_modules'), 'junction');
 }
 
@@ -129,9 +138,12 @@ function linkInner(folder: string, root: string, inner: string): void {
  * code from outside its project.
  */
 export function codeRoot(root: string, files: readonly string[]): string {
-  let at = resolve(root);
-  while (!files.every((file) => file.startsWith(`${at}${sep}`)) && at !== dirname(at)) {
-    at = dirname(at);
+  let ancestor = resolve(root);
+  while (
+    !files.every((file) => file.startsWith(`${ancestor}${sep}`)) &&
+    ancestor !== dirname(ancestor)
+  ) {
+    ancestor = dirname(ancestor);
   }
-  return at;
+  return ancestor;
 }

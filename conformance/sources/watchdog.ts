@@ -8,7 +8,7 @@ import { clearTimeout, setImmediate, setTimeout } from 'node:timers';
 import { isMainThread, Worker } from 'node:worker_threads';
 
 /** Captured at load, because the code may install fake timers. */
-const real = { clearTimeout, setImmediate, setTimeout };
+const realTimers = { clearTimeout, setImmediate, setTimeout };
 
 export class TimeLimitError extends Error {
   override readonly name = 'TimeLimitError';
@@ -112,7 +112,7 @@ export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Pro
   watchdog.postMessage({ ...watch, timeoutMs, armed, interrupted });
   let timer: NodeJS.Timeout | undefined;
   const expired = new Promise<never>((_resolve, reject) => {
-    timer = real.setTimeout(() => {
+    timer = realTimers.setTimeout(() => {
       Atomics.store(armed, 0, 0);
       const error = new TimeLimitError(`the time limit of ${timeoutMs / 1000} s was exceeded`);
       reject(Object.assign(error, { interrupted: watch.activities[Atomics.load(interrupted, 0)] }));
@@ -120,10 +120,10 @@ export async function withWatchdog<T>(work: () => Promise<T>, watch: Watch): Pro
   });
   try {
     // An interruption unwinds the whole stack, so the work starts on a fresh stack.
-    return await Promise.race([new Promise(real.setImmediate).then(work), expired]);
+    return await Promise.race([new Promise(realTimers.setImmediate).then(work), expired]);
   } finally {
     Atomics.store(armed, 0, 0);
-    real.clearTimeout(timer);
+    realTimers.clearTimeout(timer);
     if (Atomics.load(interrupted, 0) >= 0)
       process
         .off('beforeExit', failIfTimersWereLost)

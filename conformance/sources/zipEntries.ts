@@ -5,9 +5,9 @@
  */
 import { inflateRawSync } from 'node:zlib';
 
-const endMark = 0x06054b50;
-const entryMark = 0x02014b50;
-const endBytes = 22;
+const endSignature = 0x06054b50;
+const entrySignature = 0x02014b50;
+const endRecordBytes = 22;
 const commentBytesMax = 0xffff;
 const stored = 0;
 const deflated = 8;
@@ -17,41 +17,46 @@ export class ZipError extends Error {
 }
 
 /** Returns the content of each entry whose name passes the filter, keyed by name. */
-export function zipEntries(zip: Buffer, wants: (name: string) => boolean): Map<string, Buffer> {
-  const end = endOf(zip);
+export function zipEntries(
+  zip: Buffer,
+  shouldInclude: (name: string) => boolean,
+): Map<string, Buffer> {
+  const end = findEndRecord(zip);
   const count = zip.readUInt16LE(end + 10);
-  const found = new Map<string, Buffer>();
-  let at = zip.readUInt32LE(end + 16);
+  const entries = new Map<string, Buffer>();
+  let position = zip.readUInt32LE(end + 16);
   for (let entry = 0; entry < count; entry += 1) {
-    if (zip.readUInt32LE(at) !== entryMark) throw new ZipError(`entry ${entry} is damaged`);
-    const lengths = [28, 30, 32].map((offset) => zip.readUInt16LE(at + offset));
+    if (zip.readUInt32LE(position) !== entrySignature)
+      throw new ZipError(`entry ${entry} is damaged`);
+    const lengths = [28, 30, 32].map((offset) => zip.readUInt16LE(position + offset));
     const [nameLength = 0, extra = 0, comment = 0] = lengths;
-    const name = zip.toString('utf8', at + 46, at + 46 + nameLength);
-    if (wants(name)) found.set(name, contentOf(zip, at, name));
-    at += 46 + nameLength + extra + comment;
+    const name = zip.toString('utf8', position + 46, position + 46 + nameLength);
+    if (shouldInclude(name)) entries.set(name, extractEntry(zip, position, name));
+    position += 46 + nameLength + extra + comment;
   }
-  return found;
+  return entries;
 }
 
-function endOf(zip: Buffer): number {
-  const first = Math.max(0, zip.length - endBytes - commentBytesMax);
-  for (let at = zip.length - endBytes; at >= first; at -= 1) {
-    if (zip.readUInt32LE(at) === endMark) return at;
+function findEndRecord(zip: Buffer): number {
+  const first = Math.max(0, zip.length - endRecordBytes - commentBytesMax);
+  for (let position = zip.length - endRecordBytes; position >= first; position -= 1) {
+    if (zip.readUInt32LE(position) === endSignature) return position;
   }
   throw new ZipError('this is not a zip archive');
 }
 
-function contentOf(zip: Buffer, entry: number, name: string): Buffer {
+function extractEntry(zip: Buffer, entry: number, name: string): Buffer {
   const method = zip.readUInt16LE(entry + 10);
-  const packedBytes = zip.readUInt32LE(entry + 20);
+  const compressedBytes = zip.readUInt32LE(entry + 20);
   const bytes = zip.readUInt32LE(entry + 24);
   const local = zip.readUInt32LE(entry + 42);
   // The local header repeats the name, and its extra field may have a different length.
   const from = local + 30 + zip.readUInt16LE(local + 26) + zip.readUInt16LE(local + 28);
-  const packed = zip.subarray(from, from + packedBytes);
+  const compressed = zip.subarray(from, from + compressedBytes);
   if (method !== stored && method !== deflated)
     throw new ZipError(`${name} uses an unsupported compression method`);
-  const content = method === stored ? packed : inflateRawSync(packed, { maxOutputLength: bytes });
+  const content =
+    method === stored ? compressed : inflateRawSync(compressed, { maxOutputLength: bytes });
   if (content.length !== bytes) throw new ZipError(`${name} is cut short`);
   return content;
 }

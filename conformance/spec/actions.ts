@@ -7,11 +7,11 @@
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { inlineNext } from './behaviourSpec.ts';
-import { nameOf, nextLeaves, type Leaf, type Passed } from './nextLeaves.ts';
+import { leafActionName, nextLeaves, type Leaf, type LeafContext } from './nextLeaves.ts';
 import type { TextAt } from './sourceText.ts';
 import { SpecError } from './specError.ts';
-import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
-import { isUnnamedEnd, terminating } from './terminating.ts';
+import { levelOf, spanLocation, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
+import { isUnnamedTerminating, terminatingName } from './terminating.ts';
 
 export interface SpecAction {
   readonly name: string;
@@ -48,7 +48,7 @@ export interface Disjunct {
 }
 
 /** Formats a call of the disjunct with these arguments as TLA+ text. */
-export function called(
+export function formatDisjunctCall(
   { action, operator = action }: Pick<Disjunct, 'action' | 'operator'>,
   args: readonly string[],
 ): string {
@@ -69,25 +69,26 @@ export interface NextOptions {
 export function readNext(
   syntax: SpecSyntax,
   next: Definition,
-  o: NextOptions,
+  options: NextOptions,
 ): readonly Disjunct[] {
-  const leaves = nextLeaves(syntax, next, o);
+  const leaves = nextLeaves(syntax, next, options);
   if (leaves.length === 0) {
     const message = `${next.name} has no actions`;
-    throw new SpecError('no-actions', message, 'Add an action.', placeOf(next.span));
+    throw new SpecError('no-actions', message, 'Add an action.', spanLocation(next.span));
   }
-  const read = leaves.map((leaf) => new ReadLeaf(syntax, o.text, leaf));
-  return read.map((each, index) => {
-    const alike = read.filter(({ name }) => name === each.name);
+  const builders = leaves.map((leaf) => new DisjunctBuilder(syntax, options.text, leaf));
+  return builders.map((each, index) => {
+    const occurrences = builders.filter(({ name }) => name === each.name);
     // An action has the same parameters wherever it occurs in Next, so an argument counts as
     // constant only if it is constant in every occurrence.
-    const isGiven = (at: number): boolean => alike.every(({ isConstant }) => isConstant[at]);
-    return each.disjunct(next, index, isGiven);
+    const isConstantArg = (position: number): boolean =>
+      occurrences.every(({ isConstant }) => isConstant[position]);
+    return each.build(next, index, isConstantArg);
   });
 }
 
 /** Converts a leaf of Next, with its enclosing quantifiers and conjuncts, into a `Disjunct`. */
-class ReadLeaf {
+class DisjunctBuilder {
   readonly name: string;
   /** For each parameter, whether its argument is the same in every state. */
   readonly isConstant: readonly boolean[];
@@ -100,20 +101,24 @@ class ReadLeaf {
     private readonly text: TextAt,
     private readonly leaf: Leaf,
   ) {
-    this.name = nameOf(leaf);
+    this.name = leafActionName(leaf);
     this.layers = layersOf(syntax, text, leaf.path);
     this.quantifiers = this.layers.flatMap((each) => (each.kind === 'bound' ? each.by : []));
     const operands = leaf.operator ? syntax.operands(leaf.expression) : [];
-    const open = new Set(this.quantifiers.flatMap((each) => (each.isConstant ? [] : each.names)));
+    const stateDependentNames = new Set(
+      this.quantifiers.flatMap((each) => (each.isConstant ? [] : each.names)),
+    );
     this.args = operands.map((each) => text(spanOf(each)));
     this.isConstant = operands.map(
-      (each, at) => levelOf(each) === 0 && !wordsOf(this.args[at]!).some((word) => open.has(word)),
+      (each, position) =>
+        levelOf(each) === 0 &&
+        !wordsOf(this.args[position]!).some((word) => stateDependentNames.has(word)),
     );
   }
 
-  disjunct(next: Definition, index: number, isGiven: (at: number) => boolean): Disjunct {
+  build(next: Definition, index: number, isConstantArg: (position: number) => boolean): Disjunct {
     const { leaf, quantifiers, args, syntax } = this;
-    const location = placeOf(spanOf(leaf.expression));
+    const location = spanLocation(spanOf(leaf.expression));
     const { operator } = leaf;
     if (operator?.isLocal) {
       const message = `${operator.name} is LOCAL to its module and cannot be called from another`;
@@ -121,24 +126,27 @@ class ReadLeaf {
     }
     const nextName = next.id === inlineNext ? 'Next' : (next.name.split('!').at(-1) ?? '');
     if (leaf.expression === next.body && operator === undefined) {
-      const whole = { params: [], binders: [], args: [], operator: next.name };
-      return { action: nextName, ...whole, location };
+      const wholeNext = { params: [], binders: [], args: [], operator: next.name };
+      return { action: nextName, ...wholeNext, location };
     }
     const isFlat = this.layers.every(({ kind }) => kind === 'bound');
-    const isCalled = operator !== undefined && !operator.name.includes('!');
-    const isPlain = isCalled && isFlat && quantifiers.every((each) => each.isConstant);
+    const isCallable = operator !== undefined && !operator.name.includes('!');
+    const isDirectCall = isCallable && isFlat && quantifiers.every((each) => each.isConstant);
     const params = operator ? syntax.parameters(operator) : [];
-    if (isPlain && args.every((_, at) => isGiven(at))) {
+    if (isDirectCall && args.every((_, position) => isConstantArg(position))) {
       return { action: this.name, params, binders: quantifiers, args, location };
     }
-    const given = args.flatMap((_, at) => (isGiven(at) ? [at] : []));
+    const constantIndexes = args.flatMap((_, position) =>
+      isConstantArg(position) ? [position] : [],
+    );
     return {
       action:
-        this.name || (isUnnamedEnd(this.text(spanOf(leaf.expression))) ? terminating : nextName),
-      params: given.map((at) => params[at]!),
-      args: given.map((at) => args[at]!),
-      binders: this.needed(given),
-      ...this.defined(`BisimStep${index + 1}`, given),
+        this.name ||
+        (isUnnamedTerminating(this.text(spanOf(leaf.expression))) ? terminatingName : nextName),
+      params: constantIndexes.map((position) => params[position]!),
+      args: constantIndexes.map((position) => args[position]!),
+      binders: this.referencedQuantifiers(constantIndexes),
+      ...this.defineOperator(`BisimStep${index + 1}`, constantIndexes),
       label: nextName,
       location,
     };
@@ -148,14 +156,14 @@ class ReadLeaf {
    * The quantifiers that the arguments at these indexes refer to, directly or through other
    * quantifiers.
    */
-  private needed(given: readonly number[]): readonly Quantifier[] {
-    const words = new Set(given.flatMap((at) => wordsOf(this.args[at]!)));
+  private referencedQuantifiers(constantIndexes: readonly number[]): readonly Quantifier[] {
+    const words = new Set(constantIndexes.flatMap((position) => wordsOf(this.args[position]!)));
     return this.quantifiers
       .toReversed()
       .filter(({ names, text }) => {
-        const isSpokenOf = names.some((name) => words.has(name));
-        if (isSpokenOf) for (const word of wordsOf(text)) words.add(word);
-        return isSpokenOf;
+        const isReferenced = names.some((name) => words.has(name));
+        if (isReferenced) for (const word of wordsOf(text)) words.add(word);
+        return isReferenced;
       })
       .toReversed();
   }
@@ -164,32 +172,33 @@ class ReadLeaf {
    * Defines an operator whose parameters are only the arguments at these indexes. Its body is the
    * disjunct as it occurs in Next, restricted to the steps with those arguments.
    */
-  private defined(
+  private defineOperator(
     operator: string,
-    given: readonly number[],
+    constantIndexes: readonly number[],
   ): Pick<Disjunct, 'operator' | 'definition'> {
-    const formal = (at: number): string => `BisimGiven${at + 1}`;
-    const single = new Map<string, string>();
-    const isSingle = (name: string): boolean =>
+    const formal = (position: number): string => `BisimGiven${position + 1}`;
+    const formalByBoundName = new Map<string, string>();
+    const isSoleBoundName = (name: string): boolean =>
       this.quantifiers.some(({ names: [first, ...more] }) => first === name && more.length === 0);
     const checks: string[] = [];
-    for (const at of given) {
-      const arg = this.args[at]!.trim();
-      if (isSingle(arg) && !single.has(arg)) single.set(arg, formal(at));
-      else checks.push(`${formal(at)} = (${this.args[at]!})`);
+    for (const position of constantIndexes) {
+      const arg = this.args[position]!.trim();
+      if (isSoleBoundName(arg) && !formalByBoundName.has(arg))
+        formalByBoundName.set(arg, formal(position));
+      else checks.push(`${formal(position)} = (${this.args[position]!})`);
     }
-    const bound = ({ names, text }: Quantifier): string => {
-      const only = single.get(names[0] ?? '');
-      return `\\E ${only === undefined ? text : `${names[0]} \\in {${only}}`} :\n`;
+    const formatQuantifier = ({ names, text }: Quantifier): string => {
+      const formalName = formalByBoundName.get(names[0] ?? '');
+      return `\\E ${formalName === undefined ? text : `${names[0]} \\in {${formalName}}`} :\n`;
     };
-    const own = [...checks, `(${this.text(spanOf(this.leaf.expression))})`].join(' /\\ ');
+    const guardedLeaf = [...checks, `(${this.text(spanOf(this.leaf.expression))})`].join(' /\\ ');
     const body = this.layers.reduceRight((inner, layer) => {
-      if (layer.kind === 'bound') return `${layer.by.map(bound).join('')} (${inner})`;
+      if (layer.kind === 'bound') return `${layer.by.map(formatQuantifier).join('')} (${inner})`;
       const { before, after } = layer;
-      const part = (text: string): string => `(${text})`;
-      return [...before.map(part), `(${inner})`, ...after.map(part)].join(' /\\ ');
-    }, own);
-    const formals = given.map(formal).join(', ');
+      const parenthesize = (text: string): string => `(${text})`;
+      return [...before.map(parenthesize), `(${inner})`, ...after.map(parenthesize)].join(' /\\ ');
+    }, guardedLeaf);
+    const formals = constantIndexes.map(formal).join(', ');
     const head = formals === '' ? operator : `${operator}(${formals})`;
     return { operator, definition: `${head} ==\n ${body}` };
   }
@@ -235,16 +244,22 @@ const wordsOf = (text: string): string[] =>
   text.replace(/"(?:[^"\\]|\\.)*"/g, '').match(/\w+/g) ?? [];
 
 /** Converts the path to a leaf into layers of TLA+ text, outermost first. */
-function layersOf(syntax: SpecSyntax, text: TextAt, path: readonly Passed[]): readonly Layer[] {
-  const found: Quantifier[] = [];
+function layersOf(
+  syntax: SpecSyntax,
+  text: TextAt,
+  path: readonly LeafContext[],
+): readonly Layer[] {
+  const quantifiers: Quantifier[] = [];
   const add = (names: readonly string[], bound: string, set: string, level: number): Quantifier => {
-    const open = new Set(found.flatMap((each) => (each.isConstant ? [] : each.names)));
-    const isConstant = level === 0 && !wordsOf(set).some((word) => open.has(word));
-    const given = /^\{\s*(\w+)\s*\}$/.exec(set.trim())?.[1];
-    const same = found.findLast((each) => each.names.includes(given ?? ''));
-    const domain = same?.domain ?? set.trim();
+    const stateDependentNames = new Set(
+      quantifiers.flatMap((each) => (each.isConstant ? [] : each.names)),
+    );
+    const isConstant = level === 0 && !wordsOf(set).some((word) => stateDependentNames.has(word));
+    const argument = /^\{\s*(\w+)\s*\}$/.exec(set.trim())?.[1];
+    const aliased = quantifiers.findLast((each) => each.names.includes(argument ?? ''));
+    const domain = aliased?.domain ?? set.trim();
     const quantifier = { names, text: `${bound} \\in ${set}`, domain, isConstant };
-    found.push(quantifier);
+    quantifiers.push(quantifier);
     return quantifier;
   };
   return path.map((each): Layer => {
@@ -257,10 +272,12 @@ function layersOf(syntax: SpecSyntax, text: TextAt, path: readonly Passed[]): re
     }
     if (each.kind === 'call') {
       const operands = syntax.operands(each.expression);
-      const by = syntax.parameters(each.operator).flatMap((name, at) => {
-        const operand = operands[at]!;
-        const given = text(spanOf(operand));
-        return given.trim() === name ? [] : [add([name], name, `{${given}}`, levelOf(operand))];
+      const by = syntax.parameters(each.operator).flatMap((name, position) => {
+        const operand = operands[position]!;
+        const argument = text(spanOf(operand));
+        return argument.trim() === name
+          ? []
+          : [add([name], name, `{${argument}}`, levelOf(operand))];
       });
       return { kind: 'bound', by };
     }

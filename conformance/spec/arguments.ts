@@ -11,11 +11,11 @@ import { ValueError } from '../value/valueError.ts';
 import type { Disjunct } from './actions.ts';
 import type { Cfg } from './cfg.ts';
 import type { SpecBehaviour } from './declarations.ts';
-import { type ActionInstance, Instances } from './instances.ts';
+import { type ActionInstance, InstanceCollector } from './instances.ts';
 import { SpecError } from './specError.ts';
-import { askTlc, ownBehaviours, type AskOptions } from './tlcQuery.ts';
+import { queryTlc, queryInitAndNext, type TlcQueryOptions } from './tlcQuery.ts';
 
-export interface ArgumentRun {
+export interface EvaluatedArguments {
   readonly instances: readonly ActionInstance[];
   /** The values of the spec's constants, as TLA+ text. */
   readonly constants: Readonly<Record<string, string>>;
@@ -25,106 +25,120 @@ export interface ArgumentRun {
   readonly warnings?: readonly string[];
 }
 
-const mark = '"@bisim ';
+const printPrefix = '"@bisim ';
 
 /** A model with more action instances is too large to replay, and would make TLC very slow. */
 const instancesMax = 20_000;
 
-function assumption(disjunct: Disjunct, index: number): string {
+function printingAssumption(disjunct: Disjunct, index: number): string {
   const quantifiers = disjunct.binders.map(({ text }) => `\\A ${text} :\n`).join('');
-  const prints = [`PrintT("@bisim ${index}")`, ...disjunct.args.map(printed)];
+  const prints = [`PrintT("@bisim ${index}")`, ...disjunct.args.map(printValueFormula)];
   return `ASSUME ${quantifiers} ${prints.join('\n  /\\ ')}`;
 }
 
-/** A TLA+ formula that prints a value in the form that `records` parses. */
-export const printed = (text: string): string => `PrintT("@bisim value") /\\ PrintT(${text})`;
+/** A TLA+ formula that prints a value in the form that `parsePrintedRecords` parses. */
+export const printValueFormula = (text: string): string =>
+  `PrintT("@bisim value") /\\ PrintT(${text})`;
 
 function definitionsFor(spec: SpecBehaviour): string[] {
   const { declarations, disjuncts } = spec;
   const { variables, constants, operatorConstants } = declarations;
-  const valued = constants.filter((name) => !operatorConstants.includes(name));
+  const valueConstants = constants.filter((name) => !operatorConstants.includes(name));
   const init = variables.map((name) => `${name} = 0`).join(' /\\ ');
   return [
-    ...disjuncts.map(assumption),
-    ...valued.map((name) => `ASSUME PrintT("@bisim constant ${name}") /\\ ${printed(name)}`),
+    ...disjuncts.map(printingAssumption),
+    ...valueConstants.map(
+      (name) => `ASSUME PrintT("@bisim constant ${name}") /\\ ${printValueFormula(name)}`,
+    ),
     `BisimInit == ${init || 'TRUE'}`,
     `BisimNext == UNCHANGED <<${variables.join(', ')}>>`,
   ];
 }
 
 /** Groups TLC's printed lines into records, each with a heading and the values that follow it. */
-export function records(prints: readonly string[]): { head: string; values: string[] }[] {
-  const found: { head: string; values: string[] }[] = [];
+export function parsePrintedRecords(
+  prints: readonly string[],
+): { head: string; values: string[] }[] {
+  const records: { head: string; values: string[] }[] = [];
   for (const line of prints) {
-    const record = found.at(-1);
-    if (line === `${mark}value"`) record?.values.push('');
-    else if (line.startsWith(mark)) found.push({ head: line.slice(mark.length, -1), values: [] });
+    const record = records.at(-1);
+    if (line === `${printPrefix}value"`) record?.values.push('');
+    else if (line.startsWith(printPrefix))
+      records.push({ head: line.slice(printPrefix.length, -1), values: [] });
     else if (record && record.values.length > 0) {
       const last = record.values.length - 1;
       record.values[last] = `${record.values[last]} ${line}`.trim();
     }
   }
-  return found;
+  return records;
 }
 
-function readArguments(spec: SpecBehaviour, prints: readonly string[]): ArgumentRun {
+function readArguments(spec: SpecBehaviour, prints: readonly string[]): EvaluatedArguments {
   const constants: Record<string, string> = {};
   const table = new ValueTable();
-  const found = new Instances(table);
-  for (const { head, values } of records(prints)) {
+  const collector = new InstanceCollector(table);
+  for (const { head, values } of parsePrintedRecords(prints)) {
     if (head.startsWith('constant ')) {
       constants[head.slice('constant '.length)] = values[0] ?? '';
       continue;
     }
     const disjunct = spec.disjuncts[Number(head)];
     if (!disjunct) continue;
-    found.add(
+    collector.add(
       disjunct,
       values.map((value) => table.parse(value)),
     );
   }
-  return { instances: found.all, constants, modelValues: found.modelValues };
+  return { instances: collector.all, constants, modelValues: collector.modelValues };
 }
 
 /** Evaluates constants under the cfg, as TLA+ text. Returns undefined if TLC is needed for that. */
-export type ConstantsBy = (
-  o: AskOptions,
+export type ConstantEvaluator = (
+  options: TlcQueryOptions,
   names: readonly string[],
 ) => Promise<ReadonlyMap<string, string> | undefined>;
 
 /**
  * The arguments, or TLC's unchanged result if its run failed, for example on an ASSUME of the spec.
  */
-type Evaluated = { readonly run: ArgumentRun } | { readonly run?: undefined; tlc: TlcResult };
+type EvaluationOutcome =
+  { readonly run: EvaluatedArguments } | { readonly run?: undefined; tlc: TlcResult };
 
 export async function evaluateArguments(
   spec: SpecBehaviour,
-  { constantsBy, ...o }: AskOptions & { readonly constantsBy?: ConstantsBy | undefined },
-): Promise<Evaluated> {
+  {
+    constantsBy,
+    ...options
+  }: TlcQueryOptions & { readonly constantsBy?: ConstantEvaluator | undefined },
+): Promise<EvaluationOutcome> {
   const run =
-    plainArguments(spec, o.cfg, instancesMax) ?? (await foundArguments(spec, o, constantsBy));
-  if (run === undefined) return argumentsByTlc(spec, o);
-  refuseNone(run, spec);
+    evaluateArgumentsWithoutTlc(spec, options.cfg, instancesMax) ??
+    (await argumentsFromEvaluator(spec, options, constantsBy));
+  if (run === undefined) return evaluateArgumentsWithTlc(spec, options);
+  requireSomeInstance(run, spec);
   return { run };
 }
 
-async function foundArguments(
+async function argumentsFromEvaluator(
   spec: SpecBehaviour,
-  o: AskOptions,
-  constantsBy: ConstantsBy | undefined,
-): Promise<ArgumentRun | undefined> {
+  options: TlcQueryOptions,
+  constantsBy: ConstantEvaluator | undefined,
+): Promise<EvaluatedArguments | undefined> {
   const { constants, operatorConstants } = spec.declarations;
   if (constantsBy === undefined || operatorConstants.length > 0) return undefined;
-  const values = await constantsBy(o, constants);
-  return values && plainArguments(spec, o.cfg, instancesMax, values);
+  const values = await constantsBy(options, constants);
+  return values && evaluateArgumentsWithoutTlc(spec, options.cfg, instancesMax, values);
 }
 
 /** Evaluates the arguments with TLC, which starts one JVM. */
-export async function argumentsByTlc(spec: SpecBehaviour, o: AskOptions): Promise<Evaluated> {
-  const tlc = await askTlc({ definitions: definitionsFor(spec) }, ownBehaviours, o);
+export async function evaluateArgumentsWithTlc(
+  spec: SpecBehaviour,
+  options: TlcQueryOptions,
+): Promise<EvaluationOutcome> {
+  const tlc = await queryTlc({ definitions: definitionsFor(spec) }, queryInitAndNext, options);
   if (tlc.verdict !== 'ok') return { tlc };
   const run = { ...readArguments(spec, tlc.prints), warnings: tlc.warnings };
-  refuseNone(run, spec);
+  requireSomeInstance(run, spec);
   if (run.instances.length > instancesMax) {
     const message = `${run.instances.length} combinations of action arguments`;
     throw new SpecError(
@@ -136,7 +150,7 @@ export async function argumentsByTlc(spec: SpecBehaviour, o: AskOptions): Promis
   return { run };
 }
 
-function refuseNone({ instances }: ArgumentRun, { next }: SpecBehaviour): void {
+function requireSomeInstance({ instances }: EvaluatedArguments, { next }: SpecBehaviour): void {
   if (instances.length > 0) return;
   const message = `every action of ${next} ranges over an empty set, so no step is possible`;
   throw new SpecError(
@@ -154,49 +168,51 @@ function refuseNone({ instances }: ArgumentRun, { next }: SpecBehaviour): void {
 type Values = ReadonlyMap<string, string>;
 
 /** Thrown when an expression turns out to need TLC. */
-class NotPlain extends Error {}
+class NeedsTlc extends Error {}
 
-export function plainArguments(
+export function evaluateArgumentsWithoutTlc(
   spec: SpecBehaviour,
   cfg: Cfg,
   instancesMax: number,
   known?: Values,
-): ArgumentRun | undefined {
+): EvaluatedArguments | undefined {
   try {
     const table = new ValueTable();
     const constants = known ?? constantsOf(spec, cfg, table);
-    const found = new Instances(table);
-    let left = instancesMax;
+    const collector = new InstanceCollector(table);
+    let remaining = instancesMax;
     for (const disjunct of spec.disjuncts) {
-      for (const values of combinations(boundBy(disjunct), constants, table)) {
-        if ((left -= 1) < 0) return undefined;
-        found.add(
+      for (const values of combinations(boundsOf(disjunct), constants, table)) {
+        if ((remaining -= 1) < 0) return undefined;
+        collector.add(
           disjunct,
-          disjunct.args.map((arg) => valueOf(arg, values, table)),
+          disjunct.args.map((arg) => evaluateLiteral(arg, values, table)),
         );
       }
     }
-    const { all: instances, modelValues } = found;
+    const { all: instances, modelValues } = collector;
     return { instances, constants: Object.fromEntries(constants), modelValues };
   } catch (error) {
-    if (error instanceof NotPlain || error instanceof ValueError) return undefined;
+    if (error instanceof NeedsTlc || error instanceof ValueError) return undefined;
     throw error;
   }
 }
 
 function constantsOf(spec: SpecBehaviour, cfg: Cfg, table: ValueTable): Values {
   const { constants, operatorConstants } = spec.declarations;
-  if (operatorConstants.length > 0) throw new NotPlain();
-  const found = new Map<string, string>();
+  if (operatorConstants.length > 0) throw new NeedsTlc();
+  const valuesByName = new Map<string, string>();
   for (const { name, at, kind, value, module } of cfg.constants) {
-    if (at !== undefined || module !== undefined) throw new NotPlain();
+    if (at !== undefined || module !== undefined) throw new NeedsTlc();
     // A name in a cfg value is a model value, whereas a name in a definition of the spec must be
     // resolved.
     const id =
-      kind === '=' ? table.parse(value) : valueOf(spec.definitions[name] ?? '', new Map(), table);
-    found.set(name, table.format(id));
+      kind === '='
+        ? table.parse(value)
+        : evaluateLiteral(spec.definitions[name] ?? '', new Map(), table);
+    valuesByName.set(name, table.format(id));
   }
-  return new Map(constants.map((name) => [name, found.get(name) ?? '']));
+  return new Map(constants.map((name) => [name, valuesByName.get(name) ?? '']));
 }
 
 interface Bound {
@@ -205,11 +221,11 @@ interface Bound {
   readonly set: string;
 }
 
-function boundBy({ binders }: Disjunct): Bound[] {
+function boundsOf({ binders }: Disjunct): Bound[] {
   return binders.flatMap(({ names, text }) => {
     const start = `${names.join(', ')} \\in `;
     // A tuple binder, such as `<<a, b>> \in Pairs`, needs TLC.
-    if (!text.startsWith(start)) throw new NotPlain();
+    if (!text.startsWith(start)) throw new NeedsTlc();
     return names.map((name) => ({ name, set: text.slice(start.length) }));
   });
 }
@@ -223,8 +239,8 @@ function* combinations(
     yield values;
     return;
   }
-  const set = table.value(valueOf(bound.set, values, table));
-  if (!(set instanceof Set)) throw new NotPlain();
+  const set = table.value(evaluateLiteral(bound.set, values, table));
+  if (!(set instanceof Set)) throw new NeedsTlc();
   for (const element of set as ReadonlySet<TlaValue>) {
     const value = table.format(table.intern(element));
     yield* combinations(inner, new Map([...values, [bound.name, value]]), table);
@@ -235,12 +251,12 @@ function* combinations(
  * Substitutes the known names and parses the text as a literal value. Throws if a name is unknown
  * or the result is not a literal.
  */
-function valueOf(text: string, values: Values, table: ValueTable): ValueId {
-  const whole = text.replace(/"(?:[^"\\]|\\.)*"|\w+/g, (word) => {
+function evaluateLiteral(text: string, values: Values, table: ValueTable): ValueId {
+  const substituted = text.replace(/"(?:[^"\\]|\\.)*"|\w+/g, (word) => {
     if (/^("|\d+$)/.test(word) || ['TRUE', 'FALSE', 'BOOLEAN'].includes(word)) return word;
     const value = values.get(word);
-    if (value === undefined) throw new NotPlain();
+    if (value === undefined) throw new NeedsTlc();
     return value;
   });
-  return table.parse(whole);
+  return table.parse(substituted);
 }

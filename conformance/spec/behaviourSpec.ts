@@ -5,7 +5,7 @@ import type { Cfg, CfgConstant } from './cfg.ts';
 import { bodyInRoot, sourceModule } from './instanceBody.ts';
 import { SpecError } from './specError.ts';
 import type { TextAt } from './sourceText.ts';
-import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
+import { levelOf, spanLocation, spanOf, type Definition, type SpecSyntax } from './syntax.ts';
 import { type XmlElement } from './xml.ts';
 
 export interface BehaviourSpec {
@@ -32,16 +32,16 @@ export const inlineNext = 'inline';
  */
 export const isNextName = (name: string): boolean => /(^|!)Next$/.test(name);
 
-const oneForm = 'Write it as Spec == Init /\\ [][Next]_vars /\\ fairness.';
+const standardFormHint = 'Write it as Spec == Init /\\ [][Next]_vars /\\ fairness.';
 
-function operatorNamed(syntax: SpecSyntax, name: string, section: string): Definition {
+function requireOperator(syntax: SpecSyntax, name: string, section: string): Definition {
   const found = syntax.named(name);
   if (found) return found;
   const message = `the cfg's ${section} names ${name}, which ${syntax.root} does not define`;
   throw new SpecError('unknown-operator', message, 'Correct the name in the cfg.');
 }
 
-interface Parts {
+interface SpecParts {
   init: string[];
   initials: XmlElement[];
   next: Definition | undefined;
@@ -57,8 +57,8 @@ function conjuncts(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): XmlEle
   }
   // Expand a temporal operator that contains a [][Next]_vars, as in `FairSpec == Spec /\ Fairness`.
   const isTemporal = operator?.kind === 'operator' && operator.level === 3 && operator.arity === 0;
-  const body = isTemporal ? bodyInRoot(syntax, standIn(syntax, operator, cfg)) : undefined;
-  return body && holdsBox(syntax, cfg, body) ? conjuncts(syntax, cfg, body) : [expression];
+  const body = isTemporal ? bodyInRoot(syntax, resolveOverride(syntax, operator, cfg)) : undefined;
+  return body && containsBox(syntax, cfg, body) ? conjuncts(syntax, cfg, body) : [expression];
 }
 
 /** The `[Next]_vars` of a `[][Next]_vars`. */
@@ -68,11 +68,16 @@ function boxOf(syntax: SpecSyntax, expression: XmlElement): XmlElement | undefin
   return inner && syntax.operator(inner)?.name === '$SquareAct' ? inner : undefined;
 }
 
-function holdsBox(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): boolean {
+function containsBox(syntax: SpecSyntax, cfg: Cfg, expression: XmlElement): boolean {
   return conjuncts(syntax, cfg, expression).some((each) => boxOf(syntax, each) !== undefined);
 }
 
-function takeConjunct(syntax: SpecSyntax, text: TextAt, each: XmlElement, parts: Parts): boolean {
+function addConjunct(
+  syntax: SpecSyntax,
+  text: TextAt,
+  each: XmlElement,
+  parts: SpecParts,
+): boolean {
   const box = boxOf(syntax, each);
   if (box && parts.next === undefined) {
     const [action, subscript] = syntax.operands(box);
@@ -115,20 +120,20 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
       const message = 'the cfg names neither a SPECIFICATION nor INIT and NEXT';
       throw new SpecError('config', message, 'Add a SPECIFICATION line.');
     }
-    const init = operatorNamed(syntax, cfg.init, 'INIT');
-    const next = operatorNamed(syntax, cfg.next, 'NEXT');
-    const [ownInit, ownNext] = [init, next].map((each) => keptBody(syntax, each, cfg));
+    const init = requireOperator(syntax, cfg.init, 'INIT');
+    const next = requireOperator(syntax, cfg.next, 'NEXT');
+    const [initBody, nextBody] = [init, next].map((each) => bodyDespiteOverride(syntax, each, cfg));
     return {
-      init: ownInit ? `(${text(spanOf(ownInit))})` : init.name,
+      init: initBody ? `(${text(spanOf(initBody))})` : init.name,
       initials: init.body ? [init.body] : [],
-      next: ownNext ? nextOf(syntax, text, ownNext) : next,
+      next: nextBody ? nextOf(syntax, text, nextBody) : next,
       fairness: [],
       further: [],
     };
   }
-  const spec = operatorNamed(syntax, cfg.specification, 'SPECIFICATION');
+  const spec = requireOperator(syntax, cfg.specification, 'SPECIFICATION');
 
-  const parts: Parts = {
+  const parts: SpecParts = {
     init: [],
     initials: [],
     next: undefined,
@@ -136,22 +141,27 @@ export function behaviourSpec(syntax: SpecSyntax, text: TextAt, cfg: Cfg): Behav
     fairness: [],
     further: [],
   };
-  const body = keptBody(syntax, spec, cfg) ?? bodyInRoot(syntax, standIn(syntax, spec, cfg));
-  const whole = body ? conjuncts(syntax, cfg, body) : [];
+  const body =
+    bodyDespiteOverride(syntax, spec, cfg) ??
+    bodyInRoot(syntax, resolveOverride(syntax, spec, cfg));
+  const allConjuncts = body ? conjuncts(syntax, cfg, body) : [];
   const isNext = (each: XmlElement): boolean => {
     const box = boxOf(syntax, each);
     return box !== undefined && isNextName(syntax.operator(syntax.operands(box)[0]!)?.name ?? '');
   };
-  for (const each of [...whole.filter(isNext), ...whole.filter((other) => !isNext(other))]) {
-    if (takeConjunct(syntax, text, each, parts)) continue;
+  for (const each of [
+    ...allConjuncts.filter(isNext),
+    ...allConjuncts.filter((other) => !isNext(other)),
+  ]) {
+    if (addConjunct(syntax, text, each, parts)) continue;
     const message = `this conjunct of ${spec.name} is not understood`;
-    throw new SpecError('config', message, oneForm, placeOf(spanOf(each)));
+    throw new SpecError('config', message, standardFormHint, spanLocation(spanOf(each)));
   }
   const { next, subscript, fairness } = parts;
   const init = parts.init.join(' /\\ ');
   if (init === '' || next === undefined) {
     const message = `${spec.name} has no ${init === '' ? 'initial predicate' : '[][Next]_vars'}`;
-    throw new SpecError('config', message, oneForm, placeOf(spec.span));
+    throw new SpecError('config', message, standardFormHint, spanLocation(spec.span));
   }
   const { initials, further } = parts;
   return {
@@ -170,21 +180,21 @@ function overrideOf(syntax: SpecSyntax, definition: Definition, cfg: Cfg): CfgCo
   const entries = cfg.constants.filter(
     (each) => each.name === name && (each.kind === '<-' || each.module !== undefined),
   );
-  const isOfNamesake = ({ module }: CfgConstant): boolean =>
+  const targetsOtherDefinition = ({ module }: CfgConstant): boolean =>
     sourceModule(definition) !== module &&
     [...syntax.definitions].some(
       (each) => each.kind === 'operator' && each.name === name && each.span.module === module,
     );
   return (
     entries.find(({ module }) => module === undefined) ??
-    entries.find((each) => !isOfNamesake(each))
+    entries.find((each) => !targetsOtherDefinition(each))
   );
 }
 
 /** The definition that the cfg substitutes with `<-`, or else the definition itself. */
-export function standIn(syntax: SpecSyntax, definition: Definition, cfg: Cfg): Definition {
-  const by = overrideOf(syntax, definition, cfg);
-  return (by?.kind === '<-' ? syntax.named(by.value) : undefined) ?? definition;
+export function resolveOverride(syntax: SpecSyntax, definition: Definition, cfg: Cfg): Definition {
+  const override = overrideOf(syntax, definition, cfg);
+  return (override?.kind === '<-' ? syntax.named(override.value) : undefined) ?? definition;
 }
 
 /**
@@ -192,11 +202,11 @@ export function standIn(syntax: SpecSyntax, definition: Definition, cfg: Cfg): D
  * does. For such a definition this returns its original body, which a generated module must quote
  * instead of calling it.
  */
-export function keptBody(
+export function bodyDespiteOverride(
   syntax: SpecSyntax,
   definition: Definition,
   cfg: Cfg,
 ): XmlElement | undefined {
-  const isKept = overrideOf(syntax, definition, cfg)?.module !== undefined;
-  return isKept ? bodyInRoot(syntax, definition) : undefined;
+  const isModuleScoped = overrideOf(syntax, definition, cfg)?.module !== undefined;
+  return isModuleScoped ? bodyInRoot(syntax, definition) : undefined;
 }

@@ -66,14 +66,14 @@ const predefined = new Map([
   ['BOOLEAN', '{ FALSE , TRUE }'],
 ]);
 
-const unnamed = 'the cfg';
+const defaultFileName = 'the cfg';
 
-const names = /^\w*[A-Za-z]\w*$/;
+const namePattern = /^\w*[A-Za-z]\w*$/;
 
 class CfgParser {
   readonly #tokens: readonly CfgToken[];
   readonly #file: string;
-  #at = 0;
+  #position = 0;
   readonly #fields = new Map<CfgField, string | boolean>();
   readonly #lists = new Map<CfgField, string[]>();
   readonly #constants: CfgConstant[] = [];
@@ -84,35 +84,38 @@ class CfgParser {
   }
 
   parse(): Cfg {
-    while (this.#at < this.#tokens.length) {
+    while (this.#position < this.#tokens.length) {
       const keyword = this.#take();
       const section = sectionOf(keyword.text);
       if (section === undefined)
-        throw this.#bad(`"${keyword.text}" appears where a keyword is expected`, keyword);
+        throw this.#syntaxError(`"${keyword.text}" appears where a keyword is expected`, keyword);
       const { field, takes } = section;
       if (takes === 'constants') this.#takeConstants();
       else if (takes === 'names' || takes === 'words') this.#takeList(field);
       else this.#takeSingle(field, takes === 'boolean', keyword);
     }
-    return this.#cfg();
+    return this.#buildCfg();
   }
 
-  #bad(what: string, { line, column }: Pick<CfgToken, 'line' | 'column'>): SpecError {
-    const next = 'Correct the configuration file; TLC reads the same grammar.';
-    return new SpecError('config', what, next, { file: this.#file, line, column });
+  #syntaxError(message: string, { line, column }: Pick<CfgToken, 'line' | 'column'>): SpecError {
+    const hint = 'Correct the configuration file; TLC reads the same grammar.';
+    return new SpecError('config', message, hint, { file: this.#file, line, column });
   }
 
   #take(): CfgToken {
-    const token = this.#tokens[this.#at];
+    const token = this.#tokens[this.#position];
     if (!token) {
-      throw this.#bad('the file ends too early', this.#tokens.at(-1) ?? { line: 1, column: 1 });
+      throw this.#syntaxError(
+        'the file ends too early',
+        this.#tokens.at(-1) ?? { line: 1, column: 1 },
+      );
     }
-    this.#at += 1;
+    this.#position += 1;
     return token;
   }
 
   #peek(ahead = 0): string | undefined {
-    return this.#tokens[this.#at + ahead]?.text;
+    return this.#tokens[this.#position + ahead]?.text;
   }
 
   #takeList(section: CfgField): void {
@@ -123,16 +126,17 @@ class CfgParser {
       if (next === undefined || sectionOf(next)) return;
       const token = this.#take();
       if (token.text === ',') continue;
-      if (!names.test(token.text)) throw this.#bad(`"${token.text}" is not a valid name`, token);
+      if (!namePattern.test(token.text))
+        throw this.#syntaxError(`"${token.text}" is not a valid name`, token);
       list.push(token.text);
     }
   }
 
   #takeSingle(field: CfgField, isBoolean: boolean, keyword: CfgToken): void {
     const { text } = this.#take();
-    if (this.#fields.has(field)) throw this.#bad(`${keyword.text} is given twice`, keyword);
+    if (this.#fields.has(field)) throw this.#syntaxError(`${keyword.text} is given twice`, keyword);
     if (isBoolean && text !== 'TRUE' && text !== 'FALSE')
-      throw this.#bad(`${keyword.text} must be TRUE or FALSE, not "${text}"`, keyword);
+      throw this.#syntaxError(`${keyword.text} must be TRUE or FALSE, not "${text}"`, keyword);
     this.#fields.set(field, isBoolean ? text === 'TRUE' : text);
   }
 
@@ -142,19 +146,19 @@ class CfgParser {
       if (next === undefined || sectionOf(next)) return;
       const first = this.#take();
       if (first.text === ',') continue;
-      const name = this.#qualified(first.text);
-      const at = this.#peek() === '(' ? this.#value() : undefined;
+      const name = this.#takeQualifiedName(first.text);
+      const at = this.#peek() === '(' ? this.#takeValue() : undefined;
       const { text: kind } = this.#take();
       if (kind !== '=' && kind !== '<-') {
-        throw this.#bad(`"${name}" is followed by "${kind}", not by = or <-`, first);
+        throw this.#syntaxError(`"${name}" is followed by "${kind}", not by = or <-`, first);
       }
-      const module = this.#module();
-      const value = kind === '=' ? this.#value() : this.#take().text;
-      const known = kind === '<-' ? predefined.get(value) : undefined;
+      const module = this.#takeModule();
+      const value = kind === '=' ? this.#takeValue() : this.#take().text;
+      const predefinedValue = kind === '<-' ? predefined.get(value) : undefined;
       this.#constants.push({
         name,
-        kind: known === undefined ? kind : '=',
-        value: known ?? value,
+        kind: predefinedValue === undefined ? kind : '=',
+        value: predefinedValue ?? value,
         ...(at === undefined ? {} : { at }),
         ...(module === undefined ? {} : { module }),
       });
@@ -162,7 +166,7 @@ class CfgParser {
   }
 
   /** Parses a name that may consist of several tokens, such as `Instance!Name` or `\o`. */
-  #qualified(first: string): string {
+  #takeQualifiedName(first: string): string {
     let name = first === '\\' ? first + this.#take().text : first;
     while (this.#peek() === '!') {
       this.#take();
@@ -172,7 +176,7 @@ class CfgParser {
   }
 
   /** Parses the optional `[Module]` that restricts an override to one module. */
-  #module(): string | undefined {
+  #takeModule(): string | undefined {
     if (this.#peek() !== '[' || this.#peek(2) !== ']') return undefined;
     this.#take();
     const { text } = this.#take();
@@ -181,7 +185,7 @@ class CfgParser {
   }
 
   /** Parses one value: an atom, or everything up to the matching closing bracket. */
-  #value(): string {
+  #takeValue(): string {
     const pieces: string[] = [];
     let depth = 0;
     do {
@@ -194,7 +198,7 @@ class CfgParser {
     return pieces.join(' ');
   }
 
-  #cfg(): Cfg {
+  #buildCfg(): Cfg {
     const fields = sectionList.flatMap(({ field, takes }) => {
       const list = this.#lists.get(field) ?? [];
       const value = takes === 'names' ? list : (this.#fields.get(field) ?? list.join(' '));
@@ -207,12 +211,12 @@ class CfgParser {
     return {
       ...Object.fromEntries(fields),
       constants: this.#constants,
-      ...(file !== unnamed && { places }),
+      ...(file !== defaultFileName && { places }),
     } as Partial<Cfg> as Cfg;
   }
 }
 
-export function parseCfg(text: string, file = unnamed): Cfg {
+export function parseCfg(text: string, file = defaultFileName): Cfg {
   return new CfgParser(text, basename(file)).parse();
 }
 
@@ -228,8 +232,8 @@ export function namesIn(cfg: Cfg, field: CfgField): readonly string[] {
 
 export function formatCfg(cfg: Cfg): string {
   const constants = cfg.constants.map(({ name, at = '', kind, value, module }) => {
-    const by = module === undefined ? value : `[${module}] ${value}`;
-    return `${name}${at} ${kind} ${by}`;
+    const assigned = module === undefined ? value : `[${module}] ${value}`;
+    return `${name}${at} ${kind} ${assigned}`;
   });
   const lines = sectionList.flatMap(({ field, keywords: [keyword] }) => {
     const value = field === 'constants' ? constants : (cfg[field] ?? []);

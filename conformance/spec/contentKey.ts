@@ -7,22 +7,22 @@
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { dirname, extname, join, resolve } from 'node:path';
 import { cacheKey } from '../sources/cache.ts';
-import { isStillAsync } from '../sources/contentHash.ts';
-import { hashRooms } from '../sources/toolkitRooms.ts';
+import { isHashUnchangedAsync } from '../sources/contentHash.ts';
+import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { jarFor } from '../tlc/jar.ts';
 import { specBytesMax } from '../tlc/stage.ts';
 import type { SpecSource } from './loadSpec.ts';
 import { SpecError } from './specError.ts';
 
 /** Change this whenever the format of the cached data changes. */
-const form = 'spec-1';
+const cacheFormatVersion = 'spec-1';
 
 export async function assertSpecExists(module: string): Promise<void> {
   try {
     await access(module);
   } catch (cause) {
-    const next = 'Give the path of a .tla file.';
-    throw new SpecError('no-spec', `there is no spec at ${module}`, next, undefined, cause);
+    const hint = 'Give the path of a .tla file.';
+    throw new SpecError('no-spec', `there is no spec at ${module}`, hint, undefined, cause);
   }
 }
 
@@ -30,31 +30,31 @@ export async function assertSpecExists(module: string): Promise<void> {
  * The hash of the toolkit code that reads specs and TLC's output. It invalidates the entries that
  * other versions wrote.
  */
-let readers: string | undefined;
+let readerCodeHash: string | undefined;
 
 /**
  * A key for everything that SANY can read for this spec. It depends on content, not on paths or
  * times.
  */
-export async function contentKey(o: SpecSource): Promise<string> {
-  await assertSpecExists(o.module);
-  readers ??= hashRooms('tlc', 'spec', 'value', 'graph');
+export async function contentKey(source: SpecSource): Promise<string> {
+  await assertSpecExists(source.module);
+  readerCodeHash ??= hashToolkitSources('tlc', 'spec', 'value', 'graph');
   const parts: string[] = [
-    form,
-    readers,
-    o.module.split(/[\\/]/).at(-1) ?? '',
-    (await jarFor(o)).sha256,
+    cacheFormatVersion,
+    readerCodeHash,
+    source.module.split(/[\\/]/).at(-1) ?? '',
+    (await jarFor(source)).sha256,
   ];
-  for (const folder of [dirname(o.module), ...(o.libraryPaths ?? [])]) {
+  for (const folder of [dirname(source.module), ...(source.libraryPaths ?? [])]) {
     const names = (await readdir(resolve(folder))).filter((name) => extname(name) === '.tla');
     for (const name of names.sort()) {
       // Folders and oversized files are never staged, so they cannot affect the result.
-      const found = await stat(join(folder, name)).catch(() => undefined);
-      if (!found?.isFile() || found.size > specBytesMax) continue;
+      const stats = await stat(join(folder, name)).catch(() => undefined);
+      if (!stats?.isFile() || stats.size > specBytesMax) continue;
       parts.push(name, await readFile(join(folder, name), 'utf8'));
     }
   }
-  for (const { name, text } of o.modules ?? []) parts.push(name, text);
+  for (const { name, text } of source.modules ?? []) parts.push(name, text);
   return cacheKey(parts);
 }
 
@@ -62,6 +62,6 @@ export async function contentKey(o: SpecSource): Promise<string> {
  * Whether the spec still has this key. Callers check it before they cache a result, in case the
  * spec was edited in the meantime.
  */
-export function hasContent(o: SpecSource, key: string): Promise<boolean> {
-  return isStillAsync(key, () => contentKey(o));
+export function isContentUnchanged(source: SpecSource, key: string): Promise<boolean> {
+  return isHashUnchangedAsync(key, () => contentKey(source));
 }

@@ -3,15 +3,15 @@
 
 import type { TlcLocation } from '../tlc/result.ts';
 import { actionsOf, readNext, type Disjunct, type SpecAction } from './actions.ts';
-import { behaviourSpec, type BehaviourSpec, standIn } from './behaviourSpec.ts';
+import { behaviourSpec, type BehaviourSpec, resolveOverride } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
 import { checkCfg } from './checkCfg.ts';
 import { loadSyntax, type SpecSource } from './loadSpec.ts';
-import { nextLeaves, type Leaf, type Names } from './nextLeaves.ts';
-import { orUntranslated } from './untranslated.ts';
+import { nextLeaves, type Leaf, type SplitRules } from './nextLeaves.ts';
+import { withTranslationHint } from './untranslated.ts';
 import { SpecError } from './specError.ts';
 import { readSources, type TextAt } from './sourceText.ts';
-import { placeOf, spanOf, type Definition, type Level, type SpecSyntax } from './syntax.ts';
+import { spanLocation, spanOf, type Definition, type Level, type SpecSyntax } from './syntax.ts';
 import { isTerminating } from './terminating.ts';
 
 export type { SpecAction } from './actions.ts';
@@ -61,30 +61,30 @@ function operatorOf(syntax: SpecSyntax, definition: Definition): SpecOperator {
     params: syntax.parameters(definition),
     level: definition.level,
     module: definition.span.module,
-    location: placeOf(definition.span),
+    location: spanLocation(definition.span),
   };
 }
 
 export function declarationsOf(syntax: SpecSyntax): SpecDeclarations {
-  const of = (kind: Definition['kind']): Definition[] =>
+  const ofKind = (kind: Definition['kind']): Definition[] =>
     syntax.visible.filter((each) => each.kind === kind);
-  const inOrder = (a: Definition, b: Definition): number => Number(a.id) - Number(b.id);
-  const constants = of('constant').sort(inOrder);
+  const byDeclarationOrder = (a: Definition, b: Definition): number => Number(a.id) - Number(b.id);
+  const constants = ofKind('constant').sort(byDeclarationOrder);
   return {
     module: syntax.root,
     modules: syntax.modules,
     constants: constants.map((each) => each.name),
     operatorConstants: constants.filter(({ arity }) => arity > 0).map((each) => each.name),
-    variables: of('variable')
-      .sort(inOrder)
+    variables: ofKind('variable')
+      .sort(byDeclarationOrder)
       .map((each) => each.name),
-    operators: of('operator').map((each) => operatorOf(syntax, each)),
+    operators: ofKind('operator').map((each) => operatorOf(syntax, each)),
   };
 }
 
 /** Parses a spec with SANY and returns the root module's declarations. Requires Java. */
-export async function readSpec(o: SpecSource): Promise<SpecDeclarations> {
-  return declarationsOf(await loadSyntax(o));
+export async function readSpec(source: SpecSource): Promise<SpecDeclarations> {
+  return declarationsOf(await loadSyntax(source));
 }
 
 export type BehaviourSource = SpecSource & {
@@ -97,64 +97,67 @@ export type BehaviourSource = SpecSource & {
  * Reads the declarations and splits the cfg's Next into actions. Starts at most one JVM for a valid
  * spec.
  */
-export async function readBehaviour(o: BehaviourSource): Promise<SpecBehaviour> {
-  const syntax = await loadSyntax(o);
-  return behaviourIn(syntax, o).catch((error: unknown) => {
-    throw orUntranslated(error, o.module);
+export async function readBehaviour(source: BehaviourSource): Promise<SpecBehaviour> {
+  const syntax = await loadSyntax(source);
+  return extractBehaviour(syntax, source).catch((error: unknown) => {
+    throw withTranslationHint(error, source.module);
   });
 }
 
 /** The leaves of Next from which the spec's disjuncts were built, in the same order. */
 export function leavesOf(syntax: SpecSyntax, { cfg, bound }: BehaviourSource): readonly Leaf[] {
   const { next } = behaviourSpec(syntax, () => '', cfg);
-  return nextLeaves(syntax, standIn(syntax, next, cfg), namesOf(cfg, bound));
+  return nextLeaves(syntax, resolveOverride(syntax, next, cfg), splitRulesFor(cfg, bound));
 }
 
-export const namesOf = (cfg: Cfg, bound: readonly string[] | undefined): Names => ({
+export const splitRulesFor = (cfg: Cfg, bound: readonly string[] | undefined): SplitRules => ({
   replaced: new Set(cfg.constants.map(({ name }) => name)),
   bound: new Set(bound),
 });
 
-async function behaviourIn(syntax: SpecSyntax, o: BehaviourSource): Promise<SpecBehaviour> {
+async function extractBehaviour(
+  syntax: SpecSyntax,
+  source: BehaviourSource,
+): Promise<SpecBehaviour> {
   const declarations = declarationsOf(syntax);
-  checkCfg(o.cfg, syntax);
-  const text = await readSources({ ...o, names: syntax.modules });
-  const spec: BehaviourSpec = behaviourSpec(syntax, text, o.cfg);
-  const next = standIn(syntax, spec.next, o.cfg);
-  const disjuncts = readNext(syntax, next, { text, ...namesOf(o.cfg, o.bound) });
+  checkCfg(source.cfg, syntax);
+  const text = await readSources({ ...source, names: syntax.modules });
+  const spec: BehaviourSpec = behaviourSpec(syntax, text, source.cfg);
+  const next = resolveOverride(syntax, spec.next, source.cfg);
+  const disjuncts = readNext(syntax, next, { text, ...splitRulesFor(source.cfg, source.bound) });
   const { init, subscript, fairness } = spec;
-  const mayLack = (name: string): boolean =>
-    o.bound !== undefined && !o.bound.includes(name) && isTerminating(syntax, name);
+  const isOptionalAction = (name: string): boolean =>
+    source.bound !== undefined && !source.bound.includes(name) && isTerminating(syntax, name);
   return {
     declarations,
     init,
     next: next.name,
     ...(subscript === undefined ? {} : { subscript }),
     fairness,
-    actions: actionsOf(disjuncts).filter(({ name }) => !mayLack(name)),
+    actions: actionsOf(disjuncts).filter(({ name }) => !isOptionalAction(name)),
     disjuncts,
-    definitions: definitionsBy(o.cfg, syntax, text),
+    definitions: replacementBodies(source.cfg, syntax, text),
   };
 }
 
-function definitionsBy(
+function replacementBodies(
   { constants }: Cfg,
   syntax: SpecSyntax,
   text: TextAt,
 ): Record<string, string> {
-  const found: Record<string, string> = {};
+  const bodies: Record<string, string> = {};
   for (const { name, kind, value, module } of constants) {
     if (kind === '=' || module !== undefined) continue;
-    const by = syntax.named(value);
-    if (by?.arity === 0 && by.body) found[name] = text(spanOf(by.body));
+    const replacement = syntax.named(value);
+    if (replacement?.arity === 0 && replacement.body) bodies[name] = text(spanOf(replacement.body));
   }
-  return found;
+  return bodies;
 }
 
 /** Throws if the state graph under this cfg would differ from the spec's. */
 export function checkReplayable(declarations: SpecDeclarations, cfg: Cfg): void {
-  const hindrance = againstReplay(declarations, cfg);
-  if (hindrance !== undefined) throw hindrance;
+  const obstacle = findReplayObstacle(declarations, cfg);
+  if (obstacle !== undefined) throw obstacle;
 }
 
 /**
@@ -162,7 +165,10 @@ export function checkReplayable(declarations: SpecDeclarations, cfg: Cfg): void 
  * graph is a quotient, hides states, or has a constraint on the next state. Such a graph can still
  * be inspected.
  */
-export function againstReplay(declarations: SpecDeclarations, cfg: Cfg): SpecError | undefined {
+export function findReplayObstacle(
+  declarations: SpecDeclarations,
+  cfg: Cfg,
+): SpecError | undefined {
   for (const [section, name] of [
     ['SYMMETRY', cfg.symmetry],
     ['VIEW', cfg.view],
@@ -173,16 +179,16 @@ export function againstReplay(declarations: SpecDeclarations, cfg: Cfg): SpecErr
   }
   if (cfg.constraints.length > 0) {
     const message = `the cfg has CONSTRAINT ${cfg.constraints.join(', ')}: states beyond it are absent from the graph, so correct code would appear wrong`;
-    const next = 'Bound by constant sets, or by an ACTION_CONSTRAINT over the unprimed state.';
-    return new SpecError('hidden-states', message, next);
+    const hint = 'Bound by constant sets, or by an ACTION_CONSTRAINT over the unprimed state.';
+    return new SpecError('hidden-states', message, hint);
   }
   const operators = new Map(declarations.operators.map((each) => [each.name, each]));
   for (const name of cfg.actionConstraints) {
     const operator = operators.get(name);
     if (!operator || operator.level < 2) continue;
     const message = `ACTION_CONSTRAINT ${name} refers to the primed state: steps beyond it are absent from the graph, so correct code would appear wrong`;
-    const next = 'Make it refer only to the unprimed state.';
-    return new SpecError('primed-constraint', message, next, operator.location);
+    const hint = 'Make it refer only to the unprimed state.';
+    return new SpecError('primed-constraint', message, hint, operator.location);
   }
   return undefined;
 }

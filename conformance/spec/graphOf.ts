@@ -9,20 +9,20 @@ import { assertComplete, type EdgeLabel, type StateGraph } from '../graph/graph.
 import { withoutActions } from '../graph/subgraph.ts';
 import { SimulationReader, type Trace } from '../graph/traces/simulation.ts';
 import { cacheKey, type Cache } from '../sources/cache.ts';
-import { unrepeatable } from '../sources/repeatable.ts';
+import { findUnrepeatableName } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import type { TlcResult } from '../tlc/result.ts';
 import type { SimulateMode } from '../tlc/flags.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
 import {
-  argumentsByTlc,
+  evaluateArgumentsWithTlc,
   evaluateArguments,
-  type ArgumentRun,
-  type ConstantsBy,
+  type EvaluatedArguments,
+  type ConstantEvaluator,
 } from './arguments.ts';
 import { readCfg, type Cfg } from './cfg.ts';
-import { contentKey, hasContent } from './contentKey.ts';
+import { contentKey, isContentUnchanged } from './contentKey.ts';
 import {
   checkReplayable,
   readBehaviour,
@@ -40,7 +40,7 @@ export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
    * Evaluates constants without TLC. This saves a JVM start if the cfg alone does not give the
    * domains of the actions.
    */
-  readonly constantsBy?: ConstantsBy;
+  readonly constantsBy?: ConstantEvaluator;
   /** Set if no other TLC run follows, so that this run must report failed ASSUMEs and warnings. */
   readonly isOnlyRun?: boolean;
   /** Accepts a graph without edges, from a model that never takes a step. */
@@ -56,7 +56,7 @@ export type GraphOptions = Omit<TlcOptions, 'dump' | 'mode' | 'root'> & {
 export interface PreparedModel {
   readonly cfg: Cfg;
   readonly spec: SpecBehaviour;
-  readonly arguments: ArgumentRun;
+  readonly arguments: EvaluatedArguments;
 }
 
 export interface ModelFacts {
@@ -100,7 +100,7 @@ function factsOf(model: PreparedModel): ModelFacts {
  * cache hit.
  */
 export async function prepareModel(
-  o: Pick<
+  options: Pick<
     GraphOptions,
     | 'module'
     | 'cfg'
@@ -115,24 +115,29 @@ export async function prepareModel(
   >,
   kind: 'replay' | 'simulate',
 ): Promise<{ model?: PreparedModel; tlc?: TlcResult }> {
-  const cfg = readCfg(o.cfg);
-  const content = await contentKey(o);
-  const key = cacheKey([content, 'prepared', JSON.stringify([cfg, o.bound, o.isOnlyRun])]);
-  const { files } = specClosure(o.module, o.libraryPaths ?? []);
-  const cache = unrepeatable(files, cfgText(o.cfg)) === undefined ? o.cache : undefined;
-  const kept = await cache?.getJson(key);
-  let model = kept === undefined ? undefined : ({ ...(kept as object), cfg } as PreparedModel);
+  const cfg = readCfg(options.cfg);
+  const specKey = await contentKey(options);
+  const key = cacheKey([
+    specKey,
+    'prepared',
+    JSON.stringify([cfg, options.bound, options.isOnlyRun]),
+  ]);
+  const { files } = specClosure(options.module, options.libraryPaths ?? []);
+  const cache =
+    findUnrepeatableName(files, cfgText(options.cfg)) === undefined ? options.cache : undefined;
+  const cached = await cache?.getJson(key);
+  let model = cached === undefined ? undefined : ({ ...(cached as object), cfg } as PreparedModel);
   if (!model) {
-    const spec = await readBehaviour({ ...o, cfg });
+    const spec = await readBehaviour({ ...options, cfg });
     if (kind === 'replay') checkReplayable(spec.declarations, cfg);
-    const asked = { ...o, cfg };
-    const found = await (o.isOnlyRun
-      ? argumentsByTlc(spec, asked)
-      : evaluateArguments(spec, asked));
-    if (found.run === undefined) return found;
-    model = { cfg, spec, arguments: found.run };
-    if (cache && (await hasContent(o, content)))
-      await cache.putJson(key, { spec, arguments: found.run });
+    const queryOptions = { ...options, cfg };
+    const evaluated = await (options.isOnlyRun
+      ? evaluateArgumentsWithTlc(spec, queryOptions)
+      : evaluateArguments(spec, queryOptions));
+    if (evaluated.run === undefined) return evaluated;
+    model = { cfg, spec, arguments: evaluated.run };
+    if (cache && (await isContentUnchanged(options, specKey)))
+      await cache.putJson(key, { spec, arguments: evaluated.run });
   }
   if (kind === 'replay') checkReplayable(model.spec.declarations, cfg);
   return { model };
@@ -142,17 +147,21 @@ export async function prepareModel(
  * Replaces the generated labels in a counterexample with the spec's action names and their
  * arguments.
  */
-function named(tlc: TlcResult, wrapper: Wrapper, actions: readonly SpecAction[]): TlcResult {
+function withSpecActionNames(
+  tlc: TlcResult,
+  wrapper: Wrapper,
+  actions: readonly SpecAction[],
+): TlcResult {
   if (!tlc.trace) return tlc;
-  const places = new Map(actions.map(({ name, location }) => [name, location]));
+  const locations = new Map(actions.map(({ name, location }) => [name, location]));
   const trace = tlc.trace.map((step) => {
-    const found = step.action === undefined ? undefined : wrapper.instance(step.action);
+    const instance = step.action === undefined ? undefined : wrapper.instance(step.action);
     const state = Object.fromEntries(
       Object.entries(step.state).filter(([name]) => name !== wrapper.stepVariable),
     );
-    if (!found) return { ...step, state };
-    const { action, args } = found;
-    const location = places.get(action);
+    if (!instance) return { ...step, state };
+    const { action, args } = instance;
+    const location = locations.get(action);
     return { action, args, ...(location ? { location } : {}), state };
   });
   return { ...tlc, trace };
@@ -161,16 +170,16 @@ function named(tlc: TlcResult, wrapper: Wrapper, actions: readonly SpecAction[])
 /**
  * Model-checks a spec with TLC and builds its state graph, with actions and arguments on the edges.
  */
-export async function stateGraph(o: GraphOptions): Promise<GraphResult> {
-  const { model, tlc: failed } = await prepareModel(o, 'replay');
-  if (!model) return { tlc: failed! };
-  return graphOfModel(model, o);
+export async function stateGraph(options: GraphOptions): Promise<GraphResult> {
+  const { model, tlc: failedRun } = await prepareModel(options, 'replay');
+  if (!model) return { tlc: failedRun! };
+  return graphOfModel(model, options);
 }
 
 /**
  * Removes the edges of actions that the binding need not implement. They do not change the state.
  */
-function ofActions(graph: StateGraph, { actions }: SpecBehaviour): StateGraph {
+function keepBoundActions(graph: StateGraph, { actions }: SpecBehaviour): StateGraph {
   const names = new Set(actions.map(({ name }) => name));
   return graph.labels.every(({ action }) => names.has(action))
     ? graph
@@ -194,38 +203,47 @@ function withAllLabels(graph: StateGraph, { labels }: Wrapper): StateGraph {
  * Whether the cfg has a constraint. TLC counts the states that a constraint excludes, but does not
  * dump them.
  */
-export const isCut = ({ constraints, actionConstraints }: Cfg): boolean =>
+export const hasConstraints = ({ constraints, actionConstraints }: Cfg): boolean =>
   constraints.length + actionConstraints.length > 0;
 
-export async function graphOfModel(model: PreparedModel, o: GraphOptions): Promise<GraphResult> {
+export async function graphOfModel(
+  model: PreparedModel,
+  options: GraphOptions,
+): Promise<GraphResult> {
   const wrapper = wrap(model.spec, model.arguments, model.cfg);
   let graph: StateGraph | undefined;
   const tlc = await runTlc({
-    ...o,
+    ...options,
     cfg: wrapper.cfg,
-    modules: [...(o.modules ?? []), wrapper.module],
+    modules: [...(options.modules ?? []), wrapper.module],
     root: wrapper.module.name,
     dump: async (stream) => {
       graph = await readDot(stream, {
         variables: model.spec.declarations.variables,
         label: (text) => wrapper.label(text),
-        mayStandStill: o.mayStandStill,
+        mayStandStill: options.mayStandStill,
       });
     },
   });
   const facts = factsOf(model);
   if (tlc.verdict !== 'ok' || !graph)
-    return { ...facts, tlc: named(tlc, wrapper, model.spec.actions) };
+    return { ...facts, tlc: withSpecActionNames(tlc, wrapper, model.spec.actions) };
   const { distinct, generated, queue, initialGenerated: initial } = tlc;
-  assertComplete(graph, { distinct, generated, queue, initial, constrained: isCut(model.cfg) });
-  return { ...facts, graph: ofActions(withAllLabels(graph, wrapper), model.spec), tlc };
+  assertComplete(graph, {
+    distinct,
+    generated,
+    queue,
+    initial,
+    constrained: hasConstraints(model.cfg),
+  });
+  return { ...facts, graph: keepBoundActions(withAllLabels(graph, wrapper), model.spec), tlc };
 }
 
 /**
  * Truncates a trace after the state at index `step`, unless that is negative. Once a behaviour has
  * terminated, it only stutters.
  */
-function upTo(trace: Trace, step: number): Trace {
+function truncateTrace(trace: Trace, step: number): Trace {
   if (step < 0) return trace;
   const states = trace.states.slice(0, (step + 1) * trace.variables.length);
   return { ...trace, length: step + 1, states, labels: trace.labels.slice(0, step) };
@@ -233,16 +251,16 @@ function upTo(trace: Trace, step: number): Trace {
 
 /** Generates random behaviours with TLC, including the action and arguments of each step. */
 export async function simulate(
-  o: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
+  options: GraphOptions & Omit<SimulateMode['simulate'], 'traces'>,
 ): Promise<SimulationResult> {
-  const { model, tlc: failed } = await prepareModel(o, 'simulate');
-  if (!model) return { tlc: failed!, traces: [] };
+  const { model, tlc: failedRun } = await prepareModel(options, 'simulate');
+  if (!model) return { tlc: failedRun!, traces: [] };
   const wrapper = wrap(model.spec, model.arguments, model.cfg, { simulation: true });
-  const { num, depth, seed } = o;
+  const { num, depth, seed } = options;
   const tlc = await runTlc({
-    ...o,
+    ...options,
     cfg: wrapper.cfg,
-    modules: [...(o.modules ?? []), wrapper.module],
+    modules: [...(options.modules ?? []), wrapper.module],
     root: wrapper.module.name,
     mode: { simulate: { num, depth, seed, traces: true } },
   });
@@ -251,17 +269,18 @@ export async function simulate(
     actionVariable: wrapper.stepVariable,
   });
   // The last trace file of a failed run may be truncated. TLC's result has the counterexample.
-  const read = tlc.verdict === 'ok' ? tlc.traceFiles.map(({ bytes }) => reader.read(bytes)) : [];
+  const fullTraces =
+    tlc.verdict === 'ok' ? tlc.traceFiles.map(({ bytes }) => reader.read(bytes)) : [];
   const names = new Set(model.spec.actions.map(({ name }) => name));
-  const traces = read.map((trace) =>
-    upTo(
+  const traces = fullTraces.map((trace) =>
+    truncateTrace(
       trace,
       trace.labels.findIndex((label) => label !== undefined && !names.has(label.action)),
     ),
   );
   return {
     ...factsOf(model),
-    tlc: named({ ...tlc, traceFiles: [] }, wrapper, model.spec.actions),
+    tlc: withSpecActionNames({ ...tlc, traceFiles: [] }, wrapper, model.spec.actions),
     traces,
   };
 }

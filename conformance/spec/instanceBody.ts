@@ -2,7 +2,7 @@
 // substitutions are applied, and `Op` becomes `I!Op`. The body can then be split into actions or
 // conjuncts and quoted in a generated module, like a definition that EXTENDS imports.
 
-import { callOf, joined, node, rewritten, spliced } from './rewritten.ts';
+import { callOf, joinSpans, node, rewritten, spliceSpans } from './rewritten.ts';
 import { spanOf, type Definition, type Span, type SpecSyntax } from './syntax.ts';
 import { child, childText, type XmlElement } from './xml.ts';
 
@@ -21,8 +21,8 @@ function layersOf({ instance, body }: Definition): readonly XmlElement[] {
 
 const keyOf = (layers: readonly XmlElement[]): string => JSON.stringify(layers.map(spanOf));
 
-const changedIn = ({ children }: XmlElement): readonly Span[] =>
-  children.flatMap((each) => ('span' in each ? [spanOf(each)] : changedIn(each)));
+const rewrittenSpans = ({ children }: XmlElement): readonly Span[] =>
+  children.flatMap((each) => ('span' in each ? [spanOf(each)] : rewrittenSpans(each)));
 
 const containers = new Set(['operands', 'boundSymbols', 'bound', 'unbound']);
 const junctions: Readonly<Record<string, string>> = { $ConjList: ') /\\ (', $DisjList: ') \\/ (' };
@@ -51,9 +51,13 @@ class Rewriter {
    * Rewrites a temporal formula. A part that cannot be rewritten is named by its position, as in
    * `I!Spec!2`, so that the formula can still be split.
    */
-  formula(element: XmlElement, around: readonly XmlElement[], position: string): XmlElement {
+  formula(
+    element: XmlElement,
+    enclosingLayers: readonly XmlElement[],
+    position: string,
+  ): XmlElement {
     try {
-      return this.rewrite(element, around);
+      return this.rewrite(element, enclosingLayers);
     } catch (error) {
       if (!(error instanceof NotExpressible)) throw error;
     }
@@ -62,7 +66,7 @@ class Rewriter {
     const form = formulaForms[syntax.operator(element)?.name ?? ''];
     if (form === undefined) {
       const level = node('level', [], childText(element, 'level'));
-      const wrapped = around.reduceRight(
+      const wrapped = enclosingLayers.reduceRight(
         (body, layer) =>
           node('SubstInNode', [level, child(layer, 'substs')!, node('body', [body])]),
         element,
@@ -71,19 +75,23 @@ class Rewriter {
     }
     const operands = syntax
       .operands(element)
-      .map((each, i) => this.formula(each, around, `${position}!${i + 1}`));
+      .map((each, i) => this.formula(each, enclosingLayers, `${position}!${i + 1}`));
     const children = element.children.map((each) =>
       each.name === 'operands' ? node('operands', operands) : each,
     );
     const [before, between, after] = form;
-    return rewritten({ ...element, children }, span, [before, ...joined(operands, between), after]);
+    return rewritten({ ...element, children }, span, [
+      before,
+      ...joinSpans(operands, between),
+      after,
+    ]);
   }
 
-  rewrite(element: XmlElement, around: readonly XmlElement[]): XmlElement {
+  rewrite(element: XmlElement, enclosingLayers: readonly XmlElement[]): XmlElement {
     const { name } = element;
-    if (around.length === 0 && name === 'LetInNode') return element;
-    if (name === 'OpApplNode') return this.#application(element, around);
-    if (containers.has(name)) return this.#children(element, around);
+    if (enclosingLayers.length === 0 && name === 'LetInNode') return element;
+    if (name === 'OpApplNode') return this.#application(element, enclosingLayers);
+    if (containers.has(name)) return this.#children(element, enclosingLayers);
     const bound =
       name === 'FormalParamNodeRef' ? this.syntax.definition(childText(element, 'UID')) : undefined;
     // TLA+ has no shadowing, so a bound name must not clash with a name of the root module.
@@ -93,63 +101,77 @@ class Rewriter {
     return element;
   }
 
-  #children(element: XmlElement, around: readonly XmlElement[]): XmlElement {
-    return { ...element, children: element.children.map((each) => this.rewrite(each, around)) };
+  #children(element: XmlElement, enclosingLayers: readonly XmlElement[]): XmlElement {
+    return {
+      ...element,
+      children: element.children.map((each) => this.rewrite(each, enclosingLayers)),
+    };
   }
 
-  #application(element: XmlElement, around: readonly XmlElement[]): XmlElement {
+  #application(element: XmlElement, enclosingLayers: readonly XmlElement[]): XmlElement {
     const { syntax } = this;
     const operator = syntax.operator(element);
     const span = spanOf(element);
-    const copy = this.#children(element, around);
+    const copy = this.#children(element, enclosingLayers);
     if (operator === undefined) throw new NotExpressible();
     if (operator.kind === 'constant' || operator.kind === 'variable') {
-      const by = this.#substituted(operator, around);
-      if (by !== undefined) {
-        const isName = syntax.operator(by)?.arity === 0;
-        return rewritten(by, span, isName ? [spanOf(by)] : ['(', spanOf(by), ')']);
+      const replacement = this.#substitutionFor(operator, enclosingLayers);
+      if (replacement !== undefined) {
+        const isName = syntax.operator(replacement)?.arity === 0;
+        return rewritten(
+          replacement,
+          span,
+          isName ? [spanOf(replacement)] : ['(', spanOf(replacement), ')'],
+        );
       }
       // An implicit substitution has the location of its whole INSTANCE.
       if (operator.arity === 0) return rewritten(copy, span, [operator.name]);
     }
-    if (operator.kind === 'operator') return this.#call(operator, copy, around);
+    if (operator.kind === 'operator') return this.#call(operator, copy, enclosingLayers);
     // ENABLED does not commute with substitution.
     if (operator.name === 'ENABLED') throw new NotExpressible();
     const junction = junctions[operator.name];
     // Use the infix form, because rewriting shifts the columns that bulleted lists depend on.
     if (junction !== undefined)
-      return rewritten(copy, span, ['((', ...joined(syntax.operands(copy), junction), '))']);
+      return rewritten(copy, span, ['((', ...joinSpans(syntax.operands(copy), junction), '))']);
     return this.#inPlace(copy);
   }
 
   #inPlace(copy: XmlElement): XmlElement {
     const span = spanOf(copy);
-    const changed = changedIn(copy);
-    return changed.length === 0 ? copy : rewritten(copy, span, spliced(span, changed));
+    const changed = rewrittenSpans(copy);
+    return changed.length === 0 ? copy : rewritten(copy, span, spliceSpans(span, changed));
   }
 
-  #substituted({ id }: Definition, around: readonly XmlElement[]): XmlElement | undefined {
-    const innermost = around.at(-1);
+  #substitutionFor(
+    { id }: Definition,
+    enclosingLayers: readonly XmlElement[],
+  ): XmlElement | undefined {
+    const innermost = enclosingLayers.at(-1);
     const substitutions = (innermost && child(innermost, 'substs')?.children) ?? [];
-    const by = substitutions.find(({ children }) => childText(children[0]!, 'UID') === id)
+    const replacement = substitutions.find(({ children }) => childText(children[0]!, 'UID') === id)
       ?.children[1];
-    return by && this.rewrite(by, around.slice(0, -1));
+    return replacement && this.rewrite(replacement, enclosingLayers.slice(0, -1));
   }
 
-  #call(operator: Definition, copy: XmlElement, around: readonly XmlElement[]): XmlElement {
+  #call(
+    operator: Definition,
+    copy: XmlElement,
+    enclosingLayers: readonly XmlElement[],
+  ): XmlElement {
     const layers = layersOf(operator);
     // SANY puts no substitution around an operator of a module without parameters.
     const target =
-      this.#visible.get(keyOf([...around, ...layers])) ?? this.#visible.get(keyOf(layers));
+      this.#visible.get(keyOf([...enclosingLayers, ...layers])) ?? this.#visible.get(keyOf(layers));
     if (target === undefined || target.arity !== operator.arity) throw new NotExpressible();
     const call = callOf(target, this.syntax.operands(copy), spanOf(copy));
     // The level of a call depends on its arguments too.
     const children = call.children.map((each) =>
       each.name === 'level' ? (child(copy, 'level') ?? each) : each,
     );
-    const isWrittenAlike = target.name === operator.name && operator.arity > 0;
+    const keepsCallSyntax = target.name === operator.name && operator.arity > 0;
     return {
-      ...(isWrittenAlike ? this.#inPlace(copy) : call),
+      ...(keepsCallSyntax ? this.#inPlace(copy) : call),
       children: [...children, node('location', child(copy, 'location')?.children ?? [])],
     };
   }
@@ -172,18 +194,18 @@ export function sourceModule(definition: Definition): string {
  */
 export function bodyInRoot(syntax: SpecSyntax, definition: Definition): XmlElement | undefined {
   if (!isInstanced(definition)) return definition.body;
-  const known = bodies.get(definition);
-  if (known !== undefined) return known;
+  const cached = bodies.get(definition);
+  if (cached !== undefined) return cached;
   const rewriter = rewriters.get(syntax) ?? new Rewriter(syntax);
   rewriters.set(syntax, rewriter);
   const layers = layersOf(definition);
   let body: XmlElement;
   try {
-    const [own, around] = [layers.at(-1)!, layers.slice(0, -1)];
+    const [ownBody, enclosingLayers] = [layers.at(-1)!, layers.slice(0, -1)];
     const isFormula = definition.level === 3 && definition.arity === 0;
     body = isFormula
-      ? rewriter.formula(own, around, definition.name)
-      : rewriter.rewrite(own, around);
+      ? rewriter.formula(ownBody, enclosingLayers, definition.name)
+      : rewriter.rewrite(ownBody, enclosingLayers);
   } catch (error) {
     if (!(error instanceof NotExpressible)) throw error;
     // A named INSTANCE hides its operators even if it substitutes nothing.

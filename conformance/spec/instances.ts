@@ -5,7 +5,7 @@
 
 import type { ValueId, ValueTable } from '../value/table.ts';
 import { isModelValue, type TlaValue } from '../value/value.ts';
-import { called, type Disjunct } from './actions.ts';
+import { formatDisjunctCall, type Disjunct } from './actions.ts';
 
 /** One action with one combination of arguments, as TLA+ text. */
 export interface ActionInstance {
@@ -15,8 +15,8 @@ export interface ActionInstance {
   readonly calls: readonly string[];
 }
 
-export class Instances {
-  readonly #found = new Map<string, ActionInstance>();
+export class InstanceCollector {
+  readonly #instances = new Map<string, ActionInstance>();
   readonly #modelValues = new Set<string>();
   readonly #table: ValueTable;
 
@@ -26,17 +26,20 @@ export class Instances {
 
   add(disjunct: Disjunct, values: readonly ValueId[]): void {
     const args = values.map((id) => {
-      modelValuesOf(this.#table.value(id), this.#modelValues);
+      collectModelValues(this.#table.value(id), this.#modelValues);
       return this.#table.format(id);
     });
     const { action } = disjunct;
     const key = [action, ...args].join('\0');
-    const calls = new Set([...(this.#found.get(key)?.calls ?? []), called(disjunct, args)]);
-    this.#found.set(key, { action, args, calls: [...calls] });
+    const calls = new Set([
+      ...(this.#instances.get(key)?.calls ?? []),
+      formatDisjunctCall(disjunct, args),
+    ]);
+    this.#instances.set(key, { action, args, calls: [...calls] });
   }
 
   get all(): readonly ActionInstance[] {
-    return [...this.#found.values()];
+    return [...this.#instances.values()];
   }
 
   /** The model values that occur in the arguments. */
@@ -46,16 +49,16 @@ export class Instances {
 }
 
 /** Adds the names of all model values inside `value` to `into`. */
-export function modelValuesOf(value: TlaValue, into: Set<string>): void {
+export function collectModelValues(value: TlaValue, into: Set<string>): void {
   if (isModelValue(value)) into.add(value.name);
   else if (Array.isArray(value) || value instanceof Set) {
-    for (const each of value as Iterable<TlaValue>) modelValuesOf(each, into);
+    for (const each of value as Iterable<TlaValue>) collectModelValues(each, into);
   } else if (value instanceof Map) {
     for (const [key, each] of value as ReadonlyMap<TlaValue, TlaValue>) {
-      modelValuesOf(key, into);
-      modelValuesOf(each, into);
+      collectModelValues(key, into);
+      collectModelValues(each, into);
     }
   } else if (typeof value === 'object') {
-    for (const each of Object.values(value)) modelValuesOf(each, into);
+    for (const each of Object.values(value)) collectModelValues(each, into);
   }
 }

@@ -11,13 +11,13 @@ import { jarFor, type JarOptions } from '../tlc/jar.ts';
 import { findJava } from '../tlc/java.ts';
 import { runJavaTool } from '../tlc/javaTool.ts';
 import { javaFailureAdvice, limitAdvice } from '../tlc/limitAdvice.ts';
-import { missingModule } from '../tlc/missingModule.ts';
+import { missingModuleHint } from '../tlc/missingModule.ts';
 import { SanyMessages } from '../tlc/sanyMessages.ts';
 import { makeStage, type GeneratedModule, type Stage } from '../tlc/stage.ts';
-import { assertSpecExists, contentKey, hasContent } from './contentKey.ts';
+import { assertSpecExists, contentKey, isContentUnchanged } from './contentKey.ts';
 import { SpecError } from './specError.ts';
 import { SpecSyntax } from './syntax.ts';
-import { translateNext } from './untranslated.ts';
+import { translationHint } from './untranslated.ts';
 import { parseXml, XmlError } from './xml.ts';
 
 export interface SpecSource {
@@ -29,45 +29,51 @@ export interface SpecSource {
   readonly signal?: AbortSignal;
 }
 
-const mend = 'Correct the spec; `bisim check` shows the same message.';
+const parseErrorHint = 'Correct the spec; `bisim check` shows the same message.';
 
 /** Runs SANY directly to get its error messages, some of which the XML exporter omits. */
-async function explain(
+async function diagnoseParseError(
   stage: Stage,
-  o: SpecSource,
+  source: SpecSource,
   name: string,
-  exported: string,
+  exporterStderr: string,
 ): Promise<SpecError> {
-  const { stdout } = await runJavaTool(stage, ['tla2sany.SANY', `${name}.tla`], o);
+  const { stdout } = await runJavaTool(stage, ['tla2sany.SANY', `${name}.tla`], source);
   const messages = new SanyMessages();
   for (const line of stdout.split(/\r?\n/)) messages.line(line);
   const problem = messages.problem();
-  const words = problem?.message ?? `SANY rejects the spec: ${exported.trim().slice(0, 2_000)}`;
+  const message =
+    problem?.message ?? `SANY rejects the spec: ${exporterStderr.trim().slice(0, 2_000)}`;
   return new SpecError(
     'parse',
-    words,
-    missingModule(words) ??
-      limitAdvice(words) ??
-      translateNext(o.module) ??
-      (problem ? mend : javaFailureAdvice),
+    message,
+    missingModuleHint(message) ??
+      limitAdvice(message) ??
+      translationHint(source.module) ??
+      (problem ? parseErrorHint : javaFailureAdvice),
     problem?.location,
   );
 }
 
-export async function exportXml(o: SpecSource): Promise<string> {
-  await assertSpecExists(o.module);
-  const [jar] = await Promise.all([jarFor(o), findJava()]);
-  const stage = await makeStage(o, jar);
+export async function exportXml(source: SpecSource): Promise<string> {
+  await assertSpecExists(source.module);
+  const [jar] = await Promise.all([jarFor(source), findJava()]);
+  const stage = await makeStage(source, jar);
   try {
-    const name = basename(o.module, '.tla');
+    const name = basename(source.module, '.tla');
     // -o: offline, without validating the XML against its schema. -I: the module search path.
-    const run = await runJavaTool(stage, ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name], o);
+    const run = await runJavaTool(
+      stage,
+      ['tla2sany.xml.XMLExporter', '-I', '.', '-o', name],
+      source,
+    );
     const start = run.stdout.indexOf('<?xml');
     if (run.end === 'aborted')
       throw new SpecError('parse', 'reading the spec was interrupted', 'Run again.');
     // The exporter was observed to continue after semantic errors, with meaningless levels.
-    const refused = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
-    if (run.exitCode !== 0 || start < 0 || refused) throw await explain(stage, o, name, run.stderr);
+    const hasErrors = /^\*\*\* (Errors|Abort messages): /m.test(run.stderr);
+    if (run.exitCode !== 0 || start < 0 || hasErrors)
+      throw await diagnoseParseError(stage, source, name, run.stderr);
     return run.stdout.slice(start);
   } finally {
     await stage.remove();
@@ -81,11 +87,11 @@ const syntaxes = new Map<string, Promise<SpecSyntax>>();
  * Returns the spec's syntax tree. Failures are not cached. A caller that already has the
  * `contentKey` can pass it as the second argument.
  */
-export async function loadSyntax(o: SpecSource, content?: string): Promise<SpecSyntax> {
-  const key = content ?? (await contentKey(o));
+export async function loadSyntax(source: SpecSource, knownKey?: string): Promise<SpecSyntax> {
+  const key = knownKey ?? (await contentKey(source));
   let syntax = syntaxes.get(key);
   if (!syntax) {
-    syntax = exported(o, key);
+    syntax = loadCachedExport(source, key);
     syntax.catch(() => syntaxes.delete(key));
     syntaxes.set(key, syntax);
     const oldest = syntaxes.keys().next().value;
@@ -98,14 +104,15 @@ export async function loadSyntax(o: SpecSource, content?: string): Promise<SpecS
  * Reads SANY's export through the disk cache, because starting a JVM is most of the cost of
  * parsing.
  */
-async function exported(o: SpecSource, key: string): Promise<SpecSyntax> {
+async function loadCachedExport(source: SpecSource, key: string): Promise<SpecSyntax> {
   const cache = new Cache({ warn: () => undefined });
-  const name = cacheKey([key, 'xml']);
-  const kept = await cache.get(name);
-  if (kept !== undefined) return readExport(inflateRawSync(kept).toString('utf8'));
-  const xml = await exportXml(o);
+  const exportKey = cacheKey([key, 'xml']);
+  const cached = await cache.get(exportKey);
+  if (cached !== undefined) return readExport(inflateRawSync(cached).toString('utf8'));
+  const xml = await exportXml(source);
   const syntax = readExport(xml);
-  if (await hasContent(o, key)) await cache.put(name, deflateRawSync(xml, { level: 3 }));
+  if (await isContentUnchanged(source, key))
+    await cache.put(exportKey, deflateRawSync(xml, { level: 3 }));
   else syntaxes.delete(key);
   return syntax;
 }
@@ -120,8 +127,8 @@ export function readExport(xml: string): SpecSyntax {
   } catch (error) {
     if (!(error instanceof XmlError)) throw error;
     const message = `the XML that SANY exported for the spec cannot be read: ${error.message}`;
-    const next =
+    const hint =
       'Leave out --jar and TLA2TOOLS_JAR: `bisim fetch` downloads a tested version of TLC.';
-    throw new SpecError('parse', message, next, undefined, error);
+    throw new SpecError('parse', message, hint, undefined, error);
   }
 }

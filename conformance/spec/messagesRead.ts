@@ -9,10 +9,15 @@ import type { TlcTraceStep } from '../tlc/result.ts';
 import { messagesIn, withoutMessage } from '../value/message.ts';
 import { ValueTable, type ValueId } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
-import { printed, records } from './arguments.ts';
+import { printValueFormula, parsePrintedRecords } from './arguments.ts';
 import type { SpecBehaviour } from './declarations.ts';
-import { askAboutStates, position, readStates, tell } from './stepNames.ts';
-import type { AskOptions } from './tlcQuery.ts';
+import {
+  queryStates,
+  stepIndexVariable,
+  formatTraceStates,
+  printMatchesFormula,
+} from './stepNames.ts';
+import type { TlcQueryOptions } from './tlcQuery.ts';
 
 /** In a long counterexample, only the last steps are examined. */
 const questionsMax = 300;
@@ -37,22 +42,24 @@ interface Question {
 }
 
 /** Returns the trace with `reads` set on the steps that need messages which they do not consume. */
-export async function messagesRead(
+export async function annotateMessagesRead(
   trace: readonly TlcTraceStep[],
   spec: SpecBehaviour,
-  o: AskOptions,
+  options: TlcQueryOptions,
 ): Promise<readonly TlcTraceStep[]> {
   const { variables } = spec.declarations;
-  const rows = readStates(trace, variables);
+  const rows = formatTraceStates(trace, variables);
   const questions = rows === undefined ? [] : questionsOf(trace, variables);
   if (rows === undefined || questions.length === 0) return trace;
-  const answer = await askAboutStates(rows, initAndNext(trace, questions, spec), spec, o);
-  const { asked, possible } = answersOf(answer.prints, trace, questions, spec);
+  const answer = await queryStates(rows, queryDefinitions(trace, questions, spec), spec, options);
+  const { asked, possible } = parseAnswers(answer.prints, trace, questions, spec);
   return trace.map((step, at) => {
-    const own = questions.flatMap((one, row) => (one.at === at ? [{ ...one, row }] : []));
-    const real = own.find(({ without }) => without === undefined);
-    if (real === undefined || !possible.has(real.row)) return step;
-    const reads = own.flatMap(({ row, without }) =>
+    const stepQuestions = questions.flatMap((item, row) =>
+      item.at === at ? [{ ...item, row }] : [],
+    );
+    const control = stepQuestions.find(({ without }) => without === undefined);
+    if (control === undefined || !possible.has(control.row)) return step;
+    const reads = stepQuestions.flatMap(({ row, without }) =>
       without !== undefined && asked.has(row) && !possible.has(row) ? [without.message] : [],
     );
     return reads.length === 0 ? step : { ...step, reads };
@@ -61,27 +68,27 @@ export async function messagesRead(
 
 function questionsOf(trace: readonly TlcTraceStep[], variables: readonly string[]): Question[] {
   const table = new ValueTable();
-  const found: Question[] = [];
+  const questions: Question[] = [];
   for (let at = trace.length - 1; at > 0; at -= 1) {
     const [before, after] = [trace[at - 1]?.state ?? {}, trace[at]?.state ?? {}];
-    const own = variables.flatMap((name, variable) =>
-      left(table, [before[name] ?? '', after[name] ?? '']).map((one) => ({
+    const stepQuestions = variables.flatMap((name, variable) =>
+      retainedMessages(table, [before[name] ?? '', after[name] ?? '']).map((item) => ({
         at,
-        without: { ...one, variable: variable + 1 },
+        without: { ...item, variable: variable + 1 },
       })),
     );
-    if (own.length === 0) continue;
-    if (found.length + own.length >= questionsMax) break;
-    found.push({ at }, ...own);
+    if (stepQuestions.length === 0) continue;
+    if (questions.length + stepQuestions.length >= questionsMax) break;
+    questions.push({ at }, ...stepQuestions);
   }
-  return found;
+  return questions;
 }
 
 /**
  * The messages that a variable holds both before and after a step, each with the variable's two
  * values without that message.
  */
-function left(
+function retainedMessages(
   table: ValueTable,
   texts: readonly [string, string],
 ): { message: string; before: string; after: string }[] {
@@ -90,36 +97,36 @@ function left(
     if (before === undefined || after === undefined) return [];
     const ids = (value: typeof before): Set<ValueId> =>
       new Set(
-        [...messagesIn(value)].flatMap(([one, many]) => (many > 0 ? [table.intern(one)] : [])),
+        [...messagesIn(value)].flatMap(([item, count]) => (count > 0 ? [table.intern(item)] : [])),
       );
-    const there = ids(after);
-    const without = (value: typeof before, id: ValueId): string =>
-      table.format(table.intern(withoutMessage(value, (one) => table.intern(one) === id)));
+    const idsAfter = ids(after);
+    const formatWithout = (value: typeof before, id: ValueId): string =>
+      table.format(table.intern(withoutMessage(value, (item) => table.intern(item) === id)));
     return [...ids(before)]
-      .filter((id) => there.has(id))
+      .filter((id) => idsAfter.has(id))
       .map((id) => ({
         message: table.format(id),
-        before: without(before, id),
-        after: without(after, id),
+        before: formatWithout(before, id),
+        after: formatWithout(after, id),
       }))
-      .filter((one) => one.before !== table.format(table.intern(before)));
+      .filter((item) => item.before !== table.format(table.intern(before)));
   } catch (error) {
     if (error instanceof ValueError) return [];
     throw error;
   }
 }
 
-function initAndNext(
+function queryDefinitions(
   trace: readonly TlcTraceStep[],
   questions: readonly Question[],
   { declarations: { variables }, disjuncts }: SpecBehaviour,
 ): string[] {
-  const side = (prime: string, from: number, changed: number): string =>
+  const stateAssignment = (prime: string, from: number, changed: number): string =>
     variables
       .map((name, i) => {
-        const asked = `BisimAsked[${position}]`;
-        const whole = `BisimStates[${asked}[${from}]][${i + 1}]`;
-        return `${name}${prime} = IF ${asked}[3] = ${i + 1} THEN ${asked}[${changed}] ELSE ${whole}`;
+        const question = `BisimAsked[${stepIndexVariable}]`;
+        const originalValue = `BisimStates[${question}[${from}]][${i + 1}]`;
+        return `${name}${prime} = IF ${question}[3] = ${i + 1} THEN ${question}[${changed}] ELSE ${originalValue}`;
       })
       .join('\n  /\\ ');
   const rows = questions.map(({ at, without }) =>
@@ -127,20 +134,20 @@ function initAndNext(
       ? `<<${at}, ${at + 1}, 0, 0, 0>>`
       : `<<${at}, ${at + 1}, ${without.variable}, ${without.before}, ${without.after}>>`,
   );
-  const all = questions.map((_, row) => row + 1).join(', ');
-  const tells = disjuncts.map((disjunct, index) => {
-    const own = questions.flatMap(({ at }, row) =>
+  const questionList = questions.map((_, row) => row + 1).join(', ');
+  const reportDefinitions = disjuncts.map((disjunct, index) => {
+    const questionNumbers = questions.flatMap(({ at }, row) =>
       trace[at]?.action === disjunct.action ? [row + 1] : [],
     );
-    return `BisimTell${index} == ${position} \\in {${own.join(', ')}} =>\n${tell(disjunct, index)}`;
+    return `BisimTell${index} == ${stepIndexVariable} \\in {${questionNumbers.join(', ')}} =>\n${printMatchesFormula(disjunct, index)}`;
   });
   return [
     `BisimAsked == <<\n${rows.join(',\n')}>>`,
-    `BisimInit ==\n  /\\ ${position} \\in {${all}}\n  /\\ ${side('', 1, 4)}`,
-    ...tells,
-    `BisimNext ==\n  /\\ ${position} # 0\n  /\\ ${position}' = 0\n  /\\ ${side("'", 2, 5)}`,
-    ...tells.map((_, index) => `  /\\ BisimTell${index}`),
-    `  /\\ PrintT("@bisim asked") /\\ ${printed(position)}`,
+    `BisimInit ==\n  /\\ ${stepIndexVariable} \\in {${questionList}}\n  /\\ ${stateAssignment('', 1, 4)}`,
+    ...reportDefinitions,
+    `BisimNext ==\n  /\\ ${stepIndexVariable} # 0\n  /\\ ${stepIndexVariable}' = 0\n  /\\ ${stateAssignment("'", 2, 5)}`,
+    ...reportDefinitions.map((_, index) => `  /\\ BisimTell${index}`),
+    `  /\\ PrintT("@bisim asked") /\\ ${printValueFormula(stepIndexVariable)}`,
   ];
 }
 
@@ -148,7 +155,7 @@ function initAndNext(
  * The indexes of the questions that TLC evaluated, and of those whose step is possible with the
  * original action and arguments.
  */
-function answersOf(
+function parseAnswers(
   prints: readonly string[],
   trace: readonly TlcTraceStep[],
   questions: readonly Question[],
@@ -157,17 +164,18 @@ function answersOf(
   const asked = new Set<number>();
   const possible = new Set<number>();
   const table = new ValueTable();
-  const same = (text: string): string => table.format(table.parse(text));
-  for (const { head, values } of records(prints)) {
-    const [at = '', ...given] = values;
+  const normalize = (text: string): string => table.format(table.parse(text));
+  for (const { head, values } of parsePrintedRecords(prints)) {
+    const [at = '', ...printedArgs] = values;
     const row = Number(at) - 1;
     if (head === 'asked') asked.add(row);
     const disjunct = disjuncts[Number(head)];
     const step = trace[questions[row]?.at ?? -1];
     if (disjunct === undefined || step === undefined) continue;
-    const args = (step.args ?? given).map(same);
-    const isIt = disjunct.action === step.action && given.map(same).join() === args.join();
-    if (isIt) possible.add(row);
+    const args = (step.args ?? printedArgs).map(normalize);
+    const isSameCall =
+      disjunct.action === step.action && printedArgs.map(normalize).join() === args.join();
+    if (isSameCall) possible.add(row);
   }
   return { asked, possible };
 }

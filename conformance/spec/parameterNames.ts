@@ -6,8 +6,11 @@ export type ParameterNames = Readonly<Record<string, readonly string[]>>;
 
 /** Appends the names of the arguments that each action picks with `\E`. */
 export function withPicked(names: ParameterNames, picked: ParameterNames = {}): ParameterNames {
-  const extended = Object.entries(names).map(([action, own]) => {
-    return [action, Object.hasOwn(picked, action) ? [...own, ...picked[action]!] : own] as const;
+  const extended = Object.entries(names).map(([action, params]) => {
+    return [
+      action,
+      Object.hasOwn(picked, action) ? [...params, ...picked[action]!] : params,
+    ] as const;
   });
   return Object.fromEntries(extended);
 }

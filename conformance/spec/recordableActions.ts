@@ -2,7 +2,7 @@
 // arguments, whereas a recording may also name a group of actions or a nested handler, and may give
 // arguments that depend on the state.
 
-import { behaviourSpec, inlineNext, standIn } from './behaviourSpec.ts';
+import { behaviourSpec, inlineNext, resolveOverride } from './behaviourSpec.ts';
 import { leavesOf, type BehaviourSource, type SpecBehaviour } from './declarations.ts';
 import { callOf } from './rewritten.ts';
 import { RouteFinder, shortName, type ArgumentLayer, type Route } from './routes.ts';
@@ -38,19 +38,19 @@ export class RecordableActions {
   ) {
     const { cfg } = source;
     const finder = new RouteFinder(syntax, new Set(cfg.constants.map(({ name }) => name)));
-    const next = standIn(syntax, behaviourSpec(syntax, () => '', cfg).next, cfg);
+    const next = resolveOverride(syntax, behaviourSpec(syntax, () => '', cfg).next, cfg);
     this.#finder = finder;
     this.#root = { path: [], expression: next.id === inlineNext ? next.body! : callOf(next) };
     this.#reachable = finder.namesBelow(this.#root);
     const leaves = leavesOf(syntax, source);
     this.#leaves = leaves.map((leaf, i) => [spec.disjuncts[i]!.action, leaf]);
     for (const { name, params } of spec.actions) {
-      const own = leaves.filter((_, i) => spec.disjuncts[i]!.action === name);
+      const ownLeaves = leaves.filter((_, i) => spec.disjuncts[i]!.action === name);
       const grouped = leaves
-        .filter((leaf) => !own.includes(leaf))
+        .filter((leaf) => !ownLeaves.includes(leaf))
         .flatMap((leaf) => this.#members(leaf))
         .filter((route) => this.#nameAt(route) === name);
-      this.#byName.set(name, this.#add(this.#signature(name, [...own, ...grouped], params)));
+      this.#byName.set(name, this.#add(this.#signature(name, [...ownLeaves, ...grouped], params)));
     }
   }
 
@@ -73,7 +73,7 @@ export class RecordableActions {
   withBoundNames(action: RecordableAction): RecordableAction {
     let extended = this.#withBoundNames.get(action);
     if (extended === undefined) {
-      const all = action.routes.map((route) => this.#extended(action, route));
+      const all = action.routes.map((route) => this.#extendSignature(action, route));
       const { params, picked } = all[0]!;
       const isUniform = all.every((each) => each.params.join() === params.join());
       const routes = all.flatMap((each) => each.routes);
@@ -113,15 +113,15 @@ export class RecordableActions {
   /** The actions among which an operator chooses. Empty if the operator has effects of its own. */
   #alternatives(group: Route): readonly Route[] {
     const finder = this.#finder;
-    const ends = (route: Route): readonly Route[] => {
+    const innermostRoutes = (route: Route): readonly Route[] => {
       const inner = finder.children(route).filter(({ expression }) => levelOf(expression) === 2);
       if (inner.length === 0) return [route];
-      return inner.flatMap((each) => (finder.actionAt(each) ? [each] : ends(each)));
+      return inner.flatMap((each) => (finder.actionAt(each) ? [each] : innermostRoutes(each)));
     };
     const effects = finder.effectsOf(group).length;
     const isMember = (each: Route): boolean =>
       each !== group && this.#nameAt(each) !== '' && finder.effectsOf(each).length === effects;
-    const found = ends(group);
+    const found = innermostRoutes(group);
     return found.every(isMember) ? found : [];
   }
 
@@ -133,9 +133,10 @@ export class RecordableActions {
   #withoutHelperCalls(routes: readonly Route[]): readonly Route[] {
     const effects = routes.map((route) => this.#finder.effectsOf(route));
     return routes.filter((_, i) => {
-      const own = effects[i]!;
+      const routeEffects = effects[i]!;
       return !effects.some(
-        (other) => other.length < own.length && other.every((each) => own.includes(each)),
+        (other) =>
+          other.length < routeEffects.length && other.every((each) => routeEffects.includes(each)),
       );
     });
   }
@@ -146,7 +147,7 @@ export class RecordableActions {
     return action;
   }
 
-  #signature(name: string, calls: readonly Route[], constant: readonly string[]): Signature {
+  #signature(name: string, calls: readonly Route[], constantParams: readonly string[]): Signature {
     const { syntax } = this;
     const operands = calls.map(({ expression }) => {
       const operator = syntax.operator(expression);
@@ -156,16 +157,16 @@ export class RecordableActions {
       return new Map(all.filter(([, each]) => each.name !== 'OpArgNode' && levelOf(each) < 2));
     });
     const common = [...operands[0]!.keys()].filter((param) =>
-      operands.every((of) => of.has(param)),
+      operands.every((operandsByParam) => operandsByParam.has(param)),
     );
-    const params = [...new Set([...constant, ...common])];
+    const params = [...new Set([...constantParams, ...common])];
     const picked = new Set<string>();
     const routes = calls.map((route, i) => {
       const layers = params.flatMap((param, index): ArgumentLayer[] => {
         const operand = operands[i]!.get(param);
         if (operand === undefined) return [];
         const { bound } = this.#finder.originOf(operand, route);
-        if (this.#finder.dependsOnState(operand, route) && !constant.includes(param))
+        if (this.#finder.dependsOnState(operand, route) && !constantParams.includes(param))
           picked.add(param);
         return [{ kind: 'argument', index, operand, bound }];
       });
@@ -174,7 +175,7 @@ export class RecordableActions {
     return { name, params, picked, routes };
   }
 
-  #extended(action: RecordableAction, call: Route): Signature {
+  #extendSignature(action: RecordableAction, call: Route): Signature {
     const finder = this.#finder;
     const [params, picked] = [[...action.params], new Set(action.picked)];
     let route = (finder.actionAt(call) && finder.children(call)[0]) ?? call;

@@ -1,10 +1,10 @@
 // Collects the requirements that a finite run must satisfy besides Init and Next: the other safety
 // conjuncts of the specification, and the cfg's invariants and action properties.
 
-import { behaviourSpec, keptBody, standIn } from './behaviourSpec.ts';
+import { behaviourSpec, bodyDespiteOverride, resolveOverride } from './behaviourSpec.ts';
 import type { Cfg } from './cfg.ts';
 import { bodyInRoot } from './instanceBody.ts';
-import { callOf, joined, node, replaced, rewritten } from './rewritten.ts';
+import { callOf, joinSpans, node, replaceChild, rewritten } from './rewritten.ts';
 import { SpecError } from './specError.ts';
 import { levelOf, spanOf, type Span, type SpecSyntax } from './syntax.ts';
 import { child, type XmlElement } from './xml.ts';
@@ -41,11 +41,11 @@ const liveness = new Set(['$WF', '$SF', '<>', '~>']);
 const conjunctions = new Set(['\\land', '$ConjList']);
 const isTemporal = (expression: XmlElement): boolean => levelOf(expression) === 3;
 
-class Reader implements Requirements {
+class RequirementCollector implements Requirements {
   readonly required: Requirement[] = [];
   readonly unsupported: Unsupported[] = [];
   readonly #entered = new Set<string>();
-  #parts = 0;
+  #partCount = 0;
 
   constructor(
     private readonly syntax: SpecSyntax,
@@ -65,11 +65,11 @@ class Reader implements Requirements {
       this.required.push({ ...origin, kind: isStep ? 'step' : 'state', expression: operand });
       return;
     }
-    const inner = this.#scoped(expression);
+    const inner = this.#scopedBody(expression);
     if (inner !== undefined) {
       return this.#addInside(origin, inner, (each) => ({
         ...each,
-        expression: replaced(expression, inner, each.expression),
+        expression: replaceChild(expression, inner, each.expression),
       }));
     }
     if (this.#addCall(origin, expression)) return;
@@ -85,7 +85,7 @@ class Reader implements Requirements {
    * Returns the F of `\A x \in S : F`, `LET ... IN F` or `constant => F`. Each of these forms
    * commutes with [].
    */
-  #scoped(expression: XmlElement): XmlElement | undefined {
+  #scopedBody(expression: XmlElement): XmlElement | undefined {
     if (expression.name === 'LetInNode') return child(expression, 'body')?.children[0];
     const name = this.syntax.operator(expression)?.name;
     const [first, second] = this.syntax.operands(expression);
@@ -106,29 +106,29 @@ class Reader implements Requirements {
    */
   #addCall(origin: Origin, call: XmlElement): boolean {
     const { syntax, cfg } = this;
-    const called = syntax.operator(call);
+    const callee = syntax.operator(call);
     const args = syntax.operands(call);
-    if (called?.kind !== 'operator' || args.length === 0 || syntax.named(called.name) !== called)
+    if (callee?.kind !== 'operator' || args.length === 0 || syntax.named(callee.name) !== callee)
       return false;
-    const operator = standIn(syntax, called, cfg);
+    const operator = resolveOverride(syntax, callee, cfg);
     const params = syntax.parameters(operator);
     const body = bodyInRoot(syntax, operator);
-    const isPlain = args.every((each) => each.name !== 'OpArgNode' && levelOf(each) < 2);
+    const hasValueArguments = args.every((each) => each.name !== 'OpArgNode' && levelOf(each) < 2);
     if (
       !body ||
-      !isPlain ||
+      !hasValueArguments ||
       this.#entered.has(operator.id) ||
       params.some((name) => syntax.named(name))
     )
       return false;
     this.#entered.add(operator.id);
     this.#addInside(origin, body, ({ expression, definitions = [], ...rest }) => {
-      const name = `BisimPart${++this.#parts}`;
+      const name = `BisimPart${++this.#partCount}`;
       const span = spanOf(expression);
       const applied = node('CallWithBody', [callOf(operator, args), expression]);
       return {
         ...rest,
-        expression: rewritten(applied, span, [`${name}(`, ...joined(args, ', '), ')']),
+        expression: rewritten(applied, span, [`${name}(`, ...joinSpans(args, ', '), ')']),
         definitions: [
           ...definitions,
           { ...span, parts: [`${name}(${params.join(', ')}) == `, span] },
@@ -159,54 +159,63 @@ class Reader implements Requirements {
     const operator = syntax.operator(expression);
     if (conjunctions.has(operator?.name ?? '')) return syntax.operands(expression);
     if (operator?.kind !== 'operator' || operator.arity > 0) return undefined;
-    const body = bodyInRoot(syntax, standIn(syntax, operator, cfg));
+    const body = bodyInRoot(syntax, resolveOverride(syntax, operator, cfg));
     return body && [body];
   }
 
   /** True only if the form of the formula shows that no finite run violates it. */
   #isLiveness(expression: XmlElement, entered: ReadonlySet<string>): boolean {
     const { syntax, cfg } = this;
-    const holds = (each: XmlElement | undefined): boolean =>
+    const isLive = (each: XmlElement | undefined): boolean =>
       each !== undefined && this.#isLiveness(each, entered);
     const operator = syntax.operator(expression);
     // LET, INSTANCE and labels have no operator, only a body.
-    if (operator === undefined) return holds(child(expression, 'body')?.children[0]);
+    if (operator === undefined) return isLive(child(expression, 'body')?.children[0]);
     const { id, kind, name } = operator;
     if (kind === 'operator') {
-      const { body } = standIn(syntax, operator, cfg);
+      const { body } = resolveOverride(syntax, operator, cfg);
       return (
         body !== undefined && !entered.has(id) && this.#isLiveness(body, new Set([...entered, id]))
       );
     }
     const operands = syntax.operands(expression);
-    if (name === '\\lor' || name === '$DisjList') return operands.some(holds);
-    if (name === '=>' || name === '$IfThenElse') return operands.slice(1).every(holds);
+    if (name === '\\lor' || name === '$DisjList') return operands.some(isLive);
+    if (name === '=>' || name === '$IfThenElse') return operands.slice(1).every(isLive);
     if (conjunctions.has(name) || ['[]', '$BoundedForall', '$BoundedExists'].includes(name))
-      return operands.every(holds);
+      return operands.every(isLive);
     return liveness.has(name) || name === 'TRUE';
   }
 }
 
 export function requirementsOf(syntax: SpecSyntax, cfg: Cfg): Requirements {
-  const reader = new Reader(syntax, cfg);
+  const collector = new RequirementCollector(syntax, cfg);
   const { specification = '' } = cfg;
   for (const conjunct of behaviourSpec(syntax, () => '', cfg).further)
-    reader.add({ name: specification, source: 'specification' }, conjunct);
-  const called = (name: string): XmlElement => {
+    collector.add({ name: specification, source: 'specification' }, conjunct);
+  const expressionFor = (name: string): XmlElement => {
     const definition = syntax.named(name)!;
-    return keptBody(syntax, definition, cfg) ?? callOf(standIn(syntax, definition, cfg));
+    return (
+      bodyDespiteOverride(syntax, definition, cfg) ??
+      callOf(resolveOverride(syntax, definition, cfg))
+    );
   };
   for (const name of cfg.invariants)
-    reader.required.push({ name, source: 'invariant', kind: 'state', expression: called(name) });
-  for (const name of cfg.properties) reader.add({ name, source: 'property' }, called(name));
-  return reader;
+    collector.required.push({
+      name,
+      source: 'invariant',
+      kind: 'state',
+      expression: expressionFor(name),
+    });
+  for (const name of cfg.properties)
+    collector.add({ name, source: 'property' }, expressionFor(name));
+  return collector;
 }
 
 /**
  * The location of a safety conjunct of the specification besides Init and [][Next]_vars, if it has
  * one.
  */
-export function furtherRestriction(syntax: SpecSyntax, cfg: Cfg): Span | undefined {
+export function findExtraSafetyConjunct(syntax: SpecSyntax, cfg: Cfg): Span | undefined {
   try {
     const { required, unsupported } = requirementsOf(syntax, {
       ...cfg,

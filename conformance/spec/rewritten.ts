@@ -16,7 +16,7 @@ export const rewritten = (element: XmlElement, span: Span, parts: Parts): Rewrit
   span: { ...span, parts },
 });
 
-export const joined = (items: readonly XmlElement[], separator: string): Parts =>
+export const joinSpans = (items: readonly XmlElement[], separator: string): Parts =>
   items.flatMap((each, i) => (i === 0 ? [spanOf(each)] : [separator, spanOf(each)]));
 
 /** A call of a definition that is visible in the root module. */
@@ -31,34 +31,46 @@ export function callOf(
     operator,
     node('operands', args),
   ]);
-  return rewritten(call, at, args.length === 0 ? [name] : [name, '(', ...joined(args, ', '), ')']);
+  return rewritten(
+    call,
+    at,
+    args.length === 0 ? [name] : [name, '(', ...joinSpans(args, ', '), ')'],
+  );
 }
 
 /**
  * Returns a copy of `whole` in which the operand or body `part` is replaced. The copy has the
  * location of the replacement.
  */
-export function replaced(whole: XmlElement, part: XmlElement, by: XmlElement): XmlElement {
+export function replaceChild(
+  whole: XmlElement,
+  part: XmlElement,
+  replacement: XmlElement,
+): XmlElement {
   const children = whole.children.map((list) => ({
     ...list,
-    children: list.children.map((each) => (each === part ? by : each)),
+    children: list.children.map((each) => (each === part ? replacement : each)),
   }));
   const [outer, old] = [spanOf(whole), spanOf(part)];
-  const inner = { ...old, parts: ['(', spanOf(by), ')'] };
+  const inner = { ...old, parts: ['(', spanOf(replacement), ')'] };
   const pieces = outer.parts
     ?.filter((each) => typeof each !== 'string')
-    .filter((each) => each.parts !== undefined && compare(each, old) !== 0);
+    .filter((each) => each.parts !== undefined && comparePositions(each, old) !== 0);
   const { parts: _, ...plain } = outer;
-  return rewritten({ ...whole, children }, spanOf(by), spliced(plain, [...(pieces ?? []), inner]));
+  return rewritten(
+    { ...whole, children },
+    spanOf(replacement),
+    spliceSpans(plain, [...(pieces ?? []), inner]),
+  );
 }
 
-const compare = (a: Span, b: Span): number => a.line - b.line || a.column - b.column;
+const comparePositions = (a: Span, b: Span): number => a.line - b.line || a.column - b.column;
 
 /** The text of `whole` with its rewritten descendants in place. */
-export function spliced(whole: Span, changed: readonly Span[]): Parts {
+export function spliceSpans(whole: Span, changed: readonly Span[]): Parts {
   const parts: Span[] = [];
   let rest = whole;
-  for (const each of changed.toSorted(compare)) {
+  for (const each of changed.toSorted(comparePositions)) {
     parts.push({ ...rest, endLine: each.line, endColumn: each.column - 1 }, each);
     rest = { ...rest, line: each.endLine, column: each.endColumn + 1 };
   }

@@ -2,7 +2,7 @@
 // includes every quantifier and conjunct around the call, so each of its steps is a step of Next.
 
 import { bodyInRoot } from './instanceBody.ts';
-import type { Passed } from './nextLeaves.ts';
+import type { LeafContext } from './nextLeaves.ts';
 import { levelOf, type Definition, type SpecSyntax } from './syntax.ts';
 import { child, childText, type XmlElement } from './xml.ts';
 
@@ -23,7 +23,7 @@ export interface BoundName {
 }
 
 export type RouteLayer =
-  | Passed
+  | LeafContext
   | ArgumentLayer
   | { readonly kind: 'let'; readonly expression: XmlElement }
   | { readonly kind: 'condition'; readonly expression: XmlElement; readonly holds: boolean };
@@ -116,8 +116,8 @@ export class RouteFinder {
   /** The names of all actions at or below the end of a route. */
   namesBelow(route: Route): ReadonlySet<string> {
     const action = this.actionAt(route);
-    const known = action && this.#names.get(action.id);
-    if (known !== undefined) return known;
+    const cached = action && this.#names.get(action.id);
+    if (cached !== undefined) return cached;
     const names = new Set(action && [shortName(action)]);
     for (const each of this.children(route)) {
       for (const name of this.namesBelow(each)) names.add(name);

@@ -20,26 +20,30 @@ function expandTabs(line: string): string {
 export type TextAt = (span: Span) => string;
 
 /** Reads the modules once, and returns a function that extracts the text of a span. */
-export async function readSources(o: {
+export async function readSources(options: {
   module: string;
   libraryPaths?: readonly string[];
   modules?: readonly GeneratedModule[];
   names: readonly string[];
 }): Promise<TextAt> {
-  const folders = [dirname(resolve(o.module)), ...(o.libraryPaths ?? []).map((f) => resolve(f))];
+  const folders = [
+    dirname(resolve(options.module)),
+    ...(options.libraryPaths ?? []).map((path) => resolve(path)),
+  ];
   const lines = new Map<string, readonly string[]>();
-  for (const name of o.names) {
+  for (const name of options.names) {
     const text =
-      o.modules?.find((each) => each.name === name)?.text ?? (await firstOf(folders, name));
+      options.modules?.find((each) => each.name === name)?.text ??
+      (await readModuleFrom(folders, name));
     if (text !== undefined) lines.set(name, text.split(/\r?\n/).map(expandTabs));
   }
   const textAt: TextAt = (span) =>
     span.parts?.map((part) => (typeof part === 'string' ? part : textAt(part))).join('') ??
-    cut(lines.get(span.module) ?? [], span);
+    extractSpan(lines.get(span.module) ?? [], span);
   return textAt;
 }
 
-export async function firstOf(
+export async function readModuleFrom(
   folders: readonly string[],
   name: string,
 ): Promise<string | undefined> {
@@ -53,12 +57,12 @@ export async function firstOf(
   return undefined;
 }
 
-function cut(lines: readonly string[], span: Span): string {
+function extractSpan(lines: readonly string[], span: Span): string {
   const { line, column, endLine, endColumn } = span;
-  const piece = lines.slice(line - 1, endLine);
-  if (piece.length <= 1) return (piece[0] ?? '').slice(column - 1, endColumn);
-  const last = piece.length - 1;
-  const rows = piece.map((text, row) => {
+  const spanLines = lines.slice(line - 1, endLine);
+  if (spanLines.length <= 1) return (spanLines[0] ?? '').slice(column - 1, endColumn);
+  const last = spanLines.length - 1;
+  const rows = spanLines.map((text, row) => {
     if (row === 0) return ' '.repeat(column - 1) + text.slice(column - 1);
     return row === last ? text.slice(0, endColumn) : text;
   });

@@ -34,8 +34,8 @@ export class SpecError extends Error {
     location?: TlcLocation,
     cause?: unknown,
   ) {
-    const place = location ? `${location.file}:${location.line}:${location.column}: ` : '';
-    super(place + message, cause === undefined ? {} : { cause });
+    const prefix = location ? `${location.file}:${location.line}:${location.column}: ` : '';
+    super(prefix + message, cause === undefined ? {} : { cause });
     this.name = 'SpecError';
     this.code = code;
     this.next = next;

@@ -63,7 +63,7 @@ export function spanOf(element: XmlElement | Rewritten): Span {
   };
 }
 
-export function placeOf(span: Span): TlcLocation {
+export function spanLocation(span: Span): TlcLocation {
   return { file: `${span.module}.tla`, line: span.line, column: span.column };
 }
 
@@ -108,27 +108,30 @@ export class SpecSyntax {
       const element = entry.children.find((each) => each.name !== 'UID');
       if (!element) continue;
       if (element.name === 'ModuleNode') modules.set(childText(element, 'uniquename'), element);
-      else this.#definitions.set(id, this.#define(id, element));
+      else this.#definitions.set(id, this.#parseDefinition(id, element));
     }
     for (const [id, definition] of this.#definitions) {
-      const body = this.#inInstance(definition.body);
+      const body = this.#stripIdentitySubstitutions(definition.body);
       if (body !== definition.body)
         this.#definitions.set(id, { ...definition, body, instance: definition.body });
     }
     this.modules = [...modules.keys()];
     const root = modules.get(this.root);
-    this.visible = this.#listed(root, ['OpDeclNodeRef', 'UserDefinedOpKindRef']);
+    this.visible = this.#listDefinitions(root, ['OpDeclNodeRef', 'UserDefinedOpKindRef']);
     // SANY lists an assumption twice if its module is extended along two paths.
-    this.assumptions = [...new Set(this.#listed(root, ['AssumeNodeRef']))];
+    this.assumptions = [...new Set(this.#listDefinitions(root, ['AssumeNodeRef']))];
   }
 
-  #listed(module: XmlElement | undefined, kinds: readonly string[]): readonly Definition[] {
+  #listDefinitions(
+    module: XmlElement | undefined,
+    kinds: readonly string[],
+  ): readonly Definition[] {
     return (module?.children ?? [])
       .filter((each) => kinds.includes(each.name))
       .flatMap((each) => this.#definitions.get(childText(each, 'UID')) ?? []);
   }
 
-  #define(id: string, element: XmlElement): Definition {
+  #parseDefinition(id: string, element: XmlElement): Definition {
     const params = (child(element, 'params')?.children ?? []).map((each) => {
       const reference = child(each, 'FormalParamNodeRef');
       return reference ? childText(reference, 'UID') : '';
@@ -150,16 +153,16 @@ export class SpecSyntax {
    * Strips substitutions that map every name to itself, as in a plain `INSTANCE Lift`. The
    * definitions then mean the same here as in their own module.
    */
-  #inInstance(body: XmlElement | undefined): XmlElement | undefined {
+  #stripIdentitySubstitutions(body: XmlElement | undefined): XmlElement | undefined {
     if (body?.name !== 'SubstInNode') return body;
-    const isSame = (child(body, 'substs')?.children ?? []).every(
-      ({ children: [symbol, given] }) => {
-        const by = given && this.operator(given);
-        const of = symbol && this.#definitions.get(childText(symbol, 'UID'));
-        return by !== undefined && by.name === of?.name;
+    const isIdentity = (child(body, 'substs')?.children ?? []).every(
+      ({ children: [symbol, substitute] }) => {
+        const replacement = substitute && this.operator(substitute);
+        const original = symbol && this.#definitions.get(childText(symbol, 'UID'));
+        return replacement !== undefined && replacement.name === original?.name;
       },
     );
-    return isSame ? this.#inInstance(child(body, 'body')?.children[0]) : body;
+    return isIdentity ? this.#stripIdentitySubstitutions(child(body, 'body')?.children[0]) : body;
   }
 
   definition(id: string): Definition | undefined {
@@ -203,7 +206,7 @@ export class SpecSyntax {
       const isTuple = child(bound, 'tuple') !== undefined;
       return domain && names.length > 0 ? { names, isTuple, domain } : undefined;
     });
-    const whole = binders.filter((each) => each !== undefined);
-    return whole.length > 0 && whole.length === bounds.length ? whole : undefined;
+    const valid = binders.filter((each) => each !== undefined);
+    return valid.length > 0 && valid.length === bounds.length ? valid : undefined;
   }
 }

@@ -2,10 +2,10 @@
 import { basename } from 'node:path';
 import type { TlcResult } from '../tlc/result.ts';
 import { runTlc, type TlcOptions } from '../tlc/run.ts';
-import { addedValues } from './addedValues.ts';
+import { declareModelValues } from './modelValueDeclarations.ts';
 import { formatCfg, parseCfg, type Cfg } from './cfg.ts';
 
-export type AskOptions = Pick<
+export type TlcQueryOptions = Pick<
   TlcOptions,
   'module' | 'modules' | 'libraryPaths' | 'jar' | 'signal' | 'dataFiles' | 'allowOverrides'
 > & {
@@ -22,16 +22,16 @@ const moduleName = 'BisimQuery';
 const limits = { timeoutMs: 120_000, memoryMb: 1_024 };
 
 /** The cfg sections for a query that defines `BisimInit` and `BisimNext`. */
-export const ownBehaviours = { init: 'BisimInit', next: 'BisimNext' } as const;
+export const queryInitAndNext = { init: 'BisimInit', next: 'BisimNext' } as const;
 
 /** Runs the query with TLC. `sections` are the sections of its cfg, apart from the constants. */
-export async function askTlc(
+export async function queryTlc(
   { definitions, models = [] }: Query,
   sections: Partial<Cfg>,
-  o: AskOptions,
+  options: TlcQueryOptions,
   overrides?: Partial<Pick<TlcOptions, 'timeoutMs' | 'memoryMb' | 'deadlock'>>,
 ): Promise<TlcResult> {
-  const { lines, constants } = await addedValues(models, o.cfg, o);
+  const { lines, constants } = await declareModelValues(models, options.cfg, options);
   // Callers pass the options of a full search, but only these apply to a query.
   const {
     module,
@@ -41,7 +41,7 @@ export async function askTlc(
     signal,
     dataFiles,
     allowOverrides = false,
-  } = o;
+  } = options;
   const head = [`---- MODULE ${moduleName} ----`, `EXTENDS ${basename(module, '.tla')}, TLC`];
   const text = [...head, ...lines, ...definitions, '====', ''].join('\n');
   return runTlc({

@@ -10,7 +10,7 @@ import { SpecError } from './specError.ts';
 /**
  * The hint for a module that has an algorithm but no translation. Undefined for any other module.
  */
-export function translateNext(module: string): string | undefined {
+export function translationHint(module: string): string | undefined {
   if (!isUntranslated(readFileSync(module, 'utf8'))) return undefined;
   return `${basename(module)} holds a PlusCal algorithm that was never translated: run bisim check ${shellWord(module)} --write-translation.`;
 }
@@ -18,8 +18,8 @@ export function translateNext(module: string): string | undefined {
 /**
  * Gives an unknown-operator error that hint, if it applies. Other errors are returned unchanged.
  */
-export function orUntranslated(error: unknown, module: string): unknown {
+export function withTranslationHint(error: unknown, module: string): unknown {
   if (!(error instanceof SpecError) || error.code !== 'unknown-operator') return error;
-  const next = translateNext(module);
-  return next === undefined ? error : new SpecError(error.code, error.message, next);
+  const hint = translationHint(module);
+  return hint === undefined ? error : new SpecError(error.code, error.message, hint);
 }

@@ -7,8 +7,8 @@ import type { EdgeLabel } from '../graph/graph.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import { ValueTable } from '../value/table.ts';
 import { definitionsOf } from './actions.ts';
-import { undeclaredValues } from './addedValues.ts';
-import type { ArgumentRun } from './arguments.ts';
+import { undeclaredModelValues } from './modelValueDeclarations.ts';
+import type { EvaluatedArguments } from './arguments.ts';
 import { formatCfg, type Cfg } from './cfg.ts';
 import type { SpecBehaviour } from './declarations.ts';
 import type { ActionInstance } from './instances.ts';
@@ -52,40 +52,40 @@ function labelNames(spec: SpecBehaviour, instances: readonly ActionInstance[]): 
     ...spec.declarations.constants,
     ...spec.declarations.variables,
   ]);
-  for (let joint = '__'; ; joint += '_') {
+  for (let separator = '__'; ; separator += '_') {
     const counts = new Map<string, number>();
     const names = instances.map(({ action }) => {
       const count = (counts.get(action) ?? 0) + 1;
       counts.set(action, count);
-      return `${action}${joint}${count}`;
+      return `${action}${separator}${count}`;
     });
     if (!names.some((name) => taken.has(name))) return names;
   }
 }
 
-const does = ({ calls }: ActionInstance): string =>
+const instanceFormula = ({ calls }: ActionInstance): string =>
   calls.length === 1 ? calls[0]! : `(${calls.join(' \\/ ')})`;
 
 export function wrap(
   spec: SpecBehaviour,
-  run: ArgumentRun,
+  evaluated: EvaluatedArguments,
   cfg: Cfg,
-  o: { simulation?: boolean } = {},
+  options: { simulation?: boolean } = {},
 ): Wrapper {
-  const names = labelNames(spec, run.instances);
-  const values = undeclaredValues(spec.declarations, cfg, run.modelValues);
-  const step = o.simulation ? stepVariable : undefined;
+  const names = labelNames(spec, evaluated.instances);
+  const values = undeclaredModelValues(spec.declarations, cfg, evaluated.modelValues);
+  const step = options.simulation ? stepVariable : undefined;
   if (step !== undefined && spec.declarations.variables.includes(step)) {
     const message = `the spec has a variable ${step}`;
     throw new SpecError('name-clash', message, 'Rename the variable: bisim needs that name.');
   }
-  const actions = run.instances.map((instance, index) => {
+  const actions = evaluated.instances.map((instance, index) => {
     const name = names[index] ?? '';
-    const set = step === undefined ? '' : ` /\\ ${step}' = ${stepText(instance)}`;
+    const stepAssignment = step === undefined ? '' : ` /\\ ${step}' = ${stepText(instance)}`;
     // `TRUE /\` keeps TLC from labelling the step with the name of the inner action.
-    return `${name} == TRUE /\\ ${does(instance)}${set}`;
+    return `${name} == TRUE /\\ ${instanceFormula(instance)}${stepAssignment}`;
   });
-  const needsTlc = run.instances.some(({ args }) => args.some((arg) => /:>|@@/.test(arg)));
+  const needsTlc = evaluated.instances.some(({ args }) => args.some((arg) => /:>|@@/.test(arg)));
   const text = [
     `---- MODULE ${moduleName} ----`,
     `EXTENDS ${spec.declarations.module}${needsTlc ? ', TLC' : ''}`,
@@ -105,7 +105,7 @@ export function wrap(
   return {
     module: { name: moduleName, text },
     cfg: wrapperCfg(spec, cfg, values),
-    ...labels(names, run.instances),
+    ...labels(names, evaluated.instances),
     ...(step === undefined ? {} : { stepVariable: step }),
   };
 }
@@ -114,21 +114,26 @@ function specLines(spec: SpecBehaviour, step: string | undefined): string[] {
   if (spec.fairness.length === 0 || spec.subscript === undefined) return [];
   // TLC warns of variables that the subscript lacks.
   const variables = step === undefined ? spec.subscript : `<<${spec.subscript}, ${step}>>`;
-  const fair = spec.fairness.map((text) => `  /\\ (${text})`);
-  return ['BisimSpec ==', '  /\\ BisimInit', `  /\\ [][BisimNext]_(${variables})`, ...fair];
+  const fairnessLines = spec.fairness.map((text) => `  /\\ (${text})`);
+  return [
+    'BisimSpec ==',
+    '  /\\ BisimInit',
+    `  /\\ [][BisimNext]_(${variables})`,
+    ...fairnessLines,
+  ];
 }
 
 function wrapperCfg(spec: SpecBehaviour, cfg: Cfg, values: readonly string[]): string {
   const { specification: _s, init: _i, next: _n, constants, ...rest } = cfg;
-  const given = new Set(constants.map(({ name }) => name));
+  const assignedNames = new Set(constants.map(({ name }) => name));
   const added = values
-    .filter((name) => !given.has(name))
+    .filter((name) => !assignedNames.has(name))
     .map((name) => ({ name, kind: '=' as const, value: name }));
-  const fair = spec.fairness.length > 0 && spec.subscript !== undefined;
+  const hasFairness = spec.fairness.length > 0 && spec.subscript !== undefined;
   return formatCfg({
     ...rest,
     constants: [...constants, ...added],
-    ...(fair ? { specification: 'BisimSpec' } : { init: 'BisimInit', next: 'BisimNext' }),
+    ...(hasFairness ? { specification: 'BisimSpec' } : { init: 'BisimInit', next: 'BisimNext' }),
   });
 }
 

@@ -23,58 +23,59 @@ const entities: Readonly<Record<string, string>> = {
 };
 const codePointMax = 0x10ffff;
 
-function character(digits: string, radix: number, whole: string): string {
+function decodeCodePoint(digits: string, radix: number, entity: string): string {
   const point = Number.parseInt(digits, radix);
-  if (point > codePointMax) throw new XmlError(`invalid character reference ${whole}`);
+  if (point > codePointMax) throw new XmlError(`invalid character reference ${entity}`);
   return String.fromCodePoint(point);
 }
 
 function decode(text: string): string {
   if (!text.includes('&')) return text;
-  return text.replace(/&(?:#(\d+);|#x([\da-f]+);|(\w+);)?/gi, (whole, decimal, hex, name) => {
-    if (typeof decimal === 'string') return character(decimal, 10, whole);
-    if (typeof hex === 'string') return character(hex, 16, whole);
-    const known = typeof name === 'string' ? entities[name] : undefined;
-    if (known === undefined) throw new XmlError(`unknown entity ${whole}`);
-    return known;
+  return text.replace(/&(?:#(\d+);|#x([\da-f]+);|(\w+);)?/gi, (entity, decimal, hex, name) => {
+    if (typeof decimal === 'string') return decodeCodePoint(decimal, 10, entity);
+    if (typeof hex === 'string') return decodeCodePoint(hex, 16, entity);
+    const decoded = typeof name === 'string' ? entities[name] : undefined;
+    if (decoded === undefined) throw new XmlError(`unknown entity ${entity}`);
+    return decoded;
   });
 }
 
-interface Open {
+interface OpenElement {
   readonly name: string;
   readonly children: XmlElement[];
   text: string;
 }
 
 export function parseXml(source: string): XmlElement {
-  const root: Open = { name: '', children: [], text: '' };
-  const stack: Open[] = [root];
-  let at = 0;
+  const root: OpenElement = { name: '', children: [], text: '' };
+  const stack: OpenElement[] = [root];
+  let position = 0;
   for (;;) {
-    const start = source.indexOf('<', at);
+    const start = source.indexOf('<', position);
     const top = stack[stack.length - 1]!;
     if (start < 0) break;
-    if (start > at) addText(top, decode(source.slice(at, start)));
-    const other = otherMarkup(source, start);
-    if (other !== undefined) {
-      addText(top, other.text);
-      at = other.end;
+    if (start > position) addText(top, decode(source.slice(position, start)));
+    const markup = parseNonTagMarkup(source, start);
+    if (markup !== undefined) {
+      addText(top, markup.text);
+      position = markup.end;
       continue;
     }
-    at = tagEnd(source, start);
-    const tag = source.slice(start + 1, at - 1);
+    position = tagEnd(source, start);
+    const tag = source.slice(start + 1, position - 1);
     if (tag.startsWith('/')) closeElement(stack, tag.slice(1).trim());
     else if (tag.endsWith('/'))
-      top.children.push({ name: nameOf(tag.slice(0, -1)), children: [], text: '' });
-    else stack.push({ name: nameOf(tag), children: [], text: '' });
+      top.children.push({ name: tagName(tag.slice(0, -1)), children: [], text: '' });
+    else stack.push({ name: tagName(tag), children: [], text: '' });
   }
-  const only = root.children[0];
+  const rootElement = root.children[0];
   if (stack.length > 1) throw new XmlError(`<${stack.at(-1)?.name}> is never closed`);
-  if (!only || root.children.length > 1) throw new XmlError('expected exactly one root element');
-  return only;
+  if (!rootElement || root.children.length > 1)
+    throw new XmlError('expected exactly one root element');
+  return rootElement;
 }
 
-function addText(open: Open, text: string): void {
+function addText(open: OpenElement, text: string): void {
   if (open.children.length === 0) open.text += text;
 }
 
@@ -88,7 +89,10 @@ const sections = [
  * Parses markup that is not a tag. Returns its text, which is empty except for a CDATA section, and
  * its end offset.
  */
-function otherMarkup(source: string, start: number): { text: string; end: number } | undefined {
+function parseNonTagMarkup(
+  source: string,
+  start: number,
+): { text: string; end: number } | undefined {
   const next = source[start + 1];
   if (next !== '!' && next !== '?') return undefined;
   const section = sections.find(({ begin }) => source.startsWith(begin, start));
@@ -117,21 +121,22 @@ function tagEnd(source: string, start: number): number {
   const end = source.indexOf('>', start);
   if (end < 0) throw new XmlError(`a tag at ${start} never ends`);
   if (!/["']/.test(source.slice(start, end))) return end + 1;
-  const whole = /(?:[^"'>]|"[^"]*"|'[^']*')*>/y;
-  whole.lastIndex = start;
-  if (!whole.test(source)) throw new XmlError(`a tag at ${start} never ends`);
-  return whole.lastIndex;
+  const tagPattern = /(?:[^"'>]|"[^"]*"|'[^']*')*>/y;
+  tagPattern.lastIndex = start;
+  if (!tagPattern.test(source)) throw new XmlError(`a tag at ${start} never ends`);
+  return tagPattern.lastIndex;
 }
 
-function nameOf(tag: string): string {
+function tagName(tag: string): string {
   const blank = tag.search(/\s/);
   return blank < 0 ? tag : tag.slice(0, blank);
 }
 
-function closeElement(stack: Open[], name: string): void {
+function closeElement(stack: OpenElement[], name: string): void {
   const open = stack.pop();
   const parent = stack.at(-1);
-  if (!open || !parent || open.name !== name) throw new XmlError(`</${name}> has no matching start tag`);
+  if (!open || !parent || open.name !== name)
+    throw new XmlError(`</${name}> has no matching start tag`);
   parent.children.push(open);
 }
 

@@ -4,8 +4,13 @@
 import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
 import { anyValue, exactly, ifEvaluable, isSame, valueIfAny } from '../engine/filters.ts';
 import type { ModelSource } from '../engine/loadProgram.ts';
-import { locateError, withPlace, type Evaluation, type Program } from '../engine/program.ts';
-import { orderRules, readProgram, type ReadProgram } from '../engine/readProgram.ts';
+import {
+  locateError,
+  withErrorPosition,
+  type Evaluation,
+  type Program,
+} from '../engine/program.ts';
+import { orderRules, readProgram, type ProgramWithSource } from '../engine/readProgram.ts';
 import {
   AssertFailed,
   isEvaluationFailure,
@@ -13,7 +18,7 @@ import {
   NotComputable,
   EvaluationError,
   UnsupportedError,
-} from '../engine/refused.ts';
+} from '../engine/errors.ts';
 import type { Value } from '../engine/value/value.ts';
 import { formatCfg, parseCfg, withoutChecks, withoutSearch } from '../spec/cfg.ts';
 import { loadSyntax } from '../spec/loadSpec.ts';
@@ -65,9 +70,9 @@ export function recordableTable(
     resolve: ({ action: name, args }) => {
       const action = actions.named(name);
       if (action === undefined) return undefined;
-      const spare = [...args.keys()].filter((param) => !action.params.includes(param));
-      const wider = spare.length === 0 ? action : actions.withBoundNames(action);
-      return spare.some((param) => wider.params.includes(param)) ? wider : action;
+      const extraParams = [...args.keys()].filter((param) => !action.params.includes(param));
+      const extended = extraParams.length === 0 ? action : actions.withBoundNames(action);
+      return extraParams.some((param) => extended.params.includes(param)) ? extended : action;
     },
   };
 }
@@ -98,7 +103,7 @@ export class EngineSystem implements TransitionSystem {
   readonly #probes = new Map<Action, ActionProbe>();
 
   constructor(
-    private readonly read: ReadProgram,
+    private readonly read: ProgramWithSource,
     private readonly table: ActionTable,
     private readonly text: TextAt,
   ) {
@@ -167,8 +172,10 @@ export class EngineSystem implements TransitionSystem {
    * uses.
    */
   transitions(state: State, like?: Call): readonly Transition[] {
-    const own = like && this.table.resolve(like);
-    const actions = this.table.listed().map((each) => (each.name === own?.name ? own : each));
+    const preferred = like && this.table.resolve(like);
+    const actions = this.table
+      .listed()
+      .map((each) => (each.name === preferred?.name ? preferred : each));
     this.#compile(actions);
     const { program, indexes } = this.#compiled;
     return actions.flatMap((action) => {
@@ -224,7 +231,7 @@ export class EngineSystem implements TransitionSystem {
     try {
       return work(this.program);
     } catch (error) {
-      throw withPlace(error, this.program, work);
+      throw withErrorPosition(error, this.program, work);
     }
   }
 
@@ -257,8 +264,8 @@ export class EngineSystem implements TransitionSystem {
       return states;
     } catch (error) {
       if (!isEvaluationFailure(error)) throw error;
-      const again: Evaluation = (tracking) => search(tracking, now, () => undefined);
-      const { span, message } = locateError(error, program, again);
+      const rerun: Evaluation = (tracking) => search(tracking, now, () => undefined);
+      const { span, message } = locateError(error, program, rerun);
       // TLC has a deeper stack, so an overflow does not prove that the spec is wrong.
       if (!(error instanceof EvaluationError)) throw new NotComputable(message);
       if (action === 'Init') throw new EvaluationError(message);

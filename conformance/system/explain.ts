@@ -5,11 +5,11 @@ import type { Action, ArgumentFilter } from '../engine/actionSteps.ts';
 import { Probes, type Probe, type ProbeListener } from '../engine/compile/probes.ts';
 import { anyValue, ifEvaluable } from '../engine/filters.ts';
 import type { Program } from '../engine/program.ts';
-import type { ReadProgram } from '../engine/readProgram.ts';
+import type { ProgramWithSource } from '../engine/readProgram.ts';
 import { textOf } from '../engine/tlaValues.ts';
 import { SetLike, SetValue, type Value } from '../engine/value/value.ts';
 import type { TextAt } from '../spec/sourceText.ts';
-import { placeOf, type Span } from '../spec/syntax.ts';
+import { spanLocation, type Span } from '../spec/syntax.ts';
 import type {
   Call,
   Conjunct,
@@ -38,19 +38,19 @@ export function oneLine(source: string): string {
 
 export const conjunctAt = (text: TextAt, span: Span): Conjunct => ({
   text: oneLine(text(span)),
-  ...placeOf(span),
+  ...spanLocation(span),
 });
 
 /**
  * Formats a value for a report. Undefined for sets such as `SUBSET Nodes`, which are not
  * enumerated.
  */
-const shownText = (value: Value): string | undefined =>
+const formatOperand = (value: Value): string | undefined =>
   value instanceof SetLike && !(value instanceof SetValue)
     ? undefined
     : textOf(value).slice(0, valueCharsMax);
 
-interface Passed {
+interface PassedProbe {
   readonly probe: Probe;
   readonly next: PartialState;
   readonly depth: number;
@@ -67,11 +67,11 @@ export class ActionProbe implements ProbeListener {
   readonly #program: Program;
   /** For each parameter, the last set from which it was picked. */
   readonly #domains = new Map<string, Value>();
-  #path: Passed[] = [];
+  #path: PassedProbe[] = [];
   #furthest: Failure | undefined;
 
   constructor(
-    { withActions }: ReadProgram,
+    { withActions }: ProgramWithSource,
     private readonly action: Action,
     private readonly text: TextAt,
   ) {
@@ -90,7 +90,7 @@ export class ActionProbe implements ProbeListener {
   }
 
   assignments(now: State, call: Call, isNext: (state: State) => boolean): (Conjunct | undefined)[] {
-    let path: readonly Passed[] = [];
+    let path: readonly PassedProbe[] = [];
     this.#run(now, call, [], () => {
       if (isNext(this.#program.next)) path = [...this.#path];
     });
@@ -140,10 +140,10 @@ export class ActionProbe implements ProbeListener {
     const { span, shown, param } = this.#probes.all[number]!;
     const values = operands.flatMap((evaluate, i) => {
       const { text } = conjunctAt(this.text, shown[i]!);
-      const value = ifEvaluable(() => shownText(evaluate()));
+      const value = ifEvaluable(() => formatOperand(evaluate()));
       return value === undefined || value === text ? [] : [[text, value] as const];
     });
-    const cause = lookInside && this.#innermost(lookInside);
+    const cause = lookInside && this.#findInnermostCause(lookInside);
     const conjunct = {
       ...conjunctAt(this.text, span),
       values: Object.fromEntries(values),
@@ -158,7 +158,7 @@ export class ActionProbe implements ProbeListener {
     this.#furthest = { ...first, probes, conjuncts };
   }
 
-  #innermost(lookInside: () => void): Conjunct | undefined {
+  #findInnermostCause(lookInside: () => void): Conjunct | undefined {
     const outer = this.#path;
     [this.#path, this.#furthest] = [[], undefined];
     ifEvaluable(lookInside);

@@ -103,12 +103,12 @@ export class GraphSystem implements TransitionSystem {
    */
   explain(states: readonly State[], call: Call): Explanation | undefined {
     for (const state of states) {
-      const near = this.transitions(state, { ...call, args: new Map() }).filter(
+      const nearMisses = this.transitions(state, { ...call, args: new Map() }).filter(
         (each) => mismatches(each, call).length === 1,
       );
-      if (near.length === 0) continue;
-      const param = mismatches(near[0]!, call)[0]!;
-      const others = near.filter((each) => mismatches(each, call)[0] === param);
+      if (nearMisses.length === 0) continue;
+      const param = mismatches(nearMisses[0]!, call)[0]!;
+      const others = nearMisses.filter((each) => mismatches(each, call)[0] === param);
       const domain = setOf(others.map(({ args }) => args.get(param)!));
       return { state, conjuncts: [], argument: { param, domain } };
     }

@@ -3,7 +3,7 @@
 
 import { accepts, builtin, parameter, leafRoute } from '../engine/actionSteps.ts';
 import type { Action, ActionRoute } from '../engine/actionSteps.ts';
-import { EvaluationError } from '../engine/refused.ts';
+import { EvaluationError } from '../engine/errors.ts';
 import { TermReader, type Operator, type Parameter, type Term } from '../engine/term.ts';
 import { asFunction } from '../engine/value/functions.ts';
 import type { Value } from '../engine/value/value.ts';
@@ -40,10 +40,10 @@ const primingNames = ["'", 'UNCHANGED', '$SquareAct', '$AngleAct'] as const;
  * Rewrites an action either to enumerate its picks or to take them as arguments. A quantifier is a
  * pick only if its body changes the state, so a quantifier inside a guard is not one.
  */
-class PickTerms {
-  readonly #priming = new Map<string, boolean>();
+class PickRewriter {
+  readonly #primesByOperator = new Map<string, boolean>();
   readonly #entered = new Set<string>();
-  #copies = 0;
+  #copyCount = 0;
 
   /** @param replaced Operators that the cfg overrides, whose bodies are therefore not entered. */
   constructor(private readonly replaced: ReadonlySet<string>) {}
@@ -58,62 +58,72 @@ class PickTerms {
   }
 
   /** The names that every step of the term picks, outermost first. */
-  names(term: Term): string[] {
+  pickedNames(term: Term): string[] {
     if (this.#isPick(term)) {
-      const own = paramsOf(term).map(({ name }) => name);
-      return [...new Set([...own, ...this.names(term.args[0]!)])];
+      const ownNames = paramsOf(term).map(({ name }) => name);
+      return [...new Set([...ownNames, ...this.pickedNames(term.args[0]!)])];
     }
     if (isBuiltin(term, '\\land', '$ConjList'))
-      return [...new Set(term.args.flatMap((each) => this.names(each)))];
-    const [first, ...others] = branchesOf(term).map((each) => this.names(each));
+      return [...new Set(term.args.flatMap((each) => this.pickedNames(each)))];
+    const [first, ...others] = branchesOf(term).map((each) => this.pickedNames(each));
     if (first !== undefined)
-      return first.filter((name) => others.every((names) => names.includes(name)));
-    if (term.kind === 'let' || term.kind === 'instance') return this.names(term.body);
+      return first.filter((name) => others.every((pickedNames) => pickedNames.includes(name)));
+    if (term.kind === 'let' || term.kind === 'instance') return this.pickedNames(term.body);
     if (term.kind !== 'call' || !this.#canEnter(term.operator)) return [];
     this.#entered.add(term.operator.id);
-    const names = this.names(term.operator.body);
+    const pickedNames = this.pickedNames(term.operator.body);
     this.#entered.delete(term.operator.id);
-    return names;
+    return pickedNames;
   }
 
   /** Restricts the term to the steps in which each wanted name passes its filter. */
-  given(term: Term, wanted: readonly string[], given: Bound): Term {
+  restrictPicks(term: Term, wanted: readonly string[], filters: Bound): Term {
     if (wanted.length === 0) return term;
     const { span } = term;
     if (this.#isPick(term)) {
-      const own = paramsOf(term).filter(({ name }) => wanted.includes(name));
-      const checks = own.map((each) => accepts(given.get(each.name)!, parameter(each, span)));
-      const body = this.given(term.args[0]!, without(wanted, own), given);
+      const ownNames = paramsOf(term).filter(({ name }) => wanted.includes(name));
+      const checks = ownNames.map((each) =>
+        accepts(filters.get(each.name)!, parameter(each, span)),
+      );
+      const body = this.restrictPicks(term.args[0]!, without(wanted, ownNames), filters);
       return { ...term, args: [builtin('$ConjList', [...checks, body], span)] };
     }
     if (isBuiltin(term, '\\land', '$ConjList')) {
-      const shares = this.#shares(term.args, wanted);
-      return { ...term, args: term.args.map((each, i) => this.given(each, shares[i]!, given)) };
+      const namesByConjunct = this.#assignNames(term.args, wanted);
+      return {
+        ...term,
+        args: term.args.map((each, i) => this.restrictPicks(each, namesByConjunct[i]!, filters)),
+      };
     }
-    return this.#within(term, (inner) => this.given(inner, wanted, given));
+    return this.#rewriteInside(term, (inner) => this.restrictPicks(inner, wanted, filters));
   }
 
   /** A term with one step for each combination of the wanted values, enabled or not. */
-  candidates(term: Term, wanted: readonly string[], o: Enumeration, bound: Bound): Term {
-    if (wanted.length === 0) return o.report(bound);
+  candidates(term: Term, wanted: readonly string[], enumeration: Enumeration, bound: Bound): Term {
+    if (wanted.length === 0) return enumeration.report(bound);
     if (this.#isPick(term)) {
-      const own = paramsOf(term).filter(({ name }) => wanted.includes(name));
-      const more = new Map([...bound, ...own.map((each) => [each.name, each] as const)]);
-      return { ...term, args: [this.candidates(term.args[0]!, without(wanted, own), o, more)] };
+      const ownNames = paramsOf(term).filter(({ name }) => wanted.includes(name));
+      const more = new Map([...bound, ...ownNames.map((each) => [each.name, each] as const)]);
+      return {
+        ...term,
+        args: [this.candidates(term.args[0]!, without(wanted, ownNames), enumeration, more)],
+      };
     }
     if (isBuiltin(term, '\\land', '$ConjList')) {
-      const shares = this.#shares(term.args, wanted);
+      const namesByConjunct = this.#assignNames(term.args, wanted);
       const from = (at: number, known: Bound): Term => {
-        if (shares.slice(at).every(({ length }) => length === 0)) return o.report(known);
-        const [part, share] = [term.args[at]!, shares[at]!];
+        if (namesByConjunct.slice(at).every(({ length }) => length === 0))
+          return enumeration.report(known);
+        const [part, conjunctNames] = [term.args[at]!, namesByConjunct[at]!];
         const report = (more: Bound): Term => from(at + 1, more);
-        if (share.length > 0) return this.candidates(part, share, { ...o, report }, known);
-        if (!o.isGuarded || this.primes(part)) return report(known);
+        if (conjunctNames.length > 0)
+          return this.candidates(part, conjunctNames, { ...enumeration, report }, known);
+        if (!enumeration.isGuarded || this.primes(part)) return report(known);
         return builtin('$ConjList', [part, report(known)], term.span);
       };
       return from(0, bound);
     }
-    return this.#within(term, (inner) => this.candidates(inner, wanted, o, bound));
+    return this.#rewriteInside(term, (inner) => this.candidates(inner, wanted, enumeration, bound));
   }
 
   #isPick(term: Term): term is Quantifier {
@@ -128,22 +138,22 @@ class PickTerms {
   }
 
   #operatorPrimes(operator: Operator): boolean {
-    if (!this.#priming.has(operator.id)) {
+    if (!this.#primesByOperator.has(operator.id)) {
       // A recursive call sees this provisional value.
-      this.#priming.set(operator.id, false);
-      this.#priming.set(operator.id, this.primes(operator.body));
+      this.#primesByOperator.set(operator.id, false);
+      this.#primesByOperator.set(operator.id, this.primes(operator.body));
     }
-    return this.#priming.get(operator.id)!;
+    return this.#primesByOperator.get(operator.id)!;
   }
 
   /** Assigns each wanted name to the first conjunct that picks it. */
-  #shares(parts: readonly Term[], wanted: readonly string[]): string[][] {
-    const left = new Set(wanted);
-    return parts.map((part) => this.names(part).filter((name) => left.delete(name)));
+  #assignNames(parts: readonly Term[], wanted: readonly string[]): string[][] {
+    const unassigned = new Set(wanted);
+    return parts.map((part) => this.pickedNames(part).filter((name) => unassigned.delete(name)));
   }
 
   /** Rewrites the branches or the body of a term that `names` has looked into. */
-  #within(term: Term, rewrite: (inner: Term) => Term): Term {
+  #rewriteInside(term: Term, rewrite: (inner: Term) => Term): Term {
     if (isBuiltin(term, '$IfThenElse'))
       return { ...term, args: [term.args[0]!, ...branchesOf(term).map(rewrite)] };
     if (isBuiltin(term, '\\lor', '$DisjList')) return { ...term, args: term.args.map(rewrite) };
@@ -151,7 +161,7 @@ class PickTerms {
       return { ...term, body: rewrite(term.body) };
     // A local copy of the operator, in whose body the values picked so far remain in scope.
     const { operator, span } = term as Call;
-    const id = `${operator.id} picking ${++this.#copies}`;
+    const id = `${operator.id} picking ${++this.#copyCount}`;
     const copy: Operator = { ...operator, id, body: rewrite(operator.body) };
     return { kind: 'let', operators: [copy], body: { ...(term as Call), operator: copy }, span };
   }
@@ -216,33 +226,33 @@ export class Picks {
 
 /** Undefined if no action picks anything, apart from those in `except`. */
 export async function loadPicks(
-  o: BehaviourSource,
+  source: BehaviourSource,
   except: readonly string[],
 ): Promise<Picks | undefined> {
-  const { disjuncts, actions } = await readBehaviour(o);
-  const syntax = await loadSyntax(o);
+  const { disjuncts, actions } = await readBehaviour(source);
+  const syntax = await loadSyntax(source);
   const reader = new TermReader(syntax);
-  const terms = new PickTerms(new Set(o.cfg.constants.map(({ name }) => name)));
-  const all = leavesOf(syntax, o).flatMap((leaf, i): PickingLeaf[] => {
+  const rewriter = new PickRewriter(new Set(source.cfg.constants.map(({ name }) => name)));
+  const all = leavesOf(syntax, source).flatMap((leaf, i): PickingLeaf[] => {
     const { action, params } = disjuncts[i]!;
     if (except.includes(action) || !actions.some(({ name }) => name === action)) return [];
     const declared = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
-    const given = params.map((name) => declared.indexOf(name));
-    return [{ action, leaf, params, term: boundOperands(reader, terms, leaf, given) }];
+    const constantIndexes = params.map((name) => declared.indexOf(name));
+    return [{ action, leaf, params, term: bindOperands(reader, rewriter, leaf, constantIndexes) }];
   });
   const names: Record<string, readonly string[]> = {};
   const searches = new Map<string, Searches<Action>>();
   for (const { name, params } of actions) {
-    const own = all.filter(({ action }) => action === name);
-    const [first = [], ...others] = own.map(({ term }) => terms.names(term));
+    const actionLeaves = all.filter(({ action }) => action === name);
+    const [first = [], ...others] = actionLeaves.map(({ term }) => rewriter.pickedNames(term));
     const common = first.filter((each) => others.every((other) => other.includes(each)));
     const picked = common.filter((each) => !params.includes(each));
     if (picked.length === 0) continue;
     names[name] = picked;
-    const routes = own.map((leaf) => routesOf(reader, terms, leaf, picked));
-    const search = (kind: keyof Searches<Action>, given = params): Action => ({
+    const routes = actionLeaves.map((leaf) => routesOf(reader, rewriter, leaf, picked));
+    const search = (kind: keyof Searches<Action>, searchParams = params): Action => ({
       name: `${name} ${kind}`,
-      params: given,
+      params: searchParams,
       routes: routes.map((each) => each[kind]),
     });
     searches.set(name, {
@@ -253,32 +263,35 @@ export async function loadPicks(
   }
   if (searches.size === 0) return undefined;
   const table = fixedTable([...searches.values()].flatMap((each) => Object.values(each)));
-  const cfgText = formatCfg(withoutChecks(o.cfg));
-  return new Picks(names, searches, await EngineSystem.load({ ...o, cfgText }, table));
+  const cfgText = formatCfg(withoutChecks(source.cfg));
+  return new Picks(names, searches, await EngineSystem.load({ ...source, cfgText }, table));
 }
 
 /**
  * Turns `Receive(Head(queue))` into `\E m \in {Head(queue)} : Receive(Head(queue))`, where `m` is
  * the operator's parameter name. An unnamed disjunct picks the names that Next binds around it.
  */
-function boundOperands(
+function bindOperands(
   reader: TermReader,
-  terms: PickTerms,
+  rewriter: PickRewriter,
   { expression, path }: Leaf,
-  given: readonly number[],
+  constantIndexes: readonly number[],
 ): Term {
   const action = reader.term(expression);
   const { span } = action;
-  const around = path
+  const enclosingBindings = path
     .flatMap((each) => (each.kind === 'exists' ? [reader.term(each.expression)] : []))
     .flatMap((each) => (each.kind === 'binding' ? each.binders : []))
     .flatMap(({ params }) => params.map((each) => [each, parameter(each, span)] as const));
   const operands =
     action.kind === 'call'
       ? action.operator.params.map((each, at) => [each, action.args[at]!] as const)
-      : around;
+      : enclosingBindings;
   const binders = operands
-    .filter(([{ arity }, value], at) => !given.includes(at) && arity === 0 && !terms.primes(value))
+    .filter(
+      ([{ arity }, value], at) =>
+        !constantIndexes.includes(at) && arity === 0 && !rewriter.primes(value),
+    )
     .map(([param, value]) => ({
       params: [{ ...param, id: `picked ${param.id}` }],
       isTuple: false,
@@ -290,7 +303,7 @@ function boundOperands(
 
 function routesOf(
   reader: TermReader,
-  terms: PickTerms,
+  rewriter: PickRewriter,
   { leaf, params, term }: PickingLeaf,
   names: readonly string[],
 ): Searches<ActionRoute> {
@@ -314,12 +327,12 @@ function routesOf(
       ? { ...each, before: each.before.filter(isCondition), after: each.after.filter(isCondition) }
       : each,
   );
-  const enumerating = (isGuarded: boolean): ActionRoute => ({
+  const candidateRoute = (isGuarded: boolean): ActionRoute => ({
     ...leafRoute(reader.syntax, { ...leaf, path }, params),
-    instead: () => terms.candidates(term, names, { isGuarded, report }, new Map()),
+    instead: () => rewriter.candidates(term, names, { isGuarded, report }, new Map()),
   });
   const instead = (filters: readonly Parameter[]): Term =>
-    terms.given(term, names, new Map(filters.map((filter) => [filter.name, filter])));
+    rewriter.restrictPicks(term, names, new Map(filters.map((filter) => [filter.name, filter])));
   const steps = { ...leafRoute(reader.syntax, leaf, params), instead };
-  return { candidates: enumerating(false), guardedCandidates: enumerating(true), steps };
+  return { candidates: candidateRoute(false), guardedCandidates: candidateRoute(true), steps };
 }

@@ -4,7 +4,7 @@
 
 import type { ArgumentFilter } from '../engine/actionSteps.ts';
 import type { PartialState, State } from '../engine/program.ts';
-import { EvaluationError } from '../engine/refused.ts';
+import { EvaluationError } from '../engine/errors.ts';
 import type { Value } from '../engine/value/value.ts';
 
 export type { PartialState, State };

@@ -4,11 +4,11 @@
 // same text.
 
 import { readFileSync } from 'node:fs';
-import { savedText } from '../sources/savedText.ts';
-import { cfgForTlc } from './cfgTokens.ts';
+import { decodeText } from '../sources/textEncoding.ts';
+import { normalizeCfgWhitespace } from './cfgTokens.ts';
 
 export function readCfgText(path: string): string {
-  return cfgForTlc(savedText(readFileSync(path)), path);
+  return normalizeCfgWhitespace(decodeText(readFileSync(path)), path);
 }
 
 const isPath = (cfg: string): boolean => cfg.endsWith('.cfg') && !cfg.includes('\n');
@@ -20,5 +20,5 @@ export const cfgName = (cfg: string): string => (isPath(cfg) ? cfg : 'the cfg');
  * The text of a cfg that was given as a path or as text. A path is a single line that ends in .cfg.
  */
 export function cfgText(cfg: string): string {
-  return isPath(cfg) ? readCfgText(cfg) : cfgForTlc(cfg, cfgName(cfg));
+  return isPath(cfg) ? readCfgText(cfg) : normalizeCfgWhitespace(cfg, cfgName(cfg));
 }

@@ -17,15 +17,15 @@ export interface CfgToken {
  * TLC recognizes only four whitespace characters. This also matches the others, which editors,
  * browsers and word processors insert.
  */
-const blank = /\s+/y;
-const run = /\w+/y;
+const whitespacePattern = /\s+/y;
+const wordPattern = /\w+/y;
 const string = /"(?:[^"`\n\r\\]|`[^']*'|\\[ntrf\\"])*"/y;
 /**
  * The operators of TLA+, longest first because the lexer takes the longest match. Only a few have a
  * meaning in a cfg. Operators spelled with letters (\\in) and proof step labels (<1>) have none,
  * and are split into several tokens.
  */
-const operator = new RegExp(
+const operatorPattern = new RegExp(
   [
     String.raw`={4,}|-{4,}|-\+->|::=|\.\.\.|<=>|\|->|-\|-|>>_|\([+\-./]\)|\(\\X\)`,
     String.raw`::|==|\]_|\{\||\|\}|<<|>>|->|<-|\^[+*#^]|-\.|\[\]|<>|\/\/|\/\\|\\\/|\/=|~>|=>|=<|=\||##|--|-\|`,
@@ -39,21 +39,21 @@ const operator = new RegExp(
  * Whether TLC's lexer, which expects single-byte characters, accepts this code unit in a string.
  * Measured on 2.18.
  */
-const isRead = (unit: number): boolean => unit < 0x80 || (unit & 0x80) !== 0;
+const isAcceptedInString = (unit: number): boolean => unit < 0x80 || (unit & 0x80) !== 0;
 
-interface Piece {
+interface Lexeme {
   readonly kind: 'blank' | 'comment' | 'token';
   readonly text: string;
   readonly from: number;
 }
 
-function at(pattern: RegExp, text: string, from: number): string | undefined {
+function matchAt(pattern: RegExp, text: string, from: number): string | undefined {
   pattern.lastIndex = from;
   return pattern.exec(text)?.[0];
 }
 
 /** The prefix of a word that TLC reads as one token. Both `1_` and `WF_x` are two tokens. */
-function wordOf(word: string): string {
+function firstWordToken(word: string): string {
   if (/^[WS]F_/.test(word)) return word.slice(0, 3);
   if (/[A-Za-z]/.test(word)) return word;
   return /^\d+/.exec(word)?.[0] ?? '_';
@@ -63,12 +63,12 @@ function wordOf(word: string): string {
  * The end of the possibly nested comment that starts at `from`. Undefined if it is unterminated.
  */
 function commentEnd(text: string, from: number): number | undefined {
-  const mark = /\(\*|\*\)/g;
-  mark.lastIndex = from;
+  const delimiter = /\(\*|\*\)/g;
+  delimiter.lastIndex = from;
   let depth = 0;
-  for (let found = mark.exec(text); found !== null; found = mark.exec(text)) {
+  for (let found = delimiter.exec(text); found !== null; found = delimiter.exec(text)) {
     depth += found[0] === '(*' ? 1 : -1;
-    if (depth === 0) return mark.lastIndex;
+    if (depth === 0) return delimiter.lastIndex;
   }
   return undefined;
 }
@@ -79,7 +79,7 @@ class Lexer {
     private readonly file: string,
   ) {}
 
-  *pieces(): Generator<Piece> {
+  *pieces(): Generator<Lexeme> {
     const { text } = this;
     for (let from = 0; from < text.length;) {
       const piece = this.piece(from);
@@ -88,17 +88,17 @@ class Lexer {
     }
   }
 
-  private piece(from: number): Piece {
+  private piece(from: number): Lexeme {
     const { text } = this;
-    const space = at(blank, text, from);
+    const space = matchAt(whitespacePattern, text, from);
     if (space !== undefined) return { kind: 'blank', text: space, from };
     if (text.startsWith('\\*', from)) {
-      const comment = at(/[^\n\r]+/y, text, from) ?? '';
+      const comment = matchAt(/[^\n\r]+/y, text, from) ?? '';
       return { kind: 'comment', text: comment, from };
     }
     if (text.startsWith('(*', from)) {
       const end = commentEnd(text, from);
-      if (end === undefined) throw this.stops(from, 'an unterminated comment');
+      if (end === undefined) throw this.lexicalError(from, 'an unterminated comment');
       return { kind: 'comment', text: text.slice(from, end), from };
     }
     return { kind: 'token', text: this.token(from), from };
@@ -106,35 +106,35 @@ class Lexer {
 
   private token(from: number): string {
     const { text } = this;
-    const word = at(run, text, from);
-    if (word !== undefined) return wordOf(word);
+    const word = matchAt(wordPattern, text, from);
+    if (word !== undefined) return firstWordToken(word);
     if (text[from] === '"') return this.string(from);
-    const found = at(operator, text, from);
+    const found = matchAt(operatorPattern, text, from);
     if (found !== undefined) return found;
-    throw this.stops(from, named(text, from));
+    throw this.lexicalError(from, describeCharacter(text, from));
   }
 
   private string(from: number): string {
-    const found = at(string, this.text, from);
+    const found = matchAt(string, this.text, from);
     if (found === undefined) {
-      throw this.stops(
+      throw this.lexicalError(
         from,
         'a string that does not end on its line, or contains a stray ` or \\',
       );
     }
     for (let index = 0; index < found.length; index += 1) {
-      if (!isRead(found.charCodeAt(index))) {
-        throw this.stops(from + index, named(this.text, from + index));
+      if (!isAcceptedInString(found.charCodeAt(index))) {
+        throw this.lexicalError(from + index, describeCharacter(this.text, from + index));
       }
     }
     return found;
   }
 
-  private stops(from: number, what: string): UsageError {
-    const { line, column } = placeOf(this.text, from);
+  private lexicalError(from: number, description: string): UsageError {
+    const { line, column } = lineAndColumn(this.text, from);
     return new UsageError(
       'cfg-unread',
-      `${this.file}:${line}:${column}: found ${what}, which TLC treats as the end of the file: ` +
+      `${this.file}:${line}:${column}: found ${description}, which TLC treats as the end of the file: ` +
         'it would ignore everything after it',
       'Remove it; a cfg contains only names and values separated by whitespace, and TLA+ comments.',
     );
@@ -142,7 +142,7 @@ class Lexer {
 }
 
 /** Describes the character at `from`. An invisible or confusable character gets its code point. */
-function named(text: string, from: number): string {
+function describeCharacter(text: string, from: number): string {
   const code = text.codePointAt(from) ?? 0;
   const number = `U+${code.toString(16).toUpperCase().padStart(4, '0')}`;
   if (code > 0x20 && code < 0x7f) return `"${String.fromCodePoint(code)}"`;
@@ -152,32 +152,32 @@ function named(text: string, from: number): string {
 }
 
 /** The line and column of an offset, as an editor counts them. */
-function placeOf(text: string, from: number): { line: number; column: number } {
+function lineAndColumn(text: string, from: number): { line: number; column: number } {
   const lines = text.slice(0, from).split(/\r\n|\r|\n/);
   return { line: lines.length, column: (lines.at(-1)?.length ?? 0) + 1 };
 }
 
 export function cfgTokens(text: string, file: string): CfgToken[] {
-  const found: CfgToken[] = [];
+  const tokens: CfgToken[] = [];
   let line = 1;
   let lineStart = 0;
   for (const piece of new Lexer(text, file).pieces()) {
     if (piece.kind === 'token') {
-      found.push({ text: piece.text, line, column: piece.from - lineStart + 1 });
+      tokens.push({ text: piece.text, line, column: piece.from - lineStart + 1 });
     }
     for (const { index, 0: end } of piece.text.matchAll(/\r\n|\r|\n/g)) {
       line += 1;
       lineStart = piece.from + index + end.length;
     }
   }
-  return found;
+  return tokens;
 }
 
 /**
  * Replaces whitespace that TLC cannot read, such as a no-break space, with spaces. All locations
  * are preserved.
  */
-export function cfgForTlc(text: string, file: string): string {
+export function normalizeCfgWhitespace(text: string, file: string): string {
   const pieces: string[] = [];
   for (const { kind, text: piece } of new Lexer(text, file).pieces()) {
     pieces.push(kind === 'blank' ? piece.replace(/[^ \t\n\r]/g, ' ') : piece);

@@ -6,14 +6,14 @@
 import { rmSync } from 'node:fs';
 import { onExit } from 'signal-exit';
 
-interface Living {
+interface ActiveRun {
   /** The leader of the child's process group. */
   readonly pid: number | undefined;
   readonly folder?: string;
 }
 
-const living = new Set<Living>();
-let release = (): void => undefined;
+const activeRuns = new Set<ActiveRun>();
+let removeExitHook = (): void => undefined;
 
 /** Kills a whole process group. It is not an error if the group has already exited. */
 export function killGroup(pid: number | undefined): void {
@@ -27,24 +27,24 @@ export function killGroup(pid: number | undefined): void {
   }
 }
 
-function endAll(): void {
-  for (const { pid, folder } of living) {
+function cleanUpAll(): void {
+  for (const { pid, folder } of activeRuns) {
     killGroup(pid);
     if (folder !== undefined) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
   }
-  living.clear();
+  activeRuns.clear();
 }
 
 /**
  * Registers a run for cleanup at exit. The returned function unregisters it without affecting the
  * child.
  */
-export function guard(run: Living): () => void {
+export function registerForCleanup(run: ActiveRun): () => void {
   // If the program handles the signal itself, cleanup waits until it exits, so that it can stop its
   // runs gracefully.
-  if (living.size === 0) release = onExit(endAll);
-  living.add(run);
+  if (activeRuns.size === 0) removeExitHook = onExit(cleanUpAll);
+  activeRuns.add(run);
   return () => {
-    if (living.delete(run) && living.size === 0) release();
+    if (activeRuns.delete(run) && activeRuns.size === 0) removeExitHook();
   };
 }

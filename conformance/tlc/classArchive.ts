@@ -17,16 +17,16 @@ import { launcherJar } from './launcher.ts';
 /**
  * Java can write dynamic archives since version 13, but with every garbage collector only since 17.
  */
-const majorMin = 17;
+const archiveJavaMajorMin = 17;
 /** Java rejects an archive if the modification time of a jar has changed, so a rewritten launcher keeps its time. */
-const storedAt = new Date('2020-01-01T00:00:00Z');
+const fixedMtime = new Date('2020-01-01T00:00:00Z');
 
 export interface ClassArchive {
   readonly flags: readonly string[];
   /** Whether the run writes the archive on exit. */
   readonly writes: boolean;
   /** Caches the archive that the run wrote, if any. */
-  keep(): Promise<void>;
+  saveToCache(): Promise<void>;
   /** Records that this Java cannot write an archive, so that later runs do not try. */
   disable(): Promise<void>;
 }
@@ -34,7 +34,7 @@ export interface ClassArchive {
 export const noArchive: ClassArchive = {
   flags: [],
   writes: false,
-  keep: () => Promise.resolve(),
+  saveToCache: () => Promise.resolve(),
   disable: () => Promise.resolve(),
 };
 
@@ -66,7 +66,7 @@ async function store(path: string, content: string | Buffer): Promise<void> {
     makeFolder(dirname(path));
     await writeAtomically(path, async (temporary) => {
       await writeFile(temporary, content);
-      await utimes(temporary, storedAt, storedAt);
+      await utimes(temporary, fixedMtime, fixedMtime);
     });
   } catch {
     // The next run tries again.
@@ -90,7 +90,7 @@ export async function classPathOf(jar: Jar, folder: string): Promise<string> {
 }
 
 /** Returns the JVM flags for this run, which either use the archive or write it into `folder`. */
-export async function classArchive(o: {
+export async function classArchive(options: {
   jar: Jar;
   java: Java;
   folder: string;
@@ -100,8 +100,8 @@ export async function classArchive(o: {
   write: boolean;
   environment?: NodeJS.ProcessEnv;
 }): Promise<ClassArchive> {
-  if (o.java.major < majorMin) return noArchive;
-  const cached = await archivePath(o.jar, o.java, o.environment ?? process.env);
+  if (options.java.major < archiveJavaMajorMin) return noArchive;
+  const cached = await archivePath(options.jar, options.java, options.environment ?? process.env);
   // Java would read such a path as a list of archives.
   if (cached.includes(delimiter)) return noArchive;
   const quiet = '-Xlog:disable';
@@ -109,12 +109,12 @@ export async function classArchive(o: {
     return { ...noArchive, flags: [`-XX:SharedArchiveFile=${cached}`, '-Xshare:auto', quiet] };
   }
   const disabled = `${cached}.disabled`;
-  if (!o.write || existsSync(disabled)) return noArchive;
-  const written = join(o.folder, 'classes.jsa');
+  if (!options.write || existsSync(disabled)) return noArchive;
+  const written = join(options.folder, 'classes.jsa');
   return {
     flags: [`-XX:ArchiveClassesAtExit=${written}`, quiet],
     writes: true,
-    keep: async (): Promise<void> => {
+    saveToCache: async (): Promise<void> => {
       const bytes = await readFile(written).catch(() => undefined);
       if (bytes === undefined) return;
       await store(cached, bytes);

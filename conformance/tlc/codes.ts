@@ -42,16 +42,16 @@ export const code = {
   version: 2262,
 } as const;
 
-export interface Meaning {
+export interface TlcOutcome {
   readonly verdict: TlcVerdict;
   readonly kind: TlcKind;
 }
 
-const violation = (kind: TlcKind): Meaning => ({ verdict: 'violation', kind });
-const error = (kind: TlcKind): Meaning => ({ verdict: 'error', kind });
-const unknown = (kind: TlcKind): Meaning => ({ verdict: 'unknown', kind });
+const violation = (kind: TlcKind): TlcOutcome => ({ verdict: 'violation', kind });
+const error = (kind: TlcKind): TlcOutcome => ({ verdict: 'error', kind });
+const unknown = (kind: TlcKind): TlcOutcome => ({ verdict: 'unknown', kind });
 
-const byCode = new Map<number, Meaning>([
+const outcomesByCode = new Map<number, TlcOutcome>([
   [2110, violation('invariant')],
   [2107, violation('invariant')],
   [2112, violation('action-property')],
@@ -91,25 +91,25 @@ const traceCodes = new Set([2121, 2264, code.nested, 2120]);
  * error. `reasons` are the codes of the messages nested in it. A failed Assert is always a
  * violation, even within an invariant or a simulation.
  */
-export function meaningOf(
+export function classifyError(
   messageCode: number,
   text: string,
   reasons: readonly number[] = [],
-): Meaning | undefined {
+): TlcOutcome | undefined {
   if (traceCodes.has(messageCode)) return undefined;
-  if (reasons.includes(code.assertFailed)) return byCode.get(code.assertFailed);
+  if (reasons.includes(code.assertFailed)) return outcomesByCode.get(code.assertFailed);
   if (text.includes('No space left on device')) return unknown('disk');
   if (/OutOfMemoryError|Java heap space|GC overhead limit/.test(text)) return unknown('memory');
   if (text.includes('ConfigFileException')) return error('config');
   // TLC also reports this when many fairness conditions overflow a counter, so it is inconclusive.
   if (text.includes('Temporal formula is a tautology')) return unknown('evaluation');
-  const known = byCode.get(messageCode);
+  const known = outcomesByCode.get(messageCode);
   if (known) return known;
   return error(configCodes.has(messageCode) ? 'config' : 'evaluation');
 }
 
 /** Classifies an exit code, for a run without an error message. */
-export function meaningOfExit(exitCode: number): Meaning | undefined {
+export function classifyExitCode(exitCode: number): TlcOutcome | undefined {
   switch (exitCode) {
     case 10:
       return violation('assume');

@@ -30,7 +30,7 @@ interface ModulesOptions {
 }
 
 /** The module names which show that a spec needs the CommunityModules. */
-const names = new Set([
+const moduleNames = new Set([
   'BagsExt',
   'Bitwise',
   'Combinatorics',
@@ -55,44 +55,44 @@ const names = new Set([
   'VectorClocks',
 ]);
 
-export const isCommunityModule = (name: string): boolean => names.has(name);
+export const isCommunityModule = (name: string): boolean => moduleNames.has(name);
 
 /** Returns the cache folder that contains the modules. The first call downloads them. */
-export async function communityModules(o: ModulesOptions = {}): Promise<string> {
-  const { environment = process.env, signal } = o;
-  const { release, sha256 } = o.pin ?? pin;
+export async function communityModules(options: ModulesOptions = {}): Promise<string> {
+  const { environment = process.env, signal } = options;
+  const { release, sha256 } = options.pin ?? pin;
   const folder = cacheFolder('modules', environment);
-  const kept = join(folder, `community-${sha256.slice(0, 16)}`);
-  if (await isFolder(kept)) return kept;
+  const modulesFolder = join(folder, `community-${sha256.slice(0, 16)}`);
+  if (await isFolder(modulesFolder)) return modulesFolder;
   makeFolder(folder);
   const base = environment['BISIM_COMMUNITY_RELEASES'] ?? releaseBaseUrl;
   const url = `${base}/${release}/CommunityModules-deps.jar`;
-  const aside = join(folder, randomUUID());
-  const jar = `${aside}.jar`;
+  const temporary = join(folder, randomUUID());
+  const jar = `${temporary}.jar`;
   try {
     const { download } = await import('./download.ts');
     await download({ url, target: jar, sha256, signal });
     const modules = zipEntries(await readFile(jar), (name) => /^\w+\.tla$/.test(name));
-    await mkdir(aside);
-    for (const [name, text] of modules) await writeFile(join(aside, name), text);
-    await rename(aside, kept);
+    await mkdir(temporary);
+    for (const [name, text] of modules) await writeFile(join(temporary, name), text);
+    await rename(temporary, modulesFolder);
   } catch (error) {
     // Another process may have installed the modules first.
-    if (!(await isFolder(kept))) throw notHad(url, error);
+    if (!(await isFolder(modulesFolder))) throw downloadError(url, error);
   } finally {
-    await rm(aside, { recursive: true, force: true });
+    await rm(temporary, { recursive: true, force: true });
     await rm(jar, { force: true });
   }
-  return kept;
+  return modulesFolder;
 }
 
 const isFolder = (path: string): Promise<boolean> =>
   stat(path).then(
-    (found) => found.isDirectory(),
+    (stats) => stats.isDirectory(),
     () => false,
   );
 
-function notHad(url: string, cause: unknown): EnvironmentError {
+function downloadError(url: string, cause: unknown): EnvironmentError {
   const { message } = cause as Error;
   const code = cause instanceof EnvironmentError ? cause.code : 'download';
   return new EnvironmentError(

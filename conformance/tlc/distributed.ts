@@ -18,13 +18,13 @@ import { classArchive, classPathOf } from './classArchive.ts';
 import { FrameReader } from './frames.ts';
 import { getJar, type Jar } from './jar.ts';
 import { findJava } from './java.ts';
-import { runJvm, textFlags, type JvmOptions, type JvmRun } from './jvm.ts';
-import { TlcReader } from './reading.ts';
+import { runJvm, localeFlags, type JvmOptions, type JvmRun } from './jvm.ts';
+import { TlcReader } from './outputParser.ts';
 import type { TlcResult } from './result.ts';
-import { afterEnd, refusedForSideEffects, type TlcOptions } from './run.ts';
+import { applyExitStatus, checkSideEffects, type TlcOptions } from './run.ts';
 import { makeStage, type Stage } from './stage.ts';
 
-export interface Distribution {
+export interface DistributionOptions {
   /**
    * The number of worker processes to start locally. With 0, workers join through `bisim worker`.
    */
@@ -34,7 +34,7 @@ export interface Distribution {
   /** Default: a free port if workers are started locally, and otherwise `portDefault`. */
   readonly port?: number;
   /** Receives status messages: where workers can connect, and which workers have joined or left. */
-  readonly onNews?: (text: string) => void;
+  readonly onStatus?: (text: string) => void;
 }
 
 export const portDefault = 10_997;
@@ -42,11 +42,11 @@ const loopback = '127.0.0.1';
 const serverName = 'tlc2.tool.distributed.TLCServer';
 const workerName = 'tlc2.tool.distributed.TLCWorker';
 /** How long workers may take to exit on their own after the server has exited. */
-const partingMs = 5_000;
+const workerShutdownMs = 5_000;
 /** The interval between the server's progress reports. TLC's default is a minute. */
-const reportMs = 10_000;
+const reportIntervalMs = 10_000;
 /** How often each worker may be replaced. More crashes than this indicate a recurring cause. */
-const replacementsMax = 3;
+const restartsMax = 3;
 const memoryMbMin = 256;
 
 async function freePort(): Promise<number> {
@@ -58,7 +58,7 @@ async function freePort(): Promise<number> {
   return typeof address === 'object' && address !== null ? address.port : portDefault;
 }
 
-interface Setting {
+interface JvmSettings {
   readonly java: string;
   readonly jar: Jar;
   readonly classPath: string;
@@ -70,38 +70,44 @@ interface Setting {
   readonly startFlags: readonly string[];
 }
 
-const javaFlags = (s: Setting, tmp: string): string[] => [
-  ...s.startFlags,
+const javaFlags = (settings: JvmSettings, tmp: string): string[] => [
+  ...settings.startFlags,
   '-XX:+UseSerialGC',
-  `-Xmx${s.memoryMb}m`,
+  `-Xmx${settings.memoryMb}m`,
   '-Xss8m',
   '-XX:+ExitOnOutOfMemoryError',
   `-Djava.io.tmpdir=${tmp}`,
-  ...textFlags,
-  `-D${serverName}.port=${s.port}`,
+  ...localeFlags,
+  `-D${serverName}.port=${settings.port}`,
 ];
 
-export async function runDistributed(o: TlcOptions, d: Distribution): Promise<TlcResult> {
-  const cfg = cfgText(o.cfg);
-  const [jar, java] = await Promise.all([getJar(o.jar), findJava()]);
-  const port = d.port ?? (d.workers > 0 ? await freePort() : portDefault);
-  const host = d.host ?? loopback;
-  const refusal = refusedForSideEffects(o, cfg, jar);
+export async function runDistributed(
+  options: TlcOptions,
+  distribution: DistributionOptions,
+): Promise<TlcResult> {
+  const cfg = cfgText(options.cfg);
+  const [jar, java] = await Promise.all([getJar(options.jar), findJava()]);
+  const port = distribution.port ?? (distribution.workers > 0 ? await freePort() : portDefault);
+  const host = distribution.host ?? loopback;
+  const refusal = checkSideEffects(options, cfg, jar);
   if (refusal !== undefined) return refusal;
-  const stage = await makeStage(o, jar);
+  const stage = await makeStage(options, jar);
   try {
-    const root = o.root ?? basename(o.module, '.tla');
+    const root = options.root ?? basename(options.module, '.tla');
     await writeFile(join(stage.specs, `${root}.cfg`), cfgForJar(cfg, jar));
     const archive = await classArchive({ jar, java, folder: stage.folder, write: false });
-    const memoryMb = Math.max(memoryMbMin, Math.floor(o.memoryMb / (d.workers + 1)));
+    const memoryMb = Math.max(
+      memoryMbMin,
+      Math.floor(options.memoryMb / (distribution.workers + 1)),
+    );
     const startFlags = archive.flags;
     const classPath = await classPathOf(jar, stage.folder);
-    const setting = { java: java.path, jar, classPath, stage, host, port, memoryMb, startFlags };
+    const settings = { java: java.path, jar, classPath, stage, host, port, memoryMb, startFlags };
     const args = [
-      ...javaFlags(setting, stage.tmp),
+      ...javaFlags(settings, stage.tmp),
       `-Djava.rmi.server.hostname=${host}`,
       `-D${serverName}.expectedFPSetCount=0`,
-      `-D${serverName}.report=${reportMs}`,
+      `-D${serverName}.report=${reportIntervalMs}`,
       '-cp',
       classPath,
       serverName,
@@ -110,117 +116,130 @@ export async function runDistributed(o: TlcOptions, d: Distribution): Promise<Tl
       stage.meta,
       '-checkpoint',
       '0',
-      ...(o.deadlock === false ? ['-deadlock'] : []),
+      ...(options.deadlock === false ? ['-deadlock'] : []),
       '-config',
       `${root}.cfg`,
       `${root}.tla`,
     ];
-    return await served(o, d, setting, args);
+    return await runServer(options, distribution, settings, args);
   } finally {
     await stage.remove();
   }
 }
 
-async function served(
-  o: TlcOptions,
-  d: Distribution,
-  s: Setting,
+async function runServer(
+  options: TlcOptions,
+  distribution: DistributionOptions,
+  settings: JvmSettings,
   args: readonly string[],
 ): Promise<TlcResult> {
-  const reader = new TlcReader(o.onProgress);
+  const reader = new TlcReader(options.onProgress);
   const frames = new FrameReader((event) => {
-    reader.take(event);
-    if (event.type === 'frame' && isAboutWorkers(event.code)) d.onNews?.(event.lines.join(' '));
+    reader.handleEvent(event);
+    if (event.type === 'frame' && isWorkerMessage(event.code))
+      distribution.onStatus?.(event.lines.join(' '));
   });
   const started = performance.now();
-  const parting = new AbortController();
-  const giveUp = new AbortController();
-  const signals = [giveUp.signal, ...(o.signal ? [o.signal] : [])];
+  const stopWorkers = new AbortController();
+  const stopServer = new AbortController();
+  const signals = [stopServer.signal, ...(options.signal ? [options.signal] : [])];
   // Java's RMI registry cannot be bound to a specific address.
-  d.onNews?.(`listening on port ${s.port} of all addresses of this machine, without a password`);
-  if (d.workers === 0) d.onNews?.(`waiting for workers: bisim worker ${s.host} --port ${s.port}`);
-  const workers = Array.from({ length: d.workers }, (_, number) =>
-    keepWorker(s, number, parting.signal, d),
+  distribution.onStatus?.(
+    `listening on port ${settings.port} of all addresses of this machine, without a password`,
   );
-  const allGone = Promise.all(workers).then((ends) => {
+  if (distribution.workers === 0)
+    distribution.onStatus?.(
+      `waiting for workers: bisim worker ${settings.host} --port ${settings.port}`,
+    );
+  const workers = Array.from({ length: distribution.workers }, (_, workerIndex) =>
+    superviseWorker(settings, workerIndex, stopWorkers.signal, distribution),
+  );
+  const workersExited = Promise.all(workers).then((outcomes) => {
     // A clean exit of a worker means that the server is about to finish. If all workers died, the
     // search cannot make progress.
-    if (ends.length > 0 && ends.every((end) => end === 'died')) giveUp.abort();
+    if (outcomes.length > 0 && outcomes.every((outcome) => outcome === 'died')) stopServer.abort();
   });
-  const ended = await runJvm({
-    ...jvmBase(s, args, s.stage.specs),
-    timeoutMs: o.timeoutMs,
+  const serverRun = await runJvm({
+    ...jvmBase(settings, args, settings.stage.specs),
+    timeoutMs: options.timeoutMs,
     signal: AbortSignal.any(signals),
     onStdout: (chunk) => frames.push(chunk),
   });
-  const left = o.signal?.aborted ? 0 : partingMs;
-  const timer = setTimeout(() => parting.abort(), left);
-  await allGone;
+  const graceMs = options.signal?.aborted ? 0 : workerShutdownMs;
+  const timer = setTimeout(() => stopWorkers.abort(), graceMs);
+  await workersExited;
   clearTimeout(timer);
   frames.end();
-  const reading = afterEnd(reader.finish(ended.exitCode), ended, o);
-  const lost = ended.end === 'aborted' && !o.signal?.aborted;
+  const output = applyExitStatus(reader.finish(serverRun.exitCode), serverRun, options);
+  const allWorkersDied = serverRun.end === 'aborted' && !options.signal?.aborted;
   return {
-    ...reading,
-    ...(lost ? workersLost : {}),
-    version: reading.version || s.jar.version,
-    jar: s.jar.path,
+    ...output,
+    ...(allWorkersDied ? allWorkersDiedResult : {}),
+    version: output.version || settings.jar.version,
+    jar: settings.jar.path,
     seconds: (performance.now() - started) / 1000,
-    exitCode: ended.exitCode,
-    command: [s.java, ...args],
+    exitCode: serverRun.exitCode,
+    command: [settings.java, ...args],
     traceFiles: [],
   };
 }
 
-const workersLost = {
+const allWorkersDiedResult = {
   verdict: 'error',
   kind: 'crash',
   message: 'All workers ended before the search did.',
 } as const;
 
-const isAboutWorkers = (code: number): boolean => code >= 7_000 && code <= 7_002;
+const isWorkerMessage = (code: number): boolean => code >= 7_000 && code <= 7_002;
 
-function jvmBase(s: Setting, args: readonly string[], cwd: string): JvmBase {
-  return { java: s.java, args, cwd, folder: s.stage.folder };
+function jvmBase(settings: JvmSettings, args: readonly string[], cwd: string): JvmBase {
+  return { java: settings.java, args, cwd, folder: settings.stage.folder };
 }
 
 type JvmBase = Pick<JvmOptions, 'java' | 'args' | 'cwd' | 'folder'>;
 
 /** Runs a worker until it exits cleanly, and restarts it if it dies. */
-async function keepWorker(
-  s: Setting,
-  number: number,
+async function superviseWorker(
+  settings: JvmSettings,
+  workerIndex: number,
   signal: AbortSignal,
-  d: Distribution,
+  distribution: DistributionOptions,
 ): Promise<'ended' | 'died'> {
-  for (let life = 0; life <= replacementsMax && !signal.aborted; life += 1) {
-    const folder = join(s.stage.folder, `worker-${number}-${life}`);
+  for (let attempt = 0; attempt <= restartsMax && !signal.aborted; attempt += 1) {
+    const folder = join(settings.stage.folder, `worker-${workerIndex}-${attempt}`);
     await mkdir(folder);
-    const run = await workerRun(s, { folder, threads: 1, signal });
+    const run = await runWorkerJvm(settings, { folder, threads: 1, signal });
     if (run.end !== 'exited' || run.exitCode === 0) return 'ended';
-    d.onNews?.(`worker ${number + 1} died (${run.exitCode ?? 'killed'}); another takes its place`);
+    distribution.onStatus?.(
+      `worker ${workerIndex + 1} died (${run.exitCode ?? 'killed'}); another takes its place`,
+    );
   }
   return signal.aborted ? 'ended' : 'died';
 }
 
-async function workerRun(
-  s: Setting,
-  o: { folder: string; threads: number; signal: AbortSignal; onStdout?: (text: string) => void },
+async function runWorkerJvm(
+  settings: JvmSettings,
+  options: {
+    folder: string;
+    threads: number;
+    signal: AbortSignal;
+    onStdout?: (text: string) => void;
+  },
 ): Promise<JvmRun> {
   const args = [
-    ...javaFlags(s, o.folder),
-    ...(s.host === loopback ? [`-Djava.rmi.server.hostname=${loopback}`] : []),
-    `-D${workerName}.threadCount=${o.threads}`,
+    ...javaFlags(settings, options.folder),
+    ...(settings.host === loopback ? [`-Djava.rmi.server.hostname=${loopback}`] : []),
+    `-D${workerName}.threadCount=${options.threads}`,
     '-cp',
-    s.classPath,
+    settings.classPath,
     workerName,
-    s.host,
+    settings.host,
   ];
   return runJvm({
-    ...jvmBase(s, args, o.folder),
+    ...jvmBase(settings, args, options.folder),
     timeoutMs: workerMsMax,
-    signal: o.signal,
-    onStdout: (chunk) => o.onStdout?.(Buffer.from(chunk).toString()),
+    signal: options.signal,
+    onStdout: (chunk) => options.onStdout?.(Buffer.from(chunk).toString()),
   });
 }
 
@@ -231,7 +250,7 @@ const workerMsMax = 2 ** 31 - 1;
  * Runs a worker with this many threads for the server at `host`, until the server reports that it
  * is done.
  */
-export async function joinServer(o: {
+export async function joinServer(options: {
   host: string;
   port: number;
   threads: number;
@@ -239,21 +258,21 @@ export async function joinServer(o: {
   timeoutMs: number;
   jar: Jar;
   signal: AbortSignal;
-  onNews: (text: string) => void;
+  onStatus: (text: string) => void;
 }): Promise<JvmRun> {
   const java = await findJava();
   // A worker stages no spec, because the server sends it.
   const stage = await makeStage({});
   try {
-    const { host, port, memoryMb, jar } = o;
+    const { host, port, memoryMb, jar } = options;
     const { flags: startFlags } = await classArchive({ jar, java, folder: '', write: false });
     const classPath = await classPathOf(jar, stage.folder);
-    const setting = { java: java.path, jar, classPath, stage, host, port, memoryMb, startFlags };
+    const settings = { java: java.path, jar, classPath, stage, host, port, memoryMb, startFlags };
     const folder = join(stage.folder, 'worker');
     await mkdir(folder);
-    const late = AbortSignal.timeout(o.timeoutMs);
-    const signal = AbortSignal.any([o.signal, late]);
-    return await workerRun(setting, { ...o, folder, signal, onStdout: o.onNews });
+    const deadline = AbortSignal.timeout(options.timeoutMs);
+    const signal = AbortSignal.any([options.signal, deadline]);
+    return await runWorkerJvm(settings, { ...options, folder, signal, onStdout: options.onStatus });
   } finally {
     await stage.remove();
   }

@@ -14,10 +14,10 @@ import { EnvironmentError } from './environmentError.ts';
 /** TLC is 2–3 MB, so a larger response than this cannot be TLC. */
 export const downloadBytesMax = 64 * 1024 * 1024;
 const redirectsMax = 5;
-const connectMs = 10_000;
-const silenceMs = 30_000;
+const connectTimeoutMs = 10_000;
+const idleTimeoutMs = 30_000;
 
-const next =
+const downloadHint =
   'Check the network and the proxy settings, or get the jar elsewhere and pass it with --jar.';
 
 /** Describes a failed connection. undici puts the reason in `cause` and in error codes. */
@@ -28,19 +28,23 @@ function reasonOf(error: unknown): string {
   return code && !message.includes(code) ? `${message} (${code})` : message || String(code);
 }
 
-function failed(url: string, reason: string, cause?: unknown): EnvironmentError {
-  return new EnvironmentError('download', `${url}: ${reason}`, next, cause);
+function downloadError(url: string, reason: string, cause?: unknown): EnvironmentError {
+  return new EnvironmentError('download', `${url}: ${reason}`, downloadHint, cause);
 }
 
 /** A pass-through stream that counts and hashes its bytes, and fails if they exceed the limit. */
-function meter(url: string): { stream: Transform; sha256: () => string; bytes: () => number } {
+function createHashingStream(url: string): {
+  stream: Transform;
+  sha256: () => string;
+  bytes: () => number;
+} {
   const hash = createHash('sha256');
   let bytes = 0;
   const stream = new Transform({
     transform(chunk: Buffer, _encoding, done): void {
       bytes += chunk.length;
       if (bytes > downloadBytesMax) {
-        done(failed(url, `more than ${downloadBytesMax} bytes; that is not TLC`));
+        done(downloadError(url, `more than ${downloadBytesMax} bytes; that is not TLC`));
         return;
       }
       hash.update(chunk);
@@ -50,35 +54,36 @@ function meter(url: string): { stream: Transform; sha256: () => string; bytes: (
   return { stream, sha256: () => hash.digest('hex'), bytes: () => bytes };
 }
 
-export async function download(o: {
+export async function download(options: {
   url: string;
   target: string;
   sha256: string;
   signal?: AbortSignal | undefined;
 }): Promise<void> {
-  const temporary = `${o.target}.${randomUUID()}.part`;
+  const temporary = `${options.target}.${randomUUID()}.part`;
   const agent = new EnvHttpProxyAgent({
-    connect: { timeout: connectMs },
-    headersTimeout: silenceMs,
-    bodyTimeout: silenceMs,
+    connect: { timeout: connectTimeoutMs },
+    headersTimeout: idleTimeoutMs,
+    bodyTimeout: idleTimeoutMs,
   });
   try {
     const dispatcher = agent.compose(interceptors.redirect({ maxRedirections: redirectsMax }));
-    const response = await request(o.url, { dispatcher, signal: o.signal ?? null });
+    const response = await request(options.url, { dispatcher, signal: options.signal ?? null });
     if (response.statusCode !== 200) {
       await response.body.dump();
-      throw failed(o.url, `the server answered ${response.statusCode}`);
+      throw downloadError(options.url, `the server answered ${response.statusCode}`);
     }
-    const { stream, sha256, bytes } = meter(o.url);
+    const { stream, sha256, bytes } = createHashingStream(options.url);
     await pipeline(response.body, stream, createWriteStream(temporary, { flags: 'wx' }));
-    const found = sha256();
-    const promised = Number(response.headers['content-length'] ?? bytes());
-    if (bytes() < promised) throw failed(o.url, `cut short at ${bytes()} of ${promised} bytes`);
-    if (found !== o.sha256) throw wrongHash(o.url, o.sha256, found);
-    await rename(temporary, o.target);
+    const actual = sha256();
+    const expectedBytes = Number(response.headers['content-length'] ?? bytes());
+    if (bytes() < expectedBytes)
+      throw downloadError(options.url, `cut short at ${bytes()} of ${expectedBytes} bytes`);
+    if (actual !== options.sha256) throw checksumError(options.url, options.sha256, actual);
+    await rename(temporary, options.target);
   } catch (error) {
     if (error instanceof EnvironmentError) throw error;
-    throw failed(o.url, reasonOf(error), error);
+    throw downloadError(options.url, reasonOf(error), error);
   } finally {
     await rm(temporary, { force: true });
     await agent.destroy();
@@ -92,10 +97,10 @@ export async function sha256OfFile(path: string): Promise<string> {
   return hash.digest('hex');
 }
 
-export function wrongHash(what: string, expected: string, found: string): EnvironmentError {
+export function checksumError(subject: string, expected: string, actual: string): EnvironmentError {
   return new EnvironmentError(
     'wrong-hash',
-    `${what} has the wrong checksum.\n  expected SHA-256 ${expected}\n  found    SHA-256 ${found}`,
+    `${subject} has the wrong checksum.\n  expected SHA-256 ${expected}\n  found    SHA-256 ${actual}`,
     'Nothing was run from it. Delete the file and fetch it again, or pass a TLC you trust with --jar.',
   );
 }

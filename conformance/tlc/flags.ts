@@ -4,7 +4,7 @@
 // own folders.
 
 import { join, relative } from 'node:path';
-import { textFlags } from './jvm.ts';
+import { localeFlags } from './jvm.ts';
 import type { TlcOptions } from './run.ts';
 import type { Stage } from './stage.ts';
 
@@ -40,14 +40,14 @@ const coverageMinutes = 1_000;
  * consumes the first ten CPU seconds. C1 also compiles much code that a small model runs only a few
  * times, so its thresholds are ten times the defaults.
  */
-const lightThresholds = [
+const c1Thresholds = [
   '-XX:Tier3InvocationThreshold=2000',
   '-XX:Tier3MinInvocationThreshold=1000',
   '-XX:Tier3CompileThreshold=20000',
 ];
-export const lightCompiler: readonly string[] = ['-XX:TieredStopAtLevel=1', ...lightThresholds];
-const reluctantCompiler = [
-  ...lightThresholds,
+export const shortRunJitFlags: readonly string[] = ['-XX:TieredStopAtLevel=1', ...c1Thresholds];
+const longRunJitFlags = [
+  ...c1Thresholds,
   '-XX:Tier3BackEdgeThreshold=600000',
   '-XX:Tier4InvocationThreshold=150000',
   '-XX:Tier4MinInvocationThreshold=20000',
@@ -55,20 +55,20 @@ const reluctantCompiler = [
   '-XX:Tier4BackEdgeThreshold=1200000',
 ];
 
-const isMany = (workers: TlcOptions['workers']): boolean =>
+const hasSeveralWorkers = (workers: TlcOptions['workers']): boolean =>
   workers === 'auto' || (workers ?? 1) > 1;
 
 /**
  * One worker runs best with the serial garbage collector, and several with the parallel one, as TLC
  * recommends.
  */
-export function jvmFlags(o: TlcOptions, stage: Stage): string[] {
-  const many = isMany(o.workers);
-  const compiler = o.tiny ? lightCompiler : reluctantCompiler;
+export function jvmFlags(options: TlcOptions, stage: Stage): string[] {
+  const isParallel = hasSeveralWorkers(options.workers);
+  const jitFlags = options.tiny ? shortRunJitFlags : longRunJitFlags;
   return [
-    many ? '-XX:+UseParallelGC' : '-XX:+UseSerialGC',
-    ...(many ? [] : compiler),
-    `-Xmx${o.memoryMb}m`,
+    isParallel ? '-XX:+UseParallelGC' : '-XX:+UseSerialGC',
+    ...(isParallel ? [] : jitFlags),
+    `-Xmx${options.memoryMb}m`,
     '-Xss8m',
     // Exit immediately: a TLC thread that runs out of memory was observed to leave the others
     // waiting forever.
@@ -76,22 +76,22 @@ export function jvmFlags(o: TlcOptions, stage: Stage): string[] {
     // TLC emits Flight Recorder events. Initializing the unused recorder is a quarter of a short run's CPU time.
     '-Djfr.unsupported.vm=true',
     `-Djava.io.tmpdir=${stage.tmp}`,
-    ...textFlags,
+    ...localeFlags,
   ];
 }
 
 export function tlcFlags(
-  o: TlcOptions,
+  options: TlcOptions,
   stage: Stage,
   root: string,
   dump: string | undefined,
 ): string[] {
-  const { checkpoints } = o;
+  const { checkpoints } = options;
   const meta = checkpoints?.folder ?? stage.meta;
   return [
     '-tool',
     '-workers',
-    `${o.workers ?? 1}`,
+    `${options.workers ?? 1}`,
     '-metadir',
     meta,
     '-config',
@@ -101,11 +101,11 @@ export function tlcFlags(
     '-checkpoint',
     `${checkpoints?.minutes ?? 0}`,
     ...(checkpoints?.recover === undefined ? [] : ['-recover', checkpoints.recover]),
-    ...(o.deadlock === false ? ['-deadlock'] : []),
-    ...(o.continueAfter ? ['-continue'] : []),
-    ...(o.liveness === undefined ? [] : ['-lncheck', o.liveness]),
-    ...(o.coverage ? ['-coverage', `${coverageMinutes}`] : []),
-    ...modeFlags(o, stage),
+    ...(options.deadlock === false ? ['-deadlock'] : []),
+    ...(options.continueAfter ? ['-continue'] : []),
+    ...(options.liveness === undefined ? [] : ['-lncheck', options.liveness]),
+    ...(options.coverage ? ['-coverage', `${coverageMinutes}`] : []),
+    ...modeFlags(options, stage),
     ...(dump === undefined ? [] : ['-dump', 'dot,actionlabels', dump]),
     `${root}.tla`,
   ];

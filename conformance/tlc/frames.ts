@@ -49,12 +49,12 @@ interface OpenFrame {
   readonly lines: string[];
   readonly reasons: number[];
   /** The codes of the nested messages that are still open, innermost last. */
-  readonly within: number[];
+  readonly openNestedCodes: number[];
   /**
    * The text that preceded a nested message on its line. The message's first line is appended to
    * it.
    */
-  begun: string;
+  linePrefix: string;
   chars: number;
   dropped: number;
 }
@@ -65,35 +65,35 @@ const stateSeverity = 4;
  * Only errors and warnings contain nested messages. A start marker inside any other frame means
  * that the frame was truncated.
  */
-const hasReason = ({ severity }: OpenFrame): boolean => severity > 0 && severity < stateSeverity;
+const canNest = ({ severity }: OpenFrame): boolean => severity > 0 && severity < stateSeverity;
 
-function digits(text: string): number | undefined {
+function parseInteger(text: string): number | undefined {
   return /^-?\d{1,9}$/.test(text) ? Number(text) : undefined;
 }
 
 /** Parses the code and severity of a start line, such as `2262:0`. Undefined for any other line. */
-function startOf(line: string): { code: number; severity: number } | undefined {
+function parseStartLine(line: string): { code: number; severity: number } | undefined {
   if (!line.startsWith(startMark) || !line.endsWith(tailMark)) return undefined;
   const [codeText, severityText, ...rest] = line
     .slice(startMark.length, line.length - tailMark.length)
     .split(':');
-  const code = digits(codeText ?? '');
-  const severity = digits(severityText ?? '');
+  const code = parseInteger(codeText ?? '');
+  const severity = parseInteger(severityText ?? '');
   if (code === undefined || severity === undefined || rest.length > 0) return undefined;
   return { code, severity };
 }
 
-function endOf(line: string): number | undefined {
+function parseEndLine(line: string): number | undefined {
   if (!line.startsWith(endMark) || !line.endsWith(tailMark)) return undefined;
-  return digits(line.slice(endMark.length, line.length - tailMark.length));
+  return parseInteger(line.slice(endMark.length, line.length - tailMark.length));
 }
 
 /**
  * Parses the start of a nested message, and returns its code and the text before it on the line.
  */
-function reasonStart(line: string): { code: number; before: string } | undefined {
+function parseNestedStart(line: string): { code: number; before: string } | undefined {
   const at = line.endsWith(tailMark) ? line.lastIndexOf(startMark) : -1;
-  const start = at < 0 ? undefined : startOf(line.slice(at));
+  const start = at < 0 ? undefined : parseStartLine(line.slice(at));
   return start === undefined || start.severity === stateSeverity
     ? undefined
     : { code: start.code, before: line.slice(0, at) };
@@ -102,7 +102,7 @@ function reasonStart(line: string): { code: number; before: string } | undefined
 export class FrameReader {
   readonly #emit: (event: FrameEvent) => void;
   readonly #decoder = new TextDecoder('utf-8');
-  #rest = '';
+  #partialLine = '';
   #open: OpenFrame | undefined;
 
   constructor(emit: (event: FrameEvent) => void) {
@@ -111,80 +111,80 @@ export class FrameReader {
 
   /** Consumes the next chunk of output, which may be split at any byte. */
   push(chunk: Uint8Array): void {
-    this.#take(this.#decoder.decode(chunk, { stream: true }));
+    this.#consume(this.#decoder.decode(chunk, { stream: true }));
   }
 
   /** Signals the end of the output. Emits any buffered text, including an unclosed message. */
   end(): void {
-    this.#take(this.#decoder.decode());
-    if (this.#rest !== '') {
-      const last = this.#rest;
-      this.#rest = '';
-      this.#line(last);
+    this.#consume(this.#decoder.decode());
+    if (this.#partialLine !== '') {
+      const last = this.#partialLine;
+      this.#partialLine = '';
+      this.#handleLine(last);
     }
     this.#close(false);
   }
 
-  #take(text: string): void {
+  #consume(text: string): void {
     let from = 0;
     for (;;) {
       const at = text.indexOf('\n', from);
       if (at < 0) break;
       const piece = text.slice(from, at);
-      const line = this.#rest === '' ? piece : this.#rest + piece;
-      this.#rest = '';
-      this.#line(line.endsWith('\r') ? line.slice(0, -1) : line);
+      const line = this.#partialLine === '' ? piece : this.#partialLine + piece;
+      this.#partialLine = '';
+      this.#handleLine(line.endsWith('\r') ? line.slice(0, -1) : line);
       from = at + 1;
     }
     const rest = from === 0 ? text : text.slice(from);
     // To bound memory, a line that exceeds the limit is processed in pieces.
-    this.#rest += rest;
-    if (this.#rest.length > frameCharsMax) {
-      const piece = this.#rest;
-      this.#rest = '';
-      this.#line(piece);
+    this.#partialLine += rest;
+    if (this.#partialLine.length > frameCharsMax) {
+      const piece = this.#partialLine;
+      this.#partialLine = '';
+      this.#handleLine(piece);
     }
   }
 
-  #line(line: string): void {
+  #handleLine(line: string): void {
     const open = this.#open;
-    if (open !== undefined && hasReason(open) && this.#reason(open, line)) return;
-    const start = startOf(line);
+    if (open !== undefined && canNest(open) && this.#handleNestedMarker(open, line)) return;
+    const start = parseStartLine(line);
     if (start) {
       this.#close(false);
-      const parts = { lines: [], reasons: [], within: [], begun: '' };
+      const parts = { lines: [], reasons: [], openNestedCodes: [], linePrefix: '' };
       this.#open = { ...start, ...parts, chars: 0, dropped: 0 };
     } else if (!open) {
       this.#emit({ type: 'line', text: line });
-    } else if (endOf(line) === open.code) {
+    } else if (parseEndLine(line) === open.code) {
       this.#close(true);
     } else {
-      this.#text(open, line);
+      this.#appendText(open, line);
     }
   }
 
   /** Consumes the line if a nested message starts or ends on it. Returns whether it did. */
-  #reason(open: OpenFrame, line: string): boolean {
-    const start = reasonStart(line);
+  #handleNestedMarker(open: OpenFrame, line: string): boolean {
+    const start = parseNestedStart(line);
     if (start !== undefined) {
-      open.begun += start.before;
-      open.within.push(start.code);
+      open.linePrefix += start.before;
+      open.openNestedCodes.push(start.code);
       if (open.reasons.length < reasonsMax) open.reasons.push(start.code);
       return true;
     }
-    const code = open.within.at(-1);
+    const code = open.openNestedCodes.at(-1);
     if (code === undefined) return false;
     const end = `${endMark}${code}${tailMark}`;
     if (!line.startsWith(end)) return false;
-    open.within.pop();
+    open.openNestedCodes.pop();
     const after = line.slice(end.length);
-    if (after !== '' || open.begun !== '') this.#text(open, after);
+    if (after !== '' || open.linePrefix !== '') this.#appendText(open, after);
     return true;
   }
 
-  #text(open: OpenFrame, text: string): void {
-    const line = open.begun + text;
-    open.begun = '';
+  #appendText(open: OpenFrame, text: string): void {
+    const line = open.linePrefix + text;
+    open.linePrefix = '';
     open.chars += line.length + 1;
     if (open.chars > frameCharsMax) open.dropped += 1;
     else open.lines.push(line);
@@ -194,7 +194,7 @@ export class FrameReader {
     const open = this.#open;
     if (!open) return;
     this.#open = undefined;
-    if (open.begun !== '') this.#text(open, '');
+    if (open.linePrefix !== '') this.#appendText(open, '');
     const { code, severity, lines, reasons, dropped } = open;
     this.#emit({ type: 'frame', code, severity, lines, reasons, closed, dropped });
   }

@@ -5,7 +5,7 @@ import type { LibraryModule } from './proofLibrary/modules.ts';
 import { placeholderDefinitions } from './placeholders.ts';
 import { replacementPrefix } from './javaDefinitions.ts';
 
-function standIn(
+function stubModule(
   name: string,
   uses: readonly string[] = [],
   defined: readonly string[] = [],
@@ -18,16 +18,16 @@ function standIn(
 }
 
 export const ioModules: ReadonlyMap<string, LibraryModule> = new Map([
-  standIn('CSV'),
-  standIn('Json'),
-  standIn(
+  stubModule('CSV'),
+  stubModule('Json'),
+  stubModule(
     'IOUtils',
     ['TLC', 'Naturals', 'Sequences'],
     [
       String.raw`zeroPadN($n, $width) == LET $pad[$k \in Nat] == IF $k <= Len(ToString($n)) THEN ToString($n) ELSE ToString(0) \o $pad[$k - 1] IN $pad[$width]`,
     ],
   ),
-  standIn(
+  stubModule(
     'TLCExt',
     ['TLC'],
     [

@@ -3,9 +3,9 @@
 
 import { tmpdir } from 'node:os';
 import { findJava } from './java.ts';
-import { textFlags } from './jvm.ts';
+import { localeFlags } from './jvm.ts';
 
-const answerMs = 30_000;
+const versionTimeoutMs = 30_000;
 
 interface JarVersion {
   /** Such as "2.20". */
@@ -29,19 +29,19 @@ export function readJarVersion(text: string): JarVersion | undefined {
 }
 
 /** Runs the jar to get its version. Returns undefined if the file does not contain TLC. */
-export async function askJar(
+export async function queryJarVersion(
   path: string,
   environment: NodeJS.ProcessEnv,
 ): Promise<JarVersion | undefined> {
   const java = await findJava({ environment });
   const { execa } = await import('execa');
-  const run = await execa(java.path, [...textFlags, '-cp', path, 'tlc2.TLC', '-help'], {
+  const run = await execa(java.path, [...localeFlags, '-cp', path, 'tlc2.TLC', '-help'], {
     cwd: tmpdir(),
     env: environment,
     extendEnv: false,
     reject: false,
     all: true,
-    timeout: answerMs,
+    timeout: versionTimeoutMs,
   });
   return readJarVersion(run.all ?? '');
 }

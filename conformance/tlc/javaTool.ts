@@ -3,10 +3,10 @@
  * directory.
  */
 import { classArchive, classPathOf } from './classArchive.ts';
-import { lightCompiler } from './flags.ts';
+import { shortRunJitFlags } from './flags.ts';
 import { jarFor, type JarOptions } from './jar.ts';
 import { findJava } from './java.ts';
-import { runJvm, textFlags, type JvmRun } from './jvm.ts';
+import { runJvm, localeFlags, type JvmRun } from './jvm.ts';
 import type { Stage } from './stage.ts';
 
 const timeoutMs = 120_000;
@@ -16,11 +16,17 @@ const memoryMb = 1_024;
 export async function runJavaTool(
   { folder, specs, tmp }: Stage,
   command: readonly string[],
-  o: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
+  options: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
 ): Promise<JvmRun & { readonly stdout: string }> {
-  const [jar, java] = await Promise.all([jarFor(o), findJava()]);
+  const [jar, java] = await Promise.all([jarFor(options), findJava()]);
   const archive = await classArchive({ jar, java, folder, write: false });
-  const flags = ['-XX:+UseSerialGC', ...lightCompiler, `-Xmx${memoryMb}m`, '-Xss8m', ...textFlags];
+  const flags = [
+    '-XX:+UseSerialGC',
+    ...shortRunJitFlags,
+    `-Xmx${memoryMb}m`,
+    '-Xss8m',
+    ...localeFlags,
+  ];
   const paths = [`-Djava.io.tmpdir=${tmp}`, '-cp', await classPathOf(jar, folder)];
   const chunks: Uint8Array[] = [];
   const run = await runJvm({
@@ -29,7 +35,7 @@ export async function runJavaTool(
     cwd: specs,
     folder,
     timeoutMs,
-    signal: o.signal,
+    signal: options.signal,
     onStdout: (chunk) => chunks.push(chunk),
   });
   return { ...run, stdout: Buffer.concat(chunks).toString('utf8') };

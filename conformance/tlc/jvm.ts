@@ -4,14 +4,14 @@
 // Invariant: when the promise settles, no process of the group is left.
 
 import { spawn, type ChildProcess } from 'node:child_process';
-import { guard, killGroup } from './children.ts';
+import { registerForCleanup, killGroup } from './children.ts';
 import { EnvironmentError } from './environmentError.ts';
 import { watch } from './watchdog.ts';
 
-type JvmEnd = 'exited' | 'timeout' | 'aborted' | 'stopped';
+type JvmStopReason = 'exited' | 'timeout' | 'aborted' | 'stopped';
 
 export interface JvmRun {
-  readonly end: JvmEnd;
+  readonly end: JvmStopReason;
   readonly exitCode: number | undefined;
   /** The signal that terminated the JVM, if any. */
   readonly signal?: NodeJS.Signals | null;
@@ -24,7 +24,7 @@ export interface JvmRun {
  * Flags that fix the locale and encoding of the output. TLC formats its counts according to the
  * locale, and Java 19 and later choose their own encoding for stdout.
  */
-export const textFlags: readonly string[] = [
+export const localeFlags: readonly string[] = [
   '-Dfile.encoding=UTF-8',
   '-Dstdout.encoding=UTF-8',
   '-Duser.language=en',
@@ -58,50 +58,51 @@ function cleanEnvironment(): NodeJS.ProcessEnv {
   return rest;
 }
 
-export async function runJvm(o: JvmOptions): Promise<JvmRun> {
+export async function runJvm(options: JvmOptions): Promise<JvmRun> {
   const started = performance.now();
-  if (o.signal?.aborted) return { end: 'aborted', exitCode: undefined, seconds: 0, stderr: '' };
-  const child = spawn(o.java, o.args, {
-    cwd: o.cwd,
+  if (options.signal?.aborted)
+    return { end: 'aborted', exitCode: undefined, seconds: 0, stderr: '' };
+  const child = spawn(options.java, options.args, {
+    cwd: options.cwd,
     env: cleanEnvironment(),
     detached: true,
     windowsHide: true,
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  const ended = endOf(child);
-  const unguard = guard({ pid: child.pid, folder: o.folder });
-  const unwatch = watch(child.pid, o.folder);
-  let end: JvmEnd = 'exited';
-  const stop = (why: JvmEnd): void => {
-    if (end === 'exited') end = why;
+  const exited = waitForExit(child);
+  const unregister = registerForCleanup({ pid: child.pid, folder: options.folder });
+  const unwatch = watch(child.pid, options.folder);
+  let end: JvmStopReason = 'exited';
+  const stop = (reason: JvmStopReason): void => {
+    if (end === 'exited') end = reason;
     killGroup(child.pid);
   };
   const onAbort = (): void => stop('aborted');
-  const timer = setTimeout(() => stop('timeout'), o.timeoutMs);
-  o.signal?.addEventListener('abort', onAbort, { once: true });
+  const timer = setTimeout(() => stop('timeout'), options.timeoutMs);
+  options.signal?.addEventListener('abort', onAbort, { once: true });
   let stderr = '';
   child.stderr.on('data', (chunk: Buffer) => {
     stderr = (stderr + chunk.toString()).slice(-stderrCharsMax);
   });
   let done = false;
   child.stdout.on('data', (chunk: Buffer) => {
-    o.onStdout(chunk);
-    if (done || o.isDone?.() !== true) return;
+    options.onStdout(chunk);
+    if (done || options.isDone?.() !== true) return;
     done = true;
     killGroup(child.pid);
   });
-  o.onStart?.(() => stop('stopped'));
+  options.onStart?.(() => stop('stopped'));
   try {
-    const exitCode = await ended;
-    if (exitCode instanceof Error) throw cannotStart(o.java, exitCode.message);
+    const exitCode = await exited;
+    if (exitCode instanceof Error) throw startError(options.java, exitCode.message);
     const seconds = (performance.now() - started) / 1000;
     return { end, exitCode: done ? 0 : exitCode, signal: child.signalCode, seconds, stderr };
   } finally {
     clearTimeout(timer);
-    o.signal?.removeEventListener('abort', onAbort);
+    options.signal?.removeEventListener('abort', onAbort);
     killGroup(child.pid);
     unwatch();
-    unguard();
+    unregister();
   }
 }
 
@@ -109,17 +110,17 @@ export async function runJvm(o: JvmOptions): Promise<JvmRun> {
  * Resolves to the exit code once the output has closed, to undefined if a signal terminated the
  * child, or to the error if it did not start.
  */
-function endOf(child: ChildProcess): Promise<number | undefined | Error> {
-  return new Promise((settle) => {
-    child.once('error', (error) => child.pid === undefined && settle(error));
-    child.once('close', (code) => settle(code ?? undefined));
+function waitForExit(child: ChildProcess): Promise<number | undefined | Error> {
+  return new Promise((resolve) => {
+    child.once('error', (error) => child.pid === undefined && resolve(error));
+    child.once('close', (code) => resolve(code ?? undefined));
   });
 }
 
-function cannotStart(java: string, why: string): EnvironmentError {
+function startError(java: string, reason: string): EnvironmentError {
   return new EnvironmentError(
     'tlc-start',
-    `${java} could not be started: ${why}`,
+    `${java} could not be started: ${reason}`,
     'Check that this Java runs (`java -version`), and that the machine has processes and memory left.',
   );
 }

@@ -3,26 +3,26 @@
 
 import { isCommunityModule } from './communityModules.ts';
 
-const ofApalache = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
+const apalacheModules = new Set(['Apalache', 'Variants', 'Option', 'ApalacheFolds']);
 
 /** Common operators of SequencesExt that are missing from its stub for the proof library. */
 const sequenceOperator =
   /Unknown operator: `(SetTo(?:Seqs?|SortSeq)|Fold(?:Seq|Left|Right)|FlattenSeq|Select(?:Last)?In(?:Sub)?Seq|RemoveFirst|LongestCommonPrefix|(?:All)?SubSeqs)'/;
 
-const byLibrary =
+const libraryHint =
   'pass its folder with --library FOLDER, or list it under `libraries` in the config';
-const byCommunity = 'add --community (or `community: true` to the config), which downloads them';
+const communityHint = 'add --community (or `community: true` to the config), which downloads them';
 
 /** Undefined if `message` is not about a missing module. */
-export function missingModule(message: string): string | undefined {
+export function missingModuleHint(message: string): string | undefined {
   const [, operator] = sequenceOperator.exec(message) ?? [];
   if (operator !== undefined) {
-    return `${operator} is defined in SequencesExt of the CommunityModules: extend that module and ${byCommunity}.`;
+    return `${operator} is defined in SequencesExt of the CommunityModules: extend that module and ${communityHint}.`;
   }
   const [, name] = /Cannot find source file for module (\w+)/.exec(message) ?? [];
   if (name === undefined) return undefined;
   if (isCommunityModule(name))
-    return `${name} is one of the CommunityModules: ${byCommunity}; or ${byLibrary}.`;
-  if (ofApalache.has(name)) return `${name} comes with Apalache: ${byLibrary}.`;
-  return `Put ${name}.tla beside the spec; or ${byLibrary}.`;
+    return `${name} is one of the CommunityModules: ${communityHint}; or ${libraryHint}.`;
+  if (apalacheModules.has(name)) return `${name} comes with Apalache: ${libraryHint}.`;
+  return `Put ${name}.tla beside the spec; or ${libraryHint}.`;
 }

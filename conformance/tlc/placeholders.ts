@@ -4,7 +4,7 @@
 
 import { withoutComments } from '../sources/specText.ts';
 import { replacedModules, withJavaDefinitions } from './javaDefinitions.ts';
-import type { TlcReading } from './result.ts';
+import type { TlcOutput } from './result.ts';
 
 /** The arity of each placeholder operator, by module. */
 const placeholders = new Map<string, Readonly<Record<string, number>>>(
@@ -60,10 +60,10 @@ export function placeholderArity(module: string, name: string): number | undefin
 const placeholderBody =
   /^\s*(?:TRUE\b|FALSE\b|CHOOSE \w+ ?(?::|\\in\s+(?:\{ f \\in|Int\b|Nat\b|STRING\b|\[))|\d|""|<< ?>>|\{ ?\}|\[ ?x \|-> 0|IF DOMAIN value = \{\})/;
 
-const mark = 'whose Java code is not loaded';
+const guardMarker = 'whose Java code is not loaded';
 
 const guard = (module: string, name: string): string =>
-  `IF "${name} of module ${module}, ${mark}" = TRUE THEN TRUE ELSE`;
+  `IF "${name} of module ${module}, ${guardMarker}" = TRUE THEN TRUE ELSE`;
 
 /** Guarded definitions of all placeholders of a module. */
 export const placeholderDefinitions = (module: string): string[] =>
@@ -113,17 +113,17 @@ export function guardPlaceholders(module: string, text: string): string {
 
 /** Returns the operator whose guard this text quotes, in the form "CSVRead of module CSV". */
 function missingJavaCode(text: string): string | undefined {
-  if (!text.includes(mark)) return undefined;
-  return new RegExp(String.raw`\b(\w+ of module \w+), ${mark}`).exec(text)?.[1];
+  if (!text.includes(guardMarker)) return undefined;
+  return new RegExp(String.raw`\b(\w+ of module \w+), ${guardMarker}`).exec(text)?.[1];
 }
 
 /**
  * Makes a run that stopped at a placeholder inconclusive, because the spec is not at fault.
  * Undefined for any other run.
  */
-export function stoppedAtPlaceholder(reading: TlcReading): TlcReading | undefined {
-  const operator = missingJavaCode(reading.message ?? '');
+export function stoppedAtPlaceholder(output: TlcOutput): TlcOutput | undefined {
+  const operator = missingJavaCode(output.message ?? '');
   if (operator === undefined) return undefined;
   const message = `${operator} cannot be evaluated: its TLA+ definition is only a placeholder for Java code, which is not loaded.`;
-  return { ...reading, verdict: 'unknown', kind: 'unsupported', message };
+  return { ...output, verdict: 'unknown', kind: 'unsupported', message };
 }

@@ -82,7 +82,7 @@ export interface TlcProgress {
   readonly queue: number;
 }
 
-export interface TlcReading {
+export interface TlcOutput {
   readonly verdict: TlcVerdict;
   readonly kind?: TlcKind;
   readonly property?: string;
@@ -120,7 +120,7 @@ export interface TlcReading {
 }
 
 /** The parsed output of a TLC run, with its command line and duration. */
-export interface TlcResult extends TlcReading {
+export interface TlcResult extends TlcOutput {
   readonly jar: string;
   readonly seconds: number;
   readonly exitCode: number | undefined;

@@ -23,8 +23,8 @@ import { findJava } from './java.ts';
 import { runJvm, type JvmRun } from './jvm.ts';
 import { launcherClass } from './launcher.ts';
 import { stoppedAtPlaceholder } from './placeholders.ts';
-import { TlcReader } from './reading.ts';
-import { resultWithoutTlc, type TlcProgress, type TlcReading, type TlcResult } from './result.ts';
+import { TlcReader } from './outputParser.ts';
+import { resultWithoutTlc, type TlcProgress, type TlcOutput, type TlcResult } from './result.ts';
 import { hasIoCode, sideEffects, usedOperator } from './sideEffects.ts';
 import { makeStage, type GeneratedModule, type Stage } from './stage.ts';
 import { withStringOrder } from './stringOrder/internOrder.ts';
@@ -64,7 +64,7 @@ async function requireSpace(path: string, readBytes: number): Promise<void> {
   );
 }
 
-async function* follow(
+async function* tailFile(
   file: FileHandle,
   path: string,
   writerEnd: () => JvmRun['end'] | undefined,
@@ -87,20 +87,20 @@ async function* follow(
 
 /** Runs TLC and the reader concurrently. If the reader fails, TLC is stopped. */
 export async function runWithDump(
-  o: DumpOptions,
+  options: DumpOptions,
   run: (onStart: (stop: () => void) => void) => Promise<JvmRun>,
 ): Promise<DumpedRun> {
-  const deadline = performance.now() + o.timeoutMs;
-  const file = await open(o.path, 'w+', 0o600);
+  const deadline = performance.now() + options.timeoutMs;
+  const file = await open(options.path, 'w+', 0o600);
   let end: JvmRun['end'] | undefined;
   let failure: DumpedRun['failure'];
   let stop = (): void => undefined;
-  const stream = follow(file, o.path, () => {
-    if (end === 'exited' && o.signal?.aborted) end = 'aborted';
+  const stream = tailFile(file, options.path, () => {
+    if (end === 'exited' && options.signal?.aborted) end = 'aborted';
     if (end === 'exited' && performance.now() > deadline) end = 'timeout';
     return end;
   });
-  const reading = o.read(stream).catch((error: unknown) => {
+  const readerDone = options.read(stream).catch((error: unknown) => {
     failure = { error };
     stop();
   });
@@ -110,7 +110,7 @@ export async function runWithDump(
       if (failure) stop();
     });
     end = ended.end;
-    await reading;
+    await readerDone;
     return { ended: { ...ended, end }, failure };
   } finally {
     end ??= 'stopped';
@@ -158,45 +158,50 @@ export interface TlcOptions {
 }
 
 /** Adjusts TLC's parsed output according to how the process exited. */
-export function afterEnd(
-  reading: TlcReading,
+export function applyExitStatus(
+  output: TlcOutput,
   run: JvmRun,
-  o: Pick<TlcOptions, 'timeoutMs' | 'memoryMb'>,
-): TlcReading {
+  options: Pick<TlcOptions, 'timeoutMs' | 'memoryMb'>,
+): TlcOutput {
   const { end, stderr } = run;
   if (end === 'timeout') {
-    const message = `TLC ran longer than ${o.timeoutMs / 1000} s and was stopped.`;
-    return { ...reading, verdict: 'unknown', kind: 'timeout', message };
+    const message = `TLC ran longer than ${options.timeoutMs / 1000} s and was stopped.`;
+    return { ...output, verdict: 'unknown', kind: 'timeout', message };
   }
   if (end === 'aborted') {
-    return { ...reading, verdict: 'unknown', kind: 'interrupted', message: 'TLC was interrupted.' };
+    return { ...output, verdict: 'unknown', kind: 'interrupted', message: 'TLC was interrupted.' };
   }
-  const placeholder = stoppedAtPlaceholder(reading);
+  const placeholder = stoppedAtPlaceholder(output);
   if (placeholder !== undefined) return placeholder;
-  if (reading.verdict === 'violation' || reading.verdict === 'ok') return reading;
-  if (reading.kind === 'memory' || /OutOfMemoryError|Java heap space/.test(stderr)) {
-    const message = `TLC ran out of its ${o.memoryMb} MB. Give it more, or make the model smaller.`;
-    return { ...reading, verdict: 'unknown', kind: 'memory', message };
+  if (output.verdict === 'violation' || output.verdict === 'ok') return output;
+  if (output.kind === 'memory' || /OutOfMemoryError|Java heap space/.test(stderr)) {
+    const message = `TLC ran out of its ${options.memoryMb} MB. Give it more, or make the model smaller.`;
+    return { ...output, verdict: 'unknown', kind: 'memory', message };
   }
   if (stderr.includes('No space left on device')) {
     const message = 'The disk is full.';
-    return { ...reading, verdict: 'unknown', kind: 'disk', message };
+    return { ...output, verdict: 'unknown', kind: 'disk', message };
   }
-  if (reading.kind !== 'crash' || stderr.trim() === '') return reading;
-  return { ...reading, message: `${reading.message ?? ''} ${firstWords(stderr)}`.trim() };
+  if (output.kind !== 'crash' || stderr.trim() === '') return output;
+  return { ...output, message: `${output.message ?? ''} ${summarizeStderr(stderr)}`.trim() };
 }
 
 /**
  * Summarizes stderr without stack frames. A cfg that does not parse causes a Java stack trace, of
  * which only the message is useful.
  */
-function firstWords(stderr: string): string {
+function summarizeStderr(stderr: string): string {
   const lines = stderr.split('\n').filter((line) => !/^\s*(at |$|@!@!@)/.test(line));
   return lines.slice(0, 6).join(' ').slice(0, 1_000);
 }
 
-async function traceFiles(o: TlcOptions, stage: Stage): Promise<TlcResult['traceFiles']> {
-  if (typeof o.mode !== 'object' || !('simulate' in o.mode) || !o.mode.simulate.traces) return [];
+async function traceFiles(options: TlcOptions, stage: Stage): Promise<TlcResult['traceFiles']> {
+  if (
+    typeof options.mode !== 'object' ||
+    !('simulate' in options.mode) ||
+    !options.mode.simulate.traces
+  )
+    return [];
   const order = new Intl.Collator('en', { numeric: true });
   const names = (await readdir(stage.meta)).filter((name) => name.startsWith('trace_'));
   const files: { name: string; bytes: Uint8Array }[] = [];
@@ -210,13 +215,17 @@ async function traceFiles(o: TlcOptions, stage: Stage): Promise<TlcResult['trace
  * Returns an inconclusive result if TLC could write a file or start a program without permission,
  * in which case it must not run.
  */
-export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): TlcResult | undefined {
-  if (o.allowOverrides || !hasIoCode(jar)) return undefined;
+export function checkSideEffects(
+  options: TlcOptions,
+  cfg: string,
+  jar: Jar,
+): TlcResult | undefined {
+  if (options.allowOverrides || !hasIoCode(jar)) return undefined;
   const operator = usedOperator(
     sideEffects,
-    o.root ?? basename(o.module, '.tla'),
+    options.root ?? basename(options.module, '.tla'),
     cfg,
-    moduleTexts(o, jar),
+    moduleTexts(options, jar),
   );
   if (operator === undefined) return undefined;
   const message = `${operator} can write a file or start a program, so TLC runs this spec only with --allow-overrides.`;
@@ -224,31 +233,32 @@ export function refusedForSideEffects(o: TlcOptions, cfg: string, jar: Jar): Tlc
 }
 
 /** Runs TLC on a temporary copy of the spec and parses its output. */
-export async function runTlc(o: TlcOptions): Promise<TlcResult> {
-  const cfg = cfgText(o.cfg);
-  const [jar, java] = await Promise.all([jarFor(o), findJava()]);
-  const refusal = refusedForSideEffects(o, cfg, jar);
+export async function runTlc(options: TlcOptions): Promise<TlcResult> {
+  const cfg = cfgText(options.cfg);
+  const [jar, java] = await Promise.all([jarFor(options), findJava()]);
+  const refusal = checkSideEffects(options, cfg, jar);
   if (refusal !== undefined) return refusal;
-  const stage = await makeStage(o, jar);
+  const stage = await makeStage(options, jar);
   try {
-    const root = o.root ?? basename(o.module, '.tla');
+    const root = options.root ?? basename(options.module, '.tla');
     // The identifiers of a generated root module would change TLC's order of strings, and therefore
     // the results of CHOOSE.
-    const ordered = o.root === undefined ? cfg : withStringOrder(cfg, specOrder(o, cfg, jar));
+    const ordered =
+      options.root === undefined ? cfg : withStringOrder(cfg, specOrder(options, cfg, jar));
     await writeFile(join(stage.specs, `${root}.cfg`), cfgForJar(ordered, jar));
     // Java cannot archive a class path that includes a folder, which overrides require.
-    const archive = o.allowOverrides
+    const archive = options.allowOverrides
       ? noArchive
       : await classArchive({ jar, java, folder: stage.folder, write: true });
     // Overrides next to the spec come first, so that they take precedence.
     const classPath = [...stage.jars, await classPathOf(jar, stage.folder)].join(delimiter);
-    return await runStaged(o, { jar, java: java.path, stage, root, archive, classPath });
+    return await runStaged(options, { jar, java: java.path, stage, root, archive, classPath });
   } finally {
     await stage.remove();
   }
 }
 
-interface Staged {
+interface StagedRun {
   readonly jar: Jar;
   readonly java: string;
   readonly stage: Stage;
@@ -261,7 +271,7 @@ interface Staged {
  * The JVM is usually killed as soon as TLC has concluded. It must exit by itself if it writes the
  * archive on exit, if user code may run then, or if it is TLC 1.8, which has final checks.
  */
-function needsItsEnd({ allowOverrides }: TlcOptions, { archive, jar }: Staged): boolean {
+function needsCleanExit({ allowOverrides }: TlcOptions, { archive, jar }: StagedRun): boolean {
   return archive.writes || allowOverrides === true || jar.rolling;
 }
 
@@ -270,63 +280,64 @@ function hasJvmFailed({ end, exitCode, signal }: JvmRun): boolean {
   return end === 'exited' && (exitCode === 1 || signal === 'SIGABRT');
 }
 
-async function retryWithoutArchive(o: TlcOptions, s: Staged): Promise<TlcResult> {
-  const result = await runStaged(o, { ...s, archive: noArchive });
-  if (result.verdict === 'ok' || result.verdict === 'violation') await s.archive.disable();
+async function retryWithoutArchive(options: TlcOptions, staged: StagedRun): Promise<TlcResult> {
+  const result = await runStaged(options, { ...staged, archive: noArchive });
+  if (result.verdict === 'ok' || result.verdict === 'violation') await staged.archive.disable();
   return result;
 }
 
-async function runStaged(o: TlcOptions, s: Staged): Promise<TlcResult> {
-  const { timeoutMs, signal } = o;
-  const dump = o.dump && {
-    path: join(s.stage.folder, 'graph.dot'),
-    read: o.dump,
+async function runStaged(options: TlcOptions, staged: StagedRun): Promise<TlcResult> {
+  const { timeoutMs, signal } = options;
+  const dump = options.dump && {
+    path: join(staged.stage.folder, 'graph.dot'),
+    read: options.dump,
     timeoutMs,
     signal,
   };
-  const reader = new TlcReader(o.onProgress);
+  const reader = new TlcReader(options.onProgress);
   const frames = new FrameReader((event) => {
-    reader.take(event);
-    if (event.type === 'frame' && event.code === code.impliedTemporal) o.onTemporal?.();
+    reader.handleEvent(event);
+    if (event.type === 'frame' && event.code === code.impliedTemporal) options.onTemporal?.();
   });
   const args = [
-    ...jvmFlags(o, s.stage),
-    ...s.archive.flags,
+    ...jvmFlags(options, staged.stage),
+    ...staged.archive.flags,
     '-cp',
-    s.classPath,
+    staged.classPath,
     launcherClass,
-    ...tlcFlags(o, s.stage, s.root, dump?.path),
+    ...tlcFlags(options, staged.stage, staged.root, dump?.path),
   ];
   const run = (onStart?: (stop: () => void) => void): Promise<JvmRun> =>
     runJvm({
-      java: s.java,
+      java: staged.java,
       args,
-      cwd: s.stage.specs,
-      folder: s.stage.folder,
+      cwd: staged.stage.specs,
+      folder: staged.stage.folder,
       timeoutMs,
       signal,
       onStdout: (chunk) => frames.push(chunk),
-      isDone: () => reader.concluded && !needsItsEnd(o, s),
+      isDone: () => reader.concluded && !needsCleanExit(options, staged),
       ...(onStart ? { onStart } : {}),
     });
   const { ended, failure }: DumpedRun = dump
     ? await runWithDump(dump, run)
     : { ended: await run() };
   frames.end();
-  if (s.archive.flags.length > 0 && hasJvmFailed(ended)) return retryWithoutArchive(o, s);
+  if (staged.archive.flags.length > 0 && hasJvmFailed(ended))
+    return retryWithoutArchive(options, staged);
   // A JVM that was killed may have written only part of the archive.
-  if (ended.end === 'exited' && ended.exitCode !== undefined) await s.archive.keep();
-  const reading = afterEnd(reader.finish(ended.exitCode), ended, o);
+  if (ended.end === 'exited' && ended.exitCode !== undefined) await staged.archive.saveToCache();
+  const output = applyExitStatus(reader.finish(ended.exitCode), ended, options);
   // If TLC reports a problem, its graph is partial and the reader may reject it.
-  if (failure && (ended.end === 'stopped' || reading.verdict === 'ok')) throw failure.error;
+  if (failure && (ended.end === 'stopped' || output.verdict === 'ok')) throw failure.error;
   return {
-    ...reading,
-    version: reading.version || s.jar.version,
-    jar: s.jar.path,
+    ...output,
+    version: output.version || staged.jar.version,
+    jar: staged.jar.path,
     seconds: ended.seconds,
     exitCode: ended.exitCode,
-    command: [s.java, ...args],
-    workers: o.workers ?? 1,
-    traceFiles: await traceFiles(o, s.stage),
+    command: [staged.java, ...args],
+    workers: options.workers ?? 1,
+    traceFiles: await traceFiles(options, staged.stage),
   };
 }

@@ -4,7 +4,7 @@
 import type { TlcLocation } from './result.ts';
 
 const linesMax = 2_000;
-const noise =
+const ignoredLinePattern =
   /^(\*+ SANY2? Version |Parsing file |Semantic processing of module |Linting of module |tla2sany\.semantic\.AbortException|\*\*\* |Residual stack trace|Fatal errors while parsing|Could not parse module)/;
 
 interface SanyProblem {
@@ -30,58 +30,65 @@ export class SanyMessages {
 
   /** The first error that SANY reported, or undefined if there is none. */
   problem(): SanyProblem | undefined {
-    return this.#syntax() ?? this.#semantic() ?? this.#other();
+    return this.#syntaxError() ?? this.#semanticError() ?? this.#otherError();
   }
 
   /**
    * Parses a syntax error: `***Parse Error***`, `Was expecting …`, `Encountered "1" at line 5,
    * column 20 and token "+"`.
    */
-  #syntax(): SanyProblem | undefined {
+  #syntaxError(): SanyProblem | undefined {
     const at = this.#lines.findIndex((line) => line.startsWith('***Parse Error***'));
-    if (at < 0) return this.#lexical();
-    const words: string[] = [];
+    if (at < 0) return this.#lexicalError();
+    const messageLines: string[] = [];
     for (const line of this.#lines.slice(at + 1)) {
       const text = line.trim();
       // SANY prints a precedence conflict after an empty line.
-      if (text === '' && words.length === 0) continue;
+      if (text === '' && messageLines.length === 0) continue;
       if (text === '' || text.startsWith('Residual')) break;
-      words.push(text);
+      messageLines.push(text);
     }
-    const message = words.join(' ');
+    const message = messageLines.join(' ');
     const match = /(?:at|in block) line (\d+), col(?:umn)? (\d+)/.exec(message);
-    return this.#located(message, this.#file, match?.[1], match?.[2]);
+    return this.#withLocation(message, this.#file, match?.[1], match?.[2]);
   }
 
   /** Parses `Lexical error at line 5, column 3.  Encountered: …`. */
-  #lexical(): SanyProblem | undefined {
+  #lexicalError(): SanyProblem | undefined {
     const line = this.#lines.find((text) => /Lexical error|TokenMgrError/.test(text));
     if (line === undefined) return undefined;
     const match = /line (\d+), column (\d+)/.exec(line);
-    return this.#located(line.trim(), this.#file, match?.[1], match?.[2]);
+    return this.#withLocation(line.trim(), this.#file, match?.[1], match?.[2]);
   }
 
   /** Parses `line 5, col 14 to line 5, col 14 of module Bad2`, followed by the message. */
-  #semantic(): SanyProblem | undefined {
+  #semanticError(): SanyProblem | undefined {
     for (const [index, line] of this.#lines.entries()) {
       const match = /^line (\d+), col (\d+) to line \d+, col \d+ of module (\S+)$/.exec(
         line.trim(),
       );
       if (!match) continue;
-      const words = this.#lines.slice(index + 1).filter((text) => text.trim() !== '');
-      return this.#located((words[0] ?? '').trim(), `${match[3]}.tla`, match[1], match[2]);
+      const messageLines = this.#lines.slice(index + 1).filter((text) => text.trim() !== '');
+      return this.#withLocation(
+        (messageLines[0] ?? '').trim(),
+        `${match[3]}.tla`,
+        match[1],
+        match[2],
+      );
     }
     return undefined;
   }
 
-  #other(): SanyProblem | undefined {
-    const words = this.#lines
+  #otherError(): SanyProblem | undefined {
+    const messageLines = this.#lines
       .map((line) => line.trim())
-      .filter((line) => line !== '' && line !== 'Unknown location' && !noise.test(line));
-    return words.length === 0 ? undefined : { message: words.join(' ') };
+      .filter(
+        (line) => line !== '' && line !== 'Unknown location' && !ignoredLinePattern.test(line),
+      );
+    return messageLines.length === 0 ? undefined : { message: messageLines.join(' ') };
   }
 
-  #located(message: string, file?: string, line?: string, column?: string): SanyProblem {
+  #withLocation(message: string, file?: string, line?: string, column?: string): SanyProblem {
     if (file === undefined || line === undefined) return { message };
     return { message, location: { file, line: Number(line), column: Number(column ?? 1) } };
   }
@@ -92,49 +99,50 @@ export class SanyMessages {
 // retained, whatever its wording.
 
 const warningsMax = 200;
-const progress =
+const progressPattern =
   /^(Parsing file |Semantic processing of module |Linting of module |SANY finished|Labels added|Unknown location$)/;
 /**
  * Headings of lists. The entries under an error heading are reported as errors, not as warnings.
  */
-const heads = /^(Semantic errors|\*\*\* Warnings: |Warnings \(\d+\) |In module \S+$)/;
-const errors =
+const headingPattern = /^(Semantic errors|\*\*\* Warnings: |Warnings \(\d+\) |In module \S+$)/;
+const errorHeadingPattern =
   /^(\*\*\* (Errors|Abort messages): |\*\*\*Parse Error|Lexical |Errors \(\d+\) |Fatal errors )/;
-const place = /^line (\d+), col (\d+) to line \d+, col \d+ of module (\S+)$/;
+const locationPattern = /^line (\d+), col (\d+) to line \d+, col \d+ of module (\S+)$/;
 
 export class SanyWarnings {
-  readonly #found: string[] = [];
+  readonly #messages: string[] = [];
   #inErrors = false;
-  #place = '';
-  #open: string[] = [];
+  #locationPrefix = '';
+  #pendingLines: string[] = [];
 
   line(text: string): void {
-    const words = text.trim();
-    const isErrors = errors.test(words);
-    const isHead = heads.test(words) || progress.test(words);
-    const located = place.exec(words);
-    const begins = words === '' || isErrors || isHead || located !== null || words.startsWith('!!');
-    if (begins) this.#close();
-    if (isErrors) this.#inErrors = true;
-    else if (isHead) this.#inErrors = false;
-    else if (located) this.#place = `${located[3]}.tla:${located[1]}:${located[2]}: `;
-    else if (words !== '' && !this.#inErrors) this.#open.push(words);
+    const trimmed = text.trim();
+    const isErrorHeading = errorHeadingPattern.test(trimmed);
+    const isHeading = headingPattern.test(trimmed) || progressPattern.test(trimmed);
+    const located = locationPattern.exec(trimmed);
+    const startsNewEntry =
+      trimmed === '' || isErrorHeading || isHeading || located !== null || trimmed.startsWith('!!');
+    if (startsNewEntry) this.#flush();
+    if (isErrorHeading) this.#inErrors = true;
+    else if (isHeading) this.#inErrors = false;
+    else if (located) this.#locationPrefix = `${located[3]}.tla:${located[1]}:${located[2]}: `;
+    else if (trimmed !== '' && !this.#inErrors) this.#pendingLines.push(trimmed);
   }
 
   read(): readonly string[] {
-    this.#close();
-    return this.#found;
+    this.#flush();
+    return this.#messages;
   }
 
-  #close(): void {
-    if (this.#open.length === 0) return;
-    const text = this.#open
+  #flush(): void {
+    if (this.#pendingLines.length === 0) return;
+    const text = this.#pendingLines
       .join(' ')
       .replace(/^(!! )?warning: /i, '')
       // Repairs TLC's wording for the case that both the algorithm and its translation were edited.
       .replace(/(in module \S+) filename since/, '$1 have changed since');
-    if (this.#found.length < warningsMax) this.#found.push(`${this.#place}${text}`);
-    this.#open = [];
-    this.#place = '';
+    if (this.#messages.length < warningsMax) this.#messages.push(`${this.#locationPrefix}${text}`);
+    this.#pendingLines = [];
+    this.#locationPrefix = '';
   }
 }

@@ -32,17 +32,17 @@ export interface Stage {
 
 /** No module that TLC can parse comes close to this size, so a larger file is not really a spec. */
 export const specBytesMax = 16 * 1024 * 1024;
-const specTypes = ['.tla', '.cfg'];
-const codeTypes = ['.class', '.jar'];
+const specExtensions = ['.tla', '.cfg'];
+const codeExtensions = ['.class', '.jar'];
 
-async function copySpecs(from: string, to: string, types: readonly string[]): Promise<void> {
+async function copySpecs(from: string, to: string, extensions: readonly string[]): Promise<void> {
   for (const { name } of await readdir(from, { withFileTypes: true })) {
-    const type = extname(name);
-    if (!types.includes(type)) continue;
+    const extension = extname(name);
+    if (!extensions.includes(extension)) continue;
     // Follow symbolic links, which may point to a folder or to nothing.
-    const found = await stat(join(from, name)).catch(() => undefined);
-    if (!found?.isFile()) continue;
-    if (specTypes.includes(type) && found.size > specBytesMax) continue;
+    const stats = await stat(join(from, name)).catch(() => undefined);
+    if (!stats?.isFile()) continue;
+    if (specExtensions.includes(extension) && stats.size > specBytesMax) continue;
     await copyFile(join(from, name), join(to, name));
   }
 }
@@ -75,7 +75,7 @@ async function addGuards(specs: string): Promise<void> {
   }
 }
 
-async function addStandIns(
+async function addStubModules(
   specs: string,
   roots: readonly string[],
   rolling: boolean,
@@ -83,11 +83,11 @@ async function addStandIns(
   const files = new Set(await readdir(specs));
   const jars = [...files].filter((name) => extname(name) === '.jar');
   const inJars = new Map(jars.flatMap((name) => modulesInJar(join(specs, name))));
-  const standIns = proofStandIns(roots, (name) => {
+  const stubs = proofStandIns(roots, (name) => {
     const file = `${name}.tla`;
     return files.has(file) ? readFileSync(join(specs, file), 'utf8') : inJars.get(file)?.toString();
   });
-  for (const [name, text] of standIns) {
+  for (const [name, text] of stubs) {
     if (rolling && rollingModules.includes(name)) continue;
     const path = join(specs, `${name}.tla`);
     // On a case-insensitive file system this may be the user's `functions.tla`.
@@ -96,7 +96,7 @@ async function addStandIns(
 }
 
 export async function makeStage(
-  o: {
+  options: {
     /** If absent, no spec is copied. */
     module?: string;
     libraryPaths?: readonly string[];
@@ -107,40 +107,43 @@ export async function makeStage(
   },
   { rolling }: { readonly rolling: boolean } = { rolling: false },
 ): Promise<Stage> {
-  const folder = join(o.folder ?? tmpdir(), `bisim-tlc-${process.pid}-${randomUUID()}`);
+  const folder = join(options.folder ?? tmpdir(), `bisim-tlc-${process.pid}-${randomUUID()}`);
   const specs = join(folder, 'specs');
   const tmp = join(folder, 'tmp');
   const meta = join(folder, 'meta');
   const remove = (): Promise<void> => rm(folder, { recursive: true, force: true, maxRetries: 3 });
-  const types = o.allowOverrides ? [...specTypes, ...codeTypes] : specTypes;
+  const extensions = options.allowOverrides
+    ? [...specExtensions, ...codeExtensions]
+    : specExtensions;
   const jars: string[] = [];
   try {
-    for (const made of [specs, tmp, meta]) await mkdir(made, { recursive: true });
-    const sources = o.module === undefined ? [] : foldersOf(o.module, o.libraryPaths ?? []);
+    for (const subfolder of [specs, tmp, meta]) await mkdir(subfolder, { recursive: true });
+    const sources =
+      options.module === undefined ? [] : foldersOf(options.module, options.libraryPaths ?? []);
     for (const from of sources.reverse()) {
-      await copySpecs(from, specs, types);
+      await copySpecs(from, specs, extensions);
     }
     await addGuards(specs);
-    const { module = '', modules = [] } = o;
+    const { module = '', modules = [] } = options;
     for (const { name, text } of modules) {
       await writeFile(join(specs, `${name}.tla`), text);
     }
-    await addStandIns(
+    await addStubModules(
       specs,
       [basename(module, '.tla'), ...modules.map(({ name }) => name)],
       rolling,
     );
-    for (const [name, source] of o.dataFiles ?? []) {
+    for (const [name, source] of options.dataFiles ?? []) {
       await mkdir(dirname(join(specs, name)), { recursive: true });
       await copyFile(source, join(specs, name));
     }
-    if (o.allowOverrides) {
+    if (options.allowOverrides) {
       const names = (await readdir(specs)).filter((name) => extname(name) === '.jar');
       jars.push(specs, ...names.sort().map((name) => join(specs, name)));
     }
   } catch (cause) {
     await remove();
-    throw stagingError(o.module ?? 'the worker', cause);
+    throw stagingError(options.module ?? 'the worker', cause);
   }
   return { folder, specs, tmp, meta, jars, remove };
 }

@@ -13,7 +13,7 @@ import type { Stage } from './stage.ts';
 export async function translate(
   stage: Stage,
   name: string,
-  o: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
+  options: { readonly jar?: JarOptions; readonly signal?: AbortSignal },
 ): Promise<string> {
   const path = join(stage.specs, `${name}.tla`);
   const text = withChecksum(await readFile(path, 'utf8'));
@@ -23,9 +23,10 @@ export async function translate(
   const { exitCode, stdout } = await runJavaTool(
     stage,
     ['pcal.trans', '-nocfg', '-unixEOL', `${name}.tla`],
-    o,
+    options,
   );
-  if (exitCode !== 0 || !stdout.includes('Translation completed')) throw refused(name, stdout);
+  if (exitCode !== 0 || !stdout.includes('Translation completed'))
+    throw translationError(name, stdout);
   return readFile(path, 'utf8');
 }
 
@@ -33,19 +34,21 @@ export async function translate(
  * The translator's message follows "Unrecoverable error". The location is in the message or on the
  * next line.
  */
-function refused(name: string, said: string): UsageError {
-  const lines = said.split(/\r?\n/).map((line) => line.trim());
+function translationError(name: string, output: string): UsageError {
+  const lines = output.split(/\r?\n/).map((line) => line.trim());
   const at = lines.findIndex((line) => line.startsWith('Unrecoverable error'));
-  const words = lines.slice(at + 1).filter((line) => line !== '' && !/^pcal\.trans /.test(line));
-  const what = words
+  const messageLines = lines
+    .slice(at + 1)
+    .filter((line) => line !== '' && !/^pcal\.trans /.test(line));
+  const message = messageLines
     .join(' ')
     .replace(/^-- /, '')
     .replace(/\s*\.$/, '');
-  const [, line, column] = /line (\d+), column (\d+)/.exec(what) ?? [];
-  const place = line === undefined ? '' : `:${line}:${column}`;
+  const [, line, column] = /line (\d+), column (\d+)/.exec(message) ?? [];
+  const location = line === undefined ? '' : `:${line}:${column}`;
   return new UsageError(
     'pluscal',
-    `${name}.tla${place}: the PlusCal algorithm cannot be translated: ${what}`,
+    `${name}.tla${location}: the PlusCal algorithm cannot be translated: ${message}`,
     'Correct the algorithm at that location.',
   );
 }

@@ -7,7 +7,7 @@
 import { readNext, type NextOptions } from '../spec/actions.ts';
 import type { Cfg, CfgConstant } from '../spec/cfg.ts';
 import { nextLeaves, type Leaf } from '../spec/nextLeaves.ts';
-import { levelOf, placeOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
+import { levelOf, spanLocation, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
 import { isTerminating } from '../spec/terminating.ts';
 import { child, type XmlElement } from '../spec/xml.ts';
 import { ValueTable } from '../value/table.ts';
@@ -16,7 +16,7 @@ import { emptyScope, ExpressionTypes, type Scope } from './expressionType.ts';
 import {
   areEqual,
   booleanType,
-  generalised,
+  widenLiterals,
   integerType,
   join,
   joinAll,
@@ -33,26 +33,27 @@ import {
  * Looks up the type of a constant, or of an operator that the cfg overrides. Returns undefined for
  * other names.
  */
-type Given = (name: string) => TlaType | undefined;
+type CfgTypeLookup = (name: string) => TlaType | undefined;
 
-export function givenTypes(syntax: SpecSyntax, cfg: Cfg): Given {
+export function createCfgTypeLookup(syntax: SpecSyntax, cfg: Cfg): CfgTypeLookup {
   const table = new ValueTable();
   const rows = new Map(cfg.constants.map((each) => [each.name, each]));
-  const known = new Map<string, TlaType>();
-  const given: Given = (name) => {
+  const cache = new Map<string, TlaType>();
+  const lookupType: CfgTypeLookup = (name) => {
     const row = rows.get(name);
     if (row === undefined) return undefined;
-    const old = known.get(name);
-    if (old) return old;
-    known.set(name, unknownType(`the cfg gives ${name} a value that depends on itself`));
-    const type = row.kind === '=' ? written(table, row) : replaced(syntax, row, given);
-    known.set(name, type);
+    const cached = cache.get(name);
+    if (cached) return cached;
+    cache.set(name, unknownType(`the cfg gives ${name} a value that depends on itself`));
+    const type =
+      row.kind === '=' ? typeOfCfgValue(table, row) : typeOfSubstitution(syntax, row, lookupType);
+    cache.set(name, type);
     return type;
   };
-  return given;
+  return lookupType;
 }
 
-function written(table: ValueTable, { name, value }: CfgConstant): TlaType {
+function typeOfCfgValue(table: ValueTable, { name, value }: CfgConstant): TlaType {
   try {
     return valueType(table.value(table.parse(value)));
   } catch {
@@ -60,10 +61,14 @@ function written(table: ValueTable, { name, value }: CfgConstant): TlaType {
   }
 }
 
-function replaced(syntax: SpecSyntax, { name, value }: CfgConstant, given: Given): TlaType {
+function typeOfSubstitution(
+  syntax: SpecSyntax,
+  { name, value }: CfgConstant,
+  lookupType: CfgTypeLookup,
+): TlaType {
   const definition = syntax.named(value);
   if (!definition?.body) return unknownType(`the cfg substitutes ${value} for ${name}`);
-  return generalised(new ExpressionTypes(syntax, given).of(definition.body, emptyScope));
+  return widenLiterals(new ExpressionTypes(syntax, lookupType).of(definition.body, emptyScope));
 }
 
 /**
@@ -106,7 +111,7 @@ export interface TypedName {
   readonly from: string;
 }
 
-const typeNames = /^Type(s?OK|Ok|Inv|Invariant|Correct|Correctness)$/;
+const typeInvariantNames = /^Type(s?OK|Ok|Inv|Invariant|Correct|Correctness)$/;
 const conjunctions = new Set(['$ConjList', '\\land']);
 
 /**
@@ -115,18 +120,18 @@ const conjunctions = new Set(['$ConjList', '\\land']);
  */
 function typeInvariants(syntax: SpecSyntax, invariants: readonly string[]): Definition[] {
   const named = syntax.visible.filter(
-    ({ kind, name, arity }) => kind === 'operator' && arity === 0 && typeNames.test(name),
+    ({ kind, name, arity }) => kind === 'operator' && arity === 0 && typeInvariantNames.test(name),
   );
   const checked = invariants.flatMap((name) => syntax.named(name) ?? []);
-  const own = checked.filter(({ name }) => /type/i.test(name));
-  return [...new Set([...own, ...named, ...checked])];
+  const checkedTypeInvariants = checked.filter(({ name }) => /type/i.test(name));
+  return [...new Set([...checkedTypeInvariants, ...named, ...checked])];
 }
 
 /**
  * Adds to `found` the variable types that conjuncts of the form `v \in S` or `v \subseteq S`
  * declare.
  */
-function declaredTypes(
+function collectDeclaredTypes(
   types: ExpressionTypes,
   expression: XmlElement,
   scope: Scope,
@@ -136,9 +141,9 @@ function declaredTypes(
   const operator = syntax.operator(expression);
   if (!operator) return;
   if (conjunctions.has(operator.name)) {
-    for (const each of syntax.operands(expression)) declaredTypes(types, each, scope, found);
+    for (const each of syntax.operands(expression)) collectDeclaredTypes(types, each, scope, found);
   } else if (operator.kind === 'operator' && operator.level === 1 && operator.body) {
-    declaredTypes(types, operator.body, types.inside(expression, operator, scope), found);
+    collectDeclaredTypes(types, operator.body, types.bodyScope(expression, operator, scope), found);
   } else if (operator.name === '\\in' || operator.name === '\\subseteq') {
     const variable = syntax.operator(types.first(expression));
     if (variable?.kind !== 'variable' || found.has(variable.name)) return;
@@ -150,32 +155,33 @@ function declaredTypes(
 const roundsMax = 30;
 
 /** Joins the types of the values assigned to each variable until they reach a fixed point. */
-function assignedTypes(
+function inferFromAssignments(
   types: ExpressionTypes,
   names: readonly string[],
-  { found, opaque }: Assignments,
+  { found, incompleteReason }: Assignments,
 ): void {
   for (const name of names) types.variables.set(name, noType);
-  const mine = found.filter(({ variable }) => names.includes(variable));
-  let isSettled = false;
-  for (let round = 0; round < roundsMax && !isSettled; round += 1) {
-    isSettled = true;
-    for (const { variable, expression, isMember, scope } of mine) {
+  const relevant = found.filter(({ variable }) => names.includes(variable));
+  let hasConverged = false;
+  for (let round = 0; round < roundsMax && !hasConverged; round += 1) {
+    hasConverged = true;
+    for (const { variable, expression, isMember, scope } of relevant) {
       const old = types.variables.get(variable) ?? noType;
       const inner = scope();
       const type = isMember ? types.elements(expression, inner) : types.of(expression, inner);
       const joined = join(old, type);
       if (areEqual(joined, old)) continue;
       types.variables.set(variable, joined);
-      isSettled = false;
+      hasConverged = false;
     }
   }
-  const why = opaque ?? (isSettled ? undefined : 'its assignments nest without bound');
-  if (why === undefined) return;
-  for (const name of names) types.variables.set(name, unknownType(why));
+  const reason =
+    incompleteReason ?? (hasConverged ? undefined : 'its assignments nest without bound');
+  if (reason === undefined) return;
+  for (const name of names) types.variables.set(name, unknownType(reason));
 }
 
-type Behaviour = Assigning & {
+type Behaviour = BehaviourFormulas & {
   readonly invariants: readonly string[];
 };
 
@@ -187,15 +193,16 @@ export function variableTypes(
   const from = new Map<string, string>();
   for (const invariant of typeInvariants(types.syntax, invariants)) {
     const found = new Map<string, TlaType>();
-    if (invariant.body) declaredTypes(types, invariant.body, emptyScope, found);
+    if (invariant.body) collectDeclaredTypes(types, invariant.body, emptyScope, found);
     for (const [name, type] of found) {
       if (types.variables.has(name) || whyUnknown(type) !== undefined) continue;
       types.variables.set(name, type);
       from.set(name, invariant.name);
     }
   }
-  const open = variables.filter((name) => !types.variables.has(name));
-  if (open.length > 0) assignedTypes(types, open, assignments(types, { initials, next }));
+  const untyped = variables.filter((name) => !types.variables.has(name));
+  if (untyped.length > 0)
+    inferFromAssignments(types, untyped, findAssignments(types, { initials, next }));
   return variables.map((name) => {
     const type = types.variables.get(name) ?? unknownType(`nothing assigns ${name}`);
     const known = type.kind === 'none' ? unknownType(`nothing assigns ${name}`) : type;
@@ -219,18 +226,18 @@ interface Assignment {
 
 const depthMax = 40;
 
-interface Walk {
+interface AssignmentSearch {
   readonly types: ExpressionTypes;
   readonly primed: boolean;
   readonly found: Assignment[];
   /** Why the search may have missed assignments. */
-  opaque?: string;
+  incompleteReason?: string;
 }
 
 /**
  * The formulas that assign variables. Empty if the spec's Init and Next could not be determined.
  */
-export interface Assigning {
+export interface BehaviourFormulas {
   readonly initials: readonly XmlElement[];
   readonly next: Definition | undefined;
 }
@@ -238,64 +245,75 @@ export interface Assigning {
 export interface Assignments {
   readonly found: readonly Assignment[];
   /** Why the list may be incomplete. */
-  readonly opaque?: string;
+  readonly incompleteReason?: string;
 }
 
-export function assignments(types: ExpressionTypes, { initials, next }: Assigning): Assignments {
+export function findAssignments(
+  types: ExpressionTypes,
+  { initials, next }: BehaviourFormulas,
+): Assignments {
   const found: Assignment[] = [];
-  const begin = (): Scope => emptyScope;
-  const first: Walk = { types, primed: false, found };
-  const second: Walk = { types, primed: true, found };
-  for (const each of initials) walk(first, each, begin, 0);
-  if (next?.body) walk(second, next.body, begin, 0);
-  const opaque = first.opaque ?? second.opaque;
-  return { found, ...(opaque !== undefined && { opaque }) };
+  const rootScope = (): Scope => emptyScope;
+  const initSearch: AssignmentSearch = { types, primed: false, found };
+  const nextSearch: AssignmentSearch = { types, primed: true, found };
+  for (const each of initials) walk(initSearch, each, rootScope, 0);
+  if (next?.body) walk(nextSearch, next.body, rootScope, 0);
+  const incompleteReason = initSearch.incompleteReason ?? nextSearch.incompleteReason;
+  return { found, ...(incompleteReason !== undefined && { incompleteReason }) };
 }
 
-function giveUp(w: Walk, expression: XmlElement, why: string): void {
-  const { file, line } = placeOf(spanOf(expression));
-  w.opaque ??= `${file} line ${line}: ${why}`;
+function markIncomplete(search: AssignmentSearch, expression: XmlElement, reason: string): void {
+  const { file, line } = spanLocation(spanOf(expression));
+  search.incompleteReason ??= `${file} line ${line}: ${reason}`;
 }
 
-function walk(w: Walk, expression: XmlElement, scope: () => Scope, depth: number): void {
-  if (depth > depthMax) return giveUp(w, expression, 'definitions nest too deeply');
+function walk(
+  search: AssignmentSearch,
+  expression: XmlElement,
+  scope: () => Scope,
+  depth: number,
+): void {
+  if (depth > depthMax) return markIncomplete(search, expression, 'definitions nest too deeply');
   if (expression.name === 'LetInNode' || expression.name === 'LabelNode') {
     const body = child(expression, 'body')?.children[0];
-    if (body) walk(w, body, scope, depth + 1);
+    if (body) walk(search, body, scope, depth + 1);
     return;
   }
-  const { types } = w;
+  const { types } = search;
   const { syntax } = types;
   const operator = syntax.operator(expression);
   if (!operator) {
-    const isPlain = levelOf(expression) < (w.primed ? 2 : 1);
-    const what = expression.name === 'SubstInNode' ? 'an INSTANCE … WITH' : expression.name;
-    return isPlain ? undefined : giveUp(w, expression, `cannot infer the type of ${what}`);
+    const cannotAssign = levelOf(expression) < (search.primed ? 2 : 1);
+    const construct = expression.name === 'SubstInNode' ? 'an INSTANCE … WITH' : expression.name;
+    return cannotAssign
+      ? undefined
+      : markIncomplete(search, expression, `cannot infer the type of ${construct}`);
   }
-  if (assigns(w, expression, operator.name, scope)) return;
+  if (recordIfAssignment(search, expression, operator.name, scope)) return;
   if (operator.kind === 'operator') {
-    const needed = w.primed ? operator.level === 2 : operator.level === 1;
-    if (!needed) return;
-    if (!operator.body) return giveUp(w, expression, `${operator.name} has no definition`);
-    const inner = (): Scope => types.inside(expression, operator, scope());
-    walk(w, operator.body, inner, depth + 1);
+    const mayAssign = search.primed ? operator.level === 2 : operator.level === 1;
+    if (!mayAssign) return;
+    if (!operator.body)
+      return markIncomplete(search, expression, `${operator.name} has no definition`);
+    const inner = (): Scope => types.bodyScope(expression, operator, scope());
+    walk(search, operator.body, inner, depth + 1);
     return;
   }
   const inner = child(expression, 'boundSymbols')
     ? (): Scope => types.bind(expression, scope())
     : scope;
-  for (const each of syntax.operands(expression)) walk(w, each, inner, depth + 1);
+  for (const each of syntax.operands(expression)) walk(search, each, inner, depth + 1);
 }
 
-function assigns(
-  { types, primed, found }: Walk,
+function recordIfAssignment(
+  { types, primed, found }: AssignmentSearch,
   expression: XmlElement,
   operator: string,
   scope: () => Scope,
 ): boolean {
   if (operator !== '=' && operator !== '\\in') return false;
   const [left, right] = [types.first(expression), types.second(expression)];
-  const target = primed ? primedOf(types, left) : left;
+  const target = primed ? primedOperand(types, left) : left;
   const variable = target && types.syntax.operator(target);
   if (variable?.kind !== 'variable') return false;
   const isMember = operator === '\\in';
@@ -303,7 +321,7 @@ function assigns(
   return true;
 }
 
-function primedOf(types: ExpressionTypes, expression: XmlElement): XmlElement | undefined {
+function primedOperand(types: ExpressionTypes, expression: XmlElement): XmlElement | undefined {
   return types.syntax.operator(expression)?.name === "'" ? types.first(expression) : undefined;
 }
 
@@ -317,20 +335,20 @@ export interface ActionType {
 export function actionTypes(
   types: ExpressionTypes,
   next: Definition,
-  o: NextOptions,
+  options: NextOptions,
 ): ActionType[] {
   const { syntax } = types;
   const found = new Map<string, Record<string, TlaType>>();
-  const leaves = nextLeaves(syntax, next, o);
-  for (const [index, { action, params }] of readNext(syntax, next, o).entries()) {
+  const leaves = nextLeaves(syntax, next, options);
+  for (const [index, { action, params }] of readNext(syntax, next, options).entries()) {
     const leaf = leaves[index]!;
     const args = found.get(action) ?? {};
     found.set(action, args);
     const scope = scopeOf(types, leaf);
     const operands = syntax.operands(leaf.expression);
-    const own = leaf.operator ? syntax.parameters(leaf.operator) : [];
+    const operatorParams = leaf.operator ? syntax.parameters(leaf.operator) : [];
     for (const name of params) {
-      const type = types.of(operands[own.indexOf(name)]!, scope);
+      const type = types.of(operands[operatorParams.indexOf(name)]!, scope);
       args[name] = name in args ? join(args[name]!, type) : type;
     }
   }
@@ -344,6 +362,6 @@ export function actionTypes(
 function scopeOf(types: ExpressionTypes, { path }: Leaf): Scope {
   return path.reduce((scope, each) => {
     if (each.kind === 'exists') return types.bind(each.expression, scope);
-    return each.kind === 'call' ? types.inside(each.expression, each.operator, scope) : scope;
+    return each.kind === 'call' ? types.bodyScope(each.expression, each.operator, scope) : scope;
   }, emptyScope);
 }

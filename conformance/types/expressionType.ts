@@ -3,7 +3,7 @@
 // reason.
 // Invariant: an inferred type admits every value that the expression can have.
 
-import { placeOf, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
+import { spanLocation, spanOf, type Definition, type SpecSyntax } from '../spec/syntax.ts';
 import { child, childText, type XmlElement } from '../spec/xml.ts';
 import {
   booleanType,
@@ -24,19 +24,19 @@ import {
  * One step of an EXCEPT path: a field name, a literal index or, if both are absent, any other
  * argument.
  */
-interface Step {
+interface PathStep {
   readonly field?: string;
   readonly index?: number;
 }
 
-function stepOf(expression: XmlElement): Step {
+function stepOf(expression: XmlElement): PathStep {
   const field = childText(expression, 'StringValue');
   if (expression.name === 'StringNode') return { field };
   const index = childText(expression, 'IntValue');
   return index === '' ? {} : { index: Number(index) };
 }
 
-const pathOf = (types: ExpressionTypes, sequence: XmlElement): Step[] =>
+const pathOf = (types: ExpressionTypes, sequence: XmlElement): PathStep[] =>
   types.syntax.operands(sequence).map(stepOf);
 
 function exceptType(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
@@ -45,7 +45,7 @@ function exceptType(types: ExpressionTypes, expression: XmlElement, scope: Scope
   let type = types.of(base, scope);
   for (const update of updates) {
     const value = types.of(types.second(update), scope);
-    type = updated(type, pathOf(types, types.first(update)), value);
+    type = typeAfterUpdate(type, pathOf(types, types.first(update)), value);
   }
   return type;
 }
@@ -54,10 +54,10 @@ function exceptType(types: ExpressionTypes, expression: XmlElement, scope: Scope
 function atType(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const [base, path] = expression.children.filter(({ name }) => name === 'OpApplNode');
   if (!base || !path) return types.unknown(expression, '@ outside of EXCEPT');
-  return pathOf(types, path).reduce(stepped, types.of(base, scope));
+  return pathOf(types, path).reduce(typeAtStep, types.of(base, scope));
 }
 
-function stepped(type: TlaType, step: Step): TlaType {
+function typeAtStep(type: TlaType, step: PathStep): TlaType {
   switch (type.kind) {
     case 'function':
       return type.range;
@@ -72,15 +72,19 @@ function stepped(type: TlaType, step: Step): TlaType {
         ? joinAll(Object.values(type.fields))
         : (type.fields[step.field] ?? noType);
     case 'union':
-      return joinAll(type.parts.map((each) => stepped(each, step)));
+      return joinAll(type.parts.map((each) => typeAtStep(each, step)));
     default:
       return type.kind === 'unknown' ? type : noType;
   }
 }
 
-function updated(type: TlaType, [step, ...rest]: readonly Step[], value: TlaType): TlaType {
+function typeAfterUpdate(
+  type: TlaType,
+  [step, ...rest]: readonly PathStep[],
+  value: TlaType,
+): TlaType {
   if (!step) return value;
-  const inner = (old: TlaType): TlaType => join(old, updated(old, rest, value));
+  const inner = (old: TlaType): TlaType => join(old, typeAfterUpdate(old, rest, value));
   switch (type.kind) {
     case 'function':
       return { ...type, range: inner(type.range) };
@@ -103,7 +107,7 @@ function updated(type: TlaType, [step, ...rest]: readonly Step[], value: TlaType
       return { ...type, fields: Object.fromEntries(fields) };
     }
     case 'union':
-      return joinAll(type.parts.map((each) => updated(each, [step, ...rest], value)));
+      return joinAll(type.parts.map((each) => typeAfterUpdate(each, [step, ...rest], value)));
     default:
       return type;
   }
@@ -115,7 +119,7 @@ const standardModules = new Set(
 
 const naturals: TlaType = { kind: 'integer', min: 0 };
 
-interface Bound {
+interface QuantifierBound {
   readonly ids: readonly string[];
   readonly isTuple: boolean;
   readonly domain: XmlElement;
@@ -125,7 +129,7 @@ interface Bound {
  * Lists the names that a quantifier binds, as SANY node IDs, with their domains. Unlike
  * `SpecSyntax.binders`, this omits unbounded names.
  */
-export function boundsOf(expression: XmlElement): Bound[] {
+export function boundsOf(expression: XmlElement): QuantifierBound[] {
   const all = child(expression, 'boundSymbols')?.children ?? [];
   return all.flatMap((bound) => {
     const ids = bound.children
@@ -139,17 +143,17 @@ export function boundsOf(expression: XmlElement): Bound[] {
 
 type Rule = (types: ExpressionTypes, expression: XmlElement, scope: Scope) => TlaType;
 
-const isBoolean: Rule = () => booleanType;
-const isInteger: Rule = () => integerType;
-const isNatural: Rule = () => naturals;
+const booleanRule: Rule = () => booleanType;
+const integerRule: Rule = () => integerType;
+const naturalRule: Rule = () => naturals;
 const first: Rule = (types, expression, scope) => types.of(types.first(expression), scope);
 
-const builtins: Readonly<Record<string, Rule>> = {
+const builtinRules: Readonly<Record<string, Rule>> = {
   ...Object.fromEntries(
     ['$ConjList', '$DisjList', '\\land', '\\lor', '\\lnot', '=>', '\\equiv', '=', '/=', '\\in']
       .concat(['\\notin', '\\subseteq', '$BoundedForall', '$BoundedExists', '$UnboundedForall'])
       .concat(['$UnboundedExists', 'TRUE', 'FALSE', 'ENABLED', 'UNCHANGED', '$SquareAct'])
-      .map((name) => [name, isBoolean]),
+      .map((name) => [name, booleanRule]),
   ),
   BOOLEAN: () => setOf(booleanType),
   STRING: () => setOf(stringType),
@@ -170,7 +174,7 @@ const builtins: Readonly<Record<string, Rule>> = {
   $FcnConstructor: functionValue,
   $NonRecursiveFcnSpec: functionValue,
   $RecursiveFcnSpec: functionValue,
-  $FcnApply: apply,
+  $FcnApply: typeOfFunctionCall,
   $Except: exceptType,
   $Tuple: (types, e, scope) => ({
     kind: 'tuple',
@@ -183,7 +187,7 @@ const builtins: Readonly<Record<string, Rule>> = {
     }),
   $RcdConstructor: (types, e, scope) => record(types, e, (value) => types.of(value, scope)),
   $SetOfRcds: (types, e, scope) => setOf(record(types, e, (value) => types.elements(value, scope))),
-  $RcdSelect: select,
+  $RcdSelect: typeOfFieldAccess,
   $IfThenElse: (types, e, scope) => {
     const [, ...branches] = types.syntax.operands(e);
     return joinAll(branches.map((each) => types.of(each, scope)));
@@ -213,13 +217,13 @@ function typeByRule(
   );
 }
 
-const standard: Readonly<Record<string, Rule>> = {
+const standardModuleRules: Readonly<Record<string, Rule>> = {
   Nat: () => setOf(naturals),
   Int: () => setOf(integerType),
   '..': interval,
   Seq: (types, e, scope) => setOf({ kind: 'sequence', of: types.elements(types.first(e), scope) }),
-  Len: isNatural,
-  Cardinality: isNatural,
+  Len: naturalRule,
+  Cardinality: naturalRule,
   Append: (types, e, scope) => sequence(types, e, scope, types.of(types.second(e), scope)),
   '\\o': (types, e, scope) =>
     join(sequence(types, e, scope, noType), asSequence(types.of(types.second(e), scope))),
@@ -234,11 +238,11 @@ const standard: Readonly<Record<string, Rule>> = {
   '@@': (types, e, scope) =>
     join(types.of(types.first(e), scope), types.of(types.second(e), scope)),
   ToString: () => stringType,
-  ...Object.fromEntries(['+', '-', '-.', '*', '\\div', '%', '^'].map((n) => [n, isInteger])),
+  ...Object.fromEntries(['+', '-', '-.', '*', '\\div', '%', '^'].map((n) => [n, integerRule])),
   ...Object.fromEntries(
     ['<', '>', '\\leq', '\\geq', 'IsFiniteSet', 'Assert', 'Print', 'PrintT'].map((n) => [
       n,
-      isBoolean,
+      booleanRule,
     ]),
   ),
 };
@@ -282,10 +286,13 @@ function union(types: ExpressionTypes, expression: XmlElement, scope: Scope): Tl
 /** Set difference removes string literals from a union of literals, so `S \ {"a"}` excludes "a". */
 function difference(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const whole = types.set(types.first(expression), scope);
-  const less = types.set(types.second(expression), scope).of;
+  const subtracted = types.set(types.second(expression), scope).of;
   const { of } = whole;
-  if (of.kind !== 'literals' || less.kind !== 'literals') return setOf(of);
-  return setOf({ kind: 'literals', values: of.values.filter((v) => !less.values.includes(v)) });
+  if (of.kind !== 'literals' || subtracted.kind !== 'literals') return setOf(of);
+  return setOf({
+    kind: 'literals',
+    values: of.values.filter((v) => !subtracted.values.includes(v)),
+  });
 }
 
 function enumeration(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
@@ -305,7 +312,7 @@ function subset(types: ExpressionTypes, expression: XmlElement, scope: Scope): T
   return { ...setOf(types.elements(bound.domain, scope)), part: true };
 }
 
-function apply(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+function typeOfFunctionCall(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const applied = types.of(types.first(expression), scope);
   const at = childText(types.second(expression), 'IntValue');
   return applied.kind === 'tuple' && at !== ''
@@ -344,7 +351,7 @@ function record(
   return { kind: 'record', fields: Object.fromEntries(fields) };
 }
 
-function select(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
+function typeOfFieldAccess(types: ExpressionTypes, expression: XmlElement, scope: Scope): TlaType {
   const name = childText(types.second(expression), 'StringValue');
   return fieldOf(types, expression, types.of(types.first(expression), scope), name);
 }
@@ -357,8 +364,8 @@ function fieldOf(
   name: string,
 ): TlaType {
   if (type.kind === 'union') {
-    const having = type.parts.filter((each) => each.kind !== 'record' || name in each.fields);
-    return joinAll(having.map((each) => fieldOf(types, expression, each, name)));
+    const candidates = type.parts.filter((each) => each.kind !== 'record' || name in each.fields);
+    return joinAll(candidates.map((each) => fieldOf(types, expression, each, name)));
   }
   if (type.kind === 'unknown' || type.kind === 'none') return type;
   if (type.kind === 'function') return type.range;
@@ -434,21 +441,21 @@ const depthMax = 40;
 export class ExpressionTypes {
   readonly syntax: SpecSyntax;
   /** Looks up the type that the cfg gives to a constant or an overridden operator. */
-  readonly #given: (name: string) => TlaType | undefined;
+  readonly #cfgType: (name: string) => TlaType | undefined;
   /** The variable types inferred so far. */
   readonly variables = new Map<string, TlaType>();
-  readonly #values = new Map<string, TlaType>();
+  readonly #constantTypeCache = new Map<string, TlaType>();
   #depth = 0;
 
-  constructor(syntax: SpecSyntax, given: (name: string) => TlaType | undefined) {
+  constructor(syntax: SpecSyntax, cfgType: (name: string) => TlaType | undefined) {
     this.syntax = syntax;
-    this.#given = given;
+    this.#cfgType = cfgType;
   }
 
   /** Creates an unknown type whose reason includes the expression's location. */
-  unknown(expression: XmlElement, why: string): TlaType {
-    const { file, line } = placeOf(spanOf(expression));
-    return unknownType(`${file} line ${line}: ${why}`);
+  unknown(expression: XmlElement, reason: string): TlaType {
+    const { file, line } = spanLocation(spanOf(expression));
+    return unknownType(`${file} line ${line}: ${reason}`);
   }
 
   of(expression: XmlElement, scope: Scope): TlaType {
@@ -498,26 +505,26 @@ export class ExpressionTypes {
           this.variables.get(name) ?? this.unknown(expression, `the type of ${name} is not known`)
         );
       case 'constant':
-        return this.#given(name) ?? this.unknown(expression, `the cfg does not define ${name}`);
+        return this.#cfgType(name) ?? this.unknown(expression, `the cfg does not define ${name}`);
       case 'operator':
-        return this.#given(name) ?? this.#defined(expression, operator, scope);
+        return this.#cfgType(name) ?? this.#typeOfDefinedOperator(expression, operator, scope);
       default:
-        return typeByRule(builtins, this, expression, operator, scope);
+        return typeByRule(builtinRules, this, expression, operator, scope);
     }
   }
 
-  #defined(expression: XmlElement, operator: Definition, scope: Scope): TlaType {
+  #typeOfDefinedOperator(expression: XmlElement, operator: Definition, scope: Scope): TlaType {
     if (standardModules.has(operator.span.module)) {
-      return typeByRule(standard, this, expression, operator, scope);
+      return typeByRule(standardModuleRules, this, expression, operator, scope);
     }
     if (!operator.body) return this.unknown(expression, `${operator.name} has no definition`);
-    const inner = this.inside(expression, operator, scope);
+    const inner = this.bodyScope(expression, operator, scope);
     // A constant operator without parameters has the same type everywhere, so the type is cached.
-    const isFixed = operator.arity === 0 && operator.level === 0 && scope.size === 0;
-    const known = isFixed ? this.#values.get(operator.id) : undefined;
-    if (known) return known;
+    const isCacheable = operator.arity === 0 && operator.level === 0 && scope.size === 0;
+    const cached = isCacheable ? this.#constantTypeCache.get(operator.id) : undefined;
+    if (cached) return cached;
     const type = this.of(operator.body, inner);
-    if (isFixed) this.#values.set(operator.id, type);
+    if (isCacheable) this.#constantTypeCache.set(operator.id, type);
     return type;
   }
 
@@ -525,7 +532,7 @@ export class ExpressionTypes {
    * Returns the scope of an operator's body: the enclosing scope, which a LET definition can see,
    * plus the parameter types of this call.
    */
-  inside(expression: XmlElement, operator: Definition, scope: Scope): Scope {
+  bodyScope(expression: XmlElement, operator: Definition, scope: Scope): Scope {
     if (operator.params.length === 0) return scope;
     const operands = this.syntax.operands(expression);
     const inner = new Map(scope);

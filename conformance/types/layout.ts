@@ -26,51 +26,51 @@ export function list(
   open: string,
   parts: readonly Doc[],
   close: string,
-  o: { readonly spaced?: boolean; readonly separator?: string } = {},
+  options: { readonly spaced?: boolean; readonly separator?: string } = {},
 ): Doc {
-  const { spaced = false, separator = ',' } = o;
+  const { spaced = false, separator = ',' } = options;
   return { kind: 'list', open, parts, close, spaced, separator };
 }
 
 const isList = (doc: Doc): doc is readonly Doc[] => Array.isArray(doc);
 
 /** Renders a doc on one line. */
-function flat(doc: Doc): string {
+function renderFlat(doc: Doc): string {
   if (typeof doc === 'string') return doc;
-  if (isList(doc)) return doc.map(flat).join('');
-  if (doc.kind === 'union') return doc.parts.map(flat).join(' | ');
+  if (isList(doc)) return doc.map(renderFlat).join('');
+  if (doc.kind === 'union') return doc.parts.map(renderFlat).join(' | ');
   const { open, parts, close, spaced, separator } = doc;
   if (parts.length === 0) return open + close;
   const space = spaced ? ' ' : '';
-  return `${open}${space}${parts.map(flat).join(`${separator} `)}${space}${close}`;
+  return `${open}${space}${parts.map(renderFlat).join(`${separator} `)}${space}${close}`;
 }
 
 /**
  * Renders a doc that starts at `column` of a line indented by `indent`. `after` is the number of
  * columns to reserve for the text that follows it.
  */
-export function laidOut(doc: Doc, indent: number, column: number, after = 1): string {
-  const one = flat(doc);
-  if (column + one.length + after <= widthMax || typeof doc === 'string') return one;
-  if (isList(doc)) return sequence(doc, indent, column, after);
+export function renderDoc(doc: Doc, indent: number, column: number, after = 1): string {
+  const oneLine = renderFlat(doc);
+  if (column + oneLine.length + after <= widthMax || typeof doc === 'string') return oneLine;
+  if (isList(doc)) return renderSequence(doc, indent, column, after);
   const pad = ' '.repeat(indent + 2);
   if (doc.kind === 'union') {
-    const parts = doc.parts.map((each) => `${pad}| ${laidOut(each, indent + 4, indent + 4)}`);
+    const parts = doc.parts.map((each) => `${pad}| ${renderDoc(each, indent + 4, indent + 4)}`);
     return `\n${parts.join('\n')}`;
   }
   const { open, parts, close, separator } = doc;
   const hugged = huggedPart(doc);
   if (hugged !== undefined) {
-    const lead = `${open}${parts
+    const prefix = `${open}${parts
       .slice(0, -1)
-      .map((each) => `${flat(each)}, `)
+      .map((each) => `${renderFlat(each)}, `)
       .join('')}`;
-    return `${lead}${laidOut(hugged, indent, column + lead.length, after + close.length)}${close}`;
+    return `${prefix}${renderDoc(hugged, indent, column + prefix.length, after + close.length)}${close}`;
   }
-  const last = open.endsWith('<') ? '' : separator;
+  const trailingSeparator = open.endsWith('<') ? '' : separator;
   const rows = parts.map((each, at) => {
-    const text = laidOut(each, indent + 2, indent + 2);
-    const end = at < parts.length - 1 ? separator : last;
+    const text = renderDoc(each, indent + 2, indent + 2);
+    const end = at < parts.length - 1 ? separator : trailingSeparator;
     // A union that is broken over lines indents its own bars, so one level of indentation is
     // removed.
     const unindented = text.startsWith('\n') ? text.slice(1).replace(/^ {2}/gm, '') : pad + text;
@@ -96,15 +96,15 @@ function huggedPart({ open, parts }: ListDoc): Doc | undefined {
     : undefined;
 }
 
-function sequence(docs: readonly Doc[], indent: number, from: number, after: number): string {
+function renderSequence(docs: readonly Doc[], indent: number, from: number, after: number): string {
   let text = '';
   let column = from;
   for (const [at, each] of docs.entries()) {
     const rest = docs
       .slice(at + 1)
-      .map(flat)
+      .map(renderFlat)
       .join('').length;
-    const piece = laidOut(each, indent, column, Math.min(rest, 3) + after);
+    const piece = renderDoc(each, indent, column, Math.min(rest, 3) + after);
     const lines = piece.split('\n');
     column = lines.length > 1 ? lines.at(-1)!.length : column + piece.length;
     text += piece;

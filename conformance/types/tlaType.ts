@@ -54,8 +54,8 @@ export const modelType: TlaType = { kind: 'model' };
 /** The bottom type, which has no values. It is the element type of the empty set. */
 export const noType: TlaType = { kind: 'none' };
 
-export function unknownType(why: string): TlaType {
-  return { kind: 'unknown', why };
+export function unknownType(reason: string): TlaType {
+  return { kind: 'unknown', why: reason };
 }
 
 export function setOf(of: TlaType): SetType {
@@ -72,9 +72,9 @@ export function whyUnknown(type: TlaType): string | undefined {
       return whyUnknown(type.of);
     case 'tuple':
     case 'union':
-      return firstWhy(type.parts);
+      return firstUnknownReason(type.parts);
     case 'record':
-      return firstWhy(Object.values(type.fields));
+      return firstUnknownReason(Object.values(type.fields));
     case 'function':
       return whyUnknown(type.domain) ?? whyUnknown(type.range);
     default:
@@ -82,10 +82,10 @@ export function whyUnknown(type: TlaType): string | undefined {
   }
 }
 
-function firstWhy(types: readonly TlaType[]): string | undefined {
+function firstUnknownReason(types: readonly TlaType[]): string | undefined {
   for (const each of types) {
-    const why = whyUnknown(each);
-    if (why !== undefined) return why;
+    const reason = whyUnknown(each);
+    if (reason !== undefined) return reason;
   }
   return undefined;
 }
@@ -94,29 +94,29 @@ function firstWhy(types: readonly TlaType[]): string | undefined {
  * Widens string literals to `string` and integer ranges to `integer`, because constants differ
  * between cfgs.
  */
-export function generalised(type: TlaType): TlaType {
+export function widenLiterals(type: TlaType): TlaType {
   switch (type.kind) {
     case 'literals':
       return stringType;
     case 'integer':
       return integerType;
     case 'set':
-      return { ...type, of: generalised(type.of) };
+      return { ...type, of: widenLiterals(type.of) };
     case 'sequence':
-      return { ...type, of: generalised(type.of) };
+      return { ...type, of: widenLiterals(type.of) };
     case 'tuple':
-      return { ...type, parts: type.parts.map(generalised) };
+      return { ...type, parts: type.parts.map(widenLiterals) };
     case 'union':
-      return joinAll(type.parts.map(generalised));
+      return joinAll(type.parts.map(widenLiterals));
     case 'record': {
-      const fields = Object.entries(type.fields).map(([k, each]) => [k, generalised(each)]);
+      const fields = Object.entries(type.fields).map(([k, each]) => [k, widenLiterals(each)]);
       return { ...type, fields: Object.fromEntries(fields) as RecordType['fields'] };
     }
     case 'function':
       return {
         kind: 'function',
-        domain: generalised(type.domain) as SetType,
-        range: generalised(type.range),
+        domain: widenLiterals(type.domain) as SetType,
+        range: widenLiterals(type.range),
       };
     default:
       return type;
@@ -133,27 +133,27 @@ export function join(a: TlaType, b: TlaType): TlaType {
   if (b.kind === 'none') return a;
   if (a.kind === 'unknown') return a;
   if (b.kind === 'unknown') return b;
-  let parts = partsOf(a);
-  for (const each of partsOf(b)) parts = withPart(parts, each);
+  let parts = unionMembers(a);
+  for (const each of unionMembers(b)) parts = addUnionMember(parts, each);
   return parts.length === 1 ? parts[0]! : { kind: 'union', parts };
 }
 
-const partsOf = (type: TlaType): readonly TlaType[] =>
+const unionMembers = (type: TlaType): readonly TlaType[] =>
   type.kind === 'union' ? type.parts : [type];
 
-function withPart(parts: readonly TlaType[], added: TlaType): readonly TlaType[] {
+function addUnionMember(parts: readonly TlaType[], added: TlaType): readonly TlaType[] {
   for (const [at, each] of parts.entries()) {
     const merged = merge(each, added);
     if (merged === undefined) continue;
     const rest = parts.filter((_, index) => index !== at);
     return rest.some((other) => merge(other, merged))
-      ? withPart(rest, merged)
-      : put(parts, at, merged);
+      ? addUnionMember(rest, merged)
+      : replaceAt(parts, at, merged);
   }
   return [...parts, added];
 }
 
-function put(parts: readonly TlaType[], at: number, part: TlaType): readonly TlaType[] {
+function replaceAt(parts: readonly TlaType[], at: number, part: TlaType): readonly TlaType[] {
   return parts.map((each, index) => (index === at ? part : each));
 }
 
@@ -206,11 +206,11 @@ function mergeIntegers(
 
 function mergeSets(a: SetType, b: SetType): SetType {
   const part = a.part === true || b.part === true;
-  const same = a.oneTo === b.oneTo ? a.oneTo : undefined;
+  const commonOneTo = a.oneTo === b.oneTo ? a.oneTo : undefined;
   return {
     kind: 'set',
     of: join(a.of, b.of),
-    ...(same !== undefined && { oneTo: same }),
+    ...(commonOneTo !== undefined && { oneTo: commonOneTo }),
     ...(part && { part }),
   };
 }
@@ -226,11 +226,14 @@ function mergeTuples(a: readonly TlaType[], b: readonly TlaType[]): TlaType {
  */
 function mergeRecords(a: RecordType, b: RecordType): TlaType | undefined {
   const names = Object.keys(a.fields);
-  const same = names.length === Object.keys(b.fields).length && names.every((n) => n in b.fields);
-  if (!same || a.open !== b.open) return undefined;
-  const tells = names.some((name) => areDisjoint(a.fields[name]!, b.fields[name]!));
-  const differs = names.filter((name) => !areEqual(a.fields[name]!, b.fields[name]!)).length;
-  if (tells && differs > 1) return undefined;
+  const hasSameFields =
+    names.length === Object.keys(b.fields).length && names.every((n) => n in b.fields);
+  if (!hasSameFields || a.open !== b.open) return undefined;
+  const hasTagField = names.some((name) => areDisjoint(a.fields[name]!, b.fields[name]!));
+  const differingFields = names.filter(
+    (name) => !areEqual(a.fields[name]!, b.fields[name]!),
+  ).length;
+  if (hasTagField && differingFields > 1) return undefined;
   const fields = names.map((name) => [name, join(a.fields[name]!, b.fields[name]!)]);
   return { ...a, fields: Object.fromEntries(fields) as RecordType['fields'] };
 }

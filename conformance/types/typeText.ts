@@ -11,9 +11,9 @@ import { type Doc, list } from './layout.ts';
  * The JavaScript representation of a TLA+ function, which depends on its domain (see
  * value/value.ts). `either` means that it is not known statically.
  */
-type Form = 'object' | 'array' | 'map' | 'empty' | 'either';
+type FunctionRepresentation = 'object' | 'array' | 'map' | 'empty' | 'either';
 
-function formOf({ domain }: FunctionType): Form {
+function representationOf({ domain }: FunctionType): FunctionRepresentation {
   const { of } = domain;
   if (of.kind === 'none') return 'empty';
   if (of.kind === 'string' || of.kind === 'literals') return 'object';
@@ -21,16 +21,17 @@ function formOf({ domain }: FunctionType): Form {
     if (domain.oneTo === undefined) return 'either';
     return domain.oneTo ? 'array' : 'map';
   }
-  const open = of.kind === 'unknown' || of.kind === 'union';
-  return open ? 'either' : 'map';
+  const isAmbiguous = of.kind === 'unknown' || of.kind === 'union';
+  return isAmbiguous ? 'either' : 'map';
 }
 
-const isName = (name: string): boolean => /^[A-Za-z_$][\w$]*$/.test(name);
-export const quoted = (text: string): string =>
+const isIdentifier = (name: string): boolean => /^[A-Za-z_$][\w$]*$/.test(name);
+export const quoteString = (text: string): string =>
   text.includes("'") && !text.includes('"')
     ? JSON.stringify(text)
     : `'${JSON.stringify(text).slice(1, -1).replace(/\\"/g, '"').replace(/'/g, "\\'")}'`;
-export const key = (name: string): string => (isName(name) ? name : quoted(name));
+export const propertyKey = (name: string): string =>
+  isIdentifier(name) ? name : quoteString(name);
 
 export function typeDoc(type: TlaType): Doc {
   switch (type.kind) {
@@ -47,7 +48,7 @@ export function typeDoc(type: TlaType): Doc {
     case 'unknown':
       return 'TlaValue';
     case 'literals':
-      return union(type.values.map(quoted));
+      return union(type.values.map(quoteString));
     case 'set':
       return list('ReadonlySet<', [typeDoc(type.of)], '>');
     case 'sequence':
@@ -74,7 +75,7 @@ const arrayDoc = (of: TlaType): Doc => list('ReadonlyArray<', [typeDoc(of)], '>'
 function recordDoc(fields: Readonly<Record<string, TlaType>>, open: boolean): Doc {
   const all = Object.entries(fields).map(([name, type]): Doc => [
     'readonly ',
-    key(name),
+    propertyKey(name),
     ': ',
     typeDoc(type),
   ]);
@@ -85,17 +86,17 @@ function recordDoc(fields: Readonly<Record<string, TlaType>>, open: boolean): Do
 function functionDoc(type: FunctionType): Doc {
   const { domain, range } = type;
   const map: Doc = list('ReadonlyMap<', [typeDoc(domain.of), typeDoc(range)], '>');
-  const whole = domain.part !== true;
-  const form = formOf(type);
-  if (form === 'empty') return 'readonly []';
-  if (form === 'array') return arrayDoc(range);
-  if (form === 'map') return whole ? map : union([map, 'readonly []']);
-  if (form === 'object') {
-    if (whole && domain.of.kind === 'literals') {
+  const isTotal = domain.part !== true;
+  const representation = representationOf(type);
+  if (representation === 'empty') return 'readonly []';
+  if (representation === 'array') return arrayDoc(range);
+  if (representation === 'map') return isTotal ? map : union([map, 'readonly []']);
+  if (representation === 'object') {
+    if (isTotal && domain.of.kind === 'literals') {
       return recordDoc(Object.fromEntries(domain.of.values.map((v) => [v, range])), false);
     }
     const object = readonlyRecord(typeDoc(domain.of), range);
-    if (whole) return object;
+    if (isTotal) return object;
     const partial = list('Partial<', [readonlyRecord(typeDoc(domain.of), range)], '>');
     return union([domain.of.kind === 'literals' ? partial : object, 'readonly []']);
   }
@@ -126,8 +127,8 @@ export function schemaDoc(type: TlaType): Doc {
       return 'anyValue';
     case 'literals':
       return type.values.length === 1
-        ? `z.literal(${quoted(type.values[0]!)})`
-        : call('z.enum', [list('[', type.values.map(quoted), ']')]);
+        ? `z.literal(${quoteString(type.values[0]!)})`
+        : call('z.enum', [list('[', type.values.map(quoteString), ']')]);
     case 'set':
       return call('z.set', [schemaDoc(type.of)]);
     case 'sequence':
@@ -148,7 +149,11 @@ const bound = (name: string, value: number | undefined): string =>
   value === undefined ? '' : `.${name}(${value})`;
 
 export function objectSchema(fields: Readonly<Record<string, TlaType>>, open: boolean): Doc {
-  const all = Object.entries(fields).map(([n, each]): Doc => [key(n), ': ', schemaDoc(each)]);
+  const all = Object.entries(fields).map(([n, each]): Doc => [
+    propertyKey(n),
+    ': ',
+    schemaDoc(each),
+  ]);
   const body = list('{', all, '}', { spaced: true });
   return open ? ['z.object(', body, ').catchall(anyValue)'] : ['z.strictObject(', body, ')'];
 }
@@ -157,23 +162,23 @@ function functionSchema(type: FunctionType): Doc {
   const { domain, range } = type;
   const value = schemaDoc(range);
   const map = call('z.map', [schemaDoc(domain.of), value]);
-  const whole = domain.part !== true;
+  const isTotal = domain.part !== true;
   const orEmpty = (doc: Doc): Doc => call('z.union', [list('[', [doc, 'z.tuple([])'], ']')]);
-  switch (formOf(type)) {
+  switch (representationOf(type)) {
     case 'empty':
       return 'z.tuple([])';
     case 'array':
       return call('z.array', [value]);
     case 'map':
-      return whole ? map : orEmpty(map);
+      return isTotal ? map : orEmpty(map);
     case 'object': {
       if (domain.of.kind === 'literals') {
-        const record = whole ? 'z.record' : 'z.partialRecord';
-        const made = call(record, [schemaDoc(domain.of), value]);
-        return whole ? made : orEmpty(made);
+        const record = isTotal ? 'z.record' : 'z.partialRecord';
+        const recordSchema = call(record, [schemaDoc(domain.of), value]);
+        return isTotal ? recordSchema : orEmpty(recordSchema);
       }
-      const made = call('z.record', ['z.string()', value]);
-      return whole ? made : orEmpty(made);
+      const recordSchema = call('z.record', ['z.string()', value]);
+      return isTotal ? recordSchema : orEmpty(recordSchema);
     }
     case 'either': {
       const object = mayBeObject(domain.of) ? [call('z.record', ['z.string()', value])] : [];
@@ -183,15 +188,15 @@ function functionSchema(type: FunctionType): Doc {
 }
 
 function unionSchema(parts: readonly TlaType[]): Doc {
-  const tag = tagOf(parts);
+  const tag = findDiscriminator(parts);
   const all = list('[', parts.map(schemaDoc), ']');
   return tag === undefined
     ? call('z.union', [all])
-    : call('z.discriminatedUnion', [quoted(tag), all]);
+    : call('z.discriminatedUnion', [quoteString(tag), all]);
 }
 
 /** Finds a discriminator: a field of string literals that distinguishes all records of a union. */
-function tagOf(parts: readonly TlaType[]): string | undefined {
+function findDiscriminator(parts: readonly TlaType[]): string | undefined {
   const records = parts.flatMap((each) => (each.kind === 'record' ? [each] : []));
   const [first] = records;
   if (!first || records.length !== parts.length) return undefined;

@@ -35,7 +35,7 @@ export type Bound<Code, Spec extends TypedSpec> = {
  * Requires a view of every variable (`Whole`), so that a misspelt name is a compile error. A
  * binding that sets `hidden` may give a partial view (`Part`).
  */
-type Seen<Spec extends TypedSpec, Whole, Part> =
+type ViewRequirement<Spec extends TypedSpec, Whole, Part> =
   | ({ readonly hidden: readonly (keyof Spec['state'] & string)[] } & Part)
   | ({ readonly hidden?: never } & Whole);
 
@@ -49,7 +49,11 @@ export type TypedBinding<Code, Spec extends TypedSpec> = Omit<
   init(constants: Spec['constants']): Code | readonly Code[];
   decode?(model: Spec['state'], constants: Spec['constants']): Code;
   readonly actions: Bound<Code, Spec>;
-} & Seen<Spec, { view(state: Code): Spec['state'] }, { view(state: Code): Partial<Spec['state']> }>;
+} & ViewRequirement<
+    Spec,
+    { view(state: Code): Spec['state'] },
+    { view(state: Code): Partial<Spec['state']> }
+  >;
 
 /** A {@link RunningBinding} typed by a generated spec type, for {@link defineRunningBinding}. */
 export type TypedRunningBinding<Subject, Spec extends TypedSpec> = Omit<
@@ -69,7 +73,7 @@ export type TypedRunningBinding<Subject, Spec extends TypedSpec> = Omit<
       constants: Spec['constants'],
     ) => unknown;
   };
-} & Seen<
+} & ViewRequirement<
     Spec,
     { observe(subject: Subject): Spec['state'] | Promise<Spec['state']> },
     { observe(subject: Subject): Partial<Spec['state']> | Promise<Partial<Spec['state']>> }

@@ -14,8 +14,8 @@ import type { Outcome } from '../report/outcome.ts';
 import type { TypesReport } from '../report/schemas/typesReport.ts';
 import { shellWord } from '../sources/shellWord.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { isOfFirstForm, readHeader, staleness } from './staleTypes.ts';
-import { laidOut } from './layout.ts';
+import { hasLegacyHeader, readHeader, stalenessReason } from './staleTypes.ts';
+import { renderDoc } from './layout.ts';
 import { typeDoc } from './typeText.ts';
 import { type SpecTypes, typesOf } from './typesOf.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
@@ -33,35 +33,39 @@ export interface WriteTypesOptions {
   readonly signal: AbortSignal;
 }
 
-export async function writeTypes(o: WriteTypesOptions): Promise<Outcome> {
+export async function writeTypes(request: WriteTypesOptions): Promise<Outcome> {
   const files = await specFiles({
-    spec: o.spec,
-    community: o.community,
-    from: o.cwd,
-    ...(o.cfg && { cfg: o.cfg }),
-    ...(o.libraries && { libraries: o.libraries }),
+    spec: request.spec,
+    community: request.community,
+    from: request.cwd,
+    ...(request.cfg && { cfg: request.cfg }),
+    ...(request.libraries && { libraries: request.libraries }),
   });
   const out =
-    o.out === undefined
+    request.out === undefined
       ? join(dirname(files.module), `${basename(files.module, '.tla')}.types.ts`)
-      : resolve(o.cwd, o.out);
-  return o.check ? checked(o, out, files) : written(o, out, files);
+      : resolve(request.cwd, request.out);
+  return request.check ? checkTypesFile(request, out, files) : writeTypesFile(request, out, files);
 }
 
 /**
  * Checks the file by its hashes, which needs no Java. The hashes of the first release also changed
  * with comments, so such a file is compared with regenerated text before it is reported as stale.
  */
-async function checked(o: WriteTypesOptions, out: string, files: SpecFiles): Promise<Outcome> {
-  const file = relative(o.cwd, out);
+async function checkTypesFile(
+  request: WriteTypesOptions,
+  out: string,
+  files: SpecFiles,
+): Promise<Outcome> {
+  const file = relative(request.cwd, out);
   const text = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
-  const changed = text === undefined ? 'it does not exist' : staleness(out, text);
+  const hashMismatch = text === undefined ? 'it does not exist' : stalenessReason(out, text);
   const isSame =
-    changed !== undefined &&
+    hashMismatch !== undefined &&
     text !== undefined &&
-    isOfFirstForm(text) &&
-    (await isMadeNow(text, o, out, files));
-  const reason = isSame ? undefined : changed;
+    hasLegacyHeader(text) &&
+    (await matchesRegeneratedText(text, request, out, files));
+  const reason = isSame ? undefined : hashMismatch;
   const report: TypesReport = {
     schema: 'bisim.types.1',
     verdict: reason === undefined ? 'ok' : 'violation',
@@ -69,8 +73,8 @@ async function checked(o: WriteTypesOptions, out: string, files: SpecFiles): Pro
     state: reason === undefined ? 'current' : 'stale',
     ...(reason !== undefined && { reason }),
   };
-  const next = `next: bisim types ${shellWord(relative(o.cwd, files.module))}\n`;
-  const said =
+  const next = `next: bisim types ${shellWord(relative(request.cwd, files.module))}\n`;
+  const output =
     reason === undefined ? `${file} is current\n` : `${file} is stale: ${reason}\n${next}`;
   const exitCode = reason === undefined ? exitCodes.ok : exitCodes.violation;
   const verdict = reason === undefined ? 'passed' : 'failed';
@@ -78,7 +82,7 @@ async function checked(o: WriteTypesOptions, out: string, files: SpecFiles): Pro
   return {
     exitCode,
     report,
-    text: said,
+    text: output,
     cases: [{ group: 'types', name: file, verdict, message, file }],
   };
 }
@@ -88,10 +92,10 @@ async function checked(o: WriteTypesOptions, out: string, files: SpecFiles): Pro
  * layout. `export` and `?` are dropped too, because older versions exported more names and did not
  * make the termination action of a PlusCal algorithm optional.
  */
-const bodyOf = (text: string): string =>
+const normalizeBody = (text: string): string =>
   text.slice(text.indexOf('\n')).replace(/\bexport\b|[\s,;|()"'?]/g, '');
 
-async function isMadeNow(
+async function matchesRegeneratedText(
   text: string,
   { from, jar, signal }: WriteTypesOptions,
   out: string,
@@ -104,19 +108,23 @@ async function isMadeNow(
     ...(jar !== undefined && { jar }),
   };
   try {
-    return bodyOf((await typesOf(files, options)).text) === bodyOf(text);
+    return normalizeBody((await typesOf(files, options)).text) === normalizeBody(text);
   } catch {
     return false;
   }
 }
 
-async function written(o: WriteTypesOptions, out: string, files: SpecFiles): Promise<Outcome> {
+async function writeTypesFile(
+  request: WriteTypesOptions,
+  out: string,
+  files: SpecFiles,
+): Promise<Outcome> {
   const old = existsSync(out) ? readFileSync(out, 'utf8') : undefined;
   if (old !== undefined && readHeader(old) === undefined) {
     const next = 'Choose another file with --out, or remove this one first.';
     throw new UsageError('not-ours', `${out} was not generated by bisim types`, next);
   }
-  const { from, jar, signal } = o;
+  const { from, jar, signal } = request;
   const options = {
     out,
     signal,
@@ -124,26 +132,26 @@ async function written(o: WriteTypesOptions, out: string, files: SpecFiles): Pro
     ...(jar !== undefined && { jar }),
   };
   const { text, types } = await typesOf(files, options);
-  if (old !== text) replace(out, text);
-  const file = relative(o.cwd, out);
+  if (old !== text) writeAtomically(out, text);
+  const file = relative(request.cwd, out);
   const report: TypesReport = {
     schema: 'bisim.types.1',
     verdict: 'ok',
     file,
     state: old === text ? 'current' : 'written',
-    types: plain(types),
+    types: toReportTypes(types),
   };
   const lines = [
     `${file}: ${types.constants.length} constants, ${types.variables.length} variables, ${types.actions.length} actions`,
-    ...warnings(types),
+    ...collectWarnings(types),
   ];
   const cases = [{ group: 'types', name: file, verdict: 'passed', message: lines[0]! } as const];
   return { exitCode: exitCodes.ok, report, text: `${lines.join('\n')}\n`, cases };
 }
 
-function warnings({ variables, unknown, noActions }: SpecTypes): string[] {
+function collectWarnings({ variables, unknown, noActions }: SpecTypes): string[] {
   const undeclared = variables.filter(
-    ({ from, type }) => isAssigned(from) && type.kind !== 'unknown',
+    ({ from, type }) => isInferredFromAssignments(from) && type.kind !== 'unknown',
   );
   const found = unknown.map((each) => `warning: type not inferred, using TlaValue: ${each}`);
   if (noActions !== undefined) found.unshift(`warning: no actions: ${noActions}`);
@@ -152,11 +160,11 @@ function warnings({ variables, unknown, noActions }: SpecTypes): string[] {
   return [`warning: no TypeOK constrains ${names}; inferred from Init and the actions`, ...found];
 }
 
-const isAssigned = (from: string): boolean => from.startsWith('Init');
+const isInferredFromAssignments = (from: string): boolean => from.startsWith('Init');
 
-function plain(types: SpecTypes): TypesReport['types'] {
+function toReportTypes(types: SpecTypes): TypesReport['types'] {
   const text = (type: SpecTypes['variables'][number]['type']): string =>
-    laidOut(typeDoc(type), 0, -Infinity);
+    renderDoc(typeDoc(type), 0, -Infinity);
   return {
     module: types.module,
     constants: types.constants.map(({ name, type }) => ({ name, type: text(type) })),
@@ -170,13 +178,13 @@ function plain(types: SpecTypes): TypesReport['types'] {
 }
 
 /** Writes the file atomically, by renaming a temporary file. */
-function replace(path: string, text: string): void {
+function writeAtomically(path: string, text: string): void {
   makeFolder(dirname(path));
-  const fresh = `${path}.${process.pid}.tmp`;
+  const temporaryPath = `${path}.${process.pid}.tmp`;
   try {
-    writeFileSync(fresh, text);
-    renameSync(fresh, path);
+    writeFileSync(temporaryPath, text);
+    renameSync(temporaryPath, path);
   } finally {
-    rmSync(fresh, { force: true });
+    rmSync(temporaryPath, { force: true });
   }
 }

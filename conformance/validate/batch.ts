@@ -19,108 +19,118 @@ export type TlcLimits = Pick<
 >;
 
 /** Runs TLC on a generated module. */
-export async function runGenerated(
-  o: TlcLimits,
-  made: { readonly module: GeneratedModule; readonly cfg: string },
+export async function runGeneratedModule(
+  limits: TlcLimits,
+  generated: { readonly module: GeneratedModule; readonly cfg: string },
   { tiny = true }: Pick<TlcOptions, 'tiny'> = {},
 ): Promise<TlcResult> {
   return runTlc({
-    ...o,
-    cfg: made.cfg,
-    modules: [toolsModule, made.module],
-    root: made.module.name,
+    ...limits,
+    cfg: generated.cfg,
+    modules: [toolsModule, generated.module],
+    root: generated.module.name,
     deadlock: false,
     tiny,
   });
 }
 
-export interface Violated {
+export interface RequirementViolation {
   /** The number of events that had been matched in the violating state. */
   readonly at: number;
   /** An index into the model's requirements. */
   readonly requirement: number;
 }
 
-export interface Failure {
+export interface TlcFailure {
   readonly message: string;
   readonly isAssertion: boolean;
   /** Present if the failed expression is the spec's own, not a comparison with recorded values. */
   readonly inSpec: TlcLocation | undefined;
 }
 
-export interface Reached {
+export interface BatchProgress {
   /**
    * For each trace index, the latest violation of a requirement on any behaviour that TLC explored.
    */
-  readonly violated: ReadonlyMap<number, Violated>;
+  readonly violated: ReadonlyMap<number, RequirementViolation>;
   /** For each trace index, the number of matched events, or -1 if no initial state matches. */
   readonly matched: readonly number[];
   /** For each trace index on which TLC failed, TLC's error. */
-  readonly failures: ReadonlyMap<number, Failure>;
+  readonly failures: ReadonlyMap<number, TlcFailure>;
   /** Set if a limit or a signal stopped TLC before it finished. */
-  readonly cut?: { readonly kind: string; readonly message: string };
+  readonly interruption?: { readonly kind: string; readonly message: string };
   readonly seconds: number;
   readonly jar: string;
   readonly version: string;
 }
 
-const reachLine = /^<<"@bisim", (\d+), (\d+)>>$/;
+const progressLinePattern = /^<<"@bisim", (\d+), (\d+)>>$/;
 
 /**
  * Checks `count` traces, and reruns the remaining ones whenever one makes TLC fail. `run` must run
  * TLC on the traces with the given indexes, which its module numbers from 1 in that order.
  */
-export async function reachAll(
+export async function checkBatchWithRetries(
   count: number,
-  run: (numbers: readonly number[]) => Promise<TlcResult>,
-): Promise<Reached> {
+  run: (traceIndexes: readonly number[]) => Promise<TlcResult>,
+): Promise<BatchProgress> {
   const matched = new Array<number>(count).fill(-1);
-  const failures = new Map<number, Failure>();
-  const violated = new Map<number, Violated>();
-  const facts = { seconds: 0, jar: '', version: '' };
-  let cut: Reached['cut'];
-  const open: (readonly number[])[] = [Array.from({ length: count }, (_, i) => i)];
-  for (let numbers = open.pop(); numbers !== undefined; numbers = open.pop()) {
-    if (numbers.length === 0) continue;
-    const tlc = await run(numbers);
-    facts.seconds += tlc.seconds;
-    Object.assign(facts, { jar: tlc.jar, version: tlc.version });
-    takeReached(tlc.prints, numbers, matched);
-    takeViolated(tlc.prints, numbers, violated);
+  const failures = new Map<number, TlcFailure>();
+  const violated = new Map<number, RequirementViolation>();
+  const runInfo = { seconds: 0, jar: '', version: '' };
+  let interruption: BatchProgress['interruption'];
+  const pendingBatches: (readonly number[])[] = [Array.from({ length: count }, (_, i) => i)];
+  for (
+    let traceIndexes = pendingBatches.pop();
+    traceIndexes !== undefined;
+    traceIndexes = pendingBatches.pop()
+  ) {
+    if (traceIndexes.length === 0) continue;
+    const tlc = await run(traceIndexes);
+    runInfo.seconds += tlc.seconds;
+    Object.assign(runInfo, { jar: tlc.jar, version: tlc.version });
+    collectMatchedCounts(tlc.prints, traceIndexes, matched);
+    collectViolations(tlc.prints, traceIndexes, violated);
     if (tlc.verdict === 'ok') continue;
     if (tlc.verdict === 'unknown') {
-      cut = { kind: tlc.kind ?? 'unknown', message: tlc.message ?? 'TLC was stopped.' };
+      interruption = { kind: tlc.kind ?? 'unknown', message: tlc.message ?? 'TLC was stopped.' };
       break;
     }
-    if (tlc.kind !== 'evaluation' && tlc.kind !== 'assert') throw refused(tlc);
-    open.push(...without(tlc, numbers, failures));
+    if (tlc.kind !== 'evaluation' && tlc.kind !== 'assert') throw modelRejectedError(tlc);
+    pendingBatches.push(...batchesToRetry(tlc, traceIndexes, failures));
   }
-  return { matched, failures, violated, ...facts, ...(cut === undefined ? {} : { cut }) };
+  return {
+    matched,
+    failures,
+    violated,
+    ...runInfo,
+    ...(interruption === undefined ? {} : { interruption }),
+  };
 }
 
-function takeReached(
+function collectMatchedCounts(
   prints: readonly string[],
-  numbers: readonly number[],
+  traceIndexes: readonly number[],
   matched: number[],
 ): void {
   for (const line of prints) {
-    const [, trace, at] = reachLine.exec(line) ?? [];
-    const number = numbers[Number(trace) - 1];
-    if (number !== undefined) matched[number] = Math.max(matched[number]!, Number(at));
+    const [, trace, at] = progressLinePattern.exec(line) ?? [];
+    const traceIndex = traceIndexes[Number(trace) - 1];
+    if (traceIndex !== undefined) matched[traceIndex] = Math.max(matched[traceIndex]!, Number(at));
   }
 }
 
-function takeViolated(
+function collectViolations(
   prints: readonly string[],
-  numbers: readonly number[],
-  violated: Map<number, Violated>,
+  traceIndexes: readonly number[],
+  violated: Map<number, RequirementViolation>,
 ): void {
   for (const line of prints) {
     const [, trace, at, requirement] =
       /^<<"@bisim violated", (\d+), (\d+), (\d+)>>$/.exec(line) ?? [];
-    const number = numbers[Number(trace) - 1];
-    if (number !== undefined && Number(at) > (violated.get(number)?.at ?? -1))
-      violated.set(number, { at: Number(at), requirement: Number(requirement) });
+    const traceIndex = traceIndexes[Number(trace) - 1];
+    if (traceIndex !== undefined && Number(at) > (violated.get(traceIndex)?.at ?? -1))
+      violated.set(traceIndex, { at: Number(at), requirement: Number(requirement) });
   }
 }
 
@@ -128,32 +138,33 @@ function takeViolated(
  * Returns the batches to rerun after TLC failed. If the failing trace is known, this records its
  * failure and drops it. Otherwise it bisects the batch.
  */
-function without(
+function batchesToRetry(
   tlc: TlcResult,
-  numbers: readonly number[],
-  failures: Map<number, Failure>,
+  traceIndexes: readonly number[],
+  failures: Map<number, TlcFailure>,
 ): (readonly number[])[] {
-  const told = tlc.trace?.at(-1)?.state['bisimTrace'];
-  const guilty = numbers.length === 1 ? numbers[0] : numbers[Number(told) - 1];
-  if (guilty !== undefined) {
-    failures.set(guilty, {
+  const reportedTrace = tlc.trace?.at(-1)?.state['bisimTrace'];
+  const failedTrace =
+    traceIndexes.length === 1 ? traceIndexes[0] : traceIndexes[Number(reportedTrace) - 1];
+  if (failedTrace !== undefined) {
+    failures.set(failedTrace, {
       message: tlc.message ?? 'TLC could not evaluate this step',
       isAssertion: tlc.kind === 'assert',
       inSpec: tlc.location?.file.startsWith('Bisim') ? undefined : tlc.location,
     });
-    return [numbers.filter((number) => number !== guilty)];
+    return [traceIndexes.filter((traceIndex) => traceIndex !== failedTrace)];
   }
-  const middle = numbers.length >> 1;
-  return [numbers.slice(0, middle), numbers.slice(middle)];
+  const middle = traceIndexes.length >> 1;
+  return [traceIndexes.slice(0, middle), traceIndexes.slice(middle)];
 }
 
 /**
  * Creates the error for a generated module that did not run at all, which means that the spec, its
  * cfg or the binding is at fault.
  */
-function refused(tlc: TlcResult): Error {
-  const place = tlc.location ? `${tlc.location.file}:${tlc.location.line}: ` : '';
-  const message = `TLC rejects the model: ${place}${tlc.message ?? tlc.kind ?? 'no reason given'}`;
+function modelRejectedError(tlc: TlcResult): Error {
+  const location = tlc.location ? `${tlc.location.file}:${tlc.location.line}: ` : '';
+  const message = `TLC rejects the model: ${location}${tlc.message ?? tlc.kind ?? 'no reason given'}`;
   return new UsageError(
     'spec',
     message,
@@ -165,16 +176,16 @@ function refused(tlc: TlcResult): Error {
  * The number of corrupted copies (negative controls) per validation. The engine and TLC each get at
  * least one.
  */
-const corruptedTraces = 3;
-const corruptedEvents = 20;
+const corruptedTraceCount = 3;
+const corruptedPrefixLength = 20;
 
 export interface BatchRun {
   readonly batch: readonly PlannedTrace[];
-  readonly reached: Reached;
-  readonly corrupted: readonly Corrupted[];
+  readonly reached: BatchProgress;
+  readonly corrupted: readonly CorruptedCopy[];
 }
 
-export interface Corrupted {
+export interface CorruptedCopy {
   /** The index of the original trace in the batch. */
   readonly of: number;
   readonly trace: ModuleTrace;
@@ -187,12 +198,12 @@ export interface Corrupted {
 export function corruptedCopies(
   batch: readonly PlannedTrace[],
   plan: TracePlan,
-  count = corruptedTraces,
-): Corrupted[] {
+  count = corruptedTraceCount,
+): CorruptedCopy[] {
   const order = [...batch.keys()].sort((a, b) => batch[a]!.events.length - batch[b]!.events.length);
   return [...new Set([...order.slice(0, count - 1), ...order.slice(-1)])].map((of) => {
     const { start, events } = batch[of]!;
-    const prefix = events.slice(0, corruptedEvents);
+    const prefix = events.slice(0, corruptedPrefixLength);
     const last = plan.corrupt(prefix.at(-1)!);
     return { of, trace: { start, events: [...prefix.slice(0, -1), last] } };
   });
@@ -214,14 +225,18 @@ export async function runBatch(
   batch: readonly PlannedTrace[],
   { plan, model, limits, corruptedBefore }: BatchOptions,
 ): Promise<BatchRun> {
-  const corrupted = corruptedCopies(batch, plan, Math.max(1, corruptedTraces - corruptedBefore));
+  const corrupted = corruptedCopies(
+    batch,
+    plan,
+    Math.max(1, corruptedTraceCount - corruptedBefore),
+  );
   const all: readonly ModuleTrace[] = [...batch, ...corrupted.map(({ trace }) => trace)];
-  const reached = await reachAll(all.length, (numbers) =>
-    runGenerated(
+  const reached = await checkBatchWithRetries(all.length, (traceIndexes) =>
+    runGeneratedModule(
       limits,
       traceModule(
         plan,
-        numbers.map((i) => all[i]!),
+        traceIndexes.map((i) => all[i]!),
         { ...model, run: batch[0]! },
       ),
     ),

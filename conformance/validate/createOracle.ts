@@ -7,10 +7,10 @@ import { fromTla } from '../engine/fromTla.ts';
 import { loadProgram } from '../engine/loadProgram.ts';
 import { Oracle, type Refusal } from '../engine/oracle.ts';
 import { falseAssumption, type Program } from '../engine/program.ts';
-import { UnsupportedError } from '../engine/refused.ts';
+import { UnsupportedError } from '../engine/errors.ts';
 import { textOf, toTla } from '../engine/tlaValues.ts';
-import { runYielding } from '../engine/turns.ts';
-import { withinLate } from '../engine/value/budget.ts';
+import { runYielding } from '../engine/runYielding.ts';
+import { withinLazyBudget } from '../engine/value/budget.ts';
 import { equal, type Value } from '../engine/value/value.ts';
 import { modelFiles } from '../model/bindingFiles.ts';
 import { projectRoot } from '../model/specFiles.ts';
@@ -53,11 +53,11 @@ export class StepRefused extends Error {
 
   constructor({ action, args, at }: Refusal, changes: readonly string[]) {
     const location = { file: `${at.module}.tla`, line: at.line, column: at.column };
-    const called = args.length === 0 ? action : `${action}(${args.map(textOf).join(', ')})`;
+    const callText = args.length === 0 ? action : `${action}(${args.map(textOf).join(', ')})`;
     const { file, line, column } = location;
     const changed = changes.length === 0 ? 'It changes nothing.' : changes.join('\n');
     super(
-      `no action allows this step. The nearest is ${called}: ${file}:${line}:${column} is false.\n${changed}`,
+      `no action allows this step. The nearest is ${callText}: ${file}:${line}:${column} is false.\n${changed}`,
     );
     this.action = action;
     this.location = location;
@@ -76,17 +76,17 @@ export interface OracleOptions {
   readonly timeoutMs?: number;
 }
 
-const limits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
+const defaultLimits = { timeoutMs: 60_000, memoryMb: 1_024, signal: new AbortController().signal };
 
 /** The time limit for finding the nearest action of a refused step. */
-const explainingMs = 5_000;
+const explainTimeoutMs = 5_000;
 
 /**
  * Throws if the cfg's constants violate an ASSUME, so that no step is checked under constants that
  * the spec excludes.
  */
-async function refuseConstants(program: Program, { name }: { readonly name: string }) {
-  const at = await runYielding(falseAssumption(program), limits);
+async function checkAssumptions(program: Program, { name }: { readonly name: string }) {
+  const at = await runYielding(falseAssumption(program), defaultLimits);
   if (at === undefined) return;
   const message = `an ASSUME of the spec is false: ${at.module}.tla:${at.line}`;
   throw new UsageError(
@@ -96,7 +96,7 @@ async function refuseConstants(program: Program, { name }: { readonly name: stri
   );
 }
 
-function refuseUnknown(action: string, { judged }: Program): void {
+function requireKnownAction(action: string, { judged }: Program): void {
   if (judged.has(action)) return;
   const next = `Its actions are: ${[...judged].join(', ')}.`;
   throw new UsageError('unknown-action', `the spec has no action ${action}`, next);
@@ -105,11 +105,15 @@ function refuseUnknown(action: string, { judged }: Program): void {
 /** Creates a test oracle that checks individual steps against a spec, without a state graph. */
 export async function createOracle<S>(
   binding: Judged<S>,
-  { from = process.cwd(), timeoutMs = limits.timeoutMs }: OracleOptions = {},
+  { from = process.cwd(), timeoutMs = defaultLimits.timeoutMs }: OracleOptions = {},
 ): Promise<StepOracle<S>> {
   if (binding.hidden !== undefined && binding.hidden.length > 0) {
     const message = `the binding hides ${binding.hidden.join(', ')}, but checking a step requires all variables`;
-    throw new UsageError('hidden', message, 'Include them in its view, or record runs and validate those.');
+    throw new UsageError(
+      'hidden',
+      message,
+      'Include them in its view, or record runs and validate those.',
+    );
   }
   const files = await modelFiles(binding, { from }, projectRoot(from));
   const { module, libraryPaths, cfg } = files;
@@ -118,25 +122,27 @@ export async function createOracle<S>(
   const { restriction } = program.behaviour;
   if (restriction !== undefined)
     throw new UnsupportedError('a safety conjunct besides [][Next]_vars in an oracle', restriction);
-  await refuseConstants(program, files);
+  await checkAssumptions(program, files);
   const oracle = new Oracle(program);
   const views = new StepViews(program.variables, files.name);
-  const judge = (expected: string | undefined): JudgedStep | undefined => {
+  const findMatchingAction = (expected: string | undefined): JudgedStep | undefined => {
     const { now, next } = views;
     const asExpected = expected === undefined ? undefined : program.judge(now, next, expected);
     const allowed = asExpected ?? oracle.allows(now, next);
     return allowed && { action: allowed.action, args: allowed.args.map(toTla) };
   };
-  const allowance = { ...limits, timeoutMs };
-  const refuse = (): never => {
-    const explaining = { ...limits, timeoutMs: Math.min(timeoutMs, explainingMs) };
-    const refusal = withinLate(explaining, () => oracle.against(views.now, views.next));
+  const stepLimits = { ...defaultLimits, timeoutMs };
+  const throwRefusal = (): never => {
+    const explainLimits = { ...defaultLimits, timeoutMs: Math.min(timeoutMs, explainTimeoutMs) };
+    const refusal = withinLazyBudget(explainLimits, () =>
+      oracle.explainRefusal(views.now, views.next),
+    );
     throw new StepRefused(refusal, views.changes());
   };
   const step = (before: S, after: S, expected?: string): JudgedStep => {
-    if (expected !== undefined) refuseUnknown(expected, program);
+    if (expected !== undefined) requireKnownAction(expected, program);
     views.read(binding.view(before), binding.view(after));
-    return withinLate(allowance, () => judge(expected)) ?? refuse();
+    return withinLazyBudget(stepLimits, () => findMatchingAction(expected)) ?? throwRefusal();
   };
   return { step };
 }
@@ -165,11 +171,11 @@ class StepViews {
         const name = variables[i]!;
         const old = (before as View)[name];
         const value = (after as View)[name];
-        if (old === undefined || value === undefined) throw this.#missing(name);
+        if (old === undefined || value === undefined) throw this.#missingVariableError(name);
         // Most steps start in the state where the previous step ended, so its converted values are
         // reused.
-        const known = (now[i] = fromTla(old, next[i]));
-        next[i] = value === old ? known : fromTla(value, known, old);
+        const converted = (now[i] = fromTla(old, next[i]));
+        next[i] = value === old ? converted : fromTla(value, converted, old);
       }
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
@@ -185,8 +191,12 @@ class StepViews {
     });
   }
 
-  #missing(name: string): UsageError {
+  #missingVariableError(name: string): UsageError {
     const message = `the view has no ${name}, which ${this.model} has`;
-    return new UsageError('missing-variable', message, 'Include all variables of the spec in the view.');
+    return new UsageError(
+      'missing-variable',
+      message,
+      'Include all variables of the spec in the view.',
+    );
   }
 }

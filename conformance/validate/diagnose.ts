@@ -9,19 +9,19 @@
 
 import { fromTla } from '../engine/fromTla.ts';
 import { patternOf } from '../recording/pattern.ts';
-import { called } from '../spec/actions.ts';
+import { formatDisjunctCall } from '../spec/actions.ts';
 import { bodyInRoot } from '../spec/instanceBody.ts';
 import { loadSyntax, type SpecSource } from '../spec/loadSpec.ts';
 import type { RouteLayer } from '../spec/routes.ts';
 import { readSources, type TextAt } from '../spec/sourceText.ts';
-import { placeOf, spanOf, type SpecSyntax } from '../spec/syntax.ts';
+import { spanLocation, spanOf, type SpecSyntax } from '../spec/syntax.ts';
 import { child, type XmlElement } from '../spec/xml.ts';
 import { oneLine } from '../system/explain.ts';
 import type { TlcLocation, TlcResult } from '../tlc/result.ts';
 import { nearest } from '../value/rowDifference.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
-import { runGenerated, type TlcContext } from './batch.ts';
+import { runGeneratedModule, type TlcContext } from './batch.ts';
 import { differenceOf, matcherOf, variableDiffs } from './matching.ts';
 import {
   bareRejection,
@@ -30,8 +30,8 @@ import {
   type Rejection,
   type VariableDiff,
 } from './rejection.ts';
-import { plainStrings } from './tlaText.ts';
-import { routeLines, traceModule, type Addition } from './traceModule.ts';
+import { unescapeStrings } from './tlaText.ts';
+import { routeLines, traceModule, type ModuleExtension } from './traceModule.ts';
 import {
   argumentTexts,
   type PlannedCall,
@@ -64,9 +64,9 @@ class GuardReader {
     this.#text = text;
   }
 
-  static async of(o: SpecSource): Promise<GuardReader> {
-    const syntax = await loadSyntax(o);
-    return new GuardReader(syntax, await readSources({ ...o, names: syntax.modules }));
+  static async of(options: SpecSource): Promise<GuardReader> {
+    const syntax = await loadSyntax(options);
+    return new GuardReader(syntax, await readSources({ ...options, names: syntax.modules }));
   }
 
   /** Returns the action's guards in source order, or none if its definition cannot be split. */
@@ -76,66 +76,71 @@ class GuardReader {
     const definition = syntax.named(action) ?? (imported.length === 1 ? imported[0] : undefined);
     const body = definition && bodyInRoot(syntax, definition);
     if (body?.name === 'SubstInNode') return [];
-    return body === undefined ? [] : this.#beginnings(body).slice(0, guardsMax);
+    return body === undefined ? [] : this.#prefixes(body).slice(0, guardsMax);
   }
 
-  #whole(expression: XmlElement): string {
+  #parenthesized(expression: XmlElement): string {
     return `(${this.#text(spanOf(expression))})`;
   }
 
-  #shown(expression: XmlElement): string {
+  #displayText(expression: XmlElement): string {
     return oneLine(this.#text(spanOf(expression)));
   }
 
-  #beginnings(expression: XmlElement): Guard[] {
-    if (expression.name === 'LetInNode') return this.#let(expression);
+  #prefixes(expression: XmlElement): Guard[] {
+    if (expression.name === 'LetInNode') return this.#letPrefixes(expression);
     const operator = this.#syntax.operator(expression)?.name;
-    if (operator === '$ConjList' || operator === '\\land') return this.#conjuncts(expression);
-    if (operator === '$BoundedExists') return this.#exists(expression);
-    const location = placeOf(spanOf(expression));
-    return [{ text: this.#shown(expression), location, formula: this.#whole(expression) }];
+    if (operator === '$ConjList' || operator === '\\land')
+      return this.#conjunctionPrefixes(expression);
+    if (operator === '$BoundedExists') return this.#existsPrefixes(expression);
+    const location = spanLocation(spanOf(expression));
+    return [
+      { text: this.#displayText(expression), location, formula: this.#parenthesized(expression) },
+    ];
   }
 
-  #conjuncts(expression: XmlElement): Guard[] {
+  #conjunctionPrefixes(expression: XmlElement): Guard[] {
     const found: Guard[] = [];
     let before = '';
     for (const each of this.#syntax.operands(expression)) {
-      for (const guard of this.#beginnings(each)) {
+      for (const guard of this.#prefixes(each)) {
         found.push({ ...guard, formula: `${before}${guard.formula}` });
       }
-      before += `${this.#whole(each)}\n/\\ `;
+      before += `${this.#parenthesized(each)}\n/\\ `;
     }
     return found;
   }
 
-  #exists(expression: XmlElement): Guard[] {
+  #existsPrefixes(expression: XmlElement): Guard[] {
     const [body] = this.#syntax.operands(expression);
     const binders = this.#syntax.binders(expression);
-    const location = placeOf(spanOf(expression));
+    const location = spanLocation(spanOf(expression));
     if (body === undefined || binders === undefined) {
-      return [{ text: this.#shown(expression), location, formula: this.#whole(expression) }];
+      return [
+        { text: this.#displayText(expression), location, formula: this.#parenthesized(expression) },
+      ];
     }
     const quantifiers = binders.map(({ names, isTuple, domain }) => {
       const bound = isTuple ? `<<${names.join(', ')}>>` : names.join(', ');
-      return `\\E ${bound} \\in ${this.#whole(domain)} :\n`;
+      return `\\E ${bound} \\in ${this.#parenthesized(domain)} :\n`;
     });
     const opening = quantifiers.join('');
-    const text = `${this.#shown(expression).split(' :')[0] ?? ''} : TRUE`;
+    const text = `${this.#displayText(expression).split(' :')[0] ?? ''} : TRUE`;
     return [
       { text, location, formula: `(${opening} TRUE)` },
-      ...this.#beginnings(body).map((guard) => ({
+      ...this.#prefixes(body).map((guard) => ({
         ...guard,
         formula: `(${opening} (${guard.formula}))`,
       })),
     ];
   }
 
-  #let(expression: XmlElement): Guard[] {
+  #letPrefixes(expression: XmlElement): Guard[] {
     const body = child(expression, 'body')?.children[0];
     if (body === undefined) return [];
     const [outer, inner] = [spanOf(expression), spanOf(body)];
     const opening = this.#text({ ...outer, endLine: inner.line, endColumn: inner.column - 1 });
-    return this.#beginnings(body).map((guard) => ({
+    return this.#prefixes(body).map((guard) => ({
       ...guard,
       formula: `(${opening}\n (${guard.formula}))`,
     }));
@@ -146,59 +151,64 @@ class GuardReader {
  * The TLC registers (TLCGet, TLCSet) that count printed items. Their numbers are far above those of
  * the traces' registers.
  */
-const counters = { states: 1_000_001, results: 1_000_002, enabled: 1_000_003, fits: 1_000_004 };
+const counterRegisters = {
+  states: 1_000_001,
+  results: 1_000_002,
+  enabled: 1_000_003,
+  fits: 1_000_004,
+};
 const statesMax = 3;
 const resultsMax = 20;
 const enabledMax = 40;
 const fitsMax = 5;
 
-interface DiagnosisQuestion {
+interface DiagnosisRequest {
   readonly plan: TracePlan;
   /** The event that was not matched. */
   readonly event: PlannedEvent;
   /** The number of events that were matched before it. */
   readonly matched: number;
   /** The maximum number of states to print. Default: `statesMax`. */
-  readonly shownMax?: number;
+  readonly printedStatesMax?: number;
   /** The guards of the spec's actions, keyed by action number. */
   readonly guards: ReadonlyMap<number, readonly Guard[]>;
 }
 
 /** Ends a diagnostic message, to separate it from anything that the spec itself prints. */
-const answerEnd = '"@bisim."';
+const messageEnd = '"@bisim."';
 
 const print = (head: string, value?: string): string =>
-  [`"@bisim ${head}"`, ...(value === undefined ? [] : [value]), answerEnd]
+  [`"@bisim ${head}"`, ...(value === undefined ? [] : [value]), messageEnd]
     .map((each) => `BisimPrint(${each})`)
     .join(' /\\ ');
 
-function diagnosisOf(question: DiagnosisQuestion): Addition {
-  const { plan, event, matched, guards, shownMax = statesMax } = question;
+function diagnosisExtension(request: DiagnosisRequest): ModuleExtension {
+  const { plan, event, matched, guards, printedStatesMax: printedStatesMax = statesMax } = request;
   const calls = plan.calls[event.calls - 1] ?? [];
   const partOf = (i: number): string => (plan.composes ? `bisimPart = ${i}` : 'TRUE');
   const definitions = [
-    `ASSUME BisimClear({${Object.values(counters).join(', ')}})`,
+    `ASSUME BisimClear({${Object.values(counterRegisters).join(', ')}})`,
     `BisimHere == bisimAt = ${matched}`,
-    ...stateLines(question),
+    ...stateLines(request),
     ...calls.flatMap((call, i) => guardLines(call, i, plan, guards)),
     ...resultLines(plan, partOf(calls.length - 1), calls.length),
     ...enabledLines(plan),
   ];
   const guarded = calls.map((_, i) => `(IF ${partOf(i)} THEN BisimGuards${i} ELSE TRUE)`);
-  const ask = [
+  const diagnoseOperator = [
     'BisimAsk ==',
-    `  /\\ BisimHere /\\ BisimCount(${counters.states}, ${shownMax - 1})`,
+    `  /\\ BisimHere /\\ BisimCount(${counterRegisters.states}, ${printedStatesMax - 1})`,
     '  /\\ BisimShow',
     ...guarded.map((text) => `  /\\ ${text}`),
     '  /\\ FALSE',
   ];
   return {
-    definitions: [...definitions, ...ask],
+    definitions: [...definitions, ...diagnoseOperator],
     disjuncts: ['BisimAsk', 'BisimResults', 'BisimList', 'BisimElsewhere'],
   };
 }
 
-function stateLines({ plan, event }: DiagnosisQuestion): string[] {
+function stateLines({ plan, event }: DiagnosisRequest): string[] {
   const { variables } = plan.spec.declarations;
   const part = plan.composes ? 'bisimPart' : '0';
   const shape = plan.shapes[event.shape - 1] ?? [];
@@ -223,7 +233,7 @@ function stateLines({ plan, event }: DiagnosisQuestion): string[] {
  * are true.
  */
 function guardLines(
-  { action, given }: PlannedCall,
+  { action, argsText }: PlannedCall,
   part: number,
   { model }: TracePlan,
   guards: ReadonlyMap<number, readonly Guard[]>,
@@ -245,7 +255,7 @@ function guardLines(
   );
   const chain = all.map(
     ({ name, answer }) =>
-      `IF ~ENABLED BisimHolds${part}_${name}(${given}) THEN ${print(answer)} ELSE\n  `,
+      `IF ~ENABLED BisimHolds${part}_${name}(${argsText}) THEN ${print(answer)} ELSE\n  `,
   );
   return [...holds, `BisimGuards${part} ==\n  ${chain.join('')}TRUE`];
 }
@@ -261,7 +271,7 @@ function resultLines({ spec }: TracePlan, isLast: string, part: number): string[
     'BisimResults ==',
     `  /\\ BisimHere /\\ ${isLast}`,
     `  /\\ BisimTake(BisimCalls[BisimEvent[1]][${part}])`,
-    `  /\\ BisimCount(${counters.results}, ${resultsMax - 1})`,
+    `  /\\ BisimCount(${counterRegisters.results}, ${resultsMax - 1})`,
     `  /\\ ${print('result')}`,
     ...after,
     '  /\\ FALSE',
@@ -276,16 +286,16 @@ function enabledLines({ spec }: TracePlan): string[] {
   const lists = disjuncts.map((disjunct, i) => {
     const { action, binders, args } = disjunct;
     const quantifiers = binders.map(({ text }) => `\\A ${text} :\n`).join('');
-    const said = `BisimCount(${counters.enabled}, ${enabledMax - 1}) /\\ ${print(`enabled ${number(action)}`, tuple(args))}`;
-    return `BisimList${i} ==\n ${quantifiers} (IF ENABLED (${called(disjunct, args)}) THEN ${said} ELSE TRUE)`;
+    const printCall = `BisimCount(${counterRegisters.enabled}, ${enabledMax - 1}) /\\ ${print(`enabled ${number(action)}`, tuple(args))}`;
+    return `BisimList${i} ==\n ${quantifiers} (IF ENABLED (${formatDisjunctCall(disjunct, args)}) THEN ${printCall} ELSE TRUE)`;
   });
   const fits = disjuncts.map((disjunct, i) => {
     const { action, binders, args } = disjunct;
     const quantifiers = binders.map(({ text }) => `\\E ${text} :\n`).join('');
-    const said = `BisimCount(${counters.fits}, ${fitsMax - 1}) /\\ ${print(`fits ${number(action)}`, tuple(args))}`;
-    return `BisimFit${i} ==\n ${quantifiers} (${called(disjunct, args)}) /\\ BisimFits(BisimEvent) /\\ ${said} /\\ FALSE`;
+    const printCall = `BisimCount(${counterRegisters.fits}, ${fitsMax - 1}) /\\ ${print(`fits ${number(action)}`, tuple(args))}`;
+    return `BisimFit${i} ==\n ${quantifiers} (${formatDisjunctCall(disjunct, args)}) /\\ BisimFits(BisimEvent) /\\ ${printCall} /\\ FALSE`;
   });
-  const once = `BisimCount(${counters.enabled}, 0)`;
+  const once = `BisimCount(${counterRegisters.enabled}, 0)`;
   return [
     ...lists,
     ...fits,
@@ -299,21 +309,21 @@ function enabledLines({ spec }: TracePlan): string[] {
  * One diagnostic message that TLC printed: the words of its header line, and the value that
  * follows.
  */
-export interface Answer {
+export interface DiagnosticMessage {
   readonly head: readonly string[];
   readonly value: string;
 }
 
-function answersIn({ prints }: Pick<TlcResult, 'prints'>): Answer[] {
-  const answers: { head: string[]; value: string }[] = [];
-  let open: (typeof answers)[number] | undefined;
+function parseMessages({ prints }: Pick<TlcResult, 'prints'>): DiagnosticMessage[] {
+  const messages: { head: string[]; value: string }[] = [];
+  let current: (typeof messages)[number] | undefined;
   for (const line of prints) {
     const head = /^"@bisim ([a-z0-9 ]+)"$/.exec(line)?.[1];
-    if (line === answerEnd) open = undefined;
-    else if (open !== undefined) open.value = `${open.value} ${line}`.trim();
-    else if (head !== undefined) answers.push((open = { head: head.split(' '), value: '' }));
+    if (line === messageEnd) current = undefined;
+    else if (current !== undefined) current.value = `${current.value} ${line}`.trim();
+    else if (head !== undefined) messages.push((current = { head: head.split(' '), value: '' }));
   }
-  return answers;
+  return messages;
 }
 
 interface DiagnoseOptions extends TlcContext {
@@ -323,53 +333,64 @@ interface DiagnoseOptions extends TlcContext {
   /** TLC's error message, if it could not evaluate the step. */
   readonly failure: string | undefined;
   /** Whether to run TLC again. If false, the diagnosis gives only the position of the rejection. */
-  readonly ask: boolean;
+  readonly shouldRerun: boolean;
 }
 
 /** The maximum number of initial states that are searched for the nearest one. */
-const initialMax = 100;
+const initialStatesMax = 100;
 
 /** A pseudo guard index, which means that Next never passes these arguments to the action. */
-const outside = -1;
+const argumentsOutOfRange = -1;
 
-export async function diagnose(o: DiagnoseOptions): Promise<Rejection> {
-  const { trace, matched, failure } = o;
+export async function diagnose(options: DiagnoseOptions): Promise<Rejection> {
+  const { trace, matched, failure } = options;
   const event = trace.events[matched];
   const last = trace.events[matched - 1];
-  const known = {
+  const baseRejection = {
     ...bareRejection(event, last),
-    ...(failure === undefined ? {} : { tlc: ownWords(failure) }),
+    ...(failure === undefined ? {} : { tlc: extractTlcReason(failure) }),
   };
-  if (matched < 0 && o.ask) return { ...known, ...(await startOf(o)) };
-  if (event === undefined || !o.ask)
-    return { ...known, incomplete: 'TLC was not run again; validate this trace on its own' };
-  const guards = await guardsFor(o, event);
-  const withGuards = await asked(o, event, guards);
-  const answers = withGuards ?? (await asked(o, event, new Map())) ?? [];
-  return { ...known, ...read(answers, { ...o, event, guards }) };
+  if (matched < 0 && options.shouldRerun)
+    return { ...baseRejection, ...(await diagnoseInitialState(options)) };
+  if (event === undefined || !options.shouldRerun)
+    return {
+      ...baseRejection,
+      incomplete: 'TLC was not run again; validate this trace on its own',
+    };
+  const guards = await guardsFor(options, event);
+  const withGuards = await runDiagnosis(options, event, guards);
+  const messages = withGuards ?? (await runDiagnosis(options, event, new Map())) ?? [];
+  return { ...baseRejection, ...buildRejection(messages, { ...options, event, guards }) };
 }
 
 /**
  * Diagnoses a trace that matches no initial state, by finding the initial state nearest to the
  * recorded one and listing the differences.
  */
-async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
-  const { plan, model, trace, limits } = o;
+async function diagnoseInitialState(options: DiagnoseOptions): Promise<Partial<Rejection>> {
+  const { plan, model, trace, limits } = options;
   const [event] = trace.events;
   if (event === undefined) return {};
-  const question = { plan, event, matched: 0, guards: new Map(), shownMax: initialMax };
-  const addition = diagnosisOf(question);
-  const alone = { start: [], events: [event] };
-  const tlc = await runGenerated(
+  const request = {
+    plan,
+    event,
+    matched: 0,
+    guards: new Map(),
+    printedStatesMax: initialStatesMax,
+  };
+  const addition = diagnosisExtension(request);
+  const singleTrace = { start: [], events: [event] };
+  const tlc = await runGeneratedModule(
     limits,
-    traceModule(plan, [alone], { ...model, run: trace, addition }),
+    traceModule(plan, [singleTrace], { ...model, run: trace, addition }),
   );
   const values = new ValueTable();
-  const rows = answersAs(values, answersIn(tlc), plan).states.map(({ row }) => row);
+  const rows = decodeMessages(values, parseMessages(tlc), plan).states.map(({ row }) => row);
   const { variables } = plan.spec.declarations;
   const recorded: Row = [];
-  for (const { values: given } of trace.trace.starts)
-    for (const [name, value] of given) recorded[variables.indexOf(name)] = values.intern(value);
+  for (const { values: startValues } of trace.trace.starts)
+    for (const [name, value] of startValues)
+      recorded[variables.indexOf(name)] = values.intern(value);
   const columns = Int32Array.from(Object.keys(recorded), Number);
   const best = rows[nearest({ values, variables, columns }, recorded, rows)];
   if (best === undefined) return {};
@@ -381,9 +402,9 @@ async function startOf(o: DiagnoseOptions): Promise<Partial<Rejection>> {
 }
 
 /** Extracts the reason from a TLC error message, without TLC's surrounding boilerplate. */
-export function ownWords(message: string): string {
-  const [, said] = /exception was a [\w.$]+\s*: ?([\s\S]+)$/.exec(message) ?? [];
-  const [reason = ''] = (said ?? message).split(/\s+TLC was unable to fingerprint/);
+export function extractTlcReason(message: string): string {
+  const [, inner] = /exception was a [\w.$]+\s*: ?([\s\S]+)$/.exec(message) ?? [];
+  const [reason = ''] = (inner ?? message).split(/\s+TLC was unable to fingerprint/);
   return reason.replace(/\s+/g, ' ').trim();
 }
 
@@ -404,21 +425,21 @@ async function guardsFor(
  * Runs the diagnosis module and returns its messages. Returns undefined if TLC rejects the module,
  * which happens when a guard is not valid outside its definition.
  */
-async function asked(
+async function runDiagnosis(
   { plan, model, trace, matched, limits }: DiagnoseOptions,
   event: PlannedEvent,
   guards: ReadonlyMap<number, readonly Guard[]>,
-): Promise<readonly Answer[] | undefined> {
-  const addition: Addition = diagnosisOf({ plan, event, matched, guards });
-  const alone = { start: trace.start, events: trace.events.slice(0, matched + 1) };
-  const tlc = await runGenerated(
+): Promise<readonly DiagnosticMessage[] | undefined> {
+  const addition: ModuleExtension = diagnosisExtension({ plan, event, matched, guards });
+  const singleTrace = { start: trace.start, events: trace.events.slice(0, matched + 1) };
+  const tlc = await runGeneratedModule(
     limits,
-    traceModule(plan, [alone], { ...model, run: trace, addition }),
+    traceModule(plan, [singleTrace], { ...model, run: trace, addition }),
   );
-  return tlc.kind === 'parse' || tlc.kind === 'config' ? undefined : answersIn(tlc);
+  return tlc.kind === 'parse' || tlc.kind === 'config' ? undefined : parseMessages(tlc);
 }
 
-interface Reading extends DiagnoseOptions {
+interface DiagnosisContext extends DiagnoseOptions {
   readonly event: PlannedEvent;
   readonly guards: ReadonlyMap<number, readonly Guard[]>;
 }
@@ -426,61 +447,68 @@ interface Reading extends DiagnoseOptions {
 /** A state, or a result of the action, as one `ValueTable` ID per variable. */
 type Row = number[];
 
-interface StateAnswer {
+interface DiagnosedState {
   readonly part: number;
   readonly row: Row;
   readonly recorded: Map<number, number>;
   falseGuard: readonly [part: number, guard: number] | undefined;
 }
 
-interface Answers {
-  readonly states: readonly StateAnswer[];
+interface DiagnosisOutput {
+  readonly states: readonly DiagnosedState[];
   readonly results: readonly Row[];
   readonly calls: Readonly<Record<'enabled' | 'fits', readonly NamedCall[]>>;
 }
 
-function answersAs(values: ValueTable, answers: readonly Answer[], plan: TracePlan): Answers {
-  const states: StateAnswer[] = [];
+function decodeMessages(
+  values: ValueTable,
+  messages: readonly DiagnosticMessage[],
+  plan: TracePlan,
+): DiagnosisOutput {
+  const states: DiagnosedState[] = [];
   const results: Row[] = [];
   const calls: Record<'enabled' | 'fits', NamedCall[]> = { enabled: [], fits: [] };
   /** Several candidate states may print the same call, so duplicates are dropped. */
-  const told = new Set<string>();
-  for (const { head, value } of answers) {
+  const seenCalls = new Set<string>();
+  for (const { head, value } of messages) {
     const [kind, first, second] = head;
-    const id = value === '' ? undefined : parsed(values, value);
+    const id = value === '' ? undefined : tryParseValue(values, value);
     const state = states.at(-1);
     if (kind === 'state') {
       states.push({ part: Number(value), row: [], recorded: new Map(), falseGuard: undefined });
     } else if (kind === 'result') results.push([]);
     else if (kind === 'false' && state) state.falseGuard = [Number(first), Number(second)];
-    else if (kind === 'outside' && state) state.falseGuard = [Number(first), outside];
+    else if (kind === 'outside' && state) state.falseGuard = [Number(first), argumentsOutOfRange];
     else if (id === undefined) continue;
     else if (kind === 'var' && state) state.row[Number(first)] = id;
     else if (kind === 'recorded' && state) state.recorded.set(Number(first), id);
     else if (kind === 'after') results.at(-1)![Number(first)] = id;
     else if (kind === 'enabled' || kind === 'fits') {
       const call = [kind, first, id].join(' ');
-      if (!told.has(call)) calls[kind].push(namedCall(values, id, plan, Number(first)));
-      told.add(call);
+      if (!seenCalls.has(call)) calls[kind].push(namedCall(values, id, plan, Number(first)));
+      seenCalls.add(call);
     }
   }
   return { states, results, calls };
 }
 
-function read(answers: readonly Answer[], o: Reading): Partial<Rejection> {
+function buildRejection(
+  messages: readonly DiagnosticMessage[],
+  options: DiagnosisContext,
+): Partial<Rejection> {
   const values = new ValueTable();
-  const { states, results, calls } = answersAs(values, answers, o.plan);
+  const { states, results, calls } = decodeMessages(values, messages, options.plan);
   // The state that got furthest through the steps and guards of the event is the most informative.
-  const best = states.reduce<StateAnswer | undefined>(
-    (a, b) => (a && furthest(a, b) ? a : b),
+  const best = states.reduce<DiagnosedState | undefined>(
+    (a, b) => (a && isAtLeastAsFar(a, b) ? a : b),
     undefined,
   );
   if (best === undefined) return { incomplete: 'TLC could not evaluate the diagnosis' };
-  const { variables } = o.plan.spec.declarations;
+  const { variables } = options.plan.spec.declarations;
   const state = stateOf(values, variables, best.row);
-  const falseGuard = falseGuardOf(best, o);
-  const differences = falseGuard === undefined ? differencesOf(values, best, results, o) : [];
-  const fits = calls.fits.filter((call) => !isRecorded(call, o.event));
+  const falseGuard = falseGuardOf(best, options);
+  const differences = falseGuard === undefined ? differencesOf(values, best, results, options) : [];
+  const fits = calls.fits.filter((call) => !isRecordedCall(call, options.event));
   return {
     // TLC may evaluate a state twice, the second time to report where it failed.
     states: new Set(states.map(({ row }) => row.join(' '))).size,
@@ -509,19 +537,20 @@ function stateOf(
  * Whether this is the call that the event itself records, which is not worth suggesting as an
  * alternative.
  */
-function isRecorded({ action, args }: NamedCall, { event }: PlannedEvent): boolean {
+function isRecordedCall({ action, args }: NamedCall, { event }: PlannedEvent): boolean {
   const recorded = argumentTexts(event);
   const same = Object.entries(args).every(([name, value]) => (recorded[name] ?? value) === value);
   return event.actions.includes(action) && same;
 }
 
-const depth = ({ part, falseGuard }: StateAnswer): number =>
+const progressScore = ({ part, falseGuard }: DiagnosedState): number =>
   part * 1000 + (falseGuard === undefined ? 999 : falseGuard[1]);
-const furthest = (a: StateAnswer, b: StateAnswer): boolean => depth(a) >= depth(b);
+const isAtLeastAsFar = (a: DiagnosedState, b: DiagnosedState): boolean =>
+  progressScore(a) >= progressScore(b);
 
-function parsed(values: ValueTable, text: string): number | undefined {
+function tryParseValue(values: ValueTable, text: string): number | undefined {
   try {
-    return values.parse(plainStrings(text));
+    return values.parse(unescapeStrings(text));
   } catch (error) {
     if (error instanceof ValueError) return undefined;
     throw error;
@@ -538,19 +567,22 @@ function namedCall(values: ValueTable, id: number, plan: TracePlan, action: numb
   return { action: name, args: Object.fromEntries(named) };
 }
 
-function falseGuardOf({ falseGuard }: StateAnswer, o: Reading): FalseGuard | undefined {
+function falseGuardOf(
+  { falseGuard }: DiagnosedState,
+  options: DiagnosisContext,
+): FalseGuard | undefined {
   if (falseGuard === undefined) return undefined;
   const [part, index] = falseGuard;
-  const action = o.plan.calls[o.event.calls - 1]?.[part]?.action ?? 0;
-  if (index === outside) return outsideOf(action, o);
-  const guard = o.guards.get(action)?.[index];
+  const action = options.plan.calls[options.event.calls - 1]?.[part]?.action ?? 0;
+  if (index === argumentsOutOfRange) return argumentDomainGuard(action, options);
+  const guard = options.guards.get(action)?.[index];
   if (guard === undefined) return undefined;
   const { text, location } = guard;
-  return { action: o.model.actions.at(action)?.name ?? '', text, ...location };
+  return { action: options.model.actions.at(action)?.name ?? '', text, ...location };
 }
 
 /** Describes, as a false guard, the conditions that Next places on the action's arguments. */
-function outsideOf(number: number, { model }: Reading): FalseGuard {
+function argumentDomainGuard(number: number, { model }: DiagnosisContext): FalseGuard {
   const { name, params, routes } = model.actions.at(number)!;
   const text = (expression: XmlElement): string => model.text(spanOf(expression));
   const conditionsOf = (layer: RouteLayer): string[] => {
@@ -562,11 +594,11 @@ function outsideOf(number: number, { model }: Reading): FalseGuard {
       bound ? `${bound.name} \\in ${text(bound.domain)}` : `${params[index]} = ${text(operand!)}`,
     ];
   };
-  const ways = routes.map(({ path }) => path.flatMap(conditionsOf).join(' /\\ '));
+  const alternatives = routes.map(({ path }) => path.flatMap(conditionsOf).join(' /\\ '));
   return {
     action: name,
-    text: oneLine(ways.join(' \\/ ')),
-    ...placeOf(spanOf(routes[0]!.expression)),
+    text: oneLine(alternatives.join(' \\/ ')),
+    ...spanLocation(spanOf(routes[0]!.expression)),
   };
 }
 
@@ -576,9 +608,9 @@ function outsideOf(number: number, { model }: Reading): FalseGuard {
  */
 function differencesOf(
   values: ValueTable,
-  best: StateAnswer,
+  best: DiagnosedState,
   results: readonly Row[],
-  { plan, event }: Reading,
+  { plan, event }: DiagnosisContext,
 ): VariableDiff[] {
   if (results.length === 0) return [];
   const { variables } = plan.spec.declarations;
@@ -591,27 +623,27 @@ function differencesOf(
     recorded[i] = id;
     columns.push(i);
   }
-  const whole = results.filter((row) => columns.every((i) => row[i] !== undefined));
-  const o = { values, variables, columns: Int32Array.from(columns) };
-  const expected = whole[nearest(o, recorded, whole)];
+  const completeResults = results.filter((row) => columns.every((i) => row[i] !== undefined));
+  const comparison = { values, variables, columns: Int32Array.from(columns) };
+  const expected = completeResults[nearest(comparison, recorded, completeResults)];
   if (expected === undefined) return [];
-  const partly = variables.flatMap((name, i) => {
+  const patternDifferences = variables.flatMap((name, i) => {
     const [change, id] = [event.event.changed?.get(name), expected[i]];
     if (shape[i] !== 'like' || change?.kind !== 'is' || id === undefined) return [];
     const [pattern, value] = [patternOf(change.value), fromTla(values.value(id))];
     return matcherOf(pattern)(value) ? [] : [differenceOf(name, pattern, value)];
   });
-  return [...variableDiffs(o, recorded, expected), ...partly];
+  return [...variableDiffs(comparison, recorded, expected), ...patternDifferences];
 }
 
 function recordedId(
   values: ValueTable,
-  { row, recorded }: StateAnswer,
+  { row, recorded }: DiagnosedState,
   { event }: PlannedEvent,
-  o: { kind: string; column: number; name: string },
+  variable: { kind: string; column: number; name: string },
 ): number | undefined {
-  if (o.kind === 'same') return row[o.column];
-  if (o.kind === 'parts') return recorded.get(o.column);
-  const change = event.changed?.get(o.name);
-  return o.kind === 'is' && change?.kind === 'is' ? values.intern(change.value) : undefined;
+  if (variable.kind === 'same') return row[variable.column];
+  if (variable.kind === 'parts') return recorded.get(variable.column);
+  const change = event.changed?.get(variable.name);
+  return variable.kind === 'is' && change?.kind === 'is' ? values.intern(change.value) : undefined;
 }

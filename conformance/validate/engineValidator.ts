@@ -1,17 +1,17 @@
 // Accepts or rejects recorded runs with the engine, without a JVM. Runs that it cannot decide go to TLC.
 
-import { isStackOverflow, isForTlc, LimitReached } from '../engine/refused.ts';
-import { runYielding, type Limits } from '../engine/turns.ts';
+import { isStackOverflow, shouldFallBackToTlc, LimitReached } from '../engine/errors.ts';
+import { runYielding, type Limits } from '../engine/runYielding.ts';
 import { causesOf } from '../recording/causes.ts';
 import { SpecError } from '../spec/specError.ts';
 import { ValueError } from '../value/valueError.ts';
 import { corruptedCopies, type TlcLimits } from './batch.ts';
 import { explainEvent, explainStart } from './explain.ts';
-import { recordingsOf, fitting, unfitting } from './orderByTlc.ts';
+import { splitRecordings, withMatchingOrder, withFurthestOrder } from './orderByTlc.ts';
 import { matchTrace, type Interleaving, type MatchResult } from './matchTrace.ts';
 import { RunModel } from './runModel.ts';
 import type { PlannedEvent, PlannedTrace, TracePlan } from './tracePlan.ts';
-import type { Judgement } from './verdict.ts';
+import type { TraceResult } from './verdict.ts';
 import { matchedPrefix } from './rejectedRun.ts';
 
 interface EngineValidatorOptions {
@@ -24,7 +24,7 @@ interface EngineValidatorOptions {
 
 interface EngineResults {
   /** The results of the traces that the engine decided, keyed by the original trace. */
-  readonly settled: ReadonlyMap<PlannedTrace, Judgement>;
+  readonly decided: ReadonlyMap<PlannedTrace, TraceResult>;
   /** Why the engine left a trace undecided. */
   readonly errors: ReadonlyMap<PlannedTrace, Error>;
   /** The negative controls: corrupted copies of traces, which must all be rejected. */
@@ -40,7 +40,7 @@ const memoryMbMin = 16;
 const corruptedStepsMax = 20_000;
 
 export const isUndecided = (error: unknown): error is Error =>
-  isForTlc(error) ||
+  shouldFallBackToTlc(error) ||
   error instanceof SpecError ||
   error instanceof ValueError ||
   isStackOverflow(error);
@@ -55,86 +55,95 @@ async function orUndecided<T>(work: Promise<T>): Promise<T | Error> {
 }
 
 export class EngineValidator {
-  readonly #o: EngineValidatorOptions;
+  readonly #options: EngineValidatorOptions;
   readonly #totalMs: number;
-  #until = 0;
+  #deadline = 0;
   /** Caches a model for each distinct set of run constants. */
-  readonly #runs = new Map<string, Promise<RunModel>>();
-  readonly #settled = new Map<PlannedTrace, Judgement>();
+  readonly #runModels = new Map<string, Promise<RunModel>>();
+  readonly #decided = new Map<PlannedTrace, TraceResult>();
   readonly #errors = new Map<PlannedTrace, Error>();
 
-  constructor(o: EngineValidatorOptions) {
-    this.#o = o;
+  constructor(options: EngineValidatorOptions) {
+    this.#options = options;
     // The engine gets half of the time limit for all runs together, because TLC may have to start
     // over.
-    this.#totalMs = (o.limits.timeoutMs ?? Infinity) / 2;
+    this.#totalMs = (options.limits.timeoutMs ?? Infinity) / 2;
   }
 
   get #limits(): Limits {
-    const { memoryMb = Infinity, signal = new AbortController().signal } = this.#o.limits;
-    return { timeoutMs: this.#until - performance.now(), memoryMb, signal };
+    const { memoryMb = Infinity, signal = new AbortController().signal } = this.#options.limits;
+    return { timeoutMs: this.#deadline - performance.now(), memoryMb, signal };
   }
 
-  async judge(given: readonly PlannedTrace[]): Promise<EngineResults> {
+  async judge(allTraces: readonly PlannedTrace[]): Promise<EngineResults> {
     const end = performance.now() + this.#totalMs;
     const hasMemory = this.#limits.memoryMb >= memoryMbMin;
-    const traces = given.filter(({ events }) => hasMemory && events.length > 0);
+    const traces = allTraces.filter(({ events }) => hasMemory && events.length > 0);
     // In a second round, traces that exceeded their time share get the time that the others did not
     // use.
-    await this.#share(await this.#share(traces, end), end);
-    const knownBad = await this.#negativeControl();
-    return { settled: this.#settled, errors: this.#errors, knownBad };
+    await this.#validateWithTimeShares(await this.#validateWithTimeShares(traces, end), end);
+    const knownBad = await this.#runNegativeControls();
+    return { decided: this.#decided, errors: this.#errors, knownBad };
   }
 
   /** Gives each trace an equal share of the remaining time, and returns those that ran out of it. */
-  async #share(traces: readonly PlannedTrace[], end: number): Promise<PlannedTrace[]> {
-    const late: PlannedTrace[] = [];
+  async #validateWithTimeShares(
+    traces: readonly PlannedTrace[],
+    end: number,
+  ): Promise<PlannedTrace[]> {
+    const timedOut: PlannedTrace[] = [];
     for (const [i, trace] of traces.entries()) {
       const now = performance.now();
-      this.#until = now + (end - now) / (traces.length - i);
-      const judged = await orUndecided(this.#judged(trace));
-      if (judged instanceof Error) this.#errors.set(trace, judged);
-      else this.#settled.set(trace, judged);
-      if (judged instanceof LimitReached && performance.now() > this.#until) late.push(trace);
+      this.#deadline = now + (end - now) / (traces.length - i);
+      const judgement = await orUndecided(this.#validateTrace(trace));
+      if (judgement instanceof Error) this.#errors.set(trace, judgement);
+      else this.#decided.set(trace, judgement);
+      if (judgement instanceof LimitReached && performance.now() > this.#deadline)
+        timedOut.push(trace);
     }
-    return late;
+    return timedOut;
   }
 
-  async #judged(given: PlannedTrace): Promise<Judgement> {
-    const { length } = given.events;
-    const stepsMax = this.#o.stepsMax + length;
-    let found = await this.#match(given, given.events, stepsMax);
+  async #validateTrace(original: PlannedTrace): Promise<TraceResult> {
+    const { length } = original.events;
+    const stepsMax = this.#options.stepsMax + length;
+    let found = await this.#match(original, original.events, stepsMax);
     const isStuck = found.matched >= 0 && found.matched < length;
-    const recordings = isStuck ? recordingsOf(given) : undefined;
+    const recordings = isStuck ? splitRecordings(original) : undefined;
     if (recordings !== undefined) {
       const lanes = recordings.map((each) => each.map(({ at }) => at));
       const causes = causesOf(
-        lanes.map((each) => ({ events: each.map((i) => given.events[i]!.event) })),
+        lanes.map((each) => ({ events: each.map((i) => original.events[i]!.event) })),
       );
-      const other = await this.#match(given, given.events, this.#o.stepsMax, { lanes, causes });
-      if (other.matched > found.matched) found = other;
+      const reordered = await this.#match(original, original.events, this.#options.stepsMax, {
+        lanes,
+        causes,
+      });
+      if (reordered.matched > found.matched) found = reordered;
     }
     const { matched, states, assertion } = found;
-    const order = found.order.map((i) => given.events[i]!);
-    if (matched === length) return { ...fitting(given, order), matched, judgedBy: 'engine' };
-    const run = await this.#runOf(given);
+    const order = found.order.map((i) => original.events[i]!);
+    if (matched === length)
+      return { ...withMatchingOrder(original, order), matched, judgedBy: 'engine' };
+    const run = await this.#runModelFor(original);
     const stuck = { event: order[matched]!, lastMatched: order[matched - 1], states, assertion };
     const rejection =
       matched < 0
-        ? explainStart(run, given.trace.starts)
-        : explainEvent(run, stuck, this.#o.explain);
-    const ordered = recordings === undefined ? { trace: given } : unfitting(given, order);
-    const { variables } = this.#o.plan.spec.declarations;
-    const prefix = this.#o.keepRuns ? matchedPrefix(found, order, rejection, variables) : [];
+        ? explainStart(run, original.trace.starts)
+        : explainEvent(run, stuck, this.#options.explain);
+    const ordered =
+      recordings === undefined ? { trace: original } : withFurthestOrder(original, order);
+    const { variables } = this.#options.plan.spec.declarations;
+    const prefix = this.#options.keepRuns ? matchedPrefix(found, order, rejection, variables) : [];
     return { ...ordered, matched, rejection, prefix, judgedBy: 'engine' };
   }
 
   /** Runs corrupted copies of some traces. If none of them can be decided, all traces are left to TLC. */
-  async #negativeControl(): Promise<EngineResults['knownBad']> {
-    const { plan, stepsMax } = this.#o;
-    const batch = [...this.#settled.values()].map(({ trace }) => trace);
+  async #runNegativeControls(): Promise<EngineResults['knownBad']> {
+    const { plan, stepsMax } = this.#options;
+    const batch = [...this.#decided.values()].map(({ trace }) => trace);
     const knownBad = { rejected: 0, total: 0 };
-    this.#until = performance.now() + this.#totalMs;
+    this.#deadline = performance.now() + this.#totalMs;
     for (const { of, trace } of corruptedCopies(batch, plan)) {
       const original = batch[of]!;
       const isRejected = async (events: readonly PlannedEvent[], max: number): Promise<boolean> =>
@@ -148,16 +157,16 @@ export class EngineValidator {
       knownBad.total += 1;
       knownBad.rejected += Number(rejected);
     }
-    if (knownBad.total === 0) this.#settled.clear();
+    if (knownBad.total === 0) this.#decided.clear();
     return knownBad;
   }
 
-  #runOf({ constants, trace }: PlannedTrace): Promise<RunModel> {
+  #runModelFor({ constants, trace }: PlannedTrace): Promise<RunModel> {
     const key = JSON.stringify(constants);
-    let run = this.#runs.get(key);
+    let run = this.#runModels.get(key);
     if (run === undefined) {
-      const limits = { ...this.#o.limits, ...this.#limits, timeoutMs: this.#totalMs };
-      this.#runs.set(key, (run = RunModel.load(this.#o.plan, trace.constants, limits)));
+      const limits = { ...this.#options.limits, ...this.#limits, timeoutMs: this.#totalMs };
+      this.#runModels.set(key, (run = RunModel.load(this.#options.plan, trace.constants, limits)));
     }
     return run;
   }
@@ -169,7 +178,7 @@ export class EngineValidator {
     stepsMax: number,
     interleaving?: Interleaving,
   ): Promise<MatchResult> {
-    const run = await this.#runOf(trace);
+    const run = await this.#runModelFor(trace);
     const converted = { length: events.length, at: (i: number) => run.eventOf(events[i]!) };
     function* search(): Generator<void, MatchResult> {
       const starts = run.starts(trace.trace.starts);

@@ -2,7 +2,7 @@
 // not run again, and a diagnosis that runs out of time returns what it has found so far.
 
 import { ifEvaluable } from '../engine/filters.ts';
-import { isStackOverflow, isForTlc } from '../engine/refused.ts';
+import { isStackOverflow, shouldFallBackToTlc } from '../engine/errors.ts';
 import { formatState, textOf, toTla } from '../engine/tlaValues.ts';
 import { budgetOf, within } from '../engine/value/budget.ts';
 import { elements } from '../engine/value/sets.ts';
@@ -17,8 +17,8 @@ import type {
   Transition,
 } from '../system/transitionSystem.ts';
 import type { StateText } from '../value/stepText.ts';
-import { cheapest, differenceOf, distance, nearestOf, matcherOf, updaterOf } from './matching.ts';
-import { distinct, fits, Stepper, type Position, type TraceEvent } from './matchTrace.ts';
+import { minBy, differenceOf, distance, nearestOf, matcherOf, updaterOf } from './matching.ts';
+import { distinct, matchesChanges, Stepper, type Position, type TraceEvent } from './matchTrace.ts';
 import {
   bareRejection,
   propertyOf,
@@ -27,10 +27,10 @@ import {
   type Rejection,
   type VariableDiff,
 } from './rejection.ts';
-import { observedIn, recordedStarts, type RunModel } from './runModel.ts';
+import { observedStartValues, recordedStarts, type RunModel } from './runModel.ts';
 import type { ResolvedEvent } from './tracePlan.ts';
 
-export interface Stuck {
+export interface StuckSearch {
   readonly event: ResolvedEvent;
   readonly lastMatched: ResolvedEvent | undefined;
   /** Every state that the spec can be in before the event. */
@@ -40,27 +40,27 @@ export interface Stuck {
 
 type Findings = Generator<Partial<Rejection>, void>;
 
-const allowance = { timeoutMs: 5000, memoryMb: 256 };
+const diagnosisLimits = { timeoutMs: 5000, memoryMb: 256 };
 /** The maximum number of equally near results that are compared in detail. */
 const comparedMax = 50;
 const enabledPerAction = 12;
 const fitsMax = 5;
 const positionsMax = 5;
 
-function collected(known: Rejection, findings: Findings): Rejection {
-  let rejection = known;
+function collectFindings(baseRejection: Rejection, findings: Findings): Rejection {
+  let rejection = baseRejection;
   try {
-    within(budgetOf(allowance), () => {
+    within(budgetOf(diagnosisLimits), () => {
       for (const each of findings) rejection = { ...rejection, ...each };
     });
     return rejection;
   } catch (error) {
-    if (!isForTlc(error) && !isStackOverflow(error)) throw error;
+    if (!shouldFallBackToTlc(error) && !isStackOverflow(error)) throw error;
     return { ...rejection, incomplete: (error as Error).message };
   }
 }
 
-const shown = ({ plan }: RunModel, state: State): StateText =>
+const formatRunState = ({ plan }: RunModel, state: State): StateText =>
   formatState(plan.spec.declarations.variables, state);
 
 /**
@@ -72,52 +72,56 @@ function nearest<T>(
   differencesOf: (candidate: T) => readonly VariableDiff[],
 ): T | undefined {
   const counts = candidates.map(countOf);
-  const least = cheapest(counts, (count) => count);
+  const least = minBy(counts, (count) => count);
   const tied = candidates.filter((_, i) => counts[i] === least).slice(0, comparedMax);
-  return cheapest(tied, (each) => differencesOf(each).flatMap(({ parts }) => parts).length);
+  return minBy(tied, (each) => differencesOf(each).flatMap(({ parts }) => parts).length);
 }
 
 export function explainStart(run: RunModel, starts: readonly RecordedStart[]): Rejection {
-  return collected(bareRejection(), startFindings(run, starts));
+  return collectFindings(bareRejection(), startFindings(run, starts));
 }
 
 function* startFindings(run: RunModel, starts: readonly RecordedStart[]): Findings {
   const [matching] = recordedStarts(run.system, starts);
   if (matching !== undefined) {
     const property = propertyOf(run.violatedAtStart(matching, starts)!);
-    return yield { property, states: 1, state: shown(run, matching) };
+    return yield { property, states: 1, state: formatRunState(run, matching) };
   }
   const { variables } = run.system;
-  const observed = observedIn(run.system, starts);
-  const misfits = (state: State): typeof observed =>
+  const observed = observedStartValues(run.system, starts);
+  const mismatches = (state: State): typeof observed =>
     observed.filter(({ column, pattern }) => !matcherOf(pattern)(state[column]!));
   const differencesOf = (state: State): VariableDiff[] =>
-    misfits(state).map(({ column, pattern }) =>
+    mismatches(state).map(({ column, pattern }) =>
       differenceOf(variables[column]!, pattern, state[column]!),
     );
   const all = run.system.initial();
-  const best = nearest(all, (state) => misfits(state).length, differencesOf);
+  const best = nearest(all, (state) => mismatches(state).length, differencesOf);
   if (best !== undefined)
-    yield { states: all.length, state: shown(run, best), differences: differencesOf(best) };
+    yield {
+      states: all.length,
+      state: formatRunState(run, best),
+      differences: differencesOf(best),
+    };
 }
 
 /**
  * Explains why an event was rejected. If `isDetailed` is false, this finds only the violated
  * property, if there is one.
  */
-export function explainEvent(run: RunModel, stuck: Stuck, isDetailed = true): Rejection {
+export function explainEvent(run: RunModel, stuck: StuckSearch, isDetailed = true): Rejection {
   const { event, lastMatched, states, assertion } = stuck;
-  const known = { ...bareRejection(event, lastMatched), states: states.length };
+  const baseRejection = { ...bareRejection(event, lastMatched), states: states.length };
   if (assertion !== undefined) {
     const incomplete = `evaluation stopped at ${assertion.message}`;
     return {
-      ...known,
+      ...baseRejection,
       falseGuard: assertion.guard,
-      state: shown(run, assertion.state),
+      state: formatRunState(run, assertion.state),
       incomplete,
     };
   }
-  return collected(known, new Diagnosis(run, event).findings(states, isDetailed));
+  return collectFindings(baseRejection, new Diagnosis(run, event).findings(states, isDetailed));
 }
 
 class Diagnosis {
@@ -137,7 +141,10 @@ class Diagnosis {
     const unchecked = new Stepper(system, { ...rules, keepsUnsafe: true });
     const unsafe = rules.violatedBy && ifEvaluable(() => unchecked.through(observed, states)[0]);
     if (unsafe?.violated !== undefined)
-      return yield { property: propertyOf(unsafe.violated), state: shown(run, unsafe.base!) };
+      return yield {
+        property: propertyOf(unsafe.violated),
+        state: formatRunState(run, unsafe.base!),
+      };
     if (!isDetailed) return;
     const stepper = new Stepper(system, rules);
     const positions = stepper.approach(observed, states);
@@ -147,7 +154,7 @@ class Diagnosis {
     const patterns = this.#patterns(part);
     const result = nearest(
       positions.flatMap((at) => stepper.results(step, at.state).map((next) => ({ at, next }))),
-      ({ at, next }) => this.#misfits(at, next).length,
+      ({ at, next }) => this.#mismatchedColumns(at, next).length,
       ({ at, next }) => this.#differences(at, next),
     );
     let at = result?.at ?? positions[0]!;
@@ -162,7 +169,7 @@ class Diagnosis {
       at = positions.find(({ state }) => state === found?.state) ?? at;
       if (found !== undefined) yield { falseGuard: falseGuardOf(call, found, patterns) };
     }
-    yield { state: shown(run, at.state) };
+    yield { state: formatRunState(run, at.state) };
     yield* this.#alternatives([at, ...positions.filter((each) => each !== at)], call, patterns);
   }
 
@@ -174,7 +181,7 @@ class Diagnosis {
   }
 
   /** Returns the indexes of the variables that did not change as recorded. */
-  #misfits({ state, base = state }: Position, next: State): number[] {
+  #mismatchedColumns({ state, base = state }: Position, next: State): number[] {
     return this.#observed.changes.flatMap((holds, i) =>
       holds?.(base[i]!, next[i]!) === false ? i : [],
     );
@@ -186,7 +193,7 @@ class Diagnosis {
     assignments: readonly VariableDiff['assignedBy'][] = [],
   ): VariableDiff[] {
     const base = at.base ?? at.state;
-    return this.#misfits(at, next).map((column) => {
+    return this.#mismatchedColumns(at, next).map((column) => {
       const assignedBy = assignments[column];
       return {
         ...this.#difference(this.run.system.variables[column]!, base[column]!, next[column]!),
@@ -233,8 +240,11 @@ class Diagnosis {
         );
         yield { enabled };
       }
-      const all = [...fitting, ...found.filter((each) => fits(this.#observed, base, each.state))];
-      const best = cheapest(all, costOf);
+      const all = [
+        ...fitting,
+        ...found.filter((each) => matchesChanges(this.#observed, base, each.state)),
+      ];
+      const best = minBy(all, costOf);
       fitting = all.filter((step) => costOf(step) === costOf(best!));
       yield { fits: callsOf(fitting, fitsMax) };
     }

@@ -13,9 +13,9 @@ import { LineOrder } from '../recording/lineOrder.ts';
 import { createReader, LineSplitter } from '../recording/readRecording.ts';
 import { unreadArguments } from '../recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
-import { grouped } from '../report/columns.ts';
+import { formatInteger } from '../report/columns.ts';
 import { isLive, makeProgress, type ProgressOptions } from '../report/progress.ts';
-import { unreadForm } from '../sources/savedText.ts';
+import { detectSpecialEncoding } from '../sources/textEncoding.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { createIncrementalValidator, type IncrementalValidator } from './incrementalValidator.ts';
 import { mappingPath, traceFormat } from './readTraces.ts';
@@ -33,31 +33,35 @@ const graceMs = 1000;
 /** Signals and timers are handled at least this often. */
 const sliceMs = 50;
 const shownNotesMax = 100;
-const withoutFollow = 'Validate the finished file without --follow.';
+const withoutFollowAdvice = 'Validate the finished file without --follow.';
 
 /**
  * Validates a log while it is being written. `path` is `-` for standard input. Aborting the signal
  * returns the result so far.
  */
 export async function followTrace(
-  bound: ValidationTarget,
+  target: ValidationTarget,
   path: string,
-  o: FollowOptions = {},
+  options: FollowOptions = {},
 ): Promise<ValidateOutcome> {
-  if (bound.binding?.lower !== undefined)
-    throw new UsageError('follow', 'a binding with `lower` needs complete files', withoutFollow);
-  const { from = process.cwd() } = o;
+  if (target.binding?.lower !== undefined)
+    throw new UsageError(
+      'follow',
+      'a binding with `lower` needs complete files',
+      withoutFollowAdvice,
+    );
+  const { from = process.cwd() } = options;
   const name = path === '-' ? 'stdin' : path;
-  const open = sourceOf(path, from);
-  const map = mappingPath(o.map, from);
-  const validator = await createIncrementalValidator(bound, o);
+  const open = createLogSource(path, from);
+  const map = mappingPath(options.map, from);
+  const validator = await createIncrementalValidator(target, options);
   const reader = await createReader({ name, map, modelValues: validator.modelValues });
-  return new Follower(name, reader, validator, o).follow(open);
+  return new Follower(name, reader, validator, options).follow(open);
 }
 
 type LogSource = (signal: AbortSignal) => AsyncIterable<LogChunk>;
 
-function sourceOf(path: string, from: string): LogSource {
+function createLogSource(path: string, from: string): LogSource {
   if (path === '-') return (signal) => followStream(process.stdin, signal);
   const file = resolve(from, path);
   if (statSync(file, { throwIfNoEntry: false })?.isFIFO())
@@ -70,40 +74,40 @@ class Follower {
   readonly #name: string;
   readonly #reader: EventReader;
   readonly #validator: IncrementalValidator;
-  readonly #o: FollowOptions;
+  readonly #options: FollowOptions;
   readonly #order = new LineOrder();
-  readonly #reading = new AbortController();
+  readonly #readController = new AbortController();
   readonly #timers: NodeJS.Timeout[] = [];
   readonly #shownNotes = new Set<string>();
   #argumentsNote: string | undefined;
   #phase: 'waiting' | 'checking' | 'decided' = 'waiting';
   #accepted = 0;
   /** Why reading stopped before the end of the input, unless the validator stopped it. */
-  #unfinished: string | undefined;
-  #hasOtherOrder = false;
+  #unfinishedReason: string | undefined;
+  #mayHaveOtherOrder = false;
 
   constructor(
     name: string,
     reader: EventReader,
     validator: IncrementalValidator,
-    o: FollowOptions,
+    options: FollowOptions,
   ) {
     this.#name = name;
     this.#reader = reader;
     this.#validator = validator;
-    this.#o = o;
+    this.#options = options;
   }
 
   async follow(open: LogSource): Promise<ValidateOutcome> {
-    const { signal, timeoutMs } = this.#o;
+    const { signal, timeoutMs } = this.#options;
     const interrupt = (): void => this.#stop(`${this.#name}: interrupted before the log ended`);
     signal?.throwIfAborted();
     signal?.addEventListener('abort', interrupt);
     if (timeoutMs !== undefined)
       this.#stopAfter(timeoutMs, `${this.#name}: the time limit passed before the log ended`);
     try {
-      this.#o.onAccepted?.(0);
-      await this.#read(open(this.#reading.signal));
+      this.#options.onAccepted?.(0);
+      await this.#read(open(this.#readController.signal));
       if (this.#phase === 'waiting')
         await this.#validator.start({ name: this.#name, constants: new Map(), starts: [] });
       return this.#outcome();
@@ -114,12 +118,12 @@ class Follower {
   }
 
   get #isStopped(): boolean {
-    return this.#reading.signal.aborted;
+    return this.#readController.signal.aborted;
   }
 
   #stop(reason?: string): void {
-    if (this.#phase !== 'decided') this.#unfinished ??= reason;
-    this.#reading.abort();
+    if (this.#phase !== 'decided') this.#unfinishedReason ??= reason;
+    this.#readController.abort();
   }
 
   #stopAfter(ms: number, reason?: string): void {
@@ -139,7 +143,7 @@ class Follower {
         if (this.#isStopped) return;
         splitter = undefined;
         this.#reader.restartLineNumbers(1);
-        this.#reader.note(
+        this.#reader.addNote(
           `${name}: rotated after event ${this.#reader.count}; line numbers restart`,
         );
       } else {
@@ -152,7 +156,7 @@ class Follower {
     }
     if (this.#isStopped) return;
     const rest = splitter?.rest;
-    if (rest !== undefined) this.#reader.last(rest);
+    if (rest !== undefined) this.#reader.readLastLine(rest);
     this.#reader.end();
     await this.#checkEvents();
   }
@@ -179,7 +183,7 @@ class Follower {
       if (this.#isStopped) return;
       if (this.#phase === 'checking') this.#check(event);
       else if (this.#order.mayPrecede(event)) {
-        this.#hasOtherOrder = true;
+        this.#mayHaveOtherOrder = true;
         this.#stop();
       }
     }
@@ -201,7 +205,7 @@ class Follower {
     const { file, line } = event;
     if (this.#order.mustPrecede(event))
       return this.#stop(
-        `${file}:${line}: this event ended before an earlier line began. ${withoutFollow}`,
+        `${file}:${line}: this event ended before an earlier line began. ${withoutFollowAdvice}`,
       );
     this.#order.add(event);
     this.#argumentsNote ??= unreadArguments([event])[0];
@@ -210,8 +214,8 @@ class Follower {
       return;
     }
     this.#phase = 'decided';
-    this.#hasOtherOrder = !this.#order.isOnlyOrder;
-    if (event.span === undefined || this.#hasOtherOrder) this.#stop();
+    this.#mayHaveOtherOrder = !this.#order.isOnlyOrder;
+    if (event.span === undefined || this.#mayHaveOtherOrder) this.#stop();
     else this.#stopAfter(graceMs);
   }
 
@@ -219,9 +223,9 @@ class Follower {
     for (const note of this.#reader.notes) {
       if (this.#shownNotes.has(note) || this.#shownNotes.size >= shownNotesMax) continue;
       this.#shownNotes.add(note);
-      this.#o.onNote?.(note);
+      this.#options.onNote?.(note);
     }
-    this.#o.onAccepted?.(this.#accepted);
+    this.#options.onAccepted?.(this.#accepted);
   }
 
   #outcome(): ValidateOutcome {
@@ -231,9 +235,9 @@ class Follower {
       notes: notes.concat(this.#argumentsNote ?? []),
       doubts: recording?.doubts ?? [],
     });
-    const problem = this.#hasOtherOrder
-      ? `${this.#name}: events overlap in time, and only the order of the lines was tried. ${withoutFollow}`
-      : this.#unfinished;
+    const problem = this.#mayHaveOtherOrder
+      ? `${this.#name}: events overlap in time, and only the order of the lines was tried. ${withoutFollowAdvice}`
+      : this.#unfinishedReason;
     if (problem === undefined) return outcome;
     return {
       ...outcome,
@@ -245,7 +249,7 @@ class Follower {
 }
 
 function requirePlainLines(head: Buffer, name: string): void {
-  const isBinary = unreadForm(head) !== undefined || head.subarray(0, 2).includes(0);
+  const isBinary = detectSpecialEncoding(head) !== undefined || head.subarray(0, 2).includes(0);
   if (isBinary)
     throw new UsageError(
       'follow',
@@ -253,7 +257,7 @@ function requirePlainLines(head: Buffer, name: string): void {
       'Pipe it through zcat or iconv, or validate the file without --follow.',
     );
   if (traceFormat(head.toString('utf8', 0, 4096), name, true) !== 'lines')
-    throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollow);
+    throw new UsageError('follow', `${name} is a trace of states, not a log`, withoutFollowAdvice);
 }
 
 const plainIntervalMs = 5000;
@@ -263,20 +267,23 @@ interface FollowProgress extends Required<Pick<FollowOptions, 'onAccepted' | 'on
 }
 
 /** The status of `validate --follow`: one live line on a terminal, occasional lines elsewhere. */
-export function followProgress(name: string, o: Omit<ProgressOptions, 'total'>): FollowProgress {
-  const progress = makeProgress({ ...o, total: 1 });
+export function createFollowProgress(
+  name: string,
+  options: Omit<ProgressOptions, 'total'>,
+): FollowProgress {
+  const progress = makeProgress({ ...options, total: 1 });
   const task = `following ${name}:`;
   let status = '';
   let printed = '';
   const print = (): void => {
-    if (!isLive(o) && status !== printed) progress.note(`${task} ${status}`);
+    if (!isLive(options) && status !== printed) progress.note(`${task} ${status}`);
     printed = status;
   };
   const timer = setInterval(print, plainIntervalMs);
   progress.started(task);
   return {
     onAccepted(events) {
-      status = `${grouped(events)} ${events === 1 ? 'event' : 'events'} accepted (Ctrl-C stops)`;
+      status = `${formatInteger(events)} ${events === 1 ? 'event' : 'events'} accepted (Ctrl-C stops)`;
       progress.detail(task, status);
       if (printed === '') print();
     },

@@ -24,7 +24,7 @@ import { recordedStarts } from './runModel.ts';
 import { namedSteps, type TraceRules } from './tracePlan.ts';
 
 /** One step of a trace, which may be only partly observed. */
-export interface SeenStep {
+export interface ObservedStep {
   readonly action?: string;
   readonly args?: Readonly<Record<string, TlaValue>>;
   /** The values of the observed variables after the step. */
@@ -36,9 +36,12 @@ export interface Run {
   readonly events: readonly RecordedEvent[];
 }
 
-export function seenSteps(trace: Trace | NamedTrace, parameterNames: ParameterNames): SeenStep[] {
+export function observedSteps(
+  trace: Trace | NamedTrace,
+  parameterNames: ParameterNames,
+): ObservedStep[] {
   const { variables, values, states, labels, length } = trace;
-  return Array.from({ length }, (_, at): SeenStep => {
+  return Array.from({ length }, (_, at): ObservedStep => {
     const state = Object.fromEntries(
       variables.map((name, i) => [name, values.value(states[at * variables.length + i]!)]),
     );
@@ -57,7 +60,7 @@ export function seenSteps(trace: Trace | NamedTrace, parameterNames: ParameterNa
  * Converts steps to a run. A first step without an action is the initial state. Each event's `line`
  * is its step number.
  */
-export function runOf(steps: readonly SeenStep[]): Run {
+export function stepsToRun(steps: readonly ObservedStep[]): Run {
   const file = 'the trace';
   const events = steps.map(({ action, args = {}, state = {} }, i): RecordedEvent => ({
     file,
@@ -121,8 +124,8 @@ export class GraphMatch {
     return path.slice(1).map((to, i) => {
       const from = path[i]!;
       const step = this.#events[from.matched]!.steps[from.part]!;
-      const own = step === 'stutter' ? [] : [step === 'any' ? undefined : step.call];
-      return (to.silent > from.silent ? this.#silent : own)
+      const eventCalls = step === 'stutter' ? [] : [step === 'any' ? undefined : step.call];
+      return (to.silent > from.silent ? this.#silent : eventCalls)
         .flatMap((call) => this.system.transitions(from.state, call))
         .filter(({ state }) => state.every((value, column) => isSame(value, to.state[column]!)))
         .map(({ edge }) => edge);
@@ -130,7 +133,7 @@ export class GraphMatch {
   }
 
   /**
-   * Explains why a run from `runOf` was rejected: the failing step, the differences, and the steps
+   * Explains why a run from `stepsToRun` was rejected: the failing step, the differences, and the steps
    * that the model allows.
    */
   rejectionLines(): string[] {
@@ -143,10 +146,10 @@ export class GraphMatch {
     );
     const more = allowed.size > allowedMax ? ` and ${allowed.size - allowedMax} more` : '';
     const problem =
-      event === undefined ? 'it is not an initial state' : this.#problem(event, states);
+      event === undefined ? 'it is not an initial state' : this.#describeMismatch(event, states);
     return [
-      `step ${event?.line ?? 1} of the trace (${this.#text(event)}) is not a step of the model: ${problem}`,
-      `last step that the model allows: ${last ? `step ${last.line}, ${this.#text(last)}` : 'the initial state'}`,
+      `step ${event?.line ?? 1} of the trace (${this.#formatEvent(event)}) is not a step of the model: ${problem}`,
+      `last step that the model allows: ${last ? `step ${last.line}, ${this.#formatEvent(last)}` : 'the initial state'}`,
       ...(states.length === 1
         ? this.system.variables.map((name, i) => `  ${name} = ${textOf(states[0]![i]!)}`)
         : [`the model can be in ${states.length} states there`]),
@@ -154,7 +157,7 @@ export class GraphMatch {
     ];
   }
 
-  #problem(recorded: RecordedEvent, states: readonly State[]): string {
+  #describeMismatch(recorded: RecordedEvent, states: readonly State[]): string {
     const { system } = this;
     const event = this.#events[this.result.matched]!;
     const stepper = new Stepper(system, { silent: this.#silent, silentMax: this.rules.silentMax });
@@ -163,22 +166,22 @@ export class GraphMatch {
     const results = positions.flatMap(({ state }) => stepper.results(step, state));
     if (results.length === 0 && typeof step === 'object') {
       const { param, domain } = system.explain(states, step.call)?.argument ?? {};
-      const others = domain === undefined ? '' : `, only for ${param} in ${textOf(domain)}`;
-      return `the model does not allow ${this.#text(recorded)} here${others}`;
+      const domainHint = domain === undefined ? '' : `, only for ${param} in ${textOf(domain)}`;
+      return `the model does not allow ${this.#formatEvent(recorded)} here${domainHint}`;
     }
     const lines = [...recorded.changed!].flatMap(([name, change]) => {
       const column = system.variables.indexOf(name);
       const values = [...new Set(results.map((state) => state[column]!))];
       if (change.kind !== 'is' || values.some((value) => event.changes[column]!(value, value)))
         return [];
-      const seen = textOf(system.valueOf(change.value));
-      return `  ${name}: trace ${seen}, model ${[...new Set(values.map(textOf))].join(' or ')}`;
+      const observed = textOf(system.valueOf(change.value));
+      return `  ${name}: trace ${observed}, model ${[...new Set(values.map(textOf))].join(' or ')}`;
     });
     const differences = lines.join('\n') || '  no single step produces all of these values';
-    return `${this.#text(recorded)} reaches a different state in the model\n${differences}`;
+    return `${this.#formatEvent(recorded)} reaches a different state in the model\n${differences}`;
   }
 
-  #text(event: RecordedEvent | undefined): string {
+  #formatEvent(event: RecordedEvent | undefined): string {
     const args = [...(event?.args[0] ?? [])].map(
       ([name, value]) => `${name} = ${textOf(this.system.valueOf(value))}`,
     );

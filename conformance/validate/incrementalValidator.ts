@@ -2,14 +2,14 @@
 // be in now, so its memory does not grow with the length of the run.
 
 import { isSame } from '../engine/filters.ts';
-import { LimitReached } from '../engine/refused.ts';
-import type { Limits } from '../engine/turns.ts';
-import { withinLate } from '../engine/value/budget.ts';
+import { LimitReached } from '../engine/errors.ts';
+import type { Limits } from '../engine/runYielding.ts';
+import { withinLazyBudget } from '../engine/value/budget.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import type { RecordedEvent } from '../recording/recording.ts';
 import { ActionError, FailedAssertion, type State } from '../system/transitionSystem.ts';
 import type { TlcLimits } from './batch.ts';
-import { explainEvent, explainStart, type Stuck } from './explain.ts';
+import { explainEvent, explainStart, type StuckSearch } from './explain.ts';
 import { isUndecided } from './engineValidator.ts';
 import { distinct, Stepper } from './matchTrace.ts';
 import { RunModel } from './runModel.ts';
@@ -18,10 +18,10 @@ import { constrainsSpec, CoverageCounter } from './traceCoverage.ts';
 import { TracePlan, type ResolvedEvent } from './tracePlan.ts';
 import {
   limitsOf,
-  modelDoubts,
-  modelFacts,
-  modelFor,
-  rulesFor,
+  modelInconclusiveReasons,
+  describeModel,
+  loadTargetModel,
+  targetRules,
   snapshotNotes,
   type ValidationTarget,
   type ValidatedTrace,
@@ -36,7 +36,7 @@ import { rejectedRun } from './rejectedRun.ts';
  * list all changes. If a later event names the variable, then it was observed all along, and this
  * step did not match.
  */
-interface UnrecordedChange extends Stuck {
+interface UnrecordedChange extends StuckSearch {
   readonly column: number;
   readonly matched: number;
 }
@@ -58,7 +58,7 @@ export class IncrementalValidator {
   readonly modelValues: ReadonlySet<string>;
   readonly #limits: TlcLimits & Limits;
   readonly #coverage: CoverageCounter;
-  readonly #knownBad = { rejected: 0, total: 0 };
+  readonly #negativeControls = { rejected: 0, total: 0 };
   #run!: RunModel;
   #name = '';
   #notes: readonly string[] = [];
@@ -69,20 +69,20 @@ export class IncrementalValidator {
   #isConstrained = false;
   #rejection: Rejection | undefined;
   #constants: MergedTrace['constants'] = new Map();
-  #undecided: string | undefined;
+  #undecidedReason: string | undefined;
 
   constructor(
-    private readonly bound: ValidationTarget,
+    private readonly target: ValidationTarget,
     private readonly plan: TracePlan,
-    private readonly o: ValidateOptions,
+    private readonly options: ValidateOptions,
   ) {
     this.modelValues = plan.model.modelValues;
-    this.#limits = { signal: new AbortController().signal, ...limitsOf(bound, o) };
+    this.#limits = { signal: new AbortController().signal, ...limitsOf(target, options) };
     this.#coverage = new CoverageCounter(plan);
   }
 
-  get #isOpen(): boolean {
-    return this.#rejection === undefined && this.#undecided === undefined;
+  get #isChecking(): boolean {
+    return this.#rejection === undefined && this.#undecidedReason === undefined;
   }
 
   /** Returns false if the verdict is already final. */
@@ -98,13 +98,13 @@ export class IncrementalValidator {
     for (const { values } of starts) this.#observe(values.keys());
     try {
       const run = (this.#run = await RunModel.load(this.plan, constants, this.#limits));
-      const states = withinLate(this.#limits, () => run.starts(starts));
+      const states = withinLazyBudget(this.#limits, () => run.starts(starts));
       this.#candidates = states.map((state) => ({ state, unrecorded: [] }));
       if (states.length === 0) this.#rejection = explainStart(run, starts);
     } catch (error) {
       this.#giveUp(error);
     }
-    return this.#isOpen;
+    return this.#isChecking;
   }
 
   /**
@@ -112,18 +112,18 @@ export class IncrementalValidator {
    * apply to each event separately.
    */
   push(recorded: RecordedEvent): boolean {
-    if (!this.#isOpen) return false;
+    if (!this.#isChecking) return false;
     this.#events += 1;
     try {
       this.#observe(recorded.changed?.keys() ?? []);
       if (this.#rejection === undefined)
-        withinLate(this.#limits, () => this.#advance(this.plan.resolve(recorded)));
+        withinLazyBudget(this.#limits, () => this.#advance(this.plan.resolve(recorded)));
     } catch (error) {
       if (error instanceof FailedAssertion)
         this.#reject(this.plan.resolve(recorded), [error.state], error);
       else this.#giveUp(error, recorded);
     }
-    return this.#isOpen;
+    return this.#isChecking;
   }
 
   #advance(event: ResolvedEvent): void {
@@ -131,10 +131,10 @@ export class IncrementalValidator {
     const stepper = new Stepper(system, rules);
     const before = this.#candidates;
     const states = before.map(({ state }) => state);
-    if (this.#knownBad.total === 0) {
+    if (this.#negativeControls.total === 0) {
       const corrupted = eventOf(this.plan.corrupt(event));
-      this.#knownBad.rejected = Number(stepper.through(corrupted, states).length === 0);
-      this.#knownBad.total = 1;
+      this.#negativeControls.rejected = Number(stepper.through(corrupted, states).length === 0);
+      this.#negativeControls.total = 1;
     }
     const after = before.flatMap((from) =>
       stepper
@@ -161,7 +161,7 @@ export class IncrementalValidator {
   #successor(from: Candidate, event: ResolvedEvent, base: State, state: State): Candidate {
     let { unrecorded } = from;
     const { changed, partial } = event.event;
-    if (this.bound.binding !== undefined || changed === undefined || partial)
+    if (this.target.binding !== undefined || changed === undefined || partial)
       return { state, unrecorded };
     for (const [column, kind] of event.columns.entries()) {
       if (kind !== 'free' || unrecorded.some((each) => each.column === column)) continue;
@@ -177,7 +177,7 @@ export class IncrementalValidator {
    * Without a binding, a variable is observed if any event of the run names it.
    */
   #observe(names: Iterable<string>): void {
-    if (this.bound.binding !== undefined) return;
+    if (this.target.binding !== undefined) return;
     const columns = this.plan.observe(names);
     if (columns.length === 0 || this.#candidates.length === 0) return;
     const faults = this.#candidates.map(({ unrecorded }) =>
@@ -197,8 +197,8 @@ export class IncrementalValidator {
     if (error instanceof ActionError)
       throw specUsageError([specErrorText(this.#name, event, error.message)]);
     if (!isUndecided(error)) throw error;
-    const place = event === undefined ? this.#name : `${event.file}:${event.line}`;
-    this.#undecided = `${place}: ${error.message}. Validate the finished file instead, which can also use TLC.`;
+    const location = event === undefined ? this.#name : `${event.file}:${event.line}`;
+    this.#undecidedReason = `${location}: ${error.message}. Validate the finished file instead, which can also use TLC.`;
   }
 
   /** Returns the outcome as if the run ended here. */
@@ -207,32 +207,32 @@ export class IncrementalValidator {
     doubts = [],
   }: Partial<Pick<MergedTrace, 'notes' | 'doubts'>> = {}): ValidateOutcome {
     const [name, events, rejection] = [this.#name, this.#events, this.#rejection];
-    const isVacuous = this.#isOpen && events > 0 && !this.#isConstrained;
-    const open = [
-      ...(this.#undecided === undefined ? [] : [this.#undecided]),
+    const isVacuous = this.#isChecking && events > 0 && !this.#isConstrained;
+    const inconclusiveReasons = [
+      ...(this.#undecidedReason === undefined ? [] : [this.#undecidedReason]),
       ...(isVacuous && doubts.length === 0 ? [vacuousText(name)] : doubts),
-      ...modelDoubts(this.plan.model),
+      ...modelInconclusiveReasons(this.plan.model),
     ];
-    const isRejected = rejection !== undefined || (this.#isOpen && events === 0);
+    const isRejected = rejection !== undefined || (this.#isChecking && events === 0);
     const trace: ValidatedTrace = {
       name,
-      verdict: isRejected ? 'rejected' : open.length > 0 ? 'unknown' : 'accepted',
+      verdict: isRejected ? 'rejected' : inconclusiveReasons.length > 0 ? 'unknown' : 'accepted',
       events,
       matched: this.#matched,
       notes: [...notes, ...this.#notes],
       ...(rejection && { rejection }),
-      ...(rejection && this.o.keepRuns && { run: rejectedRun(this.#constants) }),
+      ...(rejection && this.options.keepRuns && { run: rejectedRun(this.#constants) }),
       judgedBy: 'engine',
     };
-    const facts = { traces: [trace], knownBad: { ...this.#knownBad } };
-    const { verdict, problems } = this.#isOpen
-      ? verdictOf({ ...facts, cut: undefined })
+    const results = { traces: [trace], knownBad: { ...this.#negativeControls } };
+    const { verdict, problems } = this.#isChecking
+      ? verdictOf({ ...results, interruption: undefined })
       : ({ verdict: isRejected ? 'violation' : 'unknown', problems: [] } as const);
     return {
       verdict,
-      ...modelFacts(this.bound, this.plan),
-      ...facts,
-      problems: [...problems, ...open],
+      ...describeModel(this.target, this.plan),
+      ...results,
+      problems: [...problems, ...inconclusiveReasons],
       matchedSteps: [],
       coverage: this.#coverage.coverage(),
       cached: false,
@@ -243,9 +243,13 @@ export class IncrementalValidator {
 }
 
 export async function createIncrementalValidator(
-  bound: ValidationTarget,
-  o: ValidateOptions = {},
+  target: ValidationTarget,
+  options: ValidateOptions = {},
 ): Promise<IncrementalValidator> {
-  const model = await modelFor(bound, o);
-  return new IncrementalValidator(bound, new TracePlan(model, rulesFor(bound, model, [])), o);
+  const model = await loadTargetModel(target, options);
+  return new IncrementalValidator(
+    target,
+    new TracePlan(model, targetRules(target, model, [])),
+    options,
+  );
 }

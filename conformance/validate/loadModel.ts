@@ -6,11 +6,11 @@
  * modules, the cfg and the TLC jar.
  */
 import { cacheKey, type Cache } from '../sources/cache.ts';
-import { isStillAsync } from '../sources/contentHash.ts';
-import { unrepeatable } from '../sources/repeatable.ts';
+import { isHashUnchangedAsync } from '../sources/contentHash.ts';
+import { findUnrepeatableName } from '../sources/repeatable.ts';
 import { specClosure } from '../sources/specClosure.ts';
 import { UsageError } from '../sources/usageError.ts';
-import { modelValuesOf } from '../spec/instances.ts';
+import { collectModelValues } from '../spec/instances.ts';
 import { parseCfg, type Cfg } from '../spec/cfg.ts';
 import { readBehaviour, type SpecBehaviour } from '../spec/declarations.ts';
 import { contentKey } from '../spec/contentKey.ts';
@@ -25,7 +25,7 @@ import { specOrder } from '../tlc/stringOrder/specOrder.ts';
 import { ValueTable } from '../value/table.ts';
 import { ValueError } from '../value/valueError.ts';
 
-interface ModelFilesGiven {
+interface ModelSource {
   readonly module: string;
   readonly cfg: string;
   readonly libraryPaths: readonly string[];
@@ -61,41 +61,52 @@ export interface LoadedModel {
   readonly stringOrder: readonly string[];
 }
 
-const keyOf = async (o: ModelFilesGiven, cfg: Cfg): Promise<string> =>
-  cacheKey([await contentKey(o), 'validate-1', JSON.stringify([cfg, o.bound, o.skipProperties])]);
+const modelCacheKey = async (source: ModelSource, cfg: Cfg): Promise<string> =>
+  cacheKey([
+    await contentKey(source),
+    'validate-1',
+    JSON.stringify([cfg, source.bound, source.skipProperties]),
+  ]);
 
 /**
  * Whether a verdict on this model may be cached. It may not if the spec makes random choices, or
  * was edited after it was loaded.
  */
-export async function isLasting(o: ModelFilesGiven, { key }: LoadedModel): Promise<boolean> {
+export async function isModelCacheable(
+  source: ModelSource,
+  { key }: LoadedModel,
+): Promise<boolean> {
   try {
-    const text = cfgText(o.cfg);
-    const { files } = specClosure(o.module, o.libraryPaths);
-    if (unrepeatable(files, text) !== undefined) return false;
-    return (await keyOf(o, parseCfg(text, o.cfg))) === key;
+    const text = cfgText(source.cfg);
+    const { files } = specClosure(source.module, source.libraryPaths);
+    if (findUnrepeatableName(files, text) !== undefined) return false;
+    return (await modelCacheKey(source, parseCfg(text, source.cfg))) === key;
   } catch {
     return false;
   }
 }
 
-export async function loadModel(o: ModelFilesGiven): Promise<LoadedModel> {
-  const cfg = parseCfg(cfgText(o.cfg), o.cfg);
-  const key = await keyOf(o, cfg);
-  const kept = (await o.cache?.getJson(key)) as SpecBehaviour | undefined;
-  const spec = kept ?? (await readBehaviour({ ...o, cfg }));
-  if (o.cache && kept === undefined && (await isStillAsync(key, () => keyOf(o, cfg))))
-    await o.cache.putJson(key, spec);
-  const syntax = await loadSyntax(o);
-  const text = await readSources({ ...o, names: syntax.modules });
-  const { required, unsupported } = requirementsOf(syntax, withoutSkipped(cfg, o));
+export async function loadModel(source: ModelSource): Promise<LoadedModel> {
+  const cfg = parseCfg(cfgText(source.cfg), source.cfg);
+  const key = await modelCacheKey(source, cfg);
+  const cached = (await source.cache?.getJson(key)) as SpecBehaviour | undefined;
+  const spec = cached ?? (await readBehaviour({ ...source, cfg }));
+  if (
+    source.cache &&
+    cached === undefined &&
+    (await isHashUnchangedAsync(key, () => modelCacheKey(source, cfg)))
+  )
+    await source.cache.putJson(key, spec);
+  const syntax = await loadSyntax(source);
+  const text = await readSources({ ...source, names: syntax.modules });
+  const { required, unsupported } = requirementsOf(syntax, withoutSkipped(cfg, source));
   return {
     spec,
     cfg,
     modelValues: modelValuesIn(cfg),
     syntax,
     text,
-    actions: new RecordableActions(syntax, spec, { ...o, cfg }),
+    actions: new RecordableActions(syntax, spec, { ...source, cfg }),
     key,
     required: required.map((each) => ({
       ...each,
@@ -103,11 +114,11 @@ export async function loadModel(o: ModelFilesGiven): Promise<LoadedModel> {
       preamble: (each.definitions ?? []).map(text),
     })),
     unsupported,
-    stringOrder: specOrder(o, cfgText(o.cfg), await getJar(o.jar)),
+    stringOrder: specOrder(source, cfgText(source.cfg), await getJar(source.jar)),
   };
 }
 
-function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelFilesGiven): Cfg {
+function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelSource): Cfg {
   if (typeof skipProperties === 'boolean')
     return skipProperties ? { ...cfg, invariants: [], properties: [] } : cfg;
   const all = [...cfg.invariants, ...cfg.properties];
@@ -116,11 +127,11 @@ function withoutSkipped(cfg: Cfg, { skipProperties = false }: ModelFilesGiven): 
     const message = `cannot skip ${unknown}: the cfg has no such invariant or property`;
     throw new UsageError('no-property', message, `It has: ${all.join(', ') || 'none'}.`);
   }
-  const isKept = (name: string): boolean => !skipProperties.includes(name);
+  const isChecked = (name: string): boolean => !skipProperties.includes(name);
   return {
     ...cfg,
-    invariants: cfg.invariants.filter(isKept),
-    properties: cfg.properties.filter(isKept),
+    invariants: cfg.invariants.filter(isChecked),
+    properties: cfg.properties.filter(isChecked),
   };
 }
 
@@ -133,7 +144,7 @@ export function modelValuesIn(cfg: Cfg): ReadonlySet<string> {
   for (const { kind, value } of cfg.constants) {
     if (kind !== '=') continue;
     try {
-      modelValuesOf(table.value(table.parse(value)), names);
+      collectModelValues(table.value(table.parse(value)), names);
     } catch (error) {
       // A malformed value is ignored here, because TLC reports it later.
       if (!(error instanceof ValueError)) throw error;

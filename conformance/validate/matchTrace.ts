@@ -65,11 +65,11 @@ export function distinct<T>(items: readonly T[], rowOf: (item: T) => State): rea
   return items.filter((item) => {
     const row = rowOf(item);
     const hash = row.reduce<number>((sum, value) => mix(hashOf(value), sum), row.length);
-    const alike = seen.get(hash) ?? [];
+    const bucket = seen.get(hash) ?? [];
     const equalsRow = (other: State): boolean =>
       other.length === row.length && other.every((value, i) => isSame(value, row[i]!));
-    if (alike.some(equalsRow)) return false;
-    seen.set(hash, [...alike, row]);
+    if (bucket.some(equalsRow)) return false;
+    seen.set(hash, [...bucket, row]);
     return true;
   });
 }
@@ -81,8 +81,11 @@ const rowOf = ({ state, base = [], silent, violated }: Position): State => [
   violated !== undefined,
 ];
 
-export const fits = ({ changes }: TraceEvent<unknown>, old: State, next: State): boolean =>
-  changes.every((holds, i) => holds === undefined || holds(old[i]!, next[i]!));
+export const matchesChanges = (
+  { changes }: TraceEvent<unknown>,
+  old: State,
+  next: State,
+): boolean => changes.every((holds, i) => holds === undefined || holds(old[i]!, next[i]!));
 
 export class Stepper<C = Call> {
   readonly silentMax: number;
@@ -110,14 +113,14 @@ export class Stepper<C = Call> {
     const { state, part, base = state } = at;
     const results = this.results(event.steps[part]!, state);
     const isLast = part === event.steps.length - 1;
-    const states = isLast ? results.filter((next) => fits(event, base, next)) : results;
-    return this.#moved(at, states, { part: part + 1, base, silent: at.silent });
+    const states = isLast ? results.filter((next) => matchesChanges(event, base, next)) : results;
+    return this.#toPositions(at, states, { part: part + 1, base, silent: at.silent });
   }
 
-  silently(at: Position): readonly Position[] {
+  takeSilentStep(at: Position): readonly Position[] {
     if (at.silent >= this.silentMax) return [];
     const states = this.rules.silent!.flatMap((call) => this.system.successors(at.state, call));
-    return this.#moved(at, states, { part: at.part, base: at.base, silent: at.silent + 1 });
+    return this.#toPositions(at, states, { part: at.part, base: at.base, silent: at.silent + 1 });
   }
 
   /**
@@ -141,7 +144,7 @@ export class Stepper<C = Call> {
     );
   }
 
-  #moved(from: Position, states: readonly State[], to: Omit<Position, 'state'>): Position[] {
+  #toPositions(from: Position, states: readonly State[], to: Omit<Position, 'state'>): Position[] {
     const { violatedBy, keepsUnsafe } = this.rules;
     const { part, base, silent } = to;
     const positions: Position[] = [];
@@ -156,7 +159,7 @@ export class Stepper<C = Call> {
 
   #withSilent(positions: readonly Position[]): readonly Position[] {
     if (this.silentMax === 0 || positions.length === 0) return positions;
-    const next = positions.flatMap((at) => this.silently(at));
+    const next = positions.flatMap((at) => this.takeSilentStep(at));
     return [...positions, ...this.#withSilent(distinct(next, rowOf))];
   }
 }
@@ -252,37 +255,37 @@ interface Node extends Position {
  * The nodes that a search has visited. Each row holds the variables, four counters (part, lane,
  * base and silent), and `at`.
  */
-interface Visited {
+interface VisitedNodes {
   readonly table: StateTable;
   readonly parents: Int32List;
 }
 
-interface Furthest {
+interface FurthestNode {
   readonly number: number;
   readonly node: Node;
   readonly matched: number;
   readonly states: State[];
   /** Retains this node's path, which the search itself may have discarded. */
-  readonly visited: Visited;
+  readonly visited: VisitedNodes;
 }
 
-const counters = 4;
+const counterColumns = 4;
 /** Beyond this many visited nodes, a search that has nothing to backtrack to discards them. */
 const visitedMax = 20_000;
-const stepsPerTurn = 32;
+const stepsPerYield = 32;
 
 class Search<C> {
   readonly #stepper: Stepper<C>;
   readonly #width: number;
   readonly #lanes: Interleaving['lanes'];
-  #visited: Visited;
+  #visited: VisitedNodes;
   readonly #bases: StateTable;
   /** The depth-first stack: node numbers, each with the number of alternatives tried so far. */
-  readonly #open: { readonly number: number; tried: number }[] = [];
+  readonly #stack: { readonly number: number; tried: number }[] = [];
   readonly #row: Value[] = [];
-  #furthest: Furthest | undefined;
+  #furthest: FurthestNode | undefined;
   /** For each lane, the highest number of its events that any order has matched. */
-  readonly #most: number[] = [];
+  readonly #maxMatched: number[] = [];
 
   constructor(
     system: System<C>,
@@ -294,7 +297,7 @@ class Search<C> {
     this.#lanes = options.interleaving?.lanes ?? [
       Array.from({ length: events.length }, (_, i) => i),
     ];
-    this.#visited = this.#nothingVisited();
+    this.#visited = this.#emptyVisited();
     this.#bases = new StateTable(this.#width);
   }
 
@@ -302,16 +305,16 @@ class Search<C> {
     const { starts, keepsPath, stepsMax = stepsMaxDefault + this.events.length } = this.options;
     const isOrdered = this.#lanes.length === 1;
     const at = this.#lanes.map(() => 0);
-    for (const state of starts) this.#reach({ state, part: 0, silent: 0, lane: 0, at }, -1);
-    for (let turn = 0; this.#open.length > 0 && this.events.length > 0; turn++) {
-      if (turn % stepsPerTurn === 0) yield;
+    for (const state of starts) this.#visit({ state, part: 0, silent: 0, lane: 0, at }, -1);
+    for (let turn = 0; this.#stack.length > 0 && this.events.length > 0; turn++) {
+      if (turn % stepsPerYield === 0) yield;
       if (turn > stepsMax) return { ...this.#result(), verdict: 'unknown' };
-      const last = this.#open.at(-1)!;
-      const node = this.#node(last.number);
-      const ready = this.#ready(node);
+      const last = this.#stack.at(-1)!;
+      const node = this.#readNode(last.number);
+      const ready = this.#readyLanes(node);
       // Each ready lane is an alternative, and silent steps are the last one.
       const lane = ready[last.tried++];
-      if (last.tried >= ready.length + Math.min(1, this.#stepper.silentMax)) this.#open.pop();
+      if (last.tried >= ready.length + Math.min(1, this.#stepper.silentMax)) this.#stack.pop();
       let successors: readonly Node[];
       try {
         successors = this.#successors(node, lane);
@@ -321,11 +324,11 @@ class Search<C> {
         if (!(error instanceof FailedAssertion) || !isOrdered) throw error;
         return { ...this.#result(), matched: node.at[0]!, states: [node.state], assertion: error };
       }
-      const isCommitted = isOrdered && this.#open.length === 0;
-      const forgets = isCommitted && !keepsPath && this.#visited.table.size > visitedMax;
-      if (forgets) this.#visited = this.#nothingVisited();
+      const isCommitted = isOrdered && this.#stack.length === 0;
+      const discardsVisited = isCommitted && !keepsPath && this.#visited.table.size > visitedMax;
+      if (discardsVisited) this.#visited = this.#emptyVisited();
       for (const next of successors) {
-        this.#reach(next, forgets ? -1 : last.number);
+        this.#visit(next, discardsVisited ? -1 : last.number);
         if (this.#furthest!.matched === this.events.length) return this.#result();
       }
     }
@@ -333,7 +336,7 @@ class Search<C> {
   }
 
   /** Returns the lanes whose next event may happen now, sorted by the given order of the events. */
-  #ready({ part, lane, at }: Node): readonly number[] {
+  #readyLanes({ part, lane, at }: Node): readonly number[] {
     const causes = this.options.interleaving?.causes;
     if (part > 0 || causes === undefined) return [lane];
     const isMet = (cause: Cause): boolean =>
@@ -350,7 +353,7 @@ class Search<C> {
   #successors(node: Node, lane: number | undefined): readonly Node[] {
     if (lane === undefined)
       return this.#stepper
-        .silently(node)
+        .takeSilentStep(node)
         .map((next) => ({ ...next, lane: node.lane, at: node.at }));
     const event = this.events.at(this.#lanes[lane]![node.at[lane]!]!)!;
     const positions = this.#stepper.take(event, node);
@@ -360,19 +363,19 @@ class Search<C> {
     return positions.map(({ state }) => ({ state, part: 0, silent: 0, lane: 0, at }));
   }
 
-  #reach(node: Node, parent: number): void {
+  #visit(node: Node, parent: number): void {
     const { state, part, lane, base, silent, at } = node;
     const baseNumber = base === undefined ? -1 : this.#bases.numberOf(base);
     const visited = this.#visited;
     const number = visited.table.add([...state, part, lane, baseNumber, silent, ...at]);
     if (number < 0) return;
     visited.parents.push(parent);
-    this.#open.push({ number, tried: 0 });
+    this.#stack.push({ number, tried: 0 });
     if (part > 0 || silent > 0) return;
     let matched = 0;
     for (let each = 0; each < at.length; each++) {
       matched += at[each]!;
-      this.#most[each] = Math.max(this.#most[each] ?? 0, at[each]!);
+      this.#maxMatched[each] = Math.max(this.#maxMatched[each] ?? 0, at[each]!);
     }
     const furthest = this.#furthest;
     if (furthest === undefined || matched > furthest.matched)
@@ -381,12 +384,12 @@ class Search<C> {
       furthest.states.push(state);
   }
 
-  #nothingVisited(): Visited {
-    const table = new StateTable(this.#width + counters + this.#lanes.length);
+  #emptyVisited(): VisitedNodes {
+    const table = new StateTable(this.#width + counterColumns + this.#lanes.length);
     return { table, parents: new Int32List() };
   }
 
-  #node(number: number, { table } = this.#visited): Node {
+  #readNode(number: number, { table } = this.#visited): Node {
     const row = this.#row;
     table.read(number, row);
     const [part, lane, baseNumber, silent, ...at] = row.slice(this.#width) as number[];
@@ -422,8 +425,8 @@ class Search<C> {
       at = before;
     }
     // Prefer to blame an event that no order matches over one that some other order matches.
-    const ready = this.#ready(node);
-    const lane = ready.find((each) => this.#most[each] === node.at[each]) ?? ready[0];
+    const ready = this.#readyLanes(node);
+    const lane = ready.find((each) => this.#maxMatched[each] === node.at[each]) ?? ready[0];
     const blamed = lane === undefined ? undefined : lanes[lane]![node.at[lane]!];
     const rest = lanes
       .flatMap((indexes, i) => indexes.slice(node.at[i]))
@@ -438,10 +441,10 @@ class Search<C> {
     const isFurthest = ({ at, state }: Node): boolean =>
       at.every((count, lane) => count === end.at[lane]) && isEnd(state);
     let { number } = this.#furthest;
-    while (number < table.size && !isFurthest(this.#node(number, visited))) number++;
+    while (number < table.size && !isFurthest(this.#readNode(number, visited))) number++;
     if (number === table.size) return;
     for (; number >= 0; number = parents.items[number]!) {
-      const node = this.#node(number, visited);
+      const node = this.#readNode(number, visited);
       yield { ...node, matched: node.at.reduce((sum, count) => sum + count, 0) };
     }
   }

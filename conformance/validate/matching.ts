@@ -89,17 +89,17 @@ export function updaterOf(parts: readonly PartChange[]): (old: Value) => Value |
     value: fromTla(value),
   }));
   return (old) =>
-    valueIfAny(() => updates.reduce((all, each) => updated(all, each.path, each), old));
+    valueIfAny(() => updates.reduce((all, each) => applyUpdate(all, each.path, each), old));
 }
 
-function updated(
+function applyUpdate(
   old: Value,
   [key, ...path]: readonly Value[],
   update: { readonly kind: PartChange['kind']; readonly value: Value },
 ): Value {
   if (key !== undefined) {
     const whole = asFunction(old);
-    return changed(whole, whole.domain.at(key), updated(whole.apply(key), path, update));
+    return changed(whole, whole.domain.at(key), applyUpdate(whole.apply(key), path, update));
   }
   const { kind, value } = update;
   switch (kind) {
@@ -125,8 +125,8 @@ function partText({ at, code, model }: PartDifference): string {
 }
 
 /** Returns the variables in which two rows of value IDs differ. */
-export function variableDiffs(o: Columns, recorded: Ids, expected: Ids): VariableDiff[] {
-  return rowDifferences(o, recorded, expected).map(({ variable, code, model, parts }) => ({
+export function variableDiffs(columns: Columns, recorded: Ids, expected: Ids): VariableDiff[] {
+  return rowDifferences(columns, recorded, expected).map(({ variable, code, model, parts }) => ({
     variable,
     recorded: code,
     expected: model,
@@ -143,7 +143,7 @@ function exactDifference(variable: string, recorded: TlaValue, value: Value): Va
 }
 
 /** Returns the first item with the lowest cost. */
-export function cheapest<T>(items: Iterable<T>, costOf: (item: T) => number): T | undefined {
+export function minBy<T>(items: Iterable<T>, costOf: (item: T) => number): T | undefined {
   let best: { item: T; cost: number } | undefined;
   for (const item of items) {
     const cost = costOf(item);
@@ -162,7 +162,7 @@ export function distance(pattern: Pattern, value: Value | undefined): number {
 }
 
 export const nearestOf = (pattern: Pattern, candidates: readonly Value[]): Value | undefined =>
-  cheapest(candidates, (each) => distance(pattern, each));
+  minBy(candidates, (each) => distance(pattern, each));
 
 function mismatches(at: string, pattern: Pattern, value: Value | undefined): readonly string[] {
   if (value === undefined) return [partText({ at, code: patternText(pattern) })];

@@ -5,16 +5,16 @@
 // for an order that is. It reports that none exists only after trying all of them. An order that it
 // finds is checked again like any other trace, so this search never decides a verdict by itself.
 
-import { causesOf, type Cause, type Place } from '../recording/causes.ts';
+import { causesOf, type Cause, type RecordingPrefix } from '../recording/causes.ts';
 import { groupLanes } from '../recording/lanes.ts';
 import { featuresOf } from '../tlc/features.ts';
 import { getJar } from '../tlc/jar.ts';
 import type { TlcResult } from '../tlc/result.ts';
-import { runGenerated, reachAll, type TlcContext } from './batch.ts';
-import { openName, traceModule } from './traceModule.ts';
+import { runGeneratedModule, checkBatchWithRetries, type TlcContext } from './batch.ts';
+import { unfinishedInvariantName, traceModule } from './traceModule.ts';
 import type { PlannedEvent, PlannedTrace } from './tracePlan.ts';
 
-export interface OrderQuestion extends TlcContext {
+export interface OrderSearchRequest extends TlcContext {
   readonly trace: PlannedTrace;
   /** The number of events that matched in clock order. */
   readonly matched: number;
@@ -23,23 +23,23 @@ export interface OrderQuestion extends TlcContext {
 }
 
 /** An event, and its position in clock order. */
-export interface Numbered {
+export interface NumberedEvent {
   readonly planned: PlannedEvent;
   readonly at: number;
 }
 
-export type Recordings = readonly (readonly Numbered[])[];
+export type Recordings = readonly (readonly NumberedEvent[])[];
 
 export interface SearchRules {
   readonly causes: readonly (readonly (readonly Cause[])[])[];
   /** How many positions an event may be away from clock order. */
-  readonly near: number;
+  readonly reorderWindow: number;
   /** Whether there are few enough orders to search them all at once. */
   readonly isShort: boolean;
 }
 
 /** The search tried every permitted order, and none matched all events. */
-export interface Stuck {
+export interface ExhaustedSearch {
   readonly kind: 'stuck';
   /** For each recording, the number of its events in the order that got furthest. */
   readonly at: readonly number[];
@@ -47,26 +47,26 @@ export interface Stuck {
   readonly most: readonly number[];
 }
 
-export interface Strange {
+export interface FailedEvaluation {
   readonly kind: 'strange';
   /** The events that were matched before TLC failed to evaluate the next one. */
   readonly order: readonly PlannedEvent[];
   readonly why: string;
 }
 
-export type Searched =
+export type SearchOutcome =
   | { readonly kind: 'fits'; readonly order: readonly PlannedEvent[] }
   /** The search is inconclusive: no order that it tried matches, but it did not try all. */
   | { readonly kind: 'open'; readonly why: string }
-  | Stuck
-  | Strange;
+  | ExhaustedSearch
+  | FailedEvaluation;
 
 async function searchOrder(
-  { plan, model, trace, limits, stepsMax }: OrderQuestion,
+  { plan, model, trace, limits, stepsMax }: OrderSearchRequest,
   recordings: Recordings,
   rules: SearchRules,
-): Promise<Searched> {
-  const needs = needsOf(recordings, rules);
+): Promise<SearchOutcome> {
+  const needs = eventPreconditions(recordings, rules);
   const traces = recordings.map((each, i) => ({
     start: i === 0 ? trace.start : [],
     events: each.map(({ planned }) => planned),
@@ -74,57 +74,62 @@ async function searchOrder(
   }));
 
   const anyOrder = { ...featuresOf(await getJar(limits.jar)), stepsMax };
-  const made = traceModule(plan, traces, { ...model, run: trace, anyOrder });
-  const tlc = await runGenerated(limits, made, { tiny: rules.isShort });
-  if (tlc.property === openName) return { kind: 'fits', order: orderIn(tlc, recordings) };
+  const generated = traceModule(plan, traces, { ...model, run: trace, anyOrder });
+  const tlc = await runGeneratedModule(limits, generated, { tiny: rules.isShort });
+  if (tlc.property === unfinishedInvariantName)
+    return { kind: 'fits', order: extractOrder(tlc, recordings) };
   if (tlc.verdict !== 'ok') {
-    const why = tlc.message ?? `TLC ended early: ${tlc.kind ?? 'no reason given'}`;
-    const isStrange = tlc.kind === 'evaluation' || tlc.kind === 'assert';
-    return isStrange
-      ? { kind: 'strange', order: orderIn(tlc, recordings), why }
-      : { kind: 'open', why };
+    const reason = tlc.message ?? `TLC ended early: ${tlc.kind ?? 'no reason given'}`;
+    const isEvaluationError = tlc.kind === 'evaluation' || tlc.kind === 'assert';
+    return isEvaluationError
+      ? { kind: 'strange', order: extractOrder(tlc, recordings), why: reason }
+      : { kind: 'open', why: reason };
   }
   if (tlc.prints.includes('"@bisim spent"')) {
     return { kind: 'open', why: `none was found in ${stepsMax} steps, and more are possible` };
   }
-  return stuckIn(tlc, recordings.length);
+  return parseSearchProgress(tlc, recordings.length);
 }
 
 /**
  * Returns the preconditions of each event as TLA+ text, indexed by recording and event. Each is a
  * set of sets of positions, and one position of every inner set must have been reached.
  */
-function needsOf(recordings: Recordings, { causes, near }: SearchRules): string[][] {
-  return recordings.map((events, own) => {
+function eventPreconditions(
+  recordings: Recordings,
+  { causes, reorderWindow }: SearchRules,
+): string[][] {
+  return recordings.map((events, ownRecording) => {
     const passed = recordings.map(() => 0);
     return events.map(({ at }, i) => {
-      const needed = causes[own]![i]!.map(setText);
+      const needed = causes[ownRecording]![i]!.map(formatPositions);
       for (const [recording, others] of recordings.entries()) {
         const before = passed[recording]!;
         let count = before;
-        while (count < others.length && others[count]!.at < at - near) count += 1;
+        while (count < others.length && others[count]!.at < at - reorderWindow) count += 1;
         passed[recording] = count;
-        if (recording !== own && count > before) needed.push(setText([{ recording, count }]));
+        if (recording !== ownRecording && count > before)
+          needed.push(formatPositions([{ recording, count }]));
       }
       return `{${needed.join(', ')}}`;
     });
   });
 }
 
-const setText = (places: readonly Place[]): string =>
+const formatPositions = (places: readonly RecordingPrefix[]): string =>
   `{${places.map(({ recording, count }) => `<<${recording + 1}, ${count}>>`).join(', ')}}`;
 
-const tupleIn = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
+const parseNumberTuple = (text: string): number[] => (text.match(/\d+/g) ?? []).map(Number);
 
 /**
  * Extracts the order of events from TLC's counterexample, in which each step advances one recording
  * by one event.
  */
-function orderIn({ trace = [] }: TlcResult, recordings: Recordings): PlannedEvent[] {
+function extractOrder({ trace = [] }: TlcResult, recordings: Recordings): PlannedEvent[] {
   const order: PlannedEvent[] = [];
   const taken = recordings.map(() => 0);
   for (const { state } of trace) {
-    for (const [i, count] of tupleIn(state['bisimAt'] ?? '').entries()) {
+    for (const [i, count] of parseNumberTuple(state['bisimAt'] ?? '').entries()) {
       if (count > taken[i]!) order.push(recordings[i]![taken[i]!]!.planned);
       taken[i] = count;
     }
@@ -132,12 +137,12 @@ function orderIn({ trace = [] }: TlcResult, recordings: Recordings): PlannedEven
   return order;
 }
 
-function stuckIn({ prints }: TlcResult, count: number): Stuck {
+function parseSearchProgress({ prints }: TlcResult, count: number): ExhaustedSearch {
   const most = new Array<number>(count).fill(0);
   let at: readonly number[] = most;
   for (const line of prints) {
-    const [, furthest] = /^"@bisim at (.*)"$/.exec(line) ?? [];
-    if (furthest !== undefined) at = tupleIn(furthest);
+    const [, furthestTuple] = /^"@bisim at (.*)"$/.exec(line) ?? [];
+    if (furthestTuple !== undefined) at = parseNumberTuple(furthestTuple);
     const [, recording, events] = /^<<"@bisim", (\d+), (\d+)>>$/.exec(line) ?? [];
     if (recording !== undefined) most[Number(recording) - 1] = Number(events);
   }
@@ -156,18 +161,18 @@ export type FoundOrder =
  * If there are many orders, the search first tries those in which no event is more than this many
  * positions away from clock order.
  */
-const nearness = [8, 64];
+const reorderWindows = [8, 64];
 /**
  * With at most this many cuts (combinations of one prefix per recording), it is faster to search
  * all orders at once.
  */
-const fewCuts = 20_000;
+const shortSearchCutsMax = 20_000;
 
 /**
  * Splits a trace into its recordings. Returns undefined for a single recording, whose order is
  * known.
  */
-export function recordingsOf({ events }: PlannedTrace): Recordings | undefined {
+export function splitRecordings({ events }: PlannedTrace): Recordings | undefined {
   const numbered = events.map((planned, at) => ({ planned, at }));
   const recordings = groupLanes(numbered, ({ planned }) => planned.event);
   return recordings.length > 1 ? recordings : undefined;
@@ -175,59 +180,63 @@ export function recordingsOf({ events }: PlannedTrace): Recordings | undefined {
 
 type Rules = Pick<SearchRules, 'causes' | 'isShort'>;
 
-async function findOrder(o: OrderQuestion, recordings: Recordings): Promise<FoundOrder> {
+async function findOrder(options: OrderSearchRequest, recordings: Recordings): Promise<FoundOrder> {
   const events = recordings.map((each) => each.map(({ planned }) => planned.event));
   const causes = causesOf(events.map((each) => ({ events: each })));
   const cuts = recordings.reduce((product, { length }) => product * (length + 1), 1);
-  const rules = { causes, isShort: cuts <= fewCuts };
-  let left = recordings;
+  const rules = { causes, isShort: cuts <= shortSearchCutsMax };
+  let remaining = recordings;
   for (;;) {
-    const found = await searchAll(o, left, rules);
+    const found = await searchAll(options, remaining, rules);
     if (found.kind === 'open') return found;
-    if (found.kind === 'fits' && left === recordings) return { kind: 'fits', events: found.order };
+    if (found.kind === 'fits' && remaining === recordings)
+      return { kind: 'fits', events: found.order };
     if (found.kind !== 'strange') {
-      const all = left.map(({ length }) => length);
+      const all = remaining.map(({ length }) => length);
       const { at, most } = found.kind === 'stuck' ? found : { at: all, most: all };
-      return { kind: 'none', events: await furthest(o, recordings, { ...rules, at, most }) };
+      return {
+        kind: 'none',
+        events: await furthestOrder(options, recordings, { ...rules, at, most }),
+      };
     }
-    const strange = await strangeAfter(o, left, found);
-    if (strange === undefined) return { kind: 'open', why: found.why };
-    left = left.map((each) =>
-      each.includes(strange) ? each.slice(0, each.indexOf(strange)) : each,
+    const failingEvent = await findFailingEvent(options, remaining, found);
+    if (failingEvent === undefined) return { kind: 'open', why: found.why };
+    remaining = remaining.map((each) =>
+      each.includes(failingEvent) ? each.slice(0, each.indexOf(failingEvent)) : each,
     );
   }
 }
 
 async function searchAll(
-  o: OrderQuestion,
+  options: OrderSearchRequest,
   recordings: Recordings,
   rules: Rules,
-): Promise<Searched> {
-  for (const near of rules.isShort ? [] : nearness) {
-    const found = await searchOrder(o, recordings, { ...rules, near });
+): Promise<SearchOutcome> {
+  for (const reorderWindow of rules.isShort ? [] : reorderWindows) {
+    const found = await searchOrder(options, recordings, { ...rules, reorderWindow });
     if (found.kind !== 'stuck') return found;
   }
-  return searchOrder(o, recordings, { ...rules, near: Infinity });
+  return searchOrder(options, recordings, { ...rules, reorderWindow: Infinity });
 }
 
 /**
  * Finds the event whose recorded values TLC cannot compare. That event fails in every order, so the
  * later events of its recording need not be ordered.
  */
-async function strangeAfter(
-  { plan, model, trace, limits }: OrderQuestion,
+async function findFailingEvent(
+  { plan, model, trace, limits }: OrderSearchRequest,
   recordings: Recordings,
-  { order }: Strange,
-): Promise<Numbered | undefined> {
+  { order }: FailedEvaluation,
+): Promise<NumberedEvent | undefined> {
   const taken = new Set(order);
   const next = recordings.flatMap(
     (events) => events.find(({ planned }) => !taken.has(planned)) ?? [],
   );
   const traces = next.map(({ planned }) => ({ start: trace.start, events: [...order, planned] }));
 
-  const { failures } = await reachAll(traces.length, (numbers) => {
-    const asked = numbers.map((i) => traces[i]!);
-    return runGenerated(limits, traceModule(plan, asked, { ...model, run: trace }));
+  const { failures } = await checkBatchWithRetries(traces.length, (numbers) => {
+    const batch = numbers.map((i) => traces[i]!);
+    return runGeneratedModule(limits, traceModule(plan, batch, { ...model, run: trace }));
   });
   const [first] = failures.keys();
   return first === undefined ? undefined : next[first];
@@ -237,16 +246,16 @@ async function strangeAfter(
  * Returns the order that got furthest, followed by the event to blame, and then the other events in
  * clock order.
  */
-async function furthest(
-  o: OrderQuestion,
+async function furthestOrder(
+  options: OrderSearchRequest,
   recordings: Recordings,
-  { at, most, ...rules }: Rules & Omit<Stuck, 'kind'>,
+  { at, most, ...rules }: Rules & Omit<ExhaustedSearch, 'kind'>,
 ): Promise<readonly PlannedEvent[]> {
   const reached = at.reduce((sum, count) => sum + count, 0);
-  if (reached <= o.matched) return o.trace.events;
-  const beginnings = recordings.map((events, i) => events.slice(0, at[i]));
-  const again = await searchOrder(o, beginnings, { ...rules, near: Infinity });
-  if (again.kind !== 'fits') return o.trace.events;
+  if (reached <= options.matched) return options.trace.events;
+  const prefixes = recordings.map((events, i) => events.slice(0, at[i]));
+  const rerun = await searchOrder(options, prefixes, { ...rules, reorderWindow: Infinity });
+  if (rerun.kind !== 'fits') return options.trace.events;
   const isReady = (i: number): boolean =>
     rules.causes[i]![at[i]!]!.every((cause) =>
       cause.some(({ recording, count }) => at[recording]! >= count),
@@ -260,10 +269,10 @@ async function furthest(
   next.sort((a, b) => Number(a.passes) - Number(b.passes) || a.event.at - b.event.at);
   const blamed = next[0]?.event;
   const later = rest.filter((each) => each !== blamed).sort((a, b) => a.at - b.at);
-  return [...again.order, ...[...(blamed ? [blamed] : []), ...later].map((each) => each.planned)];
+  return [...rerun.order, ...[...(blamed ? [blamed] : []), ...later].map((each) => each.planned)];
 }
 
-interface SettleOptions extends TlcContext {
+interface ResolveOrderOptions extends TlcContext {
   readonly stepsMax: number;
   readonly onProgress?: (text: string) => void;
   /**
@@ -273,7 +282,7 @@ interface SettleOptions extends TlcContext {
   readonly rejectedAt: (trace: PlannedTrace) => number | undefined;
 }
 
-export interface SettledTrace {
+export interface OrderedTrace {
   readonly trace: PlannedTrace;
   /** True if the events were reordered, so that the trace must be checked again. */
   readonly isMoved: boolean;
@@ -283,58 +292,64 @@ export interface SettledTrace {
   readonly open?: string;
 }
 
-export async function settleOrders(
-  given: readonly PlannedTrace[],
-  { rejectedAt, onProgress, ...o }: SettleOptions,
-): Promise<SettledTrace[]> {
-  const settled: SettledTrace[] = [];
-  for (const trace of given) {
+export async function resolveOrders(
+  traces: readonly PlannedTrace[],
+  { rejectedAt, onProgress, ...options }: ResolveOrderOptions,
+): Promise<OrderedTrace[]> {
+  const ordered: OrderedTrace[] = [];
+  for (const trace of traces) {
     const matched = rejectedAt(trace);
-    const recordings = matched === undefined ? undefined : recordingsOf(trace);
+    const recordings = matched === undefined ? undefined : splitRecordings(trace);
     if (matched === undefined || recordings === undefined) {
-      settled.push({ trace, isMoved: false });
+      ordered.push({ trace, isMoved: false });
       continue;
     }
     onProgress?.(`${trace.trace.name}: trying other orders of its ${recordings.length} recordings`);
-    const found = await findOrder({ ...o, matched, trace }, recordings);
-    settled.push(settledTrace(trace, found, matched));
+    const found = await findOrder({ ...options, matched, trace }, recordings);
+    ordered.push(toOrderedTrace(trace, found, matched));
   }
-  return settled;
+  return ordered;
 }
 
-const notes = {
+const orderNotes = {
   fits: 'its events match in an order other than clock order, which is consistent with all messages and timestamps',
   none: 'no order of its events that respects process order, messages and timestamps matches the spec; this order gets furthest',
 };
 
-function settledTrace(given: PlannedTrace, found: FoundOrder, matched: number): SettledTrace {
-  const { trace, events } = given;
+function toOrderedTrace(original: PlannedTrace, found: FoundOrder, matched: number): OrderedTrace {
+  const { trace, events } = original;
   if (found.kind === 'open') {
     const { file, line } = events[matched]!.event;
     const open = `${trace.name}: in clock order, ${file}:${line} is not a step of the spec; another order may match, but not all were tried: ${found.why}`;
-    return { trace: given, isMoved: false, open };
+    return { trace: original, isMoved: false, open };
   }
-  const note = notes[found.kind];
-  if (found.events === events) return { trace: given, isMoved: false, note };
-  return { trace: inOrder(given, found.events), isMoved: true, note };
+  const note = orderNotes[found.kind];
+  if (found.events === events) return { trace: original, isMoved: false, note };
+  return { trace: reorderEvents(original, found.events), isMoved: true, note };
 }
 
-const inOrder = (given: PlannedTrace, events: readonly PlannedEvent[]): PlannedTrace => ({
-  ...given,
+const reorderEvents = (original: PlannedTrace, events: readonly PlannedEvent[]): PlannedTrace => ({
+  ...original,
   events,
-  trace: { ...given.trace, events: events.map(({ event }) => event) },
+  trace: { ...original.trace, events: events.map(({ event }) => event) },
 });
 
 /** Reorders a trace into an order that is known to match the spec. */
-export function fitting(trace: PlannedTrace, events: readonly PlannedEvent[]): SettledTrace {
+export function withMatchingOrder(
+  trace: PlannedTrace,
+  events: readonly PlannedEvent[],
+): OrderedTrace {
   const isMoved = events.some((each, i) => each !== trace.events[i]);
   return isMoved
-    ? { trace: inOrder(trace, events), isMoved, note: notes.fits }
+    ? { trace: reorderEvents(trace, events), isMoved, note: orderNotes.fits }
     : { trace, isMoved };
 }
 
 /** Reorders a trace that matches in no order into the order that got furthest. */
-export const unfitting = (trace: PlannedTrace, events: readonly PlannedEvent[]): SettledTrace => ({
-  ...fitting(trace, events),
-  note: notes.none,
+export const withFurthestOrder = (
+  trace: PlannedTrace,
+  events: readonly PlannedEvent[],
+): OrderedTrace => ({
+  ...withMatchingOrder(trace, events),
+  note: orderNotes.none,
 });

@@ -12,13 +12,13 @@ import { readItf } from '../graph/traces/itf.ts';
 import { readNdjsonTraces } from '../graph/traces/ndjsonTrace.ts';
 import { requireFile } from '../model/specFiles.ts';
 import { mergeRecordings, type MergedTrace } from '../recording/mergeRecordings.ts';
-import { createReader, openingText, readRecording } from '../recording/readRecording.ts';
+import { createReader, readOpeningText, readRecording } from '../recording/readRecording.ts';
 import type { Recording } from '../recording/recording.ts';
 import { mappedStateRecording, stateRecording } from '../recording/stateRecording.ts';
-import { savedText, unpackedFile } from '../sources/savedText.ts';
+import { decodeText, readDecompressed } from '../sources/textEncoding.ts';
 import { UsageError } from '../sources/usageError.ts';
 
-export interface ReadTraces {
+export interface LoadedTraces {
   readonly traces: readonly MergedTrace[];
   /** A hash of everything that was read, for use in cache keys. */
   readonly key: string;
@@ -37,20 +37,20 @@ const stateFileBytesMax = 256 << 20;
 
 export async function readTraces(
   paths: readonly string[],
-  o: ReadTracesOptions,
-): Promise<ReadTraces> {
+  options: ReadTracesOptions,
+): Promise<LoadedTraces> {
   if (paths.length === 0) {
     throw new UsageError('no-traces', 'no trace is named', 'Name at least one recording.');
   }
-  const { from = process.cwd(), merge = false } = o;
+  const { from = process.cwd(), merge = false } = options;
   const hash = createHash('sha256').update(`${merge}\n`);
-  const map = mappingPath(o.map, from);
+  const map = mappingPath(options.map, from);
   const recordings: Recording[] = [];
   for (const path of [...new Set(paths.map((each) => resolve(from, each)))]) {
     requireFile(path, 'recording', 'Give a file that createRecorder wrote, or a trace in ITF.');
     const name = relative(from, path) || path;
     hash.update(`\n${name}\n`);
-    recordings.push(...(await readOne(path, { ...o, name, hash, map })));
+    recordings.push(...(await readTraceFile(path, { ...options, name, hash, map })));
   }
   return { traces: mergeRecordings(recordings, { merge }), key: hash.digest('hex') };
 }
@@ -60,7 +60,7 @@ export function mappingPath(map: string | undefined, from: string): string | und
   return requireFile(resolve(from, map), 'mapping', 'Give --map a TypeScript or JavaScript file.');
 }
 
-interface One extends Omit<ReadTracesOptions, 'map'> {
+interface ReadFileOptions extends Omit<ReadTracesOptions, 'map'> {
   readonly map: string | undefined;
   readonly name: string;
   readonly hash: Hash;
@@ -83,25 +83,25 @@ export function traceFormat(
   return itfName.test(path) ? 'itf' : 'lines';
 }
 
-async function readOne(path: string, o: One): Promise<Recording[]> {
-  const format = traceFormat(await openingText(path, o), path, o.map !== undefined);
-  if (format === 'lines') return [await readRecording(path, o)];
+async function readTraceFile(path: string, file: ReadFileOptions): Promise<Recording[]> {
+  const format = traceFormat(await readOpeningText(path, file), path, file.map !== undefined);
+  if (format === 'lines') return [await readRecording(path, file)];
   if (statSync(path).size > stateFileBytesMax) {
-    const message = `${o.name} is larger than ${stateFileBytesMax} bytes`;
+    const message = `${file.name} is larger than ${stateFileBytesMax} bytes`;
     throw new UsageError('too-long', message, 'Record shorter runs.');
   }
-  const bytes = unpackedFile(path, o.name);
-  o.hash.update(bytes);
-  const text = savedText(bytes);
-  const options = { file: o.name, modelValues: o.modelValues };
+  const bytes = readDecompressed(path, file.name);
+  file.hash.update(bytes);
+  const text = decodeText(bytes);
+  const options = { file: file.name, modelValues: file.modelValues };
   const traces = format === 'itf' ? [readItf(text, options)] : readNdjsonTraces(text, options);
   const recordings: Recording[] = [];
   for (const [i, trace] of traces.entries()) {
-    const name = traces.length === 1 ? o.name : `${o.name}#${i + 1}`;
+    const name = traces.length === 1 ? file.name : `${file.name}#${i + 1}`;
     recordings.push(
-      o.map === undefined
-        ? stateRecording(trace, name, o.constants)
-        : mappedStateRecording(trace, await createReader({ ...o, name }), o.constants),
+      file.map === undefined
+        ? stateRecording(trace, name, file.constants)
+        : mappedStateRecording(trace, await createReader({ ...file, name }), file.constants),
     );
   }
   return recordings;

@@ -8,9 +8,9 @@ import type { Values } from '../recording/recording.ts';
 import type { GivenStep } from '../value/stepText.ts';
 import { canonicalText, ValueTable } from '../value/table.ts';
 import type { MatchResult } from './matchTrace.ts';
-import { rejectionLine, type EventPlace, type Rejection } from './rejection.ts';
+import { rejectionLine, type EventLocation, type Rejection } from './rejection.ts';
 import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
-import type { Judgement } from './verdict.ts';
+import type { TraceResult } from './verdict.ts';
 import { updaterOf } from './matching.ts';
 
 export interface RejectedRun {
@@ -25,7 +25,7 @@ export interface RejectedRun {
 const prefixStepsMax = 1_000;
 const prefixCharsMax = 4 << 20;
 
-export function rejectedRun(constants: Values, judgement?: Judgement): RejectedRun {
+export function rejectedRun(constants: Values, judgement?: TraceResult): RejectedRun {
   const texts = [...constants].map(([name, value]) => [name, canonicalText(value)] as const);
   return {
     constants: Object.fromEntries(texts),
@@ -34,7 +34,7 @@ export function rejectedRun(constants: Values, judgement?: Judgement): RejectedR
   };
 }
 
-function recordedValues({ trace, matched, rejection }: Judgement): Record<string, string> {
+function recordedValues({ trace, matched, rejection }: TraceResult): Record<string, string> {
   const values: Record<string, string> = {};
   for (const [name, change] of trace.events[matched]?.event.changed ?? []) {
     const before = rejection?.state?.[name] ?? '';
@@ -49,7 +49,7 @@ function recordedValues({ trace, matched, rejection }: Judgement): Record<string
   return values;
 }
 
-const callOf = ({ actions, args }: Pick<EventPlace, 'actions' | 'args'>): GivenStep => ({
+const callOf = ({ actions, args }: Pick<EventLocation, 'actions' | 'args'>): GivenStep => ({
   ...(actions.length > 0 && { action: actions.join(' then ') }),
   args: Object.entries(args)
     .map(([name, value]) => ({ name, value }))

@@ -1,7 +1,7 @@
 // Describes why a trace was rejected, and formats that description. Values are TLA+ text.
 
 import type { Requirement } from '../spec/requirements.ts';
-import { placeOf, spanOf } from '../spec/syntax.ts';
+import { spanLocation, spanOf } from '../spec/syntax.ts';
 import type { Conjunct, FalseConjunct } from '../system/transitionSystem.ts';
 import type { StateText } from '../value/stepText.ts';
 import { argumentTexts, type ResolvedEvent } from './tracePlan.ts';
@@ -30,7 +30,7 @@ export interface VariableDiff {
   readonly assignedBy?: Conjunct;
 }
 
-export interface EventPlace {
+export interface EventLocation {
   readonly file: string;
   readonly line: number;
   readonly actions: readonly string[];
@@ -51,9 +51,9 @@ export interface Rejection {
   /** Present if Init and Next allow the run, but this formula does not. */
   readonly property?: ViolatedProperty;
   /** The event that is not a step of the spec; absent if no initial state matches. */
-  readonly event?: EventPlace;
+  readonly event?: EventLocation;
   /** The previous event; absent if the first event was rejected. */
-  readonly lastMatched?: EventPlace;
+  readonly lastMatched?: EventLocation;
   /** A state of the model after the last matched event, hidden variables included. */
   readonly state?: StateText;
   /** The number of such states that were examined. */
@@ -71,7 +71,7 @@ export interface Rejection {
   readonly incomplete?: string;
 }
 
-function eventPlace({ event }: ResolvedEvent): EventPlace {
+function eventLocation({ event }: ResolvedEvent): EventLocation {
   const { file, line, actions } = event;
   return { file, line, actions, args: argumentTexts(event) };
 }
@@ -84,33 +84,33 @@ export const bareRejection = (event?: ResolvedEvent, lastMatched?: ResolvedEvent
   enabled: [],
   differences: [],
   fits: [],
-  ...(event && { event: eventPlace(event) }),
-  ...(lastMatched && { lastMatched: eventPlace(lastMatched) }),
+  ...(event && { event: eventLocation(event) }),
+  ...(lastMatched && { lastMatched: eventLocation(lastMatched) }),
 });
 
 export const propertyOf = ({ name, source, expression }: Requirement): ViolatedProperty => ({
   name,
   source,
-  ...placeOf(spanOf(expression)),
+  ...spanLocation(spanOf(expression)),
 });
 
 const valueCharsMax = 400;
 const callsMax = 12;
 
-const short = (text: string): string =>
+const truncate = (text: string): string =>
   text.length > valueCharsMax ? `${text.slice(0, valueCharsMax - 1)}…` : text;
 
 function callText({ action, args }: NamedCall): string {
-  const given = Object.entries(args).map(([name, value]) => `${name} = ${short(value)}`);
-  return given.length === 0 ? action : `${action}(${given.join(', ')})`;
+  const argumentList = Object.entries(args).map(([name, value]) => `${name} = ${truncate(value)}`);
+  return argumentList.length === 0 ? action : `${action}(${argumentList.join(', ')})`;
 }
 
-function eventText({ actions, args }: EventPlace): string {
+function eventText({ actions, args }: EventLocation): string {
   const name = actions.length === 0 ? 'a step without a name' : actions.join(' then ');
   return callText({ action: name, args });
 }
 
-const at = ({ file, line }: EventPlace): string => `${file}:${line}`;
+const formatLocation = ({ file, line }: EventLocation): string => `${file}:${line}`;
 
 /** Summarizes a rejection in one line: its location and its cause. */
 export function rejectionLine({
@@ -122,20 +122,23 @@ export function rejectionLine({
 }: Rejection): string {
   if (property !== undefined) {
     const { source, name, file, line } = property;
-    const what = event === undefined ? 'the initial state' : `${at(event)}: ${eventText(event)}`;
-    return `${what} violates ${source} ${name} (${file}:${line})`;
+    const subject =
+      event === undefined ? 'the initial state' : `${formatLocation(event)}: ${eventText(event)}`;
+    return `${subject} violates ${source} ${name} (${file}:${line})`;
   }
   if (event === undefined) {
     const names = differences.map(({ variable }) => variable).join(', ');
-    const other = names === '' ? '' : `: the spec expects a different value of ${names}`;
-    return `no initial state of the spec matches the start of this recording${other}`;
+    const differenceText = names === '' ? '' : `: the spec expects a different value of ${names}`;
+    return `no initial state of the spec matches the start of this recording${differenceText}`;
   }
-  const what = `${at(event)}: ${eventText(event)} is not a step of the spec`;
-  if (falseGuard !== undefined) return `${what}: ${falseGuard.text} is false`;
+  const subject = `${formatLocation(event)}: ${eventText(event)} is not a step of the spec`;
+  if (falseGuard !== undefined) return `${subject}: ${falseGuard.text} is false`;
   if (differences.length > 0) {
-    return `${what}: the spec expects a different value of ${differences.map(({ variable }) => variable).join(', ')}`;
+    return `${subject}: the spec expects a different value of ${differences.map(({ variable }) => variable).join(', ')}`;
   }
-  return tlc === undefined ? `${what} there` : `${what}: TLC cannot compare the recorded values`;
+  return tlc === undefined
+    ? `${subject} there`
+    : `${subject}: TLC cannot compare the recorded values`;
 }
 
 export const falseGuardLine = ({ text, file, line }: Conjunct): string =>
@@ -146,10 +149,10 @@ function callLines(title: string, calls: readonly NamedCall[]): string[] {
   // When the list is truncated, every action appears once before any action appears twice.
   const rank = (call: NamedCall): number =>
     calls.filter(({ action }) => action === call.action).indexOf(call);
-  const kept = new Set(calls.toSorted((a, b) => rank(a) - rank(b)).slice(0, callsMax));
+  const shownCalls = new Set(calls.toSorted((a, b) => rank(a) - rank(b)).slice(0, callsMax));
   const more = calls.length > callsMax ? ['and more'] : [];
   return [
-    `${title}: ${[...calls.filter((call) => kept.has(call)).map(callText), ...more].join(', ')}`,
+    `${title}: ${[...calls.filter((call) => shownCalls.has(call)).map(callText), ...more].join(', ')}`,
   ];
 }
 
@@ -158,14 +161,14 @@ const indented = (lines: readonly string[]): string[] => lines.map((line) => `  
 function conjunctLines(title: string, conjunct: Conjunct | undefined): string[] {
   if (conjunct === undefined) return [];
   const { text, file, line, column, values = {} } = conjunct;
-  const shown = Object.entries(values).map(([name, value]) => `${name} = ${short(value)}`);
+  const shown = Object.entries(values).map(([name, value]) => `${name} = ${truncate(value)}`);
   return [`${title}: ${text}`, ...indented([`${file}:${line}:${column}`, ...shown])];
 }
 
 function guardLines(guard: FalseGuard): string[] {
   const { action, cause, nearest } = guard;
   const similar = nearest
-    ? [`nearest element: ${short(nearest.expected)}`, ...indented(nearest.parts.map(short))]
+    ? [`nearest element: ${truncate(nearest.expected)}`, ...indented(nearest.parts.map(truncate))]
     : [];
   return [
     ...conjunctLines(`false guard of ${action}`, guard),
@@ -183,28 +186,28 @@ function differenceLines({
   const detail = parts.length > 0 && (parts[0] ?? '').startsWith(`${variable}:`) ? [] : parts;
   return [
     `${variable} differs`,
-    `  recorded: ${short(recorded)}`,
-    `  the spec: ${short(expected)}`,
-    ...detail.map((part) => `  ${short(part)}`),
+    `  recorded: ${truncate(recorded)}`,
+    `  the spec: ${truncate(expected)}`,
+    ...detail.map((part) => `  ${truncate(part)}`),
     ...indented(conjunctLines('assigned by', assignedBy)),
   ];
 }
 
 export function rejectionLines(rejection: Rejection): string[] {
   const { lastMatched, state, states, enabled, falseGuard, fits, tlc, incomplete } = rejection;
-  const reached =
+  const lastMatchedLine =
     lastMatched === undefined
       ? 'last matched: nothing; it is the first event'
-      : `last matched: ${at(lastMatched)} ${eventText(lastMatched)}`;
-  const one = states > 1 ? ` (one of ${states} that the recording allows)` : '';
-  const there =
+      : `last matched: ${formatLocation(lastMatched)} ${eventText(lastMatched)}`;
+  const stateCount = states > 1 ? ` (one of ${states} that the recording allows)` : '';
+  const stateHeading =
     rejection.event === undefined
       ? 'the nearest initial state of the spec:'
-      : `the spec's state there${one}:`;
+      : `the spec's state there${stateCount}:`;
   const { property } = rejection;
   if (property !== undefined) {
     const values = Object.entries(state ?? {}).map(
-      ([name, value]) => `  ${name} = ${short(value)}`,
+      ([name, value]) => `  ${name} = ${truncate(value)}`,
     );
     const skip = `if ${property.name} only bounds the model, leave it out with --skip-property ${property.name}`;
     return [
@@ -217,9 +220,9 @@ export function rejectionLines(rejection: Rejection): string[] {
   }
   return [
     rejectionLine(rejection),
-    ...(rejection.event === undefined ? [] : [reached]),
-    ...(state === undefined ? [] : [there]),
-    ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${short(value)}`),
+    ...(rejection.event === undefined ? [] : [lastMatchedLine]),
+    ...(state === undefined ? [] : [stateHeading]),
+    ...Object.entries(state ?? {}).map(([name, value]) => `  ${name} = ${truncate(value)}`),
     ...(rejection.event !== undefined && state && !incomplete && enabled.length === 0
       ? ['enabled there: nothing']
       : []),
@@ -228,7 +231,7 @@ export function rejectionLines(rejection: Rejection): string[] {
     ...rejection.differences.flatMap(differenceLines),
     ...callLines('nearest steps that would fit', fits),
     ...(incomplete === undefined ? [] : [`the diagnosis is incomplete: ${incomplete}`]),
-    ...(tlc === undefined ? [] : [`TLC: ${short(tlc.replace(/\s+/g, ' '))}`]),
+    ...(tlc === undefined ? [] : [`TLC: ${truncate(tlc.replace(/\s+/g, ' '))}`]),
   ];
 }
 
@@ -240,6 +243,11 @@ export function traceLines(trace: ValidatedTrace): string[] {
   const { name, verdict, events, matched, notes, rejection } = trace;
   const all = events === 1 ? '1 event' : `${events} events`;
   const count = verdict === 'accepted' ? all : `${matched} of ${all}`;
-  const why = rejection === undefined ? [] : rejectionLines(rejection).map((line) => `  ${line}`);
-  return [`${verdict} ${name}: ${count}`, ...notes.map((note) => `  note: ${note}`), ...why];
+  const reasonLines =
+    rejection === undefined ? [] : rejectionLines(rejection).map((line) => `  ${line}`);
+  return [
+    `${verdict} ${name}: ${count}`,
+    ...notes.map((note) => `  note: ${note}`),
+    ...reasonLines,
+  ];
 }

@@ -3,7 +3,7 @@
 import { falseAssumption } from '../engine/program.ts';
 import { valueIfAny } from '../engine/filters.ts';
 import { fromTla } from '../engine/fromTla.ts';
-import { runYielding, type Limits } from '../engine/turns.ts';
+import { runYielding, type Limits } from '../engine/runYielding.ts';
 import type { Value } from '../engine/value/value.ts';
 import { variableBit } from '../engine/variableBit.ts';
 import { patternOf, type Pattern } from '../recording/pattern.ts';
@@ -27,7 +27,7 @@ import {
   type TracePlan,
 } from './tracePlan.ts';
 
-const impossible = { kind: 'is', value: modelValue(noneName) } as const;
+const unmatchableChange = { kind: 'is', value: modelValue(noneName) } as const;
 const recentMax = 256;
 
 /** Caches recent results only: a search revisits nearby events, but a run may have millions. */
@@ -43,7 +43,7 @@ function memoized<K, V>(compute: (key: K) => V): (key: K) => V {
   };
 }
 
-export const observedIn = (
+export const observedStartValues = (
   { variables }: TransitionSystem,
   starts: readonly RecordedStart[],
 ): readonly { readonly column: number; readonly pattern: Pattern }[] =>
@@ -59,23 +59,23 @@ export function recordedStarts(
   system: TransitionSystem,
   starts: readonly RecordedStart[],
 ): readonly State[] {
-  const knownIn = (some: readonly RecordedStart[]): PartialState => {
+  const knownValues = (subset: readonly RecordedStart[]): PartialState => {
     const known: (Value | undefined)[] = system.variables.map(() => undefined);
-    for (const { column, pattern } of observedIn(system, some))
+    for (const { column, pattern } of observedStartValues(system, subset))
       if (pattern.kind === 'is') known[column] = fromTla(pattern.value);
     return known;
   };
-  const snapshot = knownIn(starts.filter(({ isSnapshot }) => isSnapshot));
-  const known = knownIn(starts.filter(({ isSnapshot }) => !isSnapshot));
+  const snapshot = knownValues(starts.filter(({ isSnapshot }) => isSnapshot));
+  const known = knownValues(starts.filter(({ isSnapshot }) => !isSnapshot));
   // Evaluating Init may fail if a recorded value has the wrong type. In that case, all initial
   // states are enumerated.
   const states = snapshot.includes(undefined)
     ? (valueIfAny(() => system.initial(known)) ?? system.initial())
     : [snapshot as State];
-  return observedIn(system, starts).reduce(
-    (left, { column, pattern }) => {
+  return observedStartValues(system, starts).reduce(
+    (remaining, { column, pattern }) => {
       const matches = matcherOf(pattern);
-      return left.filter((state) => matches(state[column]!));
+      return remaining.filter((state) => matches(state[column]!));
     },
     states.map((state) => state.map((value, i) => snapshot[i] ?? value)),
   );
@@ -101,7 +101,7 @@ export class RunModel {
       steps: steps.map(this.#stepOf),
       changes: this.system.variables.map((name, i) => {
         if (columns[i] === 'free') return undefined;
-        return comparisonOf(isCorrupted ? impossible : event.changed!.get(name));
+        return comparisonOf(isCorrupted ? unmatchableChange : event.changed!.get(name));
       }),
     }),
   );
@@ -121,23 +121,32 @@ export class RunModel {
   }
 
   /** Throws `UnsupportedError` if the spec uses a construct that the engine does not support. */
-  static async load(plan: TracePlan, constants: Values, o: TlcLimits & Limits): Promise<RunModel> {
+  static async load(
+    plan: TracePlan,
+    constants: Values,
+    limits: TlcLimits & Limits,
+  ): Promise<RunModel> {
     const { cfg, actions, required: requirements } = plan.model;
     const table = new ValueTable();
-    const ofRun = [...constants].map(([name, value]) => ({
+    const runConstants = [...constants].map(([name, value]) => ({
       name,
       kind: '=' as const,
       value: table.format(table.intern(value)),
     }));
-    const ofCfg = cfg.constants.filter(({ name }) => !constants.has(name));
-    const cfgText = formatCfg({ ...cfg, constants: [...ofCfg, ...ofRun] });
-    const source = { ...o, cfgText, stringOrder: plan.strings.orderWith(constants), requirements };
+    const cfgConstants = cfg.constants.filter(({ name }) => !constants.has(name));
+    const cfgText = formatCfg({ ...cfg, constants: [...cfgConstants, ...runConstants] });
+    const source = {
+      ...limits,
+      cfgText,
+      stringOrder: plan.strings.orderWith(constants),
+      requirements,
+    };
     const system = await EngineSystem.load(source, recordableTable(actions, plan.used));
-    const wrong = await runYielding(falseAssumption(system.program), o);
-    if (wrong === undefined) return new RunModel(system, plan);
+    const violatedAssumption = await runYielding(falseAssumption(system.program), limits);
+    if (violatedAssumption === undefined) return new RunModel(system, plan);
     throw new UsageError(
       'spec',
-      `Assumption ${wrong.module}.tla:${wrong.line} is false`,
+      `Assumption ${violatedAssumption.module}.tla:${violatedAssumption.line} is false`,
       'Correct the constants in the cfg or in the header of the recording.',
     );
   }
@@ -150,8 +159,8 @@ export class RunModel {
 
   violatedAtStart(state: State, recorded: readonly RecordedStart[]): Requirement | undefined {
     const isInitial = !recorded.some(({ isSnapshot }) => isSnapshot);
-    const initial = isInitial ? this.#violated('initial', state, state) : undefined;
-    return initial ?? this.#violated('state', state, state);
+    const initial = isInitial ? this.#findViolation('initial', state, state) : undefined;
+    return initial ?? this.#findViolation('state', state, state);
   }
 
   #violatedBy(now: State, next: State): Requirement | undefined {
@@ -160,10 +169,12 @@ export class RunModel {
       (bits, value, i) => (value === now[i] ? bits : bits | variableBit(i)),
       0,
     );
-    return this.#violated('step', now, next) ?? this.#violated('state', next, next, changed);
+    return (
+      this.#findViolation('step', now, next) ?? this.#findViolation('state', next, next, changed)
+    );
   }
 
-  #violated(
+  #findViolation(
     kind: Requirement['kind'],
     now: State,
     next: State,

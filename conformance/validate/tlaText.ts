@@ -31,7 +31,7 @@ export interface Spelling {
   modelValue(name: string): string;
 }
 
-const plain: Spelling = { isDeferred: () => false, modelValue: (name) => name };
+const defaultSpelling: Spelling = { isDeferred: () => false, modelValue: (name) => name };
 
 /**
  * The name of the constant that stands for a model value, whose own name may mean something else in
@@ -40,7 +40,7 @@ const plain: Spelling = { isDeferred: () => false, modelValue: (name) => name };
 export const modelValueName = (name: string): string => `BisimValue_${name}`;
 
 /** Formats a value as a TLA+ expression, which may use the operators of `BisimTools`. */
-export function tlaText(value: TlaValue, spelling: Spelling = plain): string {
+export function tlaText(value: TlaValue, spelling: Spelling = defaultSpelling): string {
   switch (typeof value) {
     case 'boolean':
       return value ? 'TRUE' : 'FALSE';
@@ -83,8 +83,8 @@ function functionText(
 }
 
 /** Matches text that SANY accepts in a string literal, either verbatim or escaped. */
-const taken = /^[\x20-\x7e\x80-\xff\n\t\f\r]*$/;
-const escapedMark = '@bisim:';
+const sanyStringPattern = /^[\x20-\x7e\x80-\xff\n\t\f\r]*$/;
+const escapePrefix = '@bisim:';
 
 /**
  * Formats a string literal. In tests, SANY rejects most Unicode characters, so no string in a spec
@@ -92,16 +92,16 @@ const escapedMark = '@bisim:';
  * and different strings different.
  */
 function stringText(text: string): string {
-  if (taken.test(text) && !text.startsWith(escapedMark)) return formatString(text);
+  if (sanyStringPattern.test(text) && !text.startsWith(escapePrefix)) return formatString(text);
   const escaped = text.replace(/[^\x20-\x5b\x5d-\x7e]/g, (unit) => {
     return `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
   });
-  return formatString(`${escapedMark}${escaped}`);
+  return formatString(`${escapePrefix}${escaped}`);
 }
 
 /** Restores the original strings in TLC's output, by undoing the escaping of `stringText`. */
-export function plainStrings(printed: string): string {
-  if (!printed.includes(`"${escapedMark}`)) return printed;
+export function unescapeStrings(printed: string): string {
+  if (!printed.includes(`"${escapePrefix}`)) return printed;
   return printed.replace(/"@bisim:((?:[^"\\]|\\.)*)"/g, (_, escaped: string) =>
     formatString(
       escaped
@@ -139,19 +139,19 @@ function valueText(value: TlaValue): string {
 }
 
 /** Encodes a pattern as the first operand of `BisimIs`. An undefined pattern matches any value. */
-export function encodedPattern(pattern: Pattern | undefined, spelling: Spelling): string {
+export function encodePattern(pattern: Pattern | undefined, spelling: Spelling): string {
   if (pattern === undefined) return '<<>>';
-  const encoded = (each: Pattern): string => encodedPattern(each, spelling);
+  const encode = (each: Pattern): string => encodePattern(each, spelling);
   switch (pattern.kind) {
     case 'is':
       return `<<${tlaText(pattern.value, spelling)}>>`;
     case 'size':
       return `<<1, ${pattern.size}>>`;
     case 'has':
-      return `<<2, <<${pattern.elements.map(encoded).join(', ')}>>>>`;
+      return `<<2, <<${pattern.elements.map(encode).join(', ')}>>>>`;
     case 'entries': {
       const entries = pattern.entries.map(
-        ([key, each]) => `<<${tlaText(key, spelling)}, ${encoded(each)}>>`,
+        ([key, each]) => `<<${tlaText(key, spelling)}, ${encode(each)}>>`,
       );
       return `<<${pattern.isWhole ? 4 : 3}, <<${entries.join(', ')}>>>>`;
     }
@@ -163,16 +163,16 @@ export function encodedPattern(pattern: Pattern | undefined, spelling: Spelling)
 // those that the spec's constant definitions compute, and all other recorded ones (sorted).
 
 export class RecordedStrings implements Spelling {
-  readonly #ofModel: ReadonlySet<string>;
+  readonly #modelStrings: ReadonlySet<string>;
   readonly #deferred = new Set<string>();
   readonly modelValue = modelValueName;
 
   constructor(modelOrder: readonly string[]) {
-    this.#ofModel = new Set(modelOrder);
+    this.#modelStrings = new Set(modelOrder);
   }
 
   isDeferred(text: string): boolean {
-    if (this.#ofModel.has(text)) return false;
+    if (this.#modelStrings.has(text)) return false;
     this.#deferred.add(text);
     return true;
   }
@@ -182,9 +182,9 @@ export class RecordedStrings implements Spelling {
    * constants.
    */
   orderWith(constants: ReadonlyMap<string, TlaValue>): readonly string[] {
-    const own = new RecordedStrings([]);
-    for (const value of constants.values()) tlaText(value, own);
-    return [...new Set([...this.#ofModel, ...[...own.#deferred].sort()])];
+    const constantStrings = new RecordedStrings([]);
+    for (const value of constants.values()) tlaText(value, constantStrings);
+    return [...new Set([...this.#modelStrings, ...[...constantStrings.#deferred].sort()])];
   }
 
   /**

@@ -1,22 +1,22 @@
 // Validates with TLC the runs that the engine could not decide. Many traces share one JVM, together
 // with corrupted copies of some of them.
 
-import { LimitReached } from '../engine/refused.ts';
+import { LimitReached } from '../engine/errors.ts';
 import { ActionError } from '../system/transitionSystem.ts';
 import { limitAdvice } from '../tlc/limitAdvice.ts';
 import {
   runBatch,
   type BatchRun,
-  type Failure,
-  type Reached,
+  type TlcFailure,
+  type BatchProgress,
   type TlcContext,
-  type Violated,
+  type RequirementViolation,
 } from './batch.ts';
-import { diagnose, ownWords } from './diagnose.ts';
-import { settleOrders } from './orderByTlc.ts';
+import { diagnose, extractTlcReason } from './diagnose.ts';
+import { resolveOrders } from './orderByTlc.ts';
 import { propertyOf, type ViolatedProperty } from './rejection.ts';
 import type { PlannedTrace } from './tracePlan.ts';
-import { specErrorText, type Judgement } from './verdict.ts';
+import { specErrorText, type TraceResult } from './verdict.ts';
 
 /**
  * The approximate maximum number of events in a batch. A batch runs in one JVM, and its traces have
@@ -29,12 +29,12 @@ const eventCount = (batch: readonly PlannedTrace[]): number =>
 
 function batchesOf(planned: readonly PlannedTrace[]): PlannedTrace[][] {
   const batches: PlannedTrace[][] = [];
-  const open = new Map<string, { batch: PlannedTrace[]; events: number }>();
+  const openBatches = new Map<string, { batch: PlannedTrace[]; events: number }>();
   for (const trace of planned) {
     const key = JSON.stringify([trace.constants, trace.snapshot]);
-    let last = open.get(key);
+    let last = openBatches.get(key);
     if (last === undefined || last.events + trace.events.length > batchEventsMax) {
-      open.set(key, (last = { batch: [], events: 0 }));
+      openBatches.set(key, (last = { batch: [], events: 0 }));
       batches.push(last.batch);
     }
     last.batch.push(trace);
@@ -43,28 +43,28 @@ function batchesOf(planned: readonly PlannedTrace[]): PlannedTrace[][] {
   return batches;
 }
 
-export interface Place {
+export interface TraceProgress {
   readonly matched: number;
   readonly failure: string | undefined;
-  readonly failedAt: Failure['inSpec'];
+  readonly failedAt: TlcFailure['inSpec'];
   readonly isAssertion: boolean;
-  readonly violated: Violated | undefined;
+  readonly violated: RequirementViolation | undefined;
   /** Set if a limit or a signal stopped TLC before it finished. */
-  readonly cut: Reached['cut'];
+  readonly interruption: BatchProgress['interruption'];
 }
 
-function placeOf(runs: readonly BatchRun[], trace: PlannedTrace): Place | undefined {
+function findProgress(runs: readonly BatchRun[], trace: PlannedTrace): TraceProgress | undefined {
   for (const { batch, reached } of runs) {
     const i = batch.indexOf(trace);
     if (i < 0) continue;
-    const { matched, failures, cut } = reached;
+    const { matched, failures, interruption } = reached;
     return {
       matched: matched[i]!,
       failure: failures.get(i)?.message,
       failedAt: failures.get(i)?.inSpec,
       isAssertion: failures.get(i)?.isAssertion === true,
       violated: reached.violated.get(i),
-      cut,
+      interruption,
     };
   }
   return undefined;
@@ -74,7 +74,10 @@ function placeOf(runs: readonly BatchRun[], trace: PlannedTrace): Place | undefi
  * Counts the negative controls. A corrupted copy counts as rejected if TLC did not match its last,
  * corrupted event.
  */
-export function knownBadOf(runs: readonly BatchRun[]): { rejected: number; total: number } {
+export function countNegativeControls(runs: readonly BatchRun[]): {
+  rejected: number;
+  total: number;
+} {
   let rejected = 0;
   let total = 0;
   for (const { batch, reached, corrupted } of runs) {
@@ -105,96 +108,110 @@ export class TlcValidator {
   readonly runs: BatchRun[] = [];
   #diagnosed = 0;
 
-  constructor(private readonly o: TlcValidatorOptions) {}
+  constructor(private readonly options: TlcValidatorOptions) {}
 
   /** Returns one result per trace, in the same order. */
-  async judge(given: readonly PlannedTrace[]): Promise<Judgement[]> {
-    const { errors, plan } = this.o;
+  async judge(allTraces: readonly PlannedTrace[]): Promise<TraceResult[]> {
+    const { errors, plan } = this.options;
     const { variables } = plan.spec.declarations;
     const lacksStart = ({ snapshot }: PlannedTrace): boolean =>
       snapshot !== undefined && snapshot.length < variables.length;
-    const traces = given.filter((trace) => trace.events.length > 0 && !lacksStart(trace));
-    const hard = traces.filter((trace) => errors.get(trace) instanceof LimitReached);
-    await this.#run(traces.filter((trace) => !hard.includes(trace)));
-    await this.#runSeparately(hard);
+    const traces = allTraces.filter((trace) => trace.events.length > 0 && !lacksStart(trace));
+    const expensive = traces.filter((trace) => errors.get(trace) instanceof LimitReached);
+    await this.#run(traces.filter((trace) => !expensive.includes(trace)));
+    await this.#runSeparately(expensive);
     const rejectedAt = (trace: PlannedTrace): number | undefined => {
-      const { matched = -1, cut } = placeOf(this.runs, trace) ?? {};
-      return matched >= 0 && matched < trace.events.length && !cut ? matched : undefined;
+      const { matched = -1, interruption } = findProgress(this.runs, trace) ?? {};
+      return matched >= 0 && matched < trace.events.length && !interruption ? matched : undefined;
     };
-    const settled = await settleOrders(given, { ...this.o, rejectedAt });
-    await this.#run(settled.flatMap(({ trace, isMoved }) => (isMoved ? [trace] : [])));
-    const judgements: Judgement[] = [];
-    for (const [i, each] of settled.entries()) {
+    const ordered = await resolveOrders(allTraces, { ...this.options, rejectedAt });
+    await this.#run(ordered.flatMap(({ trace, isMoved }) => (isMoved ? [trace] : [])));
+    const judgements: TraceResult[] = [];
+    for (const [i, each] of ordered.entries()) {
       const { trace } = each;
-      const error = errors.get(given[i]!);
-      const place = placeOf(this.runs, trace);
-      if (place === undefined) {
+      const error = errors.get(allTraces[i]!);
+      const progress = findProgress(this.runs, trace);
+      if (progress === undefined) {
         judgements.push({
           ...each,
           matched: 0,
-          ...(lacksStart(trace) && withoutTlc(trace, error)),
+          ...(lacksStart(trace) && incompleteSnapshotResult(trace, error)),
         });
         continue;
       }
-      const isStuck = place.matched < trace.events.length && !place.cut && !each.open;
-      const reason = isStuck ? await this.#reason(trace, place, error) : {};
-      const open = place.cut && { open: `${trace.trace.name}: ${place.cut.message}` };
-      judgements.push({ ...each, ...open, ...reason, matched: place.matched, judgedBy: 'tlc' });
+      const isStuck =
+        progress.matched < trace.events.length && !progress.interruption && !each.open;
+      const reason = isStuck ? await this.#explainFailure(trace, progress, error) : {};
+      const interrupted = progress.interruption && {
+        open: `${trace.trace.name}: ${progress.interruption.message}`,
+      };
+      judgements.push({
+        ...each,
+        ...interrupted,
+        ...reason,
+        matched: progress.matched,
+        judgedBy: 'tlc',
+      });
     }
     return judgements;
   }
 
-  async #run(traces: readonly PlannedTrace[], limits = this.o.limits): Promise<void> {
+  async #run(traces: readonly PlannedTrace[], limits = this.options.limits): Promise<void> {
     for (const batch of batchesOf(traces)) {
       if (limits.signal?.aborted) return;
-      this.o.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
-      const run = await runBatch(batch, { ...this.o, limits });
+      this.options.onProgress?.(`${batch.length} traces, ${eventCount(batch)} events`);
+      const run = await runBatch(batch, { ...this.options, limits });
       // Rerun the traces separately, so that one slow trace does not prevent verdicts on the
       // others.
-      if (run.reached.cut !== undefined && batch.length > 1) await this.#runSeparately(batch);
+      if (run.reached.interruption !== undefined && batch.length > 1)
+        await this.#runSeparately(batch);
       else this.runs.push(run);
     }
   }
 
   async #runSeparately(traces: readonly PlannedTrace[]): Promise<void> {
-    const { limits } = this.o;
+    const { limits } = this.options;
     const total = limits.timeoutMs ?? Infinity;
     const timeoutMs = Math.min(total, Math.max(shareMsMin, Math.ceil(total / traces.length)));
     for (const trace of traces) await this.#run([trace], { ...limits, timeoutMs });
   }
 
-  async #reason(
+  async #explainFailure(
     trace: PlannedTrace,
-    place: Place,
+    progress: TraceProgress,
     error: Error | undefined,
-  ): Promise<Partial<Judgement>> {
-    const { failure, failedAt, matched } = place;
+  ): Promise<Partial<TraceResult>> {
+    const { failure, failedAt, matched } = progress;
     const { name } = trace.trace;
     const advice = limitAdvice(failure ?? '');
     if (advice !== undefined)
       return { open: `${name}: TLC cannot evaluate the spec on this run: ${failure}\n${advice}` };
-    const { property, undecided } = await violatedProperty(trace, place, this.o);
+    const { property, undecided } = await findViolatedProperty(trace, progress, this.options);
     if (undecided !== undefined) return { open: undecided };
-    if (failure !== undefined && !place.isAssertion && (failedAt || error instanceof ActionError)) {
-      const why = failedAt
-        ? `${failedAt.file}:${failedAt.line}:${failedAt.column}: ${ownWords(failure)}`
+    if (
+      failure !== undefined &&
+      !progress.isAssertion &&
+      (failedAt || error instanceof ActionError)
+    ) {
+      const detail = failedAt
+        ? `${failedAt.file}:${failedAt.line}:${failedAt.column}: ${extractTlcReason(failure)}`
         : error!.message;
-      return { specError: specErrorText(name, trace.events[matched]?.event, why) };
+      return { specError: specErrorText(name, trace.events[matched]?.event, detail) };
     }
-    const ask = this.o.explain !== false && this.#diagnosed++ < diagnosedMax;
-    const rejection = await diagnose({ ...this.o, trace, ...place, ask });
+    const shouldRerun = this.options.explain !== false && this.#diagnosed++ < diagnosedMax;
+    const rejection = await diagnose({ ...this.options, trace, ...progress, shouldRerun });
     return { rejection: { ...rejection, ...(property && { property }) } };
   }
 }
 
-function withoutTlc(
+function incompleteSnapshotResult(
   { trace: { name } }: PlannedTrace,
   error: Error | undefined,
-): Partial<Judgement> {
+): Partial<TraceResult> {
   if (error instanceof ActionError)
     return { specError: specErrorText(name, undefined, error.message) };
-  const why = error?.message ?? 'the engine gave no verdict';
-  return { open: `${name}: ${why}. TLC can take over only if the snapshot has every variable.` };
+  const detail = error?.message ?? 'the engine gave no verdict';
+  return { open: `${name}: ${detail}. TLC can take over only if the snapshot has every variable.` };
 }
 
 export interface PropertyFinding {
@@ -206,11 +223,11 @@ export interface PropertyFinding {
 async function passesWithoutProperties(
   trace: PlannedTrace,
   count: number,
-  o: TlcValidatorOptions,
+  options: TlcValidatorOptions,
 ): Promise<boolean> {
   const prefix = { ...trace, events: trace.events.slice(0, Math.max(1, count)) };
-  const model = { ...o.model, required: [] };
-  const { reached } = await runBatch([prefix], { ...o, model, corruptedBefore: 0 });
+  const model = { ...options.model, required: [] };
+  const { reached } = await runBatch([prefix], { ...options, model, corruptedBefore: 0 });
   return reached.matched[0]! >= count;
 }
 
@@ -218,16 +235,16 @@ async function passesWithoutProperties(
  * Determines whether a trace stopped because of an invariant or property, rather than at an event
  * that is not a step of the spec.
  */
-async function violatedProperty(
+async function findViolatedProperty(
   trace: PlannedTrace,
-  { matched, violated, failure }: Place,
-  o: TlcValidatorOptions,
+  { matched, violated, failure }: TraceProgress,
+  options: TlcValidatorOptions,
 ): Promise<PropertyFinding> {
-  const { required } = o.model;
+  const { required } = options.model;
   if (required.length === 0 || (violated ?? failure) === undefined) return {};
   // An earlier violation may lie on a behaviour that would not have matched the event anyway.
   const isCertain = failure === undefined && violated?.at === matched + 1;
-  if (!isCertain && !(await passesWithoutProperties(trace, matched + 1, o))) return {};
+  if (!isCertain && !(await passesWithoutProperties(trace, matched + 1, options))) return {};
   if (failure !== undefined || violated === undefined) {
     return {
       undecided: `${trace.trace.name}: an invariant or property cannot be evaluated on this run (--skip-property NAME leaves one out): ${failure}`,

@@ -77,7 +77,7 @@ export class CoverageCounter {
   coverage(): TraceCoverage {
     return {
       actions: this.plan
-        .listed()
+        .listActions()
         .map(({ name }) => ({ action: name, matched: this.#actions.get(name) ?? 0 })),
       variables: this.#variables.map((each) => ({ ...each })),
       arguments: { ...this.#arguments },

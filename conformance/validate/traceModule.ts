@@ -15,7 +15,7 @@
  * existentially quantified, so sparse traces prove less.
  */
 
-import { called, definitionsOf, type Disjunct } from '../spec/actions.ts';
+import { formatDisjunctCall, definitionsOf, type Disjunct } from '../spec/actions.ts';
 import { formatCfg, type Cfg } from '../spec/cfg.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
 import { shortName, type Route, type RouteLayer } from '../spec/routes.ts';
@@ -39,7 +39,7 @@ import {
 // to the action. Each operator on it becomes a definition of its own, because TLA+ does not allow
 // the shadowing that inlining could cause.
 
-class RouteText {
+class RouteRenderer {
   readonly definitions: string[] = [];
 
   constructor(
@@ -51,7 +51,7 @@ class RouteText {
    * Renders the route with `formula` in place of the action's body, and without the conjuncts that
    * follow the action.
    */
-  guard({ path, expression }: Route, name: string, formula: string): string {
+  renderGuard({ path, expression }: Route, name: string, formula: string): string {
     const entered = path.findIndex(
       (each) => each.kind === 'call' && shortName(each.operator) === name,
     );
@@ -60,24 +60,24 @@ class RouteText {
       operator?.kind === 'operator' ? [{ kind: 'call', expression, operator } as const] : [];
     const layers = entered < 0 ? [...path, ...call] : path.slice(0, entered + 1);
     const guards = layers.map((each) => (each.kind === 'beside' ? { ...each, after: [] } : each));
-    return this.#within(guards, formula);
+    return this.#wrapInPath(guards, formula);
   }
 
-  of({ path, expression }: Route): string {
-    return this.#within(path, this.#quoted(expression));
+  render({ path, expression }: Route): string {
+    return this.#wrapInPath(path, this.#operandText(expression));
   }
 
-  #within(path: Route['path'], inner: string): string {
-    return path.reduceRight((body, layer) => `(${this.#around(layer, body, path)})`, inner);
+  #wrapInPath(path: Route['path'], inner: string): string {
+    return path.reduceRight((body, layer) => `(${this.#wrapInLayer(layer, body, path)})`, inner);
   }
 
-  #quoted(expression: XmlElement): string {
+  #operandText(expression: XmlElement): string {
     const text = this.model.text(spanOf(expression));
     return expression.name === 'OpArgNode' ? text : `(${text})`;
   }
 
-  #around(layer: RouteLayer, body: string, path: Route['path']): string {
-    const quoted = (each: XmlElement): string => this.#quoted(each);
+  #wrapInLayer(layer: RouteLayer, body: string, path: Route['path']): string {
+    const quoted = (each: XmlElement): string => this.#operandText(each);
     switch (layer.kind) {
       case 'exists':
         return `${this.#quantifiers(layer.expression, path)} ${body}`;
@@ -104,13 +104,15 @@ class RouteText {
   #quantifiers(exists: XmlElement, path: Route['path']): string {
     const all = this.model.syntax.binders(exists)!.flatMap(({ names, isTuple, domain }) =>
       (isTuple ? [`<<${names.join(', ')}>>`] : names).map((name) => {
-        const given = path.find(
+        const argumentLayer = path.find(
           (each) =>
             each.kind === 'argument' && each.bound?.domain === domain && each.bound.name === name,
         );
-        const set = this.#quoted(domain);
+        const set = this.#operandText(domain);
         const narrowed =
-          given?.kind === 'argument' ? `BisimPick(bisimG[${given.index + 1}], ${set})` : set;
+          argumentLayer?.kind === 'argument'
+            ? `BisimPick(bisimG[${argumentLayer.index + 1}], ${set})`
+            : set;
         return `\\E ${name} \\in ${narrowed} :\n`;
       }),
     );
@@ -119,14 +121,14 @@ class RouteText {
 
   #call({ operator, expression }: Extract<RouteLayer, { kind: 'call' }>, body: string): string {
     const { syntax } = this.model;
-    const own = `${this.prefix}_${this.definitions.length}`;
+    const definitionName = `${this.prefix}_${this.definitions.length}`;
     const params = operator.params.map((id) => {
       const { name, arity } = syntax.definition(id)!;
       return arity === 0 ? name : `${name}(${Array(arity).fill('_').join(', ')})`;
     });
-    this.definitions.push(`${own}(${['bisimG', ...params].join(', ')}) ==\n ${body}`);
-    const operands = syntax.operands(expression).map((each) => this.#quoted(each));
-    return `${own}(${['bisimG', ...operands].join(', ')})`;
+    this.definitions.push(`${definitionName}(${['bisimG', ...params].join(', ')}) ==\n ${body}`);
+    const operands = syntax.operands(expression).map((each) => this.#operandText(each));
+    return `${definitionName}(${['bisimG', ...operands].join(', ')})`;
   }
 }
 
@@ -140,9 +142,9 @@ export function routeLines(
   guard?: { readonly name: string; readonly formula: string },
 ): string[] {
   const name = guard?.name ?? `BisimAct${action.number}`;
-  const text = new RouteText(model, name);
+  const text = new RouteRenderer(model, name);
   const bodies = action.routes.map((route) =>
-    guard ? text.guard(route, action.name, guard.formula) : text.of(route),
+    guard ? text.renderGuard(route, action.name, guard.formula) : text.render(route),
   );
   return [...text.definitions, `${name}(bisimG) == ${bodies.join('\n  \\/ ')}`];
 }
@@ -164,19 +166,19 @@ export function routeLines(
  * An invariant that becomes false once all events of all recordings are matched, so that TLC's
  * counterexample is a valid order.
  */
-export const openName = 'BisimOpen';
+export const unfinishedInvariantName = 'BisimOpen';
 /** The state constraint, which checks the invariants and then prints the trace's progress. */
-const reachedName = 'BisimReached';
+const progressConstraintName = 'BisimReached';
 /** The ALIAS that a counterexample shows in place of the variables. */
-const shownName = 'BisimShown';
+const aliasName = 'BisimShown';
 
 /** TLC registers (TLCGet, TLCSet). Their numbers are far above those of the traces' registers. */
 const stepsRegister = 1_000_005;
 const furthestRegister = 1_000_006;
 
-const ownNames = ['bisimTrace', 'bisimAt', 'bisimPart', 'bisimBase', 'bisimSilent'];
+const reservedNames = ['bisimTrace', 'bisimAt', 'bisimPart', 'bisimBase', 'bisimSilent'];
 
-function ownVariables(plan: TracePlan): string[] {
+function auxiliaryVariables(plan: TracePlan): string[] {
   const composed = plan.composes ? ['bisimPart', 'bisimBase'] : [];
   const silent = plan.rules.silent.length > 0 ? ['bisimSilent'] : [];
   return ['bisimTrace', 'bisimAt', ...composed, ...silent];
@@ -186,45 +188,48 @@ function ownVariables(plan: TracePlan): string[] {
  * The fragments of TLA+ that differ between following a fixed order and searching all orders: how
  * the next event is chosen, and what matching it changes.
  */
-interface Course {
-  readonly head: readonly string[];
+interface OrderStrategy {
+  readonly definitions: readonly string[];
   /** The conjuncts that advance past a matched event. */
-  readonly moved: readonly string[];
+  readonly advance: readonly string[];
   /** The conjuncts that print how far the trace has got. */
   readonly progress: readonly string[];
   /** The value of `bisimTrace` while a composed event is in progress. */
-  readonly begun: string;
+  readonly traceInProgress: string;
   readonly step: readonly string[];
 }
 
-const oneOrder: Course = {
-  head: [
+const fixedOrder: OrderStrategy = {
+  definitions: [
     'BisimEvent == BisimTraces[bisimTrace][BisimPlus(bisimAt, 1)]',
     'BisimMore == BisimLess(bisimAt, BisimLengths[bisimTrace])',
   ],
-  moved: ["  /\\ bisimAt' = BisimPlus(bisimAt, 1)", "  /\\ bisimTrace' = bisimTrace"],
+  advance: ["  /\\ bisimAt' = BisimPlus(bisimAt, 1)", "  /\\ bisimTrace' = bisimTrace"],
   progress: ['  /\\ BisimReach(bisimTrace, bisimAt)'],
-  begun: 'bisimTrace',
+  traceInProgress: 'bisimTrace',
   step: ['BisimStep == BisimMore /\\ BisimTaken(bisimTrace, BisimEvent)'],
 };
 
-const anyOrder = ({ composes }: TracePlan, stepsMax: number): Course => ({
-  head: [
+const anyOrder = ({ composes }: TracePlan, stepsMax: number): OrderStrategy => ({
+  definitions: [
     `ASSUME BisimClear({${stepsRegister}, ${furthestRegister}})`,
     'BisimMore == bisimAt # BisimLengths',
     // TLC also checks invariants on states that the constraint drops.
-    `${openName} == BisimMore \\/ ~BisimStateOk`,
-    `${shownName} == [bisimAt |-> bisimAt]`,
+    `${unfinishedInvariantName} == BisimMore \\/ ~BisimStateOk`,
+    `${aliasName} == [bisimAt |-> bisimAt]`,
     'BisimNextOf(bisimS) == BisimTraces[bisimS][BisimPlus(bisimAt[bisimS], 1)]',
     'BisimReady(bisimE) == \\A bisimC \\in bisimE[4] :',
     '  \\E bisimN \\in bisimC : ~BisimLess(bisimAt[bisimN[1]], bisimN[2])',
   ],
-  moved: ["  /\\ bisimAt' = [bisimAt EXCEPT ![bisimS] = BisimPlus(@, 1)]", "  /\\ bisimTrace' = 1"],
+  advance: [
+    "  /\\ bisimAt' = [bisimAt EXCEPT ![bisimS] = BisimPlus(@, 1)]",
+    "  /\\ bisimTrace' = 1",
+  ],
   progress: [
     '  /\\ \\A bisimS \\in DOMAIN bisimAt : BisimReach(bisimS, bisimAt[bisimS])',
     `  /\\ BisimFurther(${furthestRegister}, bisimAt)`,
   ],
-  begun: 'bisimS',
+  traceInProgress: 'bisimS',
   step: [
     'BisimStep == \\E bisimS \\in DOMAIN BisimLengths :',
     '  /\\ BisimLess(bisimAt[bisimS], BisimLengths[bisimS])',
@@ -240,27 +245,27 @@ const anyOrder = ({ composes }: TracePlan, stepsMax: number): Course => ({
  * orders that explores at most that many steps.
  */
 function stepLines(plan: TracePlan, stepsMax?: number): string[] {
-  const course = stepsMax === undefined ? oneOrder : anyOrder(plan, stepsMax);
+  const strategy = stepsMax === undefined ? fixedOrder : anyOrder(plan, stepsMax);
   const part = plan.composes ? 'BisimPlus(bisimPart, 1)' : '1';
   const last = 'BisimLast(bisimS, bisimE)';
   const taken = plan.composes
     ? `IF BisimLess(${part}, BisimParts(bisimE)) THEN BisimEarlier(bisimS, bisimE) ELSE ${last}`
     : last;
   return [
-    ...course.head,
+    ...strategy.definitions,
     `${last} ==`,
     `  /\\ BisimTake(BisimCalls[bisimE[1]][${part}])`,
     '  /\\ BisimFits(bisimE)',
-    ...course.moved,
+    ...strategy.advance,
     ...(plan.composes ? ["  /\\ bisimPart' = 0 /\\ bisimBase' = <<>>"] : []),
     ...(plan.rules.silent.length > 0 ? ["  /\\ bisimSilent' = 0"] : []),
     '  /\\ BisimStepOk',
-    `${reachedName} ==`,
+    `${progressConstraintName} ==`,
     '  /\\ BisimStateOk',
-    ...course.progress,
-    ...(plan.composes ? earlierParts(plan, course) : []),
+    ...strategy.progress,
+    ...(plan.composes ? earlierParts(plan, strategy) : []),
     `BisimTaken(bisimS, bisimE) == ${taken}`,
-    ...course.step,
+    ...strategy.step,
     ...silentLines(plan),
   ];
 }
@@ -269,7 +274,7 @@ function stepLines(plan: TracePlan, stepsMax?: number): string[] {
  * Generates the steps of a composed event before its last one. Their results are not compared with
  * the recording.
  */
-function earlierParts({ spec, rules }: TracePlan, { begun }: Course): string[] {
+function earlierParts({ spec, rules }: TracePlan, { traceInProgress }: OrderStrategy): string[] {
   const variables = `<<${spec.declarations.variables.join(', ')}>>`;
   return [
     'BisimParts(bisimE) == BisimSize(BisimCalls[bisimE[1]])',
@@ -277,7 +282,7 @@ function earlierParts({ spec, rules }: TracePlan, { begun }: Course): string[] {
     '  /\\ BisimTake(BisimCalls[bisimE[1]][BisimPlus(bisimPart, 1)])',
     "  /\\ bisimPart' = BisimPlus(bisimPart, 1)",
     `  /\\ bisimBase' = IF bisimBase = <<>> THEN ${variables} ELSE bisimBase`,
-    `  /\\ bisimTrace' = ${begun} /\\ bisimAt' = bisimAt`,
+    `  /\\ bisimTrace' = ${traceInProgress} /\\ bisimAt' = bisimAt`,
     ...(rules.silent.length > 0 ? ["  /\\ bisimSilent' = bisimSilent"] : []),
     '  /\\ BisimStepOk',
   ];
@@ -292,7 +297,7 @@ function silentLines(plan: TracePlan): string[] {
   const steps = plan.silent.map(
     ({ action, args }) => `\\/ BisimAct${action}(<<${args.map(() => '<<>>').join(', ')}>>)`,
   );
-  const others = ownVariables(plan).filter((name) => name !== 'bisimSilent');
+  const others = auxiliaryVariables(plan).filter((name) => name !== 'bisimSilent');
   return [
     'BisimSilentStep ==',
     `  /\\ BisimMore /\\ BisimLess(bisimSilent, ${rules.silentMax})`,
@@ -320,7 +325,7 @@ interface TraceModule {
 }
 
 /** Extra definitions and disjuncts of Next, which are used to diagnose a rejected trace. */
-export interface Addition {
+export interface ModuleExtension {
   readonly definitions: readonly string[];
   readonly disjuncts: readonly string[];
 }
@@ -331,35 +336,35 @@ interface ModuleOptions {
   readonly required: readonly CheckedFormula[];
   /** The run whose constants replace those of the cfg. */
   readonly run: PlannedTrace;
-  readonly addition?: Addition;
+  readonly addition?: ModuleExtension;
   /**
    * If set, the traces are recordings of one run, and TLC tries every interleaving that respects
    * the order within each recording and the events' preconditions. An order that matches all events
-   * violates the invariant `openName`. With `alias`, which TLC 1.7 does not support, the
+   * violates the invariant `unfinishedInvariantName`. With `alias`, which TLC 1.7 does not support, the
    * counterexample shows only the position in each recording.
    */
   readonly anyOrder?: { readonly alias: boolean; readonly stepsMax: number };
 }
 
-const nothing: Addition = { definitions: [], disjuncts: [] };
+const noExtension: ModuleExtension = { definitions: [], disjuncts: [] };
 
 export function traceModule(
   plan: TracePlan,
   traces: readonly ModuleTrace[],
-  o: ModuleOptions,
+  options: ModuleOptions,
 ): TraceModule {
-  assertNames(plan);
+  assertNoNameClash(plan);
   const { module } = plan.spec.declarations;
-  const { definitions, disjuncts } = o.addition ?? nothing;
-  const { run, anyOrder } = o;
+  const { definitions, disjuncts } = options.addition ?? noExtension;
+  const { run, anyOrder } = options;
   const { constants } = run;
   const isAnyOrder = anyOrder !== undefined;
-  const modelValues = [...o.modelValues];
+  const modelValues = [...options.modelValues];
   const text = [
     `---- MODULE ${moduleName} ----`,
     `EXTENDS ${module}, ${toolsName}`,
     ...modelValues.map((name) => `CONSTANT ${modelValueName(name)}`),
-    `VARIABLES ${ownVariables(plan).join(', ')}`,
+    `VARIABLES ${auxiliaryVariables(plan).join(', ')}`,
     plan.strings.definition(),
     ...Object.entries(constants).map(([name, text]) => `${constantName(name)} == ${text}`),
     ...traces.flatMap((trace, i) => eventLines(trace, i + 1)),
@@ -370,7 +375,7 @@ export function traceModule(
     ...definitionsOf(plan.spec.disjuncts),
     ...actionLines(plan),
     ...fitLines(plan),
-    ...requirementLines(o.required, isAnyOrder),
+    ...requirementLines(options.required, isAnyOrder),
     ...initLines(plan, traces, run, isAnyOrder),
     ...stepLines(plan, anyOrder?.stepsMax),
     ...definitions,
@@ -379,19 +384,23 @@ export function traceModule(
     '',
   ].join('\n');
   const cfg = {
-    ...cfgOf(o.cfg, constants, modelValues),
-    ...(isAnyOrder && { invariants: [openName] }),
-    ...(anyOrder?.alias && { alias: shownName }),
+    ...cfgOf(options.cfg, constants, modelValues),
+    ...(isAnyOrder && { invariants: [unfinishedInvariantName] }),
+    ...(anyOrder?.alias && { alias: aliasName }),
   };
   const order = plan.strings.orderWith(run.trace.constants);
   return { module: { name: moduleName, text }, cfg: withStringOrder(formatCfg(cfg), order) };
 }
 
-function assertNames({ spec: { declarations: d } }: TracePlan): void {
-  const taken = [...d.operators.map(({ name }) => name), ...d.constants, ...d.variables];
-  const clash = taken.find((name) => ownNames.includes(name) || /^Bisim[A-Z]/.test(name));
+function assertNoNameClash({ spec: { declarations: d } }: TracePlan): void {
+  const specNames = [...d.operators.map(({ name }) => name), ...d.constants, ...d.variables];
+  const clash = specNames.find((name) => reservedNames.includes(name) || /^Bisim[A-Z]/.test(name));
   if (clash === undefined) return;
-  throw new SpecError('name-clash', `the spec uses the name ${clash}`, 'Rename it: bisim reserves it.');
+  throw new SpecError(
+    'name-clash',
+    `the spec uses the name ${clash}`,
+    'Rename it: bisim reserves it.',
+  );
 }
 
 /**
@@ -421,8 +430,8 @@ function cfgOf(
   constants: Readonly<Record<string, string>>,
   modelValues: readonly string[],
 ): Cfg {
-  const own = cfg.constants.filter(({ name }) => !Object.hasOwn(constants, name));
-  const ofRun = Object.keys(constants).map((name) => ({
+  const cfgConstants = cfg.constants.filter(({ name }) => !Object.hasOwn(constants, name));
+  const runConstants = Object.keys(constants).map((name) => ({
     name,
     kind: '<-' as const,
     value: constantName(name),
@@ -433,10 +442,15 @@ function cfgOf(
     value,
   }));
   return {
-    constants: [...own, ...ofRun, ...added, { name: noneName, kind: '=', value: noneName }],
+    constants: [
+      ...cfgConstants,
+      ...runConstants,
+      ...added,
+      { name: noneName, kind: '=', value: noneName },
+    ],
     invariants: [],
     properties: [],
-    constraints: [reachedName],
+    constraints: [progressConstraintName],
     actionConstraints: [],
     init: 'BisimInit',
     next: 'BisimNext',
@@ -462,7 +476,8 @@ function eventLines({ events, needs }: ModuleTrace, number: number): string[] {
 
 function callLines({ calls }: TracePlan): string[] {
   const rows = calls.map(
-    (parts) => `  <<${parts.map(({ action, given }) => `<<${action}, ${given}>>`).join(', ')}>>`,
+    (parts) =>
+      `  <<${parts.map(({ action, argsText }) => `<<${action}, ${argsText}>>`).join(', ')}>>`,
   );
   return ['BisimCalls == <<', rows.join(',\n'), '>>'];
 }
@@ -471,13 +486,15 @@ function callLines({ calls }: TracePlan): string[] {
 function definitionOf({ spec, model, calls }: TracePlan, action: RecordableAction): string[] {
   const { name, number, routes } = action;
   const disjuncts = spec.disjuncts.filter((each) => each.action === name);
-  const constant = spec.actions[number - 1]?.params.length;
+  const constantParamCount = spec.actions[number - 1]?.params.length;
   const needsRoutes =
-    constant === undefined ||
+    constantParamCount === undefined ||
     routes.length > disjuncts.length ||
-    calls.flat().some((call) => call.action === number && call.args.slice(constant).some(Boolean));
+    calls
+      .flat()
+      .some((call) => call.action === number && call.args.slice(constantParamCount).some(Boolean));
   if (needsRoutes) return routeLines(model, action);
-  const bodies = disjuncts.map((disjunct) => `(${boundCall(disjunct)})`);
+  const bodies = disjuncts.map((disjunct) => `(${narrowedDisjunct(disjunct)})`);
   return [`BisimAct${number}(bisimG) == ${bodies.join('\n  \\/ ')}`];
 }
 
@@ -501,7 +518,7 @@ function actionLines(plan: TracePlan): string[] {
  * Renders a disjunct of Next, with each quantifier narrowed to the values that match the recorded
  * arguments.
  */
-function boundCall(disjunct: Disjunct): string {
+function narrowedDisjunct(disjunct: Disjunct): string {
   const { binders, args } = disjunct;
   const picked = new Map<string, number>();
   const single = new Set(
@@ -525,7 +542,7 @@ function boundCall(disjunct: Disjunct): string {
   const checks = args.flatMap((arg, i) =>
     picked.get(arg.trim()) === i + 1 ? [] : [`BisimIs(bisimG[${i + 1}], (${arg})) /\\ `],
   );
-  return `${quantifiers.join('')} ${checks.join('')}${called(disjunct, args)}`;
+  return `${quantifiers.join('')} ${checks.join('')}${formatDisjunctCall(disjunct, args)}`;
 }
 
 /**
@@ -564,7 +581,9 @@ function initLines(
     const text = start.join(' /\\ ');
     if (text !== '') starts.set(text, [...(starts.get(text) ?? []), i + 1]);
   }
-  const arms = [...starts].map(([text, of]) => `bisimTrace \\in {${of.join(', ')}} -> ${text}`);
+  const arms = [...starts].map(
+    ([text, traceNumbers]) => `bisimTrace \\in {${traceNumbers.join(', ')}} -> ${text}`,
+  );
   const start = arms.length === 0 ? [] : [`  /\\ CASE ${arms.join('\n    [] ')} [] OTHER -> TRUE`];
   const composed = plan.composes ? ['  /\\ bisimPart = 0 /\\ bisimBase = <<>>'] : [];
   const silent = plan.rules.silent.length > 0 ? ['  /\\ bisimSilent = 0'] : [];

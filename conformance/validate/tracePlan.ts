@@ -20,7 +20,7 @@ import type { SpecBehaviour } from '../spec/declarations.ts';
 import type { RecordableAction } from '../spec/recordableActions.ts';
 import { entriesOf, type TlaValue } from '../value/value.ts';
 import type { LoadedModel } from './loadModel.ts';
-import { RecordedStrings, encodedPattern, patternText, tlaText } from './tlaText.ts';
+import { RecordedStrings, encodePattern, patternText, tlaText } from './tlaText.ts';
 import { noneName } from './tools.ts';
 
 /** The settings of a binding that determine how recordings are interpreted. */
@@ -45,7 +45,7 @@ export interface ResolvedCall {
 
 export interface PlannedCall extends ResolvedCall {
   /** `args` as TLA+ text. */
-  readonly given: string;
+  readonly argsText: string;
 }
 
 /** How an event constrains a variable: by a value, a pattern, partial updates, as unchanged, or not at all. */
@@ -96,16 +96,16 @@ interface NamedStep {
   readonly action: RecordableAction | undefined;
 }
 
-interface Stranger {
+interface UnknownName {
   readonly at: string;
   readonly known: readonly string[];
   count: number;
 }
 
 /** The maximum number of unknown names listed in one error. */
-const strangersMax = 8;
+const unknownNamesMax = 8;
 
-class Numbered<T> {
+class NumberingTable<T> {
   readonly all: T[] = [];
   readonly #numbers = new Map<string, number>();
 
@@ -113,13 +113,13 @@ class Numbered<T> {
    * Returns the value's number, adding the value if its key is new. Numbers start at 1, like TLA+
    * indexes.
    */
-  number(key: string, value: T): number {
-    let number = this.#numbers.get(key);
-    if (number === undefined) {
-      number = this.all.push(value);
-      this.#numbers.set(key, number);
+  intern(key: string, value: T): number {
+    let index = this.#numbers.get(key);
+    if (index === undefined) {
+      index = this.all.push(value);
+      this.#numbers.set(key, index);
     }
-    return number;
+    return index;
   }
 }
 
@@ -130,14 +130,14 @@ export class TracePlan {
   readonly used = new Set<RecordableAction>();
   readonly silent: readonly ResolvedCall[];
   readonly #hidden: Set<string>;
-  readonly #calls = new Numbered<readonly PlannedCall[]>();
-  readonly #shapes = new Numbered<readonly ColumnShape[]>();
+  readonly #calls = new NumberingTable<readonly PlannedCall[]>();
+  readonly #shapes = new NumberingTable<readonly ColumnShape[]>();
   readonly #variables: readonly string[];
   /**
    * The names that the spec lacks, keyed by error message. Each entry has the first location, the
    * number of occurrences, and the names that the spec does have.
    */
-  readonly #strangers = new Map<string, Stranger>();
+  readonly #unknownNames = new Map<string, UnknownName>();
 
   constructor(
     readonly model: LoadedModel,
@@ -156,7 +156,9 @@ export class TracePlan {
         `Its actions are: ${this.#actionNames().join(', ')}.`,
       );
     }
-    this.silent = rules.silent.map((name) => this.#call(model.actions.named(name)!, new Map()));
+    this.silent = rules.silent.map((name) =>
+      this.#resolveCall(model.actions.named(name)!, new Map()),
+    );
   }
 
   /** The variables that may change although an event that lists its changes omits them. */
@@ -172,7 +174,7 @@ export class TracePlan {
   }
 
   /** Lists the spec's actions, at the level of detail that the recordings use. */
-  listed(): RecordableAction[] {
+  listActions(): RecordableAction[] {
     return this.model.actions.listed(new Set([...this.used].map(({ name }) => name)));
   }
 
@@ -198,42 +200,45 @@ export class TracePlan {
    * Plans all traces together, so that a single error can report the unknown names of all of them.
    */
   plan(traces: readonly MergedTrace[]): PlannedTrace[] {
-    const planned = traces.map((trace) => this.#trace(trace));
-    if (this.#strangers.size > 0) this.#refuseStrangers();
+    const planned = traces.map((trace) => this.#planTrace(trace));
+    if (this.#unknownNames.size > 0) this.#throwUnknownNames();
     return planned;
   }
 
   /** Resolves one event for the engine only. The plan does not retain the event. */
   resolve(event: RecordedEvent): ResolvedEvent {
-    const resolved = this.#resolved(event);
-    if (this.#strangers.size > 0) this.#refuseStrangers();
+    const resolved = this.#resolveEvent(event);
+    if (this.#unknownNames.size > 0) this.#throwUnknownNames();
     return resolved;
   }
 
   /** Returns pairs of a variable and the conjunct that constrains its initial value. */
-  #start(start: RecordedStart): (readonly [string, string])[] {
+  #startConjuncts(start: RecordedStart): (readonly [string, string])[] {
     return [...start.values].map(([name, value]) => {
-      this.#assertVariable(name, start);
+      this.#checkVariable(name, start);
       if (!hasPattern(value)) return [name, `${name} = ${tlaText(value, this.strings)}`];
-      if (start.isSnapshot) refusePattern(start, `${name} in a snapshot`);
-      return [name, `BisimIs(${encodedPattern(patternOf(value), this.strings)}, ${name})`];
+      if (start.isSnapshot) throwPatternNotAllowed(start, `${name} in a snapshot`);
+      return [name, `BisimIs(${encodePattern(patternOf(value), this.strings)}, ${name})`];
     });
   }
 
-  #trace(trace: MergedTrace): PlannedTrace {
-    const start = trace.starts.flatMap((each) => this.#start(each)).map(([, text]) => text);
-    const trusted = new Map(
-      trace.starts.flatMap((each) => (each.isSnapshot ? this.#start(each) : [])),
+  #planTrace(trace: MergedTrace): PlannedTrace {
+    const start = trace.starts
+      .flatMap((each) => this.#startConjuncts(each))
+      .map(([, text]) => text);
+    const snapshotConjuncts = new Map(
+      trace.starts.flatMap((each) => (each.isSnapshot ? this.#startConjuncts(each) : [])),
     );
-    const snapshot = trusted.size === 0 ? undefined : [...trusted.values()];
+    const snapshot = snapshotConjuncts.size === 0 ? undefined : [...snapshotConjuncts.values()];
     const constants = Object.fromEntries(
       [...trace.constants].map(([name, value]) => {
-        this.#assertConstant(name, trace.name);
-        if (hasPattern(value)) refusePattern({ file: trace.name, line: 1 }, `the constant ${name}`);
+        this.#checkConstant(name, trace.name);
+        if (hasPattern(value))
+          throwPatternNotAllowed({ file: trace.name, line: 1 }, `the constant ${name}`);
         return [name, tlaText(value, this.strings)];
       }),
     );
-    const events = trace.events.map((event) => this.#planned(this.#resolved(event)));
+    const events = trace.events.map((event) => this.#planEvent(this.#resolveEvent(event)));
     const notes = [...trace.notes, ...this.#unreadPicks(events).notes(trace.name)];
     return { trace: { ...trace, notes }, start, snapshot, constants, events };
   }
@@ -259,41 +264,41 @@ export class TracePlan {
   corrupt({ steps, event }: ResolvedEvent): PlannedEvent {
     const first = this.#variables.find((name) => !this.#hidden.has(name));
     const columns = this.#variables.map((name): ColumnShape => (name === first ? 'is' : 'free'));
-    const taken = first === undefined ? [{ action: noAction, args: [] }] : steps;
+    const corruptedSteps = first === undefined ? [{ action: noAction, args: [] }] : steps;
     return {
-      ...this.#planned({ event, steps: taken, columns }),
+      ...this.#planEvent({ event, steps: corruptedSteps, columns }),
       values: [noneName],
       isCorrupted: true,
     };
   }
 
-  #resolved(event: RecordedEvent): ResolvedEvent {
+  #resolveEvent(event: RecordedEvent): ResolvedEvent {
     const { changed, partial } = event;
-    for (const name of changed?.keys() ?? []) this.#assertVariable(name, event);
+    for (const name of changed?.keys() ?? []) this.#checkVariable(name, event);
     const columns = this.#variables.map((name): ColumnShape => {
       const change = changed?.get(name);
       if (change === undefined)
         return changed && !partial && !this.#hidden.has(name) ? 'same' : 'free';
       if (change.kind === 'is') return hasPattern(change.value) ? 'like' : 'is';
       if (change.parts.some(({ path, value }) => hasPattern(path) || hasPattern(value)))
-        refusePattern(event, `a #change of ${name}`);
+        throwPatternNotAllowed(event, `a #change of ${name}`);
       return 'parts';
     });
     return { event, steps: this.#stepsOf(event), columns };
   }
 
-  #planned({ event, steps, columns }: ResolvedEvent): PlannedEvent {
+  #planEvent({ event, steps, columns }: ResolvedEvent): PlannedEvent {
     const values = this.#variables.flatMap((name) => {
       const change = event.changed?.get(name);
       return change === undefined ? [] : changeText(change, this.strings);
     });
-    const own = steps.map(({ action, args }) => {
-      const given = `<<${args.map((each) => encodedPattern(each, this.strings)).join(', ')}>>`;
-      return { action, args, given };
+    const plannedCalls = steps.map(({ action, args }) => {
+      const argsText = `<<${args.map((each) => encodePattern(each, this.strings)).join(', ')}>>`;
+      return { action, args, argsText };
     });
-    const key = own.map(({ action, given }) => `${action} ${given}`).join('\n');
-    const calls = this.#calls.number(key, own);
-    const shape = this.#shapes.number(columns.join(' '), columns);
+    const key = plannedCalls.map(({ action, argsText }) => `${action} ${argsText}`).join('\n');
+    const calls = this.#calls.intern(key, plannedCalls);
+    const shape = this.#shapes.intern(columns.join(' '), columns);
     // Equal events share these arrays.
     return {
       event,
@@ -316,10 +321,12 @@ export class TracePlan {
     if (named.length === 0) return [{ action: anyAction, args: [] }];
     const unknown = named.filter(({ name, action }) => action === undefined && name !== 'stutter');
     for (const { name } of unknown)
-      this.#strange(event, `${name} is not an action of the spec`, () => this.#actionNames());
+      this.#addUnknownName(event, `${name} is not an action of the spec`, () =>
+        this.#actionNames(),
+      );
     if (unknown.length > 0) return [{ action: noAction, args: [] }];
-    return this.#takingAllArguments(event, named).map(({ action, args }) =>
-      action === undefined ? { action: stutter, args: [] } : this.#call(action, args),
+    return this.#bindExtraArguments(event, named).map(({ action, args }) =>
+      action === undefined ? { action: stutter, args: [] } : this.#resolveCall(action, args),
     );
   }
 
@@ -327,25 +334,27 @@ export class TracePlan {
    * Widens the steps to take all recorded arguments. An argument that is not a parameter may be a
    * name that the action binds itself.
    */
-  #takingAllArguments(event: RecordedEvent, named: readonly NamedStep[]): readonly NamedStep[] {
-    if (named.every(({ args }) => spareIn(args, named).length === 0)) return named;
+  #bindExtraArguments(event: RecordedEvent, named: readonly NamedStep[]): readonly NamedStep[] {
+    if (named.every(({ args }) => unusedArguments(args, named).length === 0)) return named;
     const steps = named.map((step) => {
       const wider = step.action && this.model.actions.withBoundNames(step.action);
-      const isNeeded = spareIn(step.args, named).some((name) => wider?.params.includes(name));
+      const isNeeded = unusedArguments(step.args, named).some((name) =>
+        wider?.params.includes(name),
+      );
       return isNeeded ? { ...step, action: wider } : step;
     });
     for (const args of event.hasSpareArgs ? [] : event.args) {
-      const own = steps.filter((step) => step.args === args);
-      const whose = own.map(({ name }) => name).join(' and ');
-      for (const name of spareIn(args, steps))
-        this.#strange(event, `${whose} has no parameter ${name}`, () =>
-          own.flatMap(({ action }) => action?.params ?? []),
+      const owningSteps = steps.filter((step) => step.args === args);
+      const actionNames = owningSteps.map(({ name }) => name).join(' and ');
+      for (const name of unusedArguments(args, steps))
+        this.#addUnknownName(event, `${actionNames} has no parameter ${name}`, () =>
+          owningSteps.flatMap(({ action }) => action?.params ?? []),
         );
     }
     return steps;
   }
 
-  #call(action: RecordableAction, values: Values): ResolvedCall {
+  #resolveCall(action: RecordableAction, values: Values): ResolvedCall {
     this.used.add(action);
     const args = action.params.map((param) => {
       const value = values.get(param);
@@ -358,37 +367,41 @@ export class TracePlan {
     return { action: action.number, args };
   }
 
-  #assertVariable(name: string, at: { readonly file: string; readonly line: number }): void {
+  #checkVariable(name: string, at: { readonly file: string; readonly line: number }): void {
     if (this.#variables.includes(name)) return;
-    this.#strange(at, `${name} is not a variable of the spec`, () => this.#variables);
+    this.#addUnknownName(at, `${name} is not a variable of the spec`, () => this.#variables);
   }
 
-  #assertConstant(name: string, file: string): void {
+  #checkConstant(name: string, file: string): void {
     const { constants } = this.spec.declarations;
     if (constants.includes(name)) return;
-    this.#strange({ file, line: 1 }, `${name} is not a constant of the spec`, () => constants);
+    this.#addUnknownName(
+      { file, line: 1 },
+      `${name} is not a constant of the spec`,
+      () => constants,
+    );
   }
 
-  #strange(
+  #addUnknownName(
     { file, line }: { readonly file: string; readonly line: number },
-    what: string,
+    problem: string,
     known: () => readonly string[],
   ): void {
-    const seen = this.#strangers.get(what);
+    const seen = this.#unknownNames.get(problem);
     if (seen === undefined)
-      this.#strangers.set(what, { at: `${file}:${line}`, known: known(), count: 1 });
+      this.#unknownNames.set(problem, { at: `${file}:${line}`, known: known(), count: 1 });
     else seen.count += 1;
   }
 
-  #refuseStrangers(): never {
-    const all = [...this.#strangers];
+  #throwUnknownNames(): never {
+    const all = [...this.#unknownNames];
     const lines = all
-      .slice(0, strangersMax)
+      .slice(0, unknownNamesMax)
       .map(
-        ([what, { at, count }]) =>
-          `${at}: ${what.slice(0, 300)}${count > 1 ? ` (${count} times)` : ''}`,
+        ([problem, { at, count }]) =>
+          `${at}: ${problem.slice(0, 300)}${count > 1 ? ` (${count} times)` : ''}`,
       );
-    const more = all.length > strangersMax ? [`and ${all.length - strangersMax} more`] : [];
+    const more = all.length > unknownNamesMax ? [`and ${all.length - unknownNamesMax} more`] : [];
     const known = new Set(all.map(([, each]) => each.known.join(', ') || '(none)'));
     throw new UsageError(
       'other-spec',
@@ -410,16 +423,17 @@ export function namedSteps(
   return actions.flatMap((action, i) => {
     const names =
       Object.hasOwn(composed, action) && !isAction(action) ? composed[action]! : [action];
-    const own: Values = args[args.length > 1 ? i : 0] ?? new Map();
-    return names.map((name) => ({ name, args: own }));
+    const actionArgs: Values = args[args.length > 1 ? i : 0] ?? new Map();
+    return names.map((name) => ({ name, args: actionArgs }));
   });
 }
 
 /** Returns the names of the arguments that no step of the event takes with the same value. */
-function spareIn(args: Values, steps: readonly NamedStep[]): string[] {
-  const takes = ({ action, args: own }: NamedStep, name: string): boolean =>
+function unusedArguments(args: Values, steps: readonly NamedStep[]): string[] {
+  const takes = ({ action, args: stepArgs }: NamedStep, name: string): boolean =>
     action?.params.includes(name) === true &&
-    (own === args || (own.has(name) && tlaText(own.get(name)!) === tlaText(args.get(name)!)));
+    (stepArgs === args ||
+      (stepArgs.has(name) && tlaText(stepArgs.get(name)!) === tlaText(args.get(name)!)));
   return [...args.keys()].filter((name) => !steps.some((step) => takes(step, name)));
 }
 
@@ -428,15 +442,18 @@ function isPlainRecord(value: TlaValue): boolean {
   return typeof key === 'string' && !key.startsWith('#');
 }
 
-function refusePattern({ file, line }: Pick<RecordedEvent, 'file' | 'line'>, what: string): never {
+function throwPatternNotAllowed(
+  { file, line }: Pick<RecordedEvent, 'file' | 'line'>,
+  subject: string,
+): never {
   const next = 'Record the whole value there, without #partial, #size or #has.';
-  throw new UsageError('bad-trace', `${file}:${line}: ${what} cannot be a pattern`, next);
+  throw new UsageError('bad-trace', `${file}:${line}: ${subject} cannot be a pattern`, next);
 }
 
 function changeText(change: RecordedChange, strings: RecordedStrings): string {
   if (change.kind === 'is') {
     const { value } = change;
-    return hasPattern(value) ? encodedPattern(patternOf(value), strings) : tlaText(value, strings);
+    return hasPattern(value) ? encodePattern(patternOf(value), strings) : tlaText(value, strings);
   }
   const parts = change.parts.map(
     ({ path, kind, value }) =>

@@ -12,20 +12,20 @@ import type { BoundModel } from '../model/bindingFiles.ts';
 import { requireFile, type SpecFiles } from '../model/specFiles.ts';
 import type { MergedTrace } from '../recording/mergeRecordings.ts';
 import { checkBinding } from '../binding/binding.ts';
-import { hashRooms } from '../sources/toolkitRooms.ts';
+import { hashToolkitSources } from '../sources/toolkitHash.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { Unsupported } from '../spec/requirements.ts';
 import type { JarOptions } from '../tlc/jar.ts';
 import type { TlcLimits } from './batch.ts';
-import { knownBadOf, TlcValidator } from './tlcValidator.ts';
+import { countNegativeControls, TlcValidator } from './tlcValidator.ts';
 import { EngineValidator } from './engineValidator.ts';
-import { isLasting, loadModel, type LoadedModel } from './loadModel.ts';
+import { isModelCacheable, loadModel, type LoadedModel } from './loadModel.ts';
 import { readTraces } from './readTraces.ts';
 import type { Rejection } from './rejection.ts';
 import { stepsMaxDefault } from './matchTrace.ts';
 import { constrainsSpec, CoverageCounter, type TraceCoverage } from './traceCoverage.ts';
 import { argumentTexts, TracePlan, type TraceRules } from './tracePlan.ts';
-import { specUsageError, vacuousText, verdictOf, type Judgement } from './verdict.ts';
+import { specUsageError, vacuousText, verdictOf, type TraceResult } from './verdict.ts';
 import { rejectedRun, type RejectedRun } from './rejectedRun.ts';
 
 /** Options for {@link validateTraces}. */
@@ -101,7 +101,7 @@ export interface ValidateOutcome {
 }
 
 /** Part of the cache key. Change it whenever the meaning of a cached outcome changes. */
-const form = 'validate-outcome-8';
+const cacheFormatVersion = 'validate-outcome-8';
 const timeoutMsDefault = 600_000;
 /** Keeps this process and TLC together within the benchmark's budget of 1 GB for 10,000 events. */
 const memoryMbDefault = 768;
@@ -139,7 +139,7 @@ function unboundRules(
   return { hidden, silent, silentMax: 2, composed: {}, optional: [] };
 }
 
-export function rulesOf(binding: NonNullable<ValidationTarget['binding']>): TraceRules {
+export function bindingRules(binding: NonNullable<ValidationTarget['binding']>): TraceRules {
   const { hidden = [], silent = [], silentMax = 2, composed = {}, optional = [] } = binding;
   if (!Number.isSafeInteger(silentMax) || silentMax < 1 || silentMax > 100) {
     throw new UsageError('binding', `silentMax is ${silentMax}`, 'Give a whole number, 1 to 100.');
@@ -147,67 +147,78 @@ export function rulesOf(binding: NonNullable<ValidationTarget['binding']>): Trac
   return { hidden, silent, silentMax, composed, optional };
 }
 
-export const rulesFor = (
-  bound: ValidationTarget,
+export const targetRules = (
+  target: ValidationTarget,
   { spec }: LoadedModel,
   traces: readonly MergedTrace[],
 ): TraceRules =>
-  bound.binding === undefined
-    ? unboundRules(bound, traces, spec.declarations.variables)
-    : rulesOf(bound.binding);
+  target.binding === undefined
+    ? unboundRules(target, traces, spec.declarations.variables)
+    : bindingRules(target.binding);
 
-const sourceOf = (
-  bound: ValidationTarget,
-  o: ValidateOptions,
+const modelSourceOf = (
+  target: ValidationTarget,
+  options: ValidateOptions,
 ): Parameters<typeof loadModel>[0] => ({
-  ...bound.files,
-  skipProperties: bound.binding?.skipProperties,
-  ...o,
+  ...target.files,
+  skipProperties: target.binding?.skipProperties,
+  ...options,
 });
 
-export async function modelFor(bound: ValidationTarget, o: ValidateOptions): Promise<LoadedModel> {
-  const model = await loadModel(sourceOf(bound, o));
+export async function loadTargetModel(
+  target: ValidationTarget,
+  options: ValidateOptions,
+): Promise<LoadedModel> {
+  const model = await loadModel(modelSourceOf(target, options));
   const actions = new Set(model.spec.actions.map(({ name }) => name));
   const { variables } = model.spec.declarations;
-  if (bound.binding !== undefined && 'actions' in bound.binding)
-    checkBinding(bound.binding, { actions, variables });
+  if (target.binding !== undefined && 'actions' in target.binding)
+    checkBinding(target.binding, { actions, variables });
   return model;
 }
 
-export const limitsOf = (bound: ValidationTarget, o: ValidateOptions): TlcLimits & Allowance => ({
-  ...bound.files,
-  ...(o.jar && { jar: o.jar }),
-  ...(o.signal && { signal: o.signal }),
-  timeoutMs: o.timeoutMs ?? timeoutMsDefault,
-  memoryMb: o.memoryMb ?? memoryMbDefault,
+export const limitsOf = (
+  target: ValidationTarget,
+  options: ValidateOptions,
+): TlcLimits & Allowance => ({
+  ...target.files,
+  ...(options.jar && { jar: options.jar }),
+  ...(options.signal && { signal: options.signal }),
+  timeoutMs: options.timeoutMs ?? timeoutMsDefault,
+  memoryMb: options.memoryMb ?? memoryMbDefault,
 });
 
 /** Checks that recordings are behaviours of a spec (trace validation), like `bisim validate`. */
 export async function validateTraces(
-  bound: ValidationTarget,
+  target: ValidationTarget,
   paths: readonly string[],
-  o: ValidateOptions = {},
+  options: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
-  const model = await modelFor(bound, o);
-  const files = (await bound.binding?.lower?.(absolute(paths, o.from))) ?? paths;
+  const model = await loadTargetModel(target, options);
+  const files =
+    (await target.binding?.lower?.(resolveRecordingPaths(paths, options.from))) ?? paths;
   const { constants } = model.spec.declarations;
-  const read = await readTraces(files, { ...o, constants, modelValues: model.modelValues });
-  const rules = rulesFor(bound, model, read.traces);
+  const loaded = await readTraces(files, { ...options, constants, modelValues: model.modelValues });
+  const rules = targetRules(target, model, loaded.traces);
   const key = cacheKey([
-    form,
-    hashRooms('validate', 'recording', 'system', 'engine', 'spec'),
+    cacheFormatVersion,
+    hashToolkitSources('validate', 'recording', 'system', 'engine', 'spec'),
     model.key,
     JSON.stringify(rules),
-    `${o.explain} ${o.keepRuns}`,
-    read.key,
+    `${options.explain} ${options.keepRuns}`,
+    loaded.key,
   ]);
-  const kept = (await o.cache?.getJson(key)) as ValidateOutcome | undefined;
-  if (kept !== undefined) return { ...kept, cached: true };
-  const outcome = await validated(bound, new TracePlan(model, rules), read.traces, o);
+  const cached = (await options.cache?.getJson(key)) as ValidateOutcome | undefined;
+  if (cached !== undefined) return { ...cached, cached: true };
+  const outcome = await runValidators(target, new TracePlan(model, rules), loaded.traces, options);
   const isFinished =
     outcome.verdict !== 'error' && outcome.traces.every(({ verdict }) => verdict !== 'unknown');
-  if (o.cache && isFinished && (await isLasting(sourceOf(bound, o), model)))
-    await o.cache.putJson(key, outcome);
+  if (
+    options.cache &&
+    isFinished &&
+    (await isModelCacheable(modelSourceOf(target, options), model))
+  )
+    await options.cache.putJson(key, outcome);
   return outcome;
 }
 
@@ -216,75 +227,78 @@ export async function validateTraces(
  * diagnosis. This never changes a verdict: the result is empty if the spec cannot be evaluated.
  */
 export async function diagnoseRuns(
-  bound: ValidationTarget,
+  target: ValidationTarget,
   runs: readonly Pick<MergedTrace, 'starts' | 'events'>[],
   options: ValidateOptions = {},
 ): Promise<readonly ValidatedTrace[]> {
-  const o = { timeoutMs: 60_000, memoryMb: 512, skipProperties: true, ...options };
+  const settings = { timeoutMs: 60_000, memoryMb: 512, skipProperties: true, ...options };
   const traces = runs.map((run) => ({ ...run, name: 'a run', constants: new Map(), notes: [] }));
   try {
-    const model = await modelFor(bound, o);
-    const plan = new TracePlan(model, rulesFor(bound, model, traces));
-    return (await validated(bound, plan, traces, o)).traces;
+    const model = await loadTargetModel(target, settings);
+    const plan = new TracePlan(model, targetRules(target, model, traces));
+    return (await runValidators(target, plan, traces, settings)).traces;
   } catch {
     return [];
   }
 }
 
-const absolute = (paths: readonly string[], from = process.cwd()): string[] =>
+const resolveRecordingPaths = (paths: readonly string[], from = process.cwd()): string[] =>
   paths.map((path) => {
     const file = resolve(from, path);
     return requireFile(file, 'recording', 'Give a file that the program recorded.');
   });
 
-async function validated(
-  bound: ValidationTarget,
+async function runValidators(
+  target: ValidationTarget,
   plan: TracePlan,
   recorded: readonly MergedTrace[],
-  o: ValidateOptions,
+  options: ValidateOptions,
 ): Promise<ValidateOutcome> {
   const { model } = plan;
-  const given = plan.plan(recorded);
-  const setting = {
-    ...o,
+  const planned = plan.plan(recorded);
+  const validatorOptions = {
+    ...options,
     plan,
     model,
-    limits: limitsOf(bound, o),
-    stepsMax: o.orderStepsMax ?? stepsMaxDefault,
+    limits: limitsOf(target, options),
+    stepsMax: options.orderStepsMax ?? stepsMaxDefault,
   };
-  const engine = await new EngineValidator(setting).judge(given);
-  const left = given.filter((trace) => !engine.settled.has(trace));
+  const engine = await new EngineValidator(validatorOptions).judge(planned);
+  const undecided = planned.filter((trace) => !engine.decided.has(trace));
   const tlc = new TlcValidator({
-    ...setting,
+    ...validatorOptions,
     errors: engine.errors,
     corruptedBefore: engine.knownBad.total,
   });
-  const byTlc = await tlc.judge(left);
-  const judgements = given.map((trace) => engine.settled.get(trace) ?? byTlc[left.indexOf(trace)]!);
+  const tlcJudgements = await tlc.judge(undecided);
+  const judgements = planned.map(
+    (trace) => engine.decided.get(trace) ?? tlcJudgements[undecided.indexOf(trace)]!,
+  );
   const specErrors = judgements.flatMap(({ specError }) => specError ?? []);
   // If another trace was rejected, report that rejection instead of throwing.
   if (specErrors.length > 0 && !judgements.some(({ rejection }) => rejection))
     throw specUsageError(specErrors);
-  const doubts = judgements.map((each) => doubtsAbout(plan, each));
+  const reasonsByTrace = judgements.map((each) => inconclusiveReasons(plan, each));
   const traces = judgements.map((each, i) => ({
-    ...validatedTrace(each, doubts[i]!.length > 0),
-    ...(o.keepRuns && each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
+    ...toValidatedTrace(each, reasonsByTrace[i]!.length > 0),
+    ...(options.keepRuns &&
+      each.rejection && { run: rejectedRun(each.trace.trace.constants, each) }),
   }));
-  const { rejected, total } = knownBadOf(tlc.runs);
+  const { rejected, total } = countNegativeControls(tlc.runs);
   const knownBad = {
     rejected: rejected + engine.knownBad.rejected,
     total: total + engine.knownBad.total,
   };
-  const cut = judgements.some(({ judgedBy }) => judgedBy)
+  const interruption = judgements.some(({ judgedBy }) => judgedBy)
     ? undefined
     : judgements.find(({ open }) => open)?.open;
-  const { verdict, problems } = verdictOf({ traces, knownBad, cut });
+  const { verdict, problems } = verdictOf({ traces, knownBad, interruption });
   return {
     verdict,
-    problems: [...new Set([...problems, ...doubts.flat()])],
-    ...modelFacts(bound, plan),
+    problems: [...new Set([...problems, ...reasonsByTrace.flat()])],
+    ...describeModel(target, plan),
     traces,
-    ...matchedIn(plan, judgements),
+    ...summarizeMatches(plan, judgements),
     knownBad,
     cached: false,
     seconds: tlc.runs.reduce((sum, { reached }) => sum + reached.seconds, 0),
@@ -293,20 +307,20 @@ async function validated(
 }
 
 /** Lists the reasons why the trace cannot be accepted even if all of its events match. */
-function doubtsAbout(
+function inconclusiveReasons(
   plan: TracePlan,
-  { trace: { trace, events }, open, specError }: Judgement,
+  { trace: { trace, events }, open, specError }: TraceResult,
 ): string[] {
   const { name, doubts = [] } = trace;
   const isVacuous = events.length > 0 && !events.some((event) => constrainsSpec(plan, event));
   return [
-    ...modelDoubts(plan.model),
+    ...modelInconclusiveReasons(plan.model),
     ...[open, specError].filter((each) => each !== undefined),
     ...(isVacuous && doubts.length === 0 ? [vacuousText(name)] : doubts),
   ];
 }
 
-export const modelDoubts = ({ unsupported }: LoadedModel): string[] =>
+export const modelInconclusiveReasons = ({ unsupported }: LoadedModel): string[] =>
   unsupported.filter(({ isEssential }) => isEssential).map(unsupportedText);
 
 function unsupportedText({ source, name, span }: Unsupported): string {
@@ -314,12 +328,12 @@ function unsupportedText({ source, name, span }: Unsupported): string {
   return `${span.module}.tla:${span.line}: this part of ${source} ${name} cannot be checked on a run. Write it as a conjunction of []P and [][A]_v${skip}.`;
 }
 
-function validatedTrace(judgement: Judgement, isDoubtful: boolean): ValidatedTrace {
+function toValidatedTrace(judgement: TraceResult, isInconclusive: boolean): ValidatedTrace {
   const { trace, matched, note, rejection, judgedBy } = judgement;
   const { name, events, notes, starts } = trace.trace;
   // A trace without events was not checked, and never passes.
   const isRejected = rejection !== undefined || events.length === 0;
-  const isAccepted = matched === events.length && !isDoubtful;
+  const isAccepted = matched === events.length && !isInconclusive;
   return {
     name,
     verdict: isRejected ? 'rejected' : isAccepted ? 'accepted' : 'unknown',
@@ -336,22 +350,22 @@ export const snapshotNotes = (starts: MergedTrace['starts']): string[] =>
     ? ['it starts from a snapshot, which is not checked against the initial predicate']
     : [];
 
-export function modelFacts(
-  bound: ValidationTarget,
+export function describeModel(
+  target: ValidationTarget,
   { model, hidden }: TracePlan,
 ): Pick<ValidateOutcome, 'spec' | 'cfg' | 'properties' | 'uncheckedProperties' | 'hidden'> {
   return {
     spec: model.spec.declarations.module,
-    cfg: bound.files.name,
+    cfg: target.files.name,
     properties: [...new Set(model.required.map(({ name }) => name))],
     uncheckedProperties: [...new Set(model.unsupported.map(({ name }) => name))],
     hidden,
   };
 }
 
-function matchedIn(
+function summarizeMatches(
   plan: TracePlan,
-  judgements: readonly Judgement[],
+  judgements: readonly TraceResult[],
 ): Pick<ValidateOutcome, 'matchedSteps' | 'coverage'> {
   const counter = new CoverageCounter(plan);
   const matchedSteps: MatchedStep[] = [];

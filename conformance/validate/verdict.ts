@@ -11,7 +11,7 @@ import type { PlannedTrace } from './tracePlan.ts';
 import type { RejectedRun } from './rejectedRun.ts';
 
 /** The result of checking one trace with the engine or TLC. */
-export interface Judgement {
+export interface TraceResult {
   /** The trace, with its events in the order that got furthest. */
   readonly trace: PlannedTrace;
   /** The number of matched events, or -1 if no initial state matches. */
@@ -29,9 +29,9 @@ export interface Judgement {
 export const specErrorText = (
   trace: string,
   event: RecordedEvent | undefined,
-  why: string,
+  reason: string,
 ): string =>
-  `error in the spec while checking ${event ? `${event.file}:${event.line}` : trace}: ${why}`;
+  `error in the spec while checking ${event ? `${event.file}:${event.line}` : trace}: ${reason}`;
 
 export const specUsageError = (errors: readonly string[]): UsageError =>
   new UsageError(
@@ -43,7 +43,7 @@ export const specUsageError = (errors: readonly string[]): UsageError =>
 export const vacuousText = (trace: string): string =>
   `${trace}: no event names an action or a value of the spec: nothing was checked`;
 
-interface VerdictFacts {
+interface VerdictInput {
   readonly traces: readonly {
     readonly name: string;
     readonly verdict: 'accepted' | 'rejected' | 'unknown';
@@ -52,7 +52,7 @@ interface VerdictFacts {
   /** The negative controls: corrupted copies of traces, which must all be rejected. */
   readonly knownBad: { readonly rejected: number; readonly total: number };
   /** Why TLC was stopped before it finished. */
-  readonly cut: string | undefined;
+  readonly interruption: string | undefined;
 }
 
 interface Verdict {
@@ -60,20 +60,24 @@ interface Verdict {
   readonly problems: readonly string[];
 }
 
-export function verdictOf({ traces, knownBad, cut }: VerdictFacts): Verdict {
+export function verdictOf({ traces, knownBad, interruption }: VerdictInput): Verdict {
   const problems = traces
     .filter(({ events }) => events === 0)
     .map(({ name }) => `${name}: no events: nothing was checked`);
   if (traces.length === 0) problems.push('no traces: nothing was checked');
-  if (cut !== undefined) problems.push(cut);
-  const nothing = traces.every(({ events }) => events === 0);
-  const blind = cut === undefined && !nothing && knownBad.rejected < Math.max(1, knownBad.total);
-  if (blind) {
-    problems.push('a corrupted copy of a trace was not rejected, so this check cannot detect violations');
+  if (interruption !== undefined) problems.push(interruption);
+  const hasNoEvents = traces.every(({ events }) => events === 0);
+  const isControlAccepted =
+    interruption === undefined && !hasNoEvents && knownBad.rejected < Math.max(1, knownBad.total);
+  if (isControlAccepted) {
+    problems.push(
+      'a corrupted copy of a trace was not rejected, so this check cannot detect violations',
+    );
     return { verdict: 'error', problems };
   }
   const failed = traces.some(({ verdict, events }) => verdict === 'rejected' || events === 0);
   if (failed || traces.length === 0) return { verdict: 'violation', problems };
-  const unsettled = cut !== undefined || traces.some(({ verdict }) => verdict === 'unknown');
-  return { verdict: unsettled ? 'unknown' : 'ok', problems };
+  const isInconclusive =
+    interruption !== undefined || traces.some(({ verdict }) => verdict === 'unknown');
+  return { verdict: isInconclusive ? 'unknown' : 'ok', problems };
 }

@@ -6,7 +6,7 @@
 // - An error in the monitor is never thrown into the monitored process.
 
 import type { CodeView } from '../binding/binding.ts';
-import { WorkerPool, workerOf } from '../model/workerPool.ts';
+import { WorkerPool, resolveWorkerPath } from '../model/workerPool.ts';
 import { encodeValue, type JsonValue } from '../recording/encodeValue.ts';
 import { UsageError } from '../sources/usageError.ts';
 import type { TlaValue } from '../value/value.ts';
@@ -58,7 +58,7 @@ export interface WatchedStep {
   readonly after: JsonValue;
 }
 
-export interface WatchAnswer {
+export interface StepCheckResult {
   readonly refused?: RefusedStep;
   readonly isUndecided?: boolean;
   readonly ms: number;
@@ -67,56 +67,56 @@ export interface WatchAnswer {
 const shareDefault = 0.05;
 const memoryMbDefault = 256;
 
-const failedMax = 10;
+const consecutiveFailuresMax = 10;
 /** The time charged against the CPU share for a step whose check failed with an error. */
-const failedMs = 100;
+const failedStepCostMs = 100;
 
-const encoded = (view: CodeView): JsonValue => encodeValue(view as TlaValue, 'the state');
+const encodeView = (view: CodeView): JsonValue => encodeValue(view as TlaValue, 'the state');
 
-class Watch<S> implements StepWatch<S> {
+class StepMonitor<S> implements StepWatch<S> {
   readonly #binding: Judged<S>;
-  readonly #o: WatchOptions;
-  readonly #pool: WorkerPool<WatchedStep, WatchAnswer>;
+  readonly #options: WatchOptions;
+  readonly #pool: WorkerPool<WatchedStep, StepCheckResult>;
   #isBusy = false;
-  #hasEnded = false;
-  #dueMs = 0;
+  #isStopped = false;
+  #nextSampleMs = 0;
   /** The number of consecutive checks that failed with an error. */
-  #failed = 0;
+  #consecutiveFailures = 0;
   seen = 0;
   judged = 0;
   refused = 0;
   undecided = 0;
 
-  constructor(binding: Judged<S>, o: WatchOptions) {
+  constructor(binding: Judged<S>, options: WatchOptions) {
     this.#binding = binding;
-    this.#o = o;
+    this.#options = options;
     const { spec, model, libraries, hidden } = binding;
     const setup: WatchSetup = {
       spec,
-      from: o.from ?? process.cwd(),
+      from: options.from ?? process.cwd(),
       ...(model !== undefined && { model }),
       ...(libraries && { libraries }),
       ...(hidden && { hidden }),
     };
     this.#pool = new WorkerPool({
-      path: workerOf('watchWorker.js', import.meta.url),
+      path: resolveWorkerPath('watchWorker.js', import.meta.url),
       threads: 1,
       setup,
-      memoryMb: o.memoryMb ?? memoryMbDefault,
+      memoryMb: options.memoryMb ?? memoryMbDefault,
     });
   }
 
   see(before: S, after: S): void {
     this.seen += 1;
-    if (this.#isBusy || this.#hasEnded || performance.now() < this.#dueMs) return;
+    if (this.#isBusy || this.#isStopped || performance.now() < this.#nextSampleMs) return;
     this.#isBusy = true;
-    this.#judge(before, after).catch((error: unknown) => this.#end(error as Error));
+    this.#checkStep(before, after).catch((error: unknown) => this.#stop(error as Error));
   }
 
-  async #judge(before: S, after: S): Promise<void> {
-    const { refused, isUndecided = false, ms } = await this.#answerTo(before, after);
-    const { share = shareDefault, onRefused } = this.#o;
-    this.#dueMs = performance.now() + ms / share - ms;
+  async #checkStep(before: S, after: S): Promise<void> {
+    const { refused, isUndecided = false, ms } = await this.#runInWorker(before, after);
+    const { share = shareDefault, onRefused } = this.#options;
+    this.#nextSampleMs = performance.now() + ms / share - ms;
     this.#isBusy = false;
     if (isUndecided) this.undecided += 1;
     else this.judged += 1;
@@ -129,36 +129,36 @@ class Watch<S> implements StepWatch<S> {
    * Checks a step in the worker. Once a check has succeeded, an error is attributed to the current
    * step, which counts as undecided. The pool replaces a worker that runs out of memory.
    */
-  async #answerTo(before: S, after: S): Promise<WatchAnswer> {
+  async #runInWorker(before: S, after: S): Promise<StepCheckResult> {
     const { view } = this.#binding;
-    const begun = performance.now();
+    const startMs = performance.now();
     try {
-      const step = { before: encoded(view(before)), after: encoded(view(after)) };
-      const copiedMs = performance.now() - begun;
-      const answer = await this.#pool.run(step);
-      this.#failed = 0;
-      return { ...answer, ms: answer.ms + copiedMs };
+      const step = { before: encodeView(view(before)), after: encodeView(view(after)) };
+      const copyMs = performance.now() - startMs;
+      const result = await this.#pool.run(step);
+      this.#consecutiveFailures = 0;
+      return { ...result, ms: result.ms + copyMs };
     } catch (error) {
-      if (this.#o.isSkipped?.(error) === true)
-        return { isUndecided: true, ms: performance.now() - begun };
-      if (this.judged === 0 || ++this.#failed > failedMax) throw error;
-      return { isUndecided: true, ms: failedMs };
+      if (this.#options.isSkipped?.(error) === true)
+        return { isUndecided: true, ms: performance.now() - startMs };
+      if (this.judged === 0 || ++this.#consecutiveFailures > consecutiveFailuresMax) throw error;
+      return { isUndecided: true, ms: failedStepCostMs };
     }
   }
 
-  #end(error: Error): void {
-    if (this.#hasEnded) return;
-    this.#hasEnded = true;
+  #stop(error: Error): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
     void this.close();
     try {
-      this.#o.onEnded?.(error);
+      this.#options.onEnded?.(error);
     } catch {
       // An error in the callback must not harm the monitored process either.
     }
   }
 
   async close(): Promise<void> {
-    this.#hasEnded = true;
+    this.#isStopped = true;
     await this.#pool.close().catch(() => undefined);
   }
 }
@@ -167,9 +167,13 @@ class Watch<S> implements StepWatch<S> {
  * Monitors a running program by checking a sample of its steps against the spec in a worker thread.
  * Java is needed once per version of the spec.
  */
-export function watchSteps<S>(binding: Judged<S>, o: WatchOptions): StepWatch<S> {
-  const { share = shareDefault } = o;
+export function watchSteps<S>(binding: Judged<S>, options: WatchOptions): StepWatch<S> {
+  const { share = shareDefault } = options;
   if (!(share > 0 && share <= 1))
-    throw new UsageError('share', `share is ${share}`, 'Give a fraction of one core, such as 0.05, up to 1.');
-  return new Watch(binding, o);
+    throw new UsageError(
+      'share',
+      `share is ${share}`,
+      'Give a fraction of one core, such as 0.05, up to 1.',
+    );
+  return new StepMonitor(binding, options);
 }

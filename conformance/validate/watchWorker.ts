@@ -1,9 +1,9 @@
 // The worker thread of `watchSteps`. It checks one step at a time, each with its own time limit.
 
 import { workerData } from 'node:worker_threads';
-import { isForTlc } from '../engine/refused.ts';
+import { shouldFallBackToTlc } from '../engine/errors.ts';
 import { within } from '../engine/value/budget.ts';
-import { answering } from '../model/workerJob.ts';
+import { createJobHandler } from '../model/workerJob.ts';
 import { decodeValue } from '../recording/decodeValue.ts';
 import type { JsonValue } from '../recording/encodeValue.ts';
 import type { TlaValue } from '../value/value.ts';
@@ -13,36 +13,36 @@ import { parseCfg } from '../spec/cfg.ts';
 import { cfgText } from '../tlc/cfgText.ts';
 import { createOracle, StepRefused } from './createOracle.ts';
 import { modelValuesIn } from './loadModel.ts';
-import type { WatchAnswer, WatchedStep, WatchSetup } from './watchSteps.ts';
+import type { StepCheckResult, WatchedStep, WatchSetup } from './watchSteps.ts';
 
 type View = Readonly<Record<string, TlaValue>>;
 
 const stepMsMax = 1_000;
 
 const { from, ...binding } = workerData as WatchSetup;
-const making = made();
+const initialization = initialize();
 
-async function made() {
+async function initialize() {
   const oracle = await createOracle({ ...binding, view: (state: View) => state }, { from });
   const { cfg } = await modelFiles(binding, { from }, projectRoot(from));
   return { oracle, modelValues: modelValuesIn(parseCfg(cfgText(cfg), cfg)) };
 }
 // Avoid an unhandled rejection. The first step awaits this promise and reports the error.
-making.catch(() => undefined);
+initialization.catch(() => undefined);
 
-export const run = answering<WatchedStep, WatchAnswer>('the steps', async (step) => {
-  const { oracle, modelValues } = await making;
+export const run = createJobHandler<WatchedStep, StepCheckResult>('the steps', async (step) => {
+  const { oracle, modelValues } = await initialization;
   const view = (state: JsonValue): View => decodeValue(state, 'the state', { modelValues }) as View;
-  const begun = performance.now();
-  const passed = (): number => performance.now() - begun;
+  const startMs = performance.now();
+  const elapsedMs = (): number => performance.now() - startMs;
   try {
-    const budget = { until: begun + stepMsMax, heapMax: Infinity };
+    const budget = { until: startMs + stepMsMax, heapMax: Infinity };
     within(budget, () => oracle.step(view(step.before), view(step.after)));
-    return { ms: passed() };
+    return { ms: elapsedMs() };
   } catch (error) {
-    if (isForTlc(error)) return { isUndecided: true, ms: passed() };
+    if (shouldFallBackToTlc(error)) return { isUndecided: true, ms: elapsedMs() };
     if (!(error instanceof StepRefused)) throw error;
     const { action, location, message } = error;
-    return { refused: { action, location, message }, ms: passed() };
+    return { refused: { action, location, message }, ms: elapsedMs() };
   }
 });

@@ -43,7 +43,7 @@ export class ByteMemo {
   /** Caches `value` (>= 0) for a key that `get` has just reported as missing. */
   set(bytes: Uint8Array, start: number, end: number, hash: number, value: number): void {
     const length = end - start;
-    if (this.arenaTop + length > this.arenaBytesMax) this.forget();
+    if (this.arenaTop + length > this.arenaBytesMax) this.clear();
     if (length > this.arenaBytesMax) return;
     this.reserve(length);
     this.arena.set(bytes.subarray(start, end), this.arenaTop);
@@ -53,17 +53,17 @@ export class ByteMemo {
     this.lengths[entry] = length;
     this.values[entry] = value;
     this.arenaTop += length;
-    this.place(entry);
+    this.insertSlot(entry);
   }
 
-  private place(entry: number): void {
+  private insertSlot(entry: number): void {
     const mask = this.slots.length - 1;
     let slot = this.hashes[entry]! & mask;
     while (this.slots[slot] !== 0) slot = (slot + 1) & mask;
     this.slots[slot] = entry + 1;
   }
 
-  private forget(): void {
+  private clear(): void {
     this.slots.fill(0);
     this.count = 0;
     this.arenaTop = 0;
@@ -78,16 +78,16 @@ export class ByteMemo {
       this.arena = grown;
     }
     if (this.count < this.hashes.length) return;
-    this.hashes = doubled(this.hashes);
-    this.starts = doubled(this.starts);
-    this.lengths = doubled(this.lengths);
-    this.values = doubled(this.values);
+    this.hashes = doubleCapacity(this.hashes);
+    this.starts = doubleCapacity(this.starts);
+    this.lengths = doubleCapacity(this.lengths);
+    this.values = doubleCapacity(this.values);
     this.slots = new Int32Array(this.slots.length * 2);
-    for (let entry = 0; entry < this.count; entry++) this.place(entry);
+    for (let entry = 0; entry < this.count; entry++) this.insertSlot(entry);
   }
 }
 
-function doubled(from: Int32Array): Int32Array {
+function doubleCapacity(from: Int32Array): Int32Array {
   const grown = new Int32Array(from.length * 2);
   grown.set(from);
   return grown;

@@ -18,7 +18,7 @@ export function components(size: number, edges: readonly Arc[]): number[][] {
   const index = new Int32Array(size).fill(-1);
   const low = new Int32Array(size);
   const onStack = new Uint8Array(size);
-  const at = new Int32Array(size);
+  const nextEdge = new Int32Array(size);
   const stack: number[] = [];
   const found: number[][] = [];
   let count = 0;
@@ -33,9 +33,9 @@ export function components(size: number, edges: readonly Arc[]): number[][] {
         stack.push(node);
         onStack[node] = 1;
       }
-      const edge = (out[node] as Arc[])[at[node] as number];
+      const edge = (out[node] as Arc[])[nextEdge[node] as number];
       if (edge !== undefined) {
-        at[node] = (at[node] as number) + 1;
+        nextEdge[node] = (nextEdge[node] as number) + 1;
         if (index[edge.to] === -1) path.push(edge.to);
         else if (onStack[edge.to] === 1)
           low[node] = Math.min(low[node] as number, index[edge.to] as number);

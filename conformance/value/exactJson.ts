@@ -46,7 +46,7 @@ export function withExactIntegers(text: string): string {
  * Matches a number that may lose precision: sixteen digits, with or without a decimal point, or a
  * possible exponent. It may also match inside strings.
  */
-const suspicious = /\d[\d.]{15}|\d[eE]/;
+const mayLosePrecision = /\d[\d.]{15}|\d[eE]/;
 
 /**
  * Rewrites the numbers of a history, which may contain fractions. `lost` is the first number that
@@ -54,11 +54,11 @@ const suspicious = /\d[\d.]{15}|\d[eE]/;
  * the caller must reject the text.
  */
 export function withExactNumbers(text: string): { text: string; lost?: string } {
-  if (!suspicious.test(text)) return { text };
+  if (!mayLosePrecision.test(text)) return { text };
   let lost: string | undefined;
   const exact = replaceNumbers(text, (token) => {
     const large = largeInteger(token);
-    if (large === undefined && !isExact(token)) lost ??= shortened(token);
+    if (large === undefined && !isExact(token)) lost ??= truncate(token);
     return large && `{"#bigint":"${large}"}`;
   });
   return lost === undefined ? { text: exact } : { text, lost };
@@ -69,7 +69,7 @@ function isExact(token: string): boolean {
   const value = Number(token);
   if (Number.isNaN(value)) return true; // JSON.parse will reject the token.
   if (Number.isSafeInteger(value) && /^-?\d+$/.test(token)) return true;
-  return Number.isFinite(value) && isRendered(token, value);
+  return Number.isFinite(value) && roundTrips(token, value);
 }
 
 const decimal = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
@@ -78,7 +78,7 @@ const decimal = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
  * From this magnitude on, JavaScript and Go write numbers with an exponent. Python does so from
  * 1e16.
  */
-const digitsEnd = 1e21;
+const exponentNotationMin = 1e21;
 
 /**
  * Returns the digits of an integer beyond 2^53, in any notation: `1e+20` gives 1 followed by 20
@@ -87,17 +87,18 @@ const digitsEnd = 1e21;
 function largeInteger(token: string): string | undefined {
   const value = Number(token);
   if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return undefined;
-  const [, sign = '', whole = '', part = '', exponent = '0'] = decimal.exec(token) ?? [];
+  const [, sign = '', whole = '', fraction = '', exponent = '0'] = decimal.exec(token) ?? [];
   if (whole === '') return undefined;
   const point = whole.length + Number(exponent);
-  const isInteger = !/[1-9]/.test((whole + part).slice(point));
-  if (!isInteger || (!/^-?\d+$/.test(token) && Math.abs(value) >= digitsEnd)) return undefined;
-  const digits = (whole + part).slice(0, point).padEnd(point, '0');
+  const isInteger = !/[1-9]/.test((whole + fraction).slice(point));
+  if (!isInteger || (!/^-?\d+$/.test(token) && Math.abs(value) >= exponentNotationMin))
+    return undefined;
+  const digits = (whole + fraction).slice(0, point).padEnd(point, '0');
   return `${sign}${digits.replace(/^0+/, '')}`;
 }
 
 /** A double preserves any decimal with this many digits. */
-const digitsSure = 15;
+const safeDigits = 15;
 
 /** The limit of `toExponential`. */
 const digitsMax = 100;
@@ -106,9 +107,9 @@ const digitsMax = 100;
  * Whether printing the value with the token's number of digits reproduces the token, so that no
  * other token stands for the same value.
  */
-function isRendered(token: string, value: number): boolean {
+function roundTrips(token: string, value: number): boolean {
   const digits = digitsOf(token);
-  if (digits.length <= digitsSure) return value !== 0 || digits === '';
+  if (digits.length <= safeDigits) return value !== 0 || digits === '';
   if (digits.length > digitsMax) return false;
   const shortest = digitsOf(value.toExponential());
   if (digits.length === shortest.length) return digits === shortest;
@@ -137,6 +138,6 @@ const startsNumber = (c: number): boolean => c === 45 || (c >= 48 && c <= 57);
 const continuesNumber = (c: number): boolean =>
   startsNumber(c) || c === 43 || c === 46 || c === 69 || c === 101;
 
-function shortened(token: string): string {
+function truncate(token: string): string {
   return token.length > 40 ? `${token.slice(0, 40)}…` : token;
 }

@@ -4,9 +4,9 @@
  */
 import { ValueError } from './valueError.ts';
 
-const marksKey = Symbol.for('bisim.frozenValues');
+const registryKey = Symbol.for('bisim.frozenValues');
 
-function refuse(): never {
+function throwFrozen(): never {
   throw new ValueError(
     'frozen',
     'a value of the model cannot be changed',
@@ -16,35 +16,35 @@ function refuse(): never {
 
 export class FrozenSet<T> extends Set<T> {
   static of<T>(elements: Iterable<T>): FrozenSet<T> {
-    const made = new FrozenSet<T>();
-    for (const element of elements) Set.prototype.add.call(made, element);
-    return Object.freeze(made);
+    const frozen = new FrozenSet<T>();
+    for (const element of elements) Set.prototype.add.call(frozen, element);
+    return Object.freeze(frozen);
   }
   override add(): never {
-    return refuse();
+    return throwFrozen();
   }
   override delete(): never {
-    return refuse();
+    return throwFrozen();
   }
   override clear(): never {
-    return refuse();
+    return throwFrozen();
   }
 }
 
 export class FrozenMap<K, V> extends Map<K, V> {
   static of<K, V>(entries: Iterable<readonly [K, V]>): FrozenMap<K, V> {
-    const made = new FrozenMap<K, V>();
-    for (const [key, value] of entries) Map.prototype.set.call(made, key, value);
-    return Object.freeze(made);
+    const frozen = new FrozenMap<K, V>();
+    for (const [key, value] of entries) Map.prototype.set.call(frozen, key, value);
+    return Object.freeze(frozen);
   }
   override set(): never {
-    return refuse();
+    return throwFrozen();
   }
   override delete(): never {
-    return refuse();
+    return throwFrozen();
   }
   override clear(): never {
-    return refuse();
+    return throwFrozen();
   }
 }
 
@@ -53,15 +53,15 @@ Object.defineProperty(FrozenSet.prototype, 'constructor', { value: Set });
 Object.defineProperty(FrozenMap.prototype, 'constructor', { value: Map });
 
 /** Returns the set of objects known to be deeply frozen, which all copies of this module share. */
-function marks(): WeakSet<object> {
-  const shared = globalThis as { [marksKey]?: WeakSet<object> };
-  return (shared[marksKey] ??= new WeakSet());
+function frozenRegistry(): WeakSet<object> {
+  const shared = globalThis as { [registryKey]?: WeakSet<object> };
+  return (shared[registryKey] ??= new WeakSet());
 }
 
-const frozenValues = marks();
+const frozenValues = frozenRegistry();
 
 /** Records that `value` is deeply frozen, so that its ID may be cached by object identity. */
-function marked<T extends object>(value: T): T {
+function markFrozen<T extends object>(value: T): T {
   frozenValues.add(value);
   return value;
 }
@@ -81,14 +81,14 @@ export function deepFreeze(value: unknown, depth = 0): unknown {
   }
   if (value instanceof FrozenSet || value instanceof FrozenMap) return value;
   if (value instanceof Set) {
-    return marked(FrozenSet.of([...value].map((v) => deepFreeze(v, depth + 1))));
+    return markFrozen(FrozenSet.of([...value].map((v) => deepFreeze(v, depth + 1))));
   }
   if (value instanceof Map) {
     const entries = [...value].map(([k, v]): [unknown, unknown] => [
       deepFreeze(k, depth + 1),
       deepFreeze(v, depth + 1),
     ]);
-    return marked(FrozenMap.of(entries));
+    return markFrozen(FrozenMap.of(entries));
   }
   return Array.isArray(value) || isPlain(value) ? freezeFields(value, depth) : value;
 }
@@ -108,7 +108,7 @@ function freezeFields(value: object, depth: number): object {
     }
     fields[key] = after;
   }
-  return marked(Object.freeze(fields));
+  return markFrozen(Object.freeze(fields));
 }
 
 function isPlain(value: object): boolean {

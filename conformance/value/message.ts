@@ -6,12 +6,12 @@
  */
 import { isModelValue, type TlaValue } from './value.ts';
 
-const sayingFields = ['type', 'mtype', 'kind', 'tag'] as const;
+const tagFields = ['type', 'mtype', 'kind', 'tag'] as const;
 
 export function isMessage(value: TlaValue | undefined): boolean {
   if (typeof value !== 'object' || isModelValue(value)) return false;
   if (Array.isArray(value) || value instanceof Set || value instanceof Map) return false;
-  return sayingFields.some((field) => Object.hasOwn(value, field));
+  return tagFields.some((field) => Object.hasOwn(value, field));
 }
 
 /**
@@ -40,17 +40,25 @@ export function messagesIn(
 }
 
 /** Returns the value with the matching messages removed from all nested sets and bags. */
-export function withoutMessage(value: TlaValue, isIt: (message: TlaValue) => boolean): TlaValue {
+export function withoutMessage(
+  value: TlaValue,
+  isTarget: (message: TlaValue) => boolean,
+): TlaValue {
   if (value instanceof Set) {
-    const kept = [...(value as ReadonlySet<TlaValue>)].filter((each) => !isIt(each));
-    return new Set(kept.map((each) => withoutMessage(each, isIt)));
+    const remaining = [...(value as ReadonlySet<TlaValue>)].filter((each) => !isTarget(each));
+    return new Set(remaining.map((each) => withoutMessage(each, isTarget)));
   }
   if (value instanceof Map) {
-    const kept = [...(value as ReadonlyMap<TlaValue, TlaValue>)].filter(([key]) => !isIt(key));
-    return new Map(kept.map(([key, each]) => [key, withoutMessage(each, isIt)]));
+    const remaining = [...(value as ReadonlyMap<TlaValue, TlaValue>)].filter(
+      ([key]) => !isTarget(key),
+    );
+    return new Map(remaining.map(([key, each]) => [key, withoutMessage(each, isTarget)]));
   }
-  if (Array.isArray(value)) return value.map((each: TlaValue) => withoutMessage(each, isIt));
+  if (Array.isArray(value)) return value.map((each: TlaValue) => withoutMessage(each, isTarget));
   if (typeof value !== 'object' || isModelValue(value) || isMessage(value)) return value;
-  const fields = Object.entries(value).map(([name, each]) => [name, withoutMessage(each, isIt)]);
+  const fields = Object.entries(value).map(([name, each]) => [
+    name,
+    withoutMessage(each, isTarget),
+  ]);
   return Object.fromEntries(fields) as TlaValue;
 }

@@ -22,11 +22,11 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 /**
  * Character classes as bit masks: 1 for identifier characters, 2 for digits and 4 for whitespace.
  */
-const classes = new Uint8Array(256);
+const characterClasses = new Uint8Array(256);
 for (let c = 0; c < 256; c++) {
   const digit = c >= 48 && c <= 57;
   const letter = (c >= 65 && c <= 90) || (c >= 97 && c <= 122) || c === 95;
-  classes[c] =
+  characterClasses[c] =
     (digit || letter ? 1 : 0) | (digit ? 2 : 0) | (c === 32 || (c >= 9 && c <= 13) ? 4 : 0);
 }
 
@@ -35,7 +35,7 @@ export class ValueParser {
   private bytes: Uint8Array = new Uint8Array(0);
   private at = 0;
   private end = 0;
-  private intervalLeft = 0;
+  private intervalBudget = 0;
   private readonly stringIds = new ByteMemo(wordBytesMax);
   private readonly wordIds = new ByteMemo(wordBytesMax);
   private readonly fieldNumbers = new ByteMemo(wordBytesMax);
@@ -53,10 +53,10 @@ export class ValueParser {
     this.bytes = bytes;
     this.at = start;
     this.end = end;
-    this.intervalLeft = intervalSizeMax;
+    this.intervalBudget = intervalSizeMax;
     try {
       const id = this.value(0);
-      this.space();
+      this.skipWhitespace();
       if (this.at !== end) this.fail('syntax', 'unexpected text after the value');
       return id;
     } finally {
@@ -66,10 +66,10 @@ export class ValueParser {
   }
 
   /** Skips whitespace and returns the next byte without consuming it, or -1 at the end. */
-  private space(): number {
+  private skipWhitespace(): number {
     while (this.at < this.end) {
       const c = this.bytes[this.at]!;
-      if ((classes[c]! & 4) === 0) return c;
+      if ((characterClasses[c]! & 4) === 0) return c;
       this.at++;
     }
     return -1;
@@ -77,20 +77,20 @@ export class ValueParser {
 
   private value(depth: number): number {
     if (depth > depthMax) this.fail('depth', `the value is nested deeper than ${depthMax}`);
-    const c = this.space();
+    const c = this.skipWhitespace();
     if (c === 34) return this.string();
-    if (c === 45 || (c >= 0 && (classes[c]! & 2) !== 0)) return this.number();
+    if (c === 45 || (c >= 0 && (characterClasses[c]! & 2) !== 0)) return this.number();
     if (c === 91) return this.record(depth);
     if (c === 123) return this.set(depth);
     if (c === 60) return this.sequence(depth);
     if (c === 40) return this.functionOrParenthesis(depth);
-    if (c >= 0 && (classes[c]! & 1) !== 0) return this.word();
+    if (c >= 0 && (characterClasses[c]! & 1) !== 0) return this.word();
     return this.fail('syntax', c < 0 ? 'the value ends too early' : 'expected a value');
   }
 
   /** Consumes the two bytes if they come next. */
   private take2(first: number, second: number): boolean {
-    this.space();
+    this.skipWhitespace();
     if (this.bytes[this.at] !== first || this.bytes[this.at + 1] !== second) return false;
     if (this.at + 2 > this.end) return false;
     this.at += 2;
@@ -98,7 +98,7 @@ export class ValueParser {
   }
 
   private take(byte: number): boolean {
-    if (this.space() !== byte) return false;
+    if (this.skipWhitespace() !== byte) return false;
     this.at++;
     return true;
   }
@@ -161,24 +161,25 @@ export class ValueParser {
   private number(): number {
     const start = this.at;
     const low = this.integer();
-    if (this.at < this.end && (classes[this.bytes[this.at]!]! & 1) !== 0) {
+    if (this.at < this.end && (characterClasses[this.bytes[this.at]!]! & 1) !== 0) {
       if (this.bytes[start] === 45) this.fail('syntax', 'a letter follows a number');
       this.at = start;
       return this.word();
     }
     if (!this.take2(46, 46)) return this.store.integer(low);
-    this.space();
+    this.skipWhitespace();
     const high = this.integer();
-    if (this.at < this.end && (classes[this.bytes[this.at]!]! & 1) !== 0) {
+    if (this.at < this.end && (characterClasses[this.bytes[this.at]!]! & 1) !== 0) {
       this.fail('syntax', 'a letter follows a number');
     }
     const base = this.store.stackTop;
     const size = BigInt(high) - BigInt(low) + 1n;
-    if (size > BigInt(this.intervalLeft)) {
+    if (size > BigInt(this.intervalBudget)) {
       this.fail('too-large', `the intervals have more than ${intervalSizeMax} elements`);
     }
-    if (size > 0n) this.intervalLeft -= Number(size);
-    for (let i = 0n; i < size; i++) this.store.push(this.store.integer(reduce(BigInt(low) + i)));
+    if (size > 0n) this.intervalBudget -= Number(size);
+    for (let i = 0n; i < size; i++)
+      this.store.push(this.store.integer(narrowBigint(BigInt(low) + i)));
     return this.store.finishSet(base);
   }
 
@@ -188,7 +189,7 @@ export class ValueParser {
     if (negative) this.at++;
     const first = this.at;
     let value = 0;
-    while (this.at < this.end && (classes[this.bytes[this.at]!]! & 2) !== 0) {
+    while (this.at < this.end && (characterClasses[this.bytes[this.at]!]! & 2) !== 0) {
       value = value * 10 + this.bytes[this.at]! - 48;
       this.at++;
     }
@@ -197,17 +198,17 @@ export class ValueParser {
     if (this.at - first > digitsMax) {
       this.fail('too-large', `an integer has more than ${digitsMax} digits`);
     }
-    return reduce(BigInt(decoder.decode(this.bytes.subarray(start, this.at))));
+    return narrowBigint(BigInt(decoder.decode(this.bytes.subarray(start, this.at))));
   }
 
   private wordEnd(): number {
     let at = this.at;
-    while (at < this.end && (classes[this.bytes[at]!]! & 1) !== 0) at++;
+    while (at < this.end && (characterClasses[this.bytes[at]!]! & 1) !== 0) at++;
     return at;
   }
 
   private fieldName(): string {
-    this.space();
+    this.skipWhitespace();
     const end = this.wordEnd();
     if (end === this.at) this.fail('syntax', 'expected a field name');
     const hash = hashBytes(this.bytes, this.at, end);
@@ -293,11 +294,11 @@ export class ValueParser {
     });
   }
 
-  private fail(code: ValueErrorCode, what: string): never {
+  private fail(code: ValueErrorCode, problem: string): never {
     const near = this.bytes.subarray(Math.max(0, this.at - 20), this.at + 20);
     throw new ValueError(
       code,
-      `not a TLA+ value as TLC prints it: ${what}, at byte ${this.at}, near ${JSON.stringify(new TextDecoder().decode(near))}`,
+      `not a TLA+ value as TLC prints it: ${problem}, at byte ${this.at}, near ${JSON.stringify(new TextDecoder().decode(near))}`,
       'give the value as TLC prints it: {1, 2}, <<1, "a">>, [k |-> v], (a :> 1 @@ b :> 2)',
     );
   }
@@ -312,7 +313,7 @@ const unescaped: Readonly<Record<string, string>> = {
   r: '\r',
 };
 
-function reduce(value: bigint): number | bigint {
+function narrowBigint(value: bigint): number | bigint {
   const number = Number(value);
   return Number.isSafeInteger(number) ? number : value;
 }

@@ -33,15 +33,20 @@ export interface Columns {
 export type Ids = ArrayLike<number>;
 
 /** Returns the variables in which the rows differ. `code` and `model` are rows of value IDs. */
-export function rowDifferences(o: Columns, code: Ids, model: Ids): VariableDifference[] {
+export function rowDifferences(layout: Columns, code: Ids, model: Ids): VariableDifference[] {
   const found: VariableDifference[] = [];
-  for (const column of o.columns) {
+  for (const column of layout.columns) {
     const a = code[column] as number;
     const b = model[column] as number;
     if (a === b) continue;
-    const variable = o.variables[column] as string;
-    const parts = partsOf(o.values, variable, o.values.value(a), o.values.value(b));
-    const text = { code: o.values.format(a), model: o.values.format(b) };
+    const variable = layout.variables[column] as string;
+    const parts = formatPartDifferences(
+      layout.values,
+      variable,
+      layout.values.value(a),
+      layout.values.value(b),
+    );
+    const text = { code: layout.values.format(a), model: layout.values.format(b) };
     found.push({ variable, ...text, parts });
   }
   return found;
@@ -51,11 +56,11 @@ export function rowDifferences(o: Columns, code: Ids, model: Ids): VariableDiffe
  * Returns the index of the candidate that differs from `row` in the fewest variables, and among
  * those in the fewest parts. Returns -1 if there are no candidates.
  */
-export function nearest(o: Columns, row: Ids, candidates: readonly Ids[]): number {
+export function nearest(layout: Columns, row: Ids, candidates: readonly Ids[]): number {
   let best = -1;
   let bestDistance = Infinity;
   for (const [i, candidate] of candidates.entries()) {
-    const differences = rowDifferences(o, row, candidate);
+    const differences = rowDifferences(layout, row, candidate);
     const parts = differences.reduce((sum, { parts: { length } }) => sum + length, 0);
     const distance = differences.length * 1000 + Math.min(parts, 999);
     if (distance < bestDistance) [best, bestDistance] = [i, distance];
@@ -64,7 +69,7 @@ export function nearest(o: Columns, row: Ids, candidates: readonly Ids[]): numbe
 }
 
 /** Returns, as text, the parts in which the code's value differs from the model's. */
-function partsOf(values: ValueTable, name: string, code: TlaValue, model: TlaValue) {
+function formatPartDifferences(values: ValueTable, name: string, code: TlaValue, model: TlaValue) {
   const text = (value: TlaValue | undefined) =>
     value === undefined ? undefined : values.format(values.intern(value));
   return partDifferences(values, name, code, model).map((part): PartDifference => {
@@ -92,7 +97,7 @@ export interface ValueDifference {
   readonly key?: TlaValue;
 }
 
-interface Place {
+interface ValuePath {
   readonly at: string;
   readonly key?: TlaValue;
 }
@@ -117,33 +122,33 @@ interface Comparison {
   readonly found: ValueDifference[];
 }
 
-function compare(c: Comparison, place: Place, left: TlaValue, right: TlaValue): void {
-  const { values, found } = c;
+function compare(comparison: Comparison, path: ValuePath, left: TlaValue, right: TlaValue): void {
+  const { values, found } = comparison;
   if (values.intern(left) === values.intern(right)) return;
   if (left instanceof Set && right instanceof Set) {
-    for (const each of only(values, left, right)) {
-      found.push({ ...place, left: each, isElement: true });
+    for (const each of setDifference(values, left, right)) {
+      found.push({ ...path, left: each, isElement: true });
     }
-    for (const each of only(values, right, left)) {
-      found.push({ ...place, right: each, isElement: true });
+    for (const each of setDifference(values, right, left)) {
+      found.push({ ...path, right: each, isElement: true });
     }
     return;
   }
   const [before, after] = [byKeyId(values, left), byKeyId(values, right)];
   if (before === undefined || after === undefined) {
-    found.push({ ...place, left, right, isElement: false });
+    found.push({ ...path, left, right, isElement: false });
     return;
   }
   for (const [id, [key, value]] of before) {
     const other = after.get(id);
-    const inner = { at: place.at + selector(values, left, key), key };
-    if (other !== undefined) compare(c, inner, value, other[1]);
+    const inner = { at: path.at + selector(values, left, key), key };
+    if (other !== undefined) compare(comparison, inner, value, other[1]);
     else found.push({ ...inner, left: value, isElement: false });
   }
   for (const [id, [key, value]] of after) {
     if (before.has(id)) continue;
     found.push({
-      at: place.at + selector(values, right, key),
+      at: path.at + selector(values, right, key),
       key,
       right: value,
       isElement: false,
@@ -151,9 +156,13 @@ function compare(c: Comparison, place: Place, left: TlaValue, right: TlaValue): 
   }
 }
 
-function only(values: ValueTable, here: Set<TlaValue>, there: Set<TlaValue>): TlaValue[] {
-  const ids = new Set([...there].map((element) => values.intern(element)));
-  return [...here].filter((element) => !ids.has(values.intern(element)));
+function setDifference(
+  values: ValueTable,
+  set: Set<TlaValue>,
+  excluded: Set<TlaValue>,
+): TlaValue[] {
+  const ids = new Set([...excluded].map((element) => values.intern(element)));
+  return [...set].filter((element) => !ids.has(values.intern(element)));
 }
 
 function byKeyId(values: ValueTable, value: TlaValue): Map<number, Entries[number]> | undefined {

@@ -22,8 +22,8 @@ class ShapeNode {
    * fields in the same order.
    */
   private lastName: string | undefined;
-  private last: ShapeNode | undefined;
-  private readonly steps = new Map<string, ShapeNode>();
+  private lastChild: ShapeNode | undefined;
+  private readonly children = new Map<string, ShapeNode>();
 
   constructor(name: string, parent: ShapeNode | undefined) {
     this.name = name;
@@ -31,14 +31,14 @@ class ShapeNode {
   }
 
   step(name: string): ShapeNode {
-    if (name === this.lastName) return this.last!;
-    let next = this.steps.get(name);
+    if (name === this.lastName) return this.lastChild!;
+    let next = this.children.get(name);
     if (next === undefined) {
       next = new ShapeNode(name, this);
-      this.steps.set(name, next);
+      this.children.set(name, next);
     }
     this.lastName = name;
-    this.last = next;
+    this.lastChild = next;
     return next;
   }
 }
@@ -55,11 +55,11 @@ export class ShapeTrie {
    */
   shapeOf(node: ShapeNode): Shape {
     if (node.shape !== undefined) return node.shape;
-    const walked: string[] = [];
-    for (let at = node; at.parent !== undefined; at = at.parent) walked.push(at.name);
-    walked.reverse();
-    walked.forEach(assertWellFormed);
-    const names = [...walked].sort();
+    const pathNames: string[] = [];
+    for (let at = node; at.parent !== undefined; at = at.parent) pathNames.push(at.name);
+    pathNames.reverse();
+    pathNames.forEach(assertWellFormed);
+    const names = [...pathNames].sort();
     const key = JSON.stringify(names);
     let sorted = this.byNames.get(key);
     if (sorted === undefined) {
@@ -67,7 +67,7 @@ export class ShapeTrie {
       this.byNames.set(key, sorted);
       this.shapes.push(sorted);
     }
-    const order = names.map((name) => walked.indexOf(name));
+    const order = names.map((name) => pathNames.indexOf(name));
     const inOrder = order.every((position, i) => position === i);
     node.shape = inOrder ? sorted : { id: sorted.id, names: sorted.names, order };
     return node.shape;

@@ -43,12 +43,12 @@ export class ValueTable {
 
   /** Returns the deeply frozen value with this ID; always the same object. */
   value(id: ValueId): TlaValue {
-    const made = this.store.forms[id];
-    if (made !== undefined) return made;
+    const cached = this.store.forms[id];
+    if (cached !== undefined) return cached;
     this.assertKnown(id);
     const form = this.build(id);
     this.store.forms[id] = form;
-    if (typeof form === 'object') this.interner.remember(form, id);
+    if (typeof form === 'object') this.interner.cacheId(form, id);
     return form;
   }
 
@@ -80,10 +80,10 @@ export class ValueTable {
   }
 
   private record(names: readonly string[], forms: readonly TlaValue[]): TlaValue {
-    const made: Record<string, TlaValue> = {};
-    Object.setPrototypeOf(made, null);
-    for (let i = 0; i < names.length; i++) made[names[i]!] = forms[i]!;
-    return Object.freeze(made);
+    const fields: Record<string, TlaValue> = {};
+    Object.setPrototypeOf(fields, null);
+    for (let i = 0; i < names.length; i++) fields[names[i]!] = forms[i]!;
+    return Object.freeze(fields);
   }
 }
 
@@ -94,32 +94,35 @@ export class ValueTable {
  */
 export class Interner {
   private readonly store: ValueStore;
-  private readonly known = new WeakMap<object, number>();
+  private readonly idCache = new WeakMap<object, number>();
 
   constructor(store: ValueStore) {
     this.store = store;
   }
 
   /** Records that `form` permanently has the ID `id`. */
-  remember(form: object, id: number): void {
-    this.known.set(form, id);
+  cacheId(form: object, id: number): void {
+    this.idCache.set(form, id);
   }
 
   intern(value: TlaValue): number {
     try {
-      return this.any(value, 0);
+      return this.internValue(value, 0);
     } catch (error) {
       this.store.stackTop = 0;
       throw error;
     }
   }
 
-  private any(value: unknown, depth: number): number {
+  private internValue(value: unknown, depth: number): number {
     if (typeof value === 'object' && value !== null) return this.object(value, depth);
     if (typeof value === 'string') return this.store.string(value);
     if (typeof value === 'number') {
       if (!Number.isSafeInteger(value))
-        refuse(`the number ${value}`, 'use integers only, and a bigint outside the safe range');
+        throwNotAValue(
+          `the number ${value}`,
+          'use integers only, and a bigint outside the safe range',
+        );
       return this.store.integer(value);
     }
     if (typeof value === 'boolean') return value ? this.store.trueId : this.store.falseId;
@@ -127,12 +130,12 @@ export class Interner {
       const number = Number(value);
       return this.store.integer(Number.isSafeInteger(number) ? number : value);
     }
-    return refuse(value === null ? 'null' : `a value of type ${typeof value}`);
+    return throwNotAValue(value === null ? 'null' : `a value of type ${typeof value}`);
   }
 
   private object(value: object, depth: number): number {
-    const known = this.known.get(value);
-    if (known !== undefined) return known;
+    const cached = this.idCache.get(value);
+    if (cached !== undefined) return cached;
     if (depth > depthMax) {
       throw new ValueError(
         'depth',
@@ -141,7 +144,7 @@ export class Interner {
       );
     }
     const id = this.structure(value, depth);
-    if (isMarkedFrozen(value)) this.known.set(value, id);
+    if (isMarkedFrozen(value)) this.idCache.set(value, id);
     return id;
   }
 
@@ -155,34 +158,34 @@ export class Interner {
     if (value instanceof Map) return this.map(value, depth);
     if (isModelValue(value)) {
       const id = this.store.model(value);
-      this.known.set(value, id);
+      this.idCache.set(value, id);
       return id;
     }
     // A plain object from another realm has a different Object.prototype, whose own prototype is
     // null.
     if (Object.getPrototypeOf(prototype) !== null) {
-      refuse(`an object of class ${value.constructor?.name ?? 'unknown'}`);
+      throwNotAValue(`an object of class ${value.constructor?.name ?? 'unknown'}`);
     }
     return this.record(value as Record<string, unknown>, depth);
   }
 
   private sequence(value: readonly unknown[], depth: number): number {
     const base = this.store.stackTop;
-    for (let i = 0; i < value.length; i++) this.store.push(this.any(value[i], depth + 1));
+    for (let i = 0; i < value.length; i++) this.store.push(this.internValue(value[i], depth + 1));
     return this.store.finishSequence(base);
   }
 
   private set(value: ReadonlySet<unknown>, depth: number): number {
     const base = this.store.stackTop;
-    for (const element of value) this.store.push(this.any(element, depth + 1));
+    for (const element of value) this.store.push(this.internValue(element, depth + 1));
     return this.store.finishSet(base);
   }
 
   private map(value: ReadonlyMap<unknown, unknown>, depth: number): number {
     const base = this.store.stackTop;
     for (const [key, result] of value) {
-      this.store.push(this.any(key, depth + 1));
-      this.store.push(this.any(result, depth + 1));
+      this.store.push(this.internValue(key, depth + 1));
+      this.store.push(this.internValue(result, depth + 1));
     }
     return this.store.finishFunction(base);
   }
@@ -192,9 +195,9 @@ export class Interner {
     let node = this.store.shapes.root;
     for (const name in value) {
       const field = value[name];
-      if (field === undefined) refuse(`undefined, in field ${JSON.stringify(name)}`);
+      if (field === undefined) throwNotAValue(`undefined, in field ${JSON.stringify(name)}`);
       node = node.step(name);
-      this.store.push(this.any(field, depth + 1));
+      this.store.push(this.internValue(field, depth + 1));
     }
     return this.store.finishRecord(base, node.shape ?? this.store.shapes.shapeOf(node));
   }
@@ -206,9 +209,9 @@ export function canonicalText(value: TlaValue): string {
   return table.format(table.intern(value));
 }
 
-function refuse(
-  what: string,
+function throwNotAValue(
+  description: string,
   next = 'use booleans, integers, strings, arrays, plain objects, Map, Set, modelValue()',
 ): never {
-  throw new ValueError('not-a-value', `${what} is not a TLA+ value`, next);
+  throw new ValueError('not-a-value', `${description} is not a TLA+ value`, next);
 }

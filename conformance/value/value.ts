@@ -59,8 +59,8 @@ const reserved = new Set(['TRUE', 'FALSE', 'BOOLEAN', 'STRING', 'Int', 'Nat', 'R
 
 /** Returns the unique model value with this name. Throws if it is not a valid TLA+ identifier. */
 export function modelValue(name: string): ModelValue {
-  const known = registry().get(name);
-  if (known !== undefined) return known;
+  const existing = registry().get(name);
+  if (existing !== undefined) return existing;
   if (!identifier.test(name) || reserved.has(name)) {
     throw new ValueError(
       'not-a-value',
@@ -68,9 +68,9 @@ export function modelValue(name: string): ModelValue {
       'use letters, digits and underscores, with at least one letter, and avoid TLA+ reserved words',
     );
   }
-  const made = new ModelValue(name);
-  registry().set(name, made);
-  return made;
+  const created = new ModelValue(name);
+  registry().set(name, created);
+  return created;
 }
 
 /** Tests for a model value, including one created by another copy of this package. */
@@ -99,8 +99,8 @@ export function memo<A extends object, R extends TlaValue>(
 ): (argument: A) => R {
   const results = new WeakMap<A, R>();
   return (argument) => {
-    const seen = results.get(argument);
-    if (seen !== undefined) return seen;
+    const cached = results.get(argument);
+    if (cached !== undefined) return cached;
     const result = deepFreeze(f(argument)) as R;
     results.set(argument, result);
     return result;

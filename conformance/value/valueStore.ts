@@ -52,7 +52,7 @@ export class ValueStore {
   readonly emptySequence: number;
   private hashes: Int32Array = new Int32Array(1024);
   private slots: Int32Array = new Int32Array(2048);
-  private readonly small: Int32Array = new Int32Array(smallMax - smallMin + 1).fill(-1);
+  private readonly smallIntegers: Int32Array = new Int32Array(smallMax - smallMin + 1).fill(-1);
   private readonly integers = new Map<number | bigint, number>();
   private readonly strings = new Map<string, number>();
   private readonly models = new Map<string, number>();
@@ -90,20 +90,20 @@ export class ValueStore {
    */
   integer(value: number | bigint): number {
     if (typeof value === 'number' && value >= smallMin && value <= smallMax) {
-      const known = this.small[value - smallMin]!;
-      if (known >= 0) return known;
-      return (this.small[value - smallMin] = this.append(INTEGER, 0, 0, 0, 0, value + 0));
+      const existing = this.smallIntegers[value - smallMin]!;
+      if (existing >= 0) return existing;
+      return (this.smallIntegers[value - smallMin] = this.append(INTEGER, 0, 0, 0, 0, value + 0));
     }
-    const known = this.integers.get(value);
-    if (known !== undefined) return known;
+    const existing = this.integers.get(value);
+    if (existing !== undefined) return existing;
     const id = this.append(INTEGER, 0, 0, 0, 0, value);
     this.integers.set(value, id);
     return id;
   }
 
   string(value: string): number {
-    const known = this.strings.get(value);
-    if (known !== undefined) return known;
+    const existing = this.strings.get(value);
+    if (existing !== undefined) return existing;
     assertWellFormed(value);
     const id = this.append(STRING, 0, 0, 0, 0, value);
     this.strings.set(value, id);
@@ -111,8 +111,8 @@ export class ValueStore {
   }
 
   model(value: ModelValue): number {
-    const known = this.models.get(value.name);
-    if (known !== undefined) return known;
+    const existing = this.models.get(value.name);
+    if (existing !== undefined) return existing;
     const id = this.append(MODEL, 0, 0, 0, 0, value);
     this.models.set(value.name, id);
     return id;
@@ -120,7 +120,7 @@ export class ValueStore {
 
   /** Interns the sequence of the parts pushed since `base`. */
   finishSequence(base: number): number {
-    return this.find(SEQUENCE, base, 0);
+    return this.internComposite(SEQUENCE, base, 0);
   }
 
   /**
@@ -136,7 +136,7 @@ export class ValueStore {
       this.stack.copyWithin(base, base + count, base + 2 * count);
       this.stackTop = base + count;
     }
-    return this.find(RECORD, base, shape.id);
+    return this.internComposite(RECORD, base, shape.id);
   }
 
   /**
@@ -156,12 +156,12 @@ export class ValueStore {
     } else {
       stack.subarray(base, this.stackTop).sort();
     }
-    let kept = base;
+    let uniqueEnd = base;
     for (let i = base; i < base + count; i++) {
-      if (i === base || stack[i] !== stack[kept - 1]) stack[kept++] = stack[i]!;
+      if (i === base || stack[i] !== stack[uniqueEnd - 1]) stack[uniqueEnd++] = stack[i]!;
     }
-    this.stackTop = kept;
-    return this.find(SET, base, 0);
+    this.stackTop = uniqueEnd;
+    return this.internComposite(SET, base, 0);
   }
 
   /** Interns the function whose (key, value) pairs were pushed since `base`, in any order. */
@@ -185,13 +185,13 @@ export class ValueStore {
     if (pairs.every(([key]) => kinds[key] === INTEGER) && this.isDomainOfSequence(pairs)) {
       pairs.sort((a, b) => Number(this.forms[a[0]]) - Number(this.forms[b[0]]));
       for (const [, value] of pairs) this.push(value);
-      return this.find(SEQUENCE, base, 0);
+      return this.internComposite(SEQUENCE, base, 0);
     }
     for (const [key, value] of pairs) {
       this.push(key);
       this.push(value);
     }
-    return this.find(FUNCTION, base, 0);
+    return this.internComposite(FUNCTION, base, 0);
   }
 
   private isDomainOfSequence(pairs: readonly (readonly [number, number])[]): boolean {
@@ -214,7 +214,7 @@ export class ValueStore {
    * Pops the parts pushed since `base` and returns the ID of their composite value, which is added
    * if it is new.
    */
-  private find(kind: number, base: number, extra: number): number {
+  private internComposite(kind: number, base: number, extra: number): number {
     const count = this.stackTop - base;
     const stack = this.stack;
     let hash = Math.imul(kind * 31 + extra, 0x9e3779b1) ^ count;
@@ -226,14 +226,20 @@ export class ValueStore {
     const mask = this.slots.length - 1;
     let slot = hash & mask;
     for (let id = this.slots[slot]!; id !== 0; id = this.slots[slot]!) {
-      if (this.hashes[id - 1] === hash && this.same(id - 1, kind, count, extra, base))
+      if (this.hashes[id - 1] === hash && this.equalsStackParts(id - 1, kind, count, extra, base))
         return id - 1;
       slot = (slot + 1) & mask;
     }
     return this.add(kind, base, count, extra, hash, slot);
   }
 
-  private same(id: number, kind: number, count: number, extra: number, base: number): boolean {
+  private equalsStackParts(
+    id: number,
+    kind: number,
+    count: number,
+    extra: number,
+    base: number,
+  ): boolean {
     if (this.kinds[id] !== kind || this.counts.items[id] !== count) return false;
     if (this.extras.items[id] !== extra) return false;
     const start = this.starts.items[id]!;

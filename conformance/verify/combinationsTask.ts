@@ -3,7 +3,7 @@ import { checkCombinations } from '../combinations/checkCombinations.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { combinationsSummary } from '../report/combinationsText.ts';
 import type { CombinationsTask, TaskResult } from './task.ts';
-import { noPictures, nothing } from './task.ts';
+import { noAttachments, emptyResult } from './task.ts';
 
 export async function runCombinations(
   task: CombinationsTask,
@@ -15,9 +15,9 @@ export async function runCombinations(
     ? [{ ...counterexample, title: `${task.name}: ${counterexample.title}` }]
     : [];
   return {
-    ...nothing,
+    ...emptyResult,
     combinations: [report],
-    pictures: { ...noPictures, counterexamples },
+    pictures: { ...noAttachments, counterexamples },
     line: `${report.verdict}: ${combinationsSummary([report])}`,
   };
 }

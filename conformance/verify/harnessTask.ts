@@ -3,7 +3,7 @@ import { runHarness } from '../harness/runHarness.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 import { runsSummary } from '../report/harnessText.ts';
 import { Cache } from '../sources/cache.ts';
-import { nothing, type HarnessTask, type TaskResult } from './task.ts';
+import { emptyResult, type HarnessTask, type TaskResult } from './task.ts';
 
 export async function runHarnessTask(
   task: HarnessTask,
@@ -13,5 +13,5 @@ export async function runHarnessTask(
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const { report, controls } = await runHarness(task, { context, tools, cache });
   const line = `${report.verdict}: ${runsSummary(report)}`;
-  return { ...nothing, harnesses: [report], knownBad: controls, line };
+  return { ...emptyResult, harnesses: [report], knownBad: controls, line };
 }

@@ -9,36 +9,42 @@
  */
 import { basename } from 'node:path';
 import { Cache } from '../sources/cache.ts';
-import { drawnGraph } from '../report/drawnGraph.ts';
-import type { VerifyPictures } from '../report/verifyOutcome.ts';
+import { toGraphView } from '../report/graphView.ts';
+import type { ReportAttachments } from '../report/verifyOutcome.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
-import { verifyOnly } from '../report/verifyOnly.ts';
+import { verifyOnlyCommand } from '../report/verifyOnly.ts';
 import { hashParts } from '../sources/contentHash.ts';
-import { emptyReport, noPictures, nothing, type ModelTask, type TaskResult } from './task.ts';
+import {
+  emptyReport,
+  noAttachments,
+  emptyResult,
+  type ModelTask,
+  type TaskResult,
+} from './task.ts';
 import { isUnchanged } from '../model/bindingFiles.ts';
 import type { Exploration, ModelCheckResult } from '../check/modelGraph.ts';
-import { explore, isRepeatable, isUnedited } from '../check/modelGraph.ts';
+import { explore, isRepeatable, isModelUnchanged } from '../check/modelGraph.ts';
 import type { Model } from '../model/project.ts';
 import {
   replayModel,
   simulateModel,
   walkModel,
-  type Replayed,
-  type ReplayWork,
+  type ModelReplayResult,
+  type ReplayTaskContext,
 } from './replayTask.ts';
 import { guidedSummary } from '../report/guidedText.ts';
-import { hasLockfile } from '../model/surroundings.ts';
+import { hasLockfile } from '../model/environmentHash.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
 
-interface Work extends ReplayWork {
+interface ModelTaskContext extends ReplayTaskContext {
   readonly cache: Cache;
 }
 
 /** The results of running the code on a model: the replay, and the check of client histories. */
-interface OnCode {
-  readonly replayed?: Replayed;
-  readonly histories?: Replayed;
+interface CodeResults {
+  readonly replayed?: ModelReplayResult;
+  readonly histories?: ModelReplayResult;
 }
 
 export async function runModel(
@@ -47,71 +53,86 @@ export async function runModel(
   tools: TaskTools,
 ): Promise<TaskResult> {
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
-  const work: Work = { model: task.model, context, cache, tools };
-  if (task.model.row.mode === 'simulate' || task.model.row.mode === 'guided') return sampled(work);
-  return task.model.exec === undefined ? checked(task, work) : executed(task, work);
+  const taskContext: ModelTaskContext = { model: task.model, context, cache, tools };
+  if (task.model.row.mode === 'simulate' || task.model.row.mode === 'guided')
+    return checkBySampling(taskContext);
+  return task.model.exec === undefined
+    ? checkExhaustively(task, taskContext)
+    : checkWithAdapter(task, taskContext);
 }
 
 /**
  * Checks a model whose code is an external adapter. The adapter starts first, because its action
  * names determine how Next is split.
  */
-async function executed(task: ModelTask, work: Work): Promise<TaskResult> {
-  const { model, context, tools } = work;
-  if (context.tlc === undefined) return notExplored(model, 'no Java: SANY parses its spec');
+async function checkWithAdapter(
+  task: ModelTask,
+  taskContext: ModelTaskContext,
+): Promise<TaskResult> {
+  const { model, context, tools } = taskContext;
+  if (context.tlc === undefined) return skippedModelResult(model, 'no Java: SANY parses its spec');
   const { withAdapter } = await import('../replay/exec/withAdapter.ts');
   const { root, libraries: libraryPaths } = context;
   const files = { module: model.module, cfg: model.cfg, name: model.name, libraryPaths, root };
   const { signal } = tools;
   const options = { command: model.exec!, cwd: root, files, jar: context.tlc.jar, signal };
   return withAdapter(options, ({ binding: adapter, files: { bound = [] } }) =>
-    checked(task, { ...work, model: { ...model, bound }, adapter }),
+    checkExhaustively(task, { ...taskContext, model: { ...model, bound }, adapter }),
   );
 }
 
-async function checked(task: ModelTask, work: Work): Promise<TaskResult> {
-  const { context } = work;
-  const explored = await explore(work, task.hasSpecMutants ? 'complete' : 'brief');
-  const { facts, secondOpinion, error: failed } = explored;
-  if (facts === undefined) return notExplored(task.model, explored.missing ?? '');
-  const expected = context.tlc === undefined ? [] : mismatches(task.model, facts);
-  const done = failed === undefined ? await onCode(work, explored, facts) : undefined;
+async function checkExhaustively(
+  task: ModelTask,
+  taskContext: ModelTaskContext,
+): Promise<TaskResult> {
+  const { context } = taskContext;
+  const exploration = await explore(taskContext, task.hasSpecMutants ? 'complete' : 'brief');
+  const { facts, secondOpinion, error: explorationError } = exploration;
+  if (facts === undefined) return skippedModelResult(task.model, exploration.missing ?? '');
+  const mismatchProblems =
+    context.tlc === undefined ? [] : expectationMismatches(task.model, facts);
+  const codeRun =
+    explorationError === undefined ? await runOnCode(taskContext, exploration, facts) : undefined;
   // The result counts as cached only if the code was not run again, even if the model check was
   // cached.
-  const cached = explored.cached && done?.cached !== false;
-  const report = reportOf(task.model, {
+  const cached = exploration.cached && codeRun?.cached !== false;
+  const report = buildModelReport(task.model, {
     facts,
-    expected,
-    done: done?.result,
-    explored: { ...explored, cached },
+    mismatchProblems,
+    codeResults: codeRun?.result,
+    exploration: { ...exploration, cached },
   });
   return {
-    ...nothing,
+    ...emptyResult,
     models: [{ ...report, ...(secondOpinion && { secondOpinion }) }],
-    knownBad: casesOf(done?.result),
-    skipped: explored.source === 'recording' ? [notChecked(task.model)] : [],
-    errors: failed === undefined ? [] : [failed],
-    pictures: await picturesOf(work, { explored, facts, done: done?.result }),
-    line: lineOf(report),
+    knownBad: negativeControlsOf(codeRun?.result),
+    skipped: exploration.source === 'recording' ? [skippedModelCheck(task.model)] : [],
+    errors: explorationError === undefined ? [] : [explorationError],
+    pictures: await collectAttachments(taskContext, {
+      exploration,
+      facts,
+      codeResults: codeRun?.result,
+    }),
+    line: progressLine(report),
   };
 }
 
-function notExplored({ name, room, row }: Model, reason: string): TaskResult {
+function skippedModelResult({ name, room, row }: Model, reason: string): TaskResult {
   const report = { ...emptyReport({ name, room, row }), verdict: 'skipped' as const };
   return {
-    ...nothing,
+    ...emptyResult,
     models: [report],
     skipped: [{ what: name, reason }],
     line: `skipped: ${reason}`,
   };
 }
 
-function notChecked({ name }: Model): TaskResult['skipped'][number] {
+function skippedModelCheck({ name }: Model): TaskResult['skipped'][number] {
   return { what: `TLC's check of ${name}`, reason: 'no Java: the recorded graph was replayed' };
 }
 
 /** Lists the ways in which the model check differs from the expectation in models.json. */
-function mismatches({ row }: Model, facts: ModelCheckResult): string[] {
+function expectationMismatches({ row }: Model, facts: ModelCheckResult): string[] {
   const { expect } = row;
   // A model without states is always an error, even if it is expected to fail.
   if (facts.kind === 'empty') {
@@ -134,58 +155,62 @@ function mismatches({ row }: Model, facts: ModelCheckResult): string[] {
   return found;
 }
 
-async function onCode(
-  work: Work,
-  explored: Exploration,
+async function runOnCode(
+  taskContext: ModelTaskContext,
+  exploration: Exploration,
   facts: ModelCheckResult,
-): Promise<{ result: OnCode; cached: boolean } | undefined> {
-  const { model, adapter } = work;
+): Promise<{ result: CodeResults; cached: boolean } | undefined> {
+  const { model, adapter } = taskContext;
   if (facts.verdict !== 'ok' || (adapter ?? model.binding) === undefined) return undefined;
-  const run = async (): Promise<OnCode> => {
-    const graph = await explored.graph();
+  const run = async (): Promise<CodeResults> => {
+    const graph = await exploration.graph();
     if (graph === undefined) return {};
     const isReplayed = model.row.replay || adapter !== undefined;
-    const replayed = isReplayed ? await replayModel(work, { graph, facts }) : undefined;
+    const replayed = isReplayed ? await replayModel(taskContext, { graph, facts }) : undefined;
     // Skip the tours if the replay was inconclusive, because code that blocked once would only use
     // up the time limit again.
     const hasTours = model.row.tours && adapter === undefined && replayed?.verdict !== 'unknown';
     const histories =
-      hasTours && (await replayModel(work, { graph, facts }, { histories: model.name }));
+      hasTours && (await replayModel(taskContext, { graph, facts }, { histories: model.name }));
     return { ...(replayed && { replayed }), ...(histories && { histories }) };
   };
-  return adapter ? { result: await run(), cached: false } : kept(work, explored.key, run);
+  return adapter
+    ? { result: await run(), cached: false }
+    : withResultCache(taskContext, exploration.key, run);
 }
 
 /**
  * Returns a cached result, or computes it. Only passing results are cached, so a failure is always
  * reproduced.
  */
-async function kept(
-  { model, context, cache }: Work,
+async function withResultCache(
+  { model, context, cache }: ModelTaskContext,
   key: string,
-  compute: () => Promise<OnCode>,
-): Promise<{ result: OnCode; cached: boolean }> {
+  compute: () => Promise<CodeResults>,
+): Promise<{ result: CodeResults; cached: boolean }> {
   const { binding } = model;
-  const cachable =
+  const isCacheable =
     binding?.closure.opaque === undefined && hasLockfile(context.root) && isRepeatable(model);
   const code = [binding?.hash ?? '', basename(binding?.path ?? '')];
-  const parts = ['on-code', key, ...code, context.surroundings, String(context.seed)];
-  const name = hashParts([...parts, JSON.stringify(model.row)]);
-  const known = cachable ? ((await cache.getJson(name)) as OnCode | undefined) : undefined;
-  if (known !== undefined) return { result: known, cached: true };
+  const parts = ['on-code', key, ...code, context.environmentHash, String(context.seed)];
+  const cacheKey = hashParts([...parts, JSON.stringify(model.row)]);
+  const cachedResult = isCacheable
+    ? ((await cache.getJson(cacheKey)) as CodeResults | undefined)
+    : undefined;
+  if (cachedResult !== undefined) return { result: cachedResult, cached: true };
   const result = await compute();
   const passed =
     (result.replayed?.problems.length ?? 0) === 0 &&
     (result.histories?.problems.length ?? 0) === 0 &&
-    casesOf(result).every(({ rejected }) => rejected);
-  const isSame =
-    isUnedited(context.root, model) &&
+    negativeControlsOf(result).every(({ rejected }) => rejected);
+  const areSourcesUnchanged =
+    isModelUnchanged(context.root, model) &&
     (binding === undefined || isUnchanged(context.root, binding));
-  if (cachable && passed && isSame) await cache.putJson(name, result);
+  if (isCacheable && passed && areSourcesUnchanged) await cache.putJson(cacheKey, result);
   return { result, cached: false };
 }
 
-function casesOf(result: OnCode | undefined): NegativeControl[] {
+function negativeControlsOf(result: CodeResults | undefined): NegativeControl[] {
   return [...(result?.replayed?.knownBad ?? []), ...(result?.histories?.knownBad ?? [])];
 }
 
@@ -193,49 +218,55 @@ function casesOf(result: OnCode | undefined): NegativeControl[] {
  * Collects graphs, counterexamples and histories for the report. A model that is expected to fail
  * also shows its counterexample, since that is its purpose.
  */
-async function picturesOf(
-  { model, context }: Work,
-  { explored, facts, done }: Omit<Parts, 'expected'>,
-): Promise<VerifyPictures> {
-  const graph = context.pictures && facts.verdict === 'ok' ? await explored.graph() : undefined;
+async function collectAttachments(
+  { model, context }: ModelTaskContext,
+  { exploration, facts, codeResults }: Omit<ReportInputs, 'mismatchProblems'>,
+): Promise<ReportAttachments> {
+  const graph = context.pictures && facts.verdict === 'ok' ? await exploration.graph() : undefined;
   const { shown } = facts;
-  const expected = model.row.expect.verdict === facts.verdict ? ' (as models.json expects)' : '';
-  const title = `${model.name}: ${shown?.title ?? ''}${expected}`;
-  const repeat = verifyOnly(model.name);
+  const titleSuffix = model.row.expect.verdict === facts.verdict ? ' (as models.json expects)' : '';
+  const title = `${model.name}: ${shown?.title ?? ''}${titleSuffix}`;
+  const repeat = verifyOnlyCommand(model.name);
   const found = shown === undefined ? [] : [{ ...shown, title, repeat }];
   return {
-    graphs: graph === undefined ? [] : [drawnGraph(model.name, graph)],
-    counterexamples: [...found, ...(done?.replayed?.counterexamples ?? [])],
-    histories: done?.histories?.timelines ?? [],
+    graphs: graph === undefined ? [] : [toGraphView(model.name, graph)],
+    counterexamples: [...found, ...(codeResults?.replayed?.counterexamples ?? [])],
+    histories: codeResults?.histories?.timelines ?? [],
   };
 }
 
-interface Parts {
-  readonly explored: Exploration;
+interface ReportInputs {
+  readonly exploration: Exploration;
   readonly facts: ModelCheckResult;
-  readonly expected: readonly string[];
-  readonly done: OnCode | undefined;
+  readonly mismatchProblems: readonly string[];
+  readonly codeResults: CodeResults | undefined;
 }
 
-function reportOf(
+function buildModelReport(
   { name, room, row }: Model,
-  { explored, facts, expected, done }: Parts,
+  { exploration, facts, mismatchProblems, codeResults }: ReportInputs,
 ): ModelReport {
-  const { replayed, histories } = done ?? {};
-  const problems = [...expected, ...(replayed?.problems ?? []), ...(histories?.problems ?? [])];
+  const { replayed, histories } = codeResults ?? {};
+  const problems = [
+    ...mismatchProblems,
+    ...(replayed?.problems ?? []),
+    ...(histories?.problems ?? []),
+  ];
   const warnings = [...(facts.warnings ?? []), ...(replayed?.warnings ?? [])];
   const unknown = replayed?.verdict === 'unknown' || histories?.verdict === 'unknown';
   const failed =
-    expected.length > 0 || replayed?.verdict === 'violation' || histories?.verdict === 'violation';
+    mismatchProblems.length > 0 ||
+    replayed?.verdict === 'violation' ||
+    histories?.verdict === 'violation';
   const undecided = facts.verdict === 'error' || facts.verdict === 'unknown';
   const verdict = undecided ? facts.verdict : failed ? 'violation' : unknown ? 'unknown' : 'ok';
   return {
     ...emptyReport({ name, room, row }),
     verdict,
-    source: explored.source,
-    modelChecked: explored.source === 'tlc',
-    ...(explored.decidedBy && { decidedBy: explored.decidedBy }),
-    cached: explored.cached,
+    source: exploration.source,
+    modelChecked: exploration.source === 'tlc',
+    ...(exploration.decidedBy && { decidedBy: exploration.decidedBy }),
+    cached: exploration.cached,
     distinct: facts.distinct,
     generated: facts.generated,
     depth: facts.depth,
@@ -251,7 +282,7 @@ function reportOf(
   };
 }
 
-function lineOf(report: ModelReport): string {
+function progressLine(report: ModelReport): string {
   const { verdict, distinct, edges, replayed, histories, cached } = report;
   const parts = [
     `${verdict}, ${distinct} states`,
@@ -263,18 +294,18 @@ function lineOf(report: ModelReport): string {
 }
 
 /** Samples a model that is too large to explore, by guided walks or by TLC's simulation. */
-async function sampled(work: Work): Promise<TaskResult> {
-  const { model, context } = work;
+async function checkBySampling(taskContext: ModelTaskContext): Promise<TaskResult> {
+  const { model, context } = taskContext;
   const { mode } = model.row;
   const isGuided = mode === 'guided';
   if (context.tlc === undefined)
-    return notExplored(
+    return skippedModelResult(
       model,
       `no Java: ${isGuided ? 'SANY parses its spec' : 'TLC generates its behaviours'}`,
     );
   const key = hashParts([mode, model.hash, context.tlc.sha256]);
-  const { result, cached } = await kept(work, key, async () => ({
-    replayed: await (isGuided ? walkModel : simulateModel)(work),
+  const { result, cached } = await withResultCache(taskContext, key, async () => ({
+    replayed: await (isGuided ? walkModel : simulateModel)(taskContext),
   }));
   const { verdict, paths, seconds, histories, guided, knownBad, ...rest } = result.replayed!;
   const report: ModelReport = {
@@ -289,11 +320,13 @@ async function sampled(work: Work): Promise<TaskResult> {
     warnings: [...rest.warnings],
   };
   const pictures = {
-    ...noPictures,
+    ...noAttachments,
     counterexamples: rest.counterexamples,
     histories: rest.timelines,
   };
-  const walked = [verdict, guided && guidedSummary(guided), cached && 'cached'].filter(Boolean);
-  const line = isGuided ? walked.join(', ') : lineOf(report);
-  return { ...nothing, models: [report], knownBad, pictures, line };
+  const guidedParts = [verdict, guided && guidedSummary(guided), cached && 'cached'].filter(
+    Boolean,
+  );
+  const line = isGuided ? guidedParts.join(', ') : progressLine(report);
+  return { ...emptyResult, models: [report], knownBad, pictures, line };
 }

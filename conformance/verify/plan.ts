@@ -52,12 +52,12 @@ export function plan(project: Project, options: PlanOptions): Plan {
     ...models.map((model) => modelTask(model, mutants)),
     ...codeMutantTasks(mutants, options.tier === 'long'),
     ...specMutants,
-    ...(options.java ? [knownBadTask()] : []),
+    ...(options.java ? [negativeControlsTask()] : []),
   ];
   return {
     tasks: inConfigOrder(tasks, checks),
     skipped: [
-      ...leftOut(project, { names, mutants, options }),
+      ...listSkipped(project, { names, mutants, options }),
       ...proofs.skipped,
       ...combinations.skipped,
       ...harnesses.skipped,
@@ -81,7 +81,7 @@ function inConfigOrder(
   });
 }
 
-const isSpec = ({ kind }: Mutant): boolean => kind === 'spec';
+const isSpecMutant = ({ kind }: Mutant): boolean => kind === 'spec';
 
 // Estimates a model's run time, from the seconds given in models.json or else from the number of
 // generated states.
@@ -96,17 +96,19 @@ function costOf({ row }: Model): number {
 }
 
 function modelTask(model: Model, mutants: readonly Mutant[]): Scheduled<Task> {
-  const hasSpecMutants = mutants.some((each) => isSpec(each) && each.model.name === model.name);
+  const hasSpecMutants = mutants.some(
+    (each) => isSpecMutant(each) && each.model.name === model.name,
+  );
   const task: Task = { kind: 'model', name: model.name, model, hasSpecMutants };
   // Models run before mutants, so that no task waits long for a graph.
-  return { task, id: model.name, cost: 1_000 + costOf(model), ...subjectsOf(model) };
+  return { task, id: model.name, cost: 1_000 + costOf(model), ...exclusiveResource(model) };
 }
 
 /**
  * Makes the tasks that share a running binding or an adapter mutually exclusive, because one task
  * already starts as many instances as the binding allows.
  */
-function subjectsOf({ binding, exec }: Model): { uses?: string } {
+function exclusiveResource({ binding, exec }: Model): { uses?: string } {
   if (exec !== undefined) return { uses: exec };
   return binding?.isRunning === true ? { uses: binding.path } : {};
 }
@@ -121,19 +123,19 @@ function specMutantTasks(
   isLong: boolean,
 ): Scheduled<Task>[] {
   const groups = new Map<string, Mutant[]>();
-  for (const mutant of mutants.filter(isSpec)) {
+  for (const mutant of mutants.filter(isSpecMutant)) {
     const { row, model } = mutant;
-    const isOwn = model.row.mode === 'liveness';
-    const key = isOwn ? `${row.id} ${row.file} ${model.name}` : model.module;
+    const hasOwnTask = model.row.mode === 'liveness';
+    const key = hasOwnTask ? `${row.id} ${row.file} ${model.name}` : model.module;
     groups.set(key, [...(groups.get(key) ?? []), mutant]);
   }
   return [...groups].map(([id, list]) => {
     const [{ row, model }] = list as [Mutant];
-    const isOwn = model.row.mode === 'liveness';
-    const name = isOwn
+    const hasOwnTask = model.row.mode === 'liveness';
+    const name = hasOwnTask
       ? `${row.id} in ${model.name}`
       : `spec mutants of ${basename(model.module, '.tla')}`;
-    const cost = isOwn ? costOf(model) / 2 : 3_000 - list.length;
+    const cost = hasOwnTask ? costOf(model) / 2 : 3_000 - list.length;
     const after = list.map((mutant) => mutant.model.name);
     const keepsCounterexamples = project.harnesses.some(({ room }) => room === model.room);
     const task: Task = { kind: 'spec-mutants', name, mutants: list, isLong, keepsCounterexamples };
@@ -144,7 +146,7 @@ function specMutantTasks(
 function codeMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled<Task>[] {
   const byModel = new Map<Model, Mutant[]>();
   for (const mutant of mutants) {
-    if (isSpec(mutant)) continue;
+    if (isSpecMutant(mutant)) continue;
     byModel.set(mutant.model, [...(byModel.get(mutant.model) ?? []), mutant]);
   }
   return [...byModel].map(([model, list]) => {
@@ -154,24 +156,27 @@ function codeMutantTasks(mutants: readonly Mutant[], isLong: boolean): Scheduled
       id: name,
       cost: list.length,
       after: model.name,
-      ...subjectsOf(model),
+      ...exclusiveResource(model),
     };
   });
 }
 
-function knownBadTask(): Scheduled<Task> {
+function negativeControlsTask(): Scheduled<Task> {
   return { task: { kind: 'known-bad', name: 'known-bad cases' }, id: 'known-bad', cost: 1 };
 }
 
-interface LeftOut {
+interface Selection {
   readonly names: ReadonlySet<string>;
   readonly mutants: readonly Mutant[];
   readonly options: PlanOptions;
 }
 
-function leftOut(project: Project, { names, mutants, options }: LeftOut): VerifyReport['skipped'] {
+function listSkipped(
+  project: Project,
+  { names, mutants, options }: Selection,
+): VerifyReport['skipped'] {
   const skipped: VerifyReport['skipped'] = [];
-  const reasonFor = (model: Model): string => whyNotSelected(model, options) ?? longTier;
+  const reasonFor = (model: Model): string => whyNotSelected(model, options) ?? longTierReason;
   for (const model of project.models) {
     if (!names.has(model.name)) skipped.push({ what: model.name, reason: reasonFor(model) });
   }
@@ -180,7 +185,7 @@ function leftOut(project: Project, { names, mutants, options }: LeftOut): Verify
     const reason = reasonFor(mutant.model);
     skipped.push({ what: `mutant ${mutant.row.id} (${mutant.row.file})`, reason });
   }
-  const specMutants = mutants.filter(isSpec);
+  const specMutants = mutants.filter(isSpecMutant);
   if (!options.java && specMutants.length > 0) {
     const what = `${specMutants.length} spec mutants`;
     skipped.push({ what, reason: 'no Java: TLC runs them' });
@@ -203,7 +208,7 @@ export function planProofs(proofs: readonly DeclaredProof[], options: PlanOption
     // Proofs start among the larger models, since no task waits for them and each takes a while.
     else tasks.push({ task: { kind: 'proof', name, proof, mutants }, id: name, cost: 1_020 });
     for (const { id, file } of proof.mutants.filter((row) => !mutants.includes(row))) {
-      skipped.push({ what: `mutant ${id} (${file})`, reason: reason ?? longTier });
+      skipped.push({ what: `mutant ${id} (${file})`, reason: reason ?? longTierReason });
     }
   }
   return { tasks, skipped };
@@ -253,13 +258,15 @@ function planHarnesses(
       skipped.push({ what: name, reason });
       continue;
     }
-    const isOwn = (model: Model): boolean =>
+    const isInScope = (model: Model): boolean =>
       model.room === room && (tier === 'long' || model.row.tier === 'fast');
     const models = project.models.filter(
       (model) =>
-        isOwn(model) && model.row.mode === 'check' && (model.row.replay || model.row.tours),
+        isInScope(model) && model.row.mode === 'check' && (model.row.replay || model.row.tours),
     );
-    const mutants = project.mutants.filter(({ kind, model }) => kind === 'spec' && isOwn(model));
+    const mutants = project.mutants.filter(
+      ({ kind, model }) => kind === 'spec' && isInScope(model),
+    );
     const after = [
       ...models.map((model) => model.name),
       ...specMutantTasks.filter(({ task }) => directoryOf(task) === room).map(({ id }) => id),
@@ -270,7 +277,7 @@ function planHarnesses(
   return { tasks, skipped };
 }
 
-const longTier = 'long tier: npm run long, or --tier long';
+const longTierReason = 'long tier: npm run long, or --tier long';
 
 interface Selectable {
   readonly name: string;
@@ -292,7 +299,7 @@ function whyNotSelected(
     return `not chosen by --only ${only}`;
   const isNamed = only !== undefined && (only === name || !`${room}/`.includes(only));
   return tier === 'fast' && row?.tier === 'long' && (isTierExplicit || !isNamed)
-    ? longTier
+    ? longTierReason
     : undefined;
 }
 
@@ -300,7 +307,7 @@ function whyNotSelected(
 function requireSelection(checks: readonly Selectable[], options: PlanOptions): void {
   const reasons = checks.map((check) => whyNotSelected(check, options));
   if (options.only === undefined || reasons.includes(undefined)) return;
-  if (reasons.includes(longTier))
+  if (reasons.includes(longTierReason))
     throw new UsageError(
       'only',
       `--only ${options.only} matches only checks of the long tier`,

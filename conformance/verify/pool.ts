@@ -7,7 +7,7 @@
  * the pool closes.
  */
 import type { RunContext } from '../model/runContext.ts';
-import { builtWorker, WorkerPool } from '../model/workerPool.ts';
+import { findBuiltWorker, WorkerPool } from '../model/workerPool.ts';
 import type { Task, TaskResult } from './task.ts';
 
 export interface Listener {
@@ -31,17 +31,17 @@ export async function openPool(
   threads: number,
   signal: AbortSignal,
 ): Promise<TaskPool> {
-  const path = builtWorker('./worker.js', import.meta.url);
-  if (path === undefined) return inThisThread(context, signal);
+  const path = findBuiltWorker('./worker.js', import.meta.url);
+  if (path === undefined) return createInlinePool(context, signal);
   const pool = new WorkerPool<Task, TaskResult, TaskProgress>({ path, threads, setup: context });
   return {
     run: (task, listener) =>
-      pool.run(task, { ending: signal, onTold: ({ kind, text }) => listener[kind](text) }),
+      pool.run(task, { cancel: signal, onMessage: ({ kind, text }) => listener[kind](text) }),
     close: () => pool.close(),
   };
 }
 
-async function inThisThread(context: RunContext, signal: AbortSignal): Promise<TaskPool> {
+async function createInlinePool(context: RunContext, signal: AbortSignal): Promise<TaskPool> {
   const { runTask } = await import('./runTask.ts');
   return {
     run: (task, listener) => runTask(task, context, { signal, ...listener }),

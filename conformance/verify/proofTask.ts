@@ -4,7 +4,7 @@
  */
 import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
-import type { MutantRow } from '../model/tables.ts';
+import type { MutantRow } from '../model/manifests.ts';
 import { asModule } from '../mutate/judge/spec.ts';
 import { judgeEach, patchedFile, proofVerdict } from '../mutate/seeded.ts';
 import { withDeadline } from '../runtime/deadline.ts';
@@ -19,17 +19,17 @@ import type { VerifiedProof } from '../report/schemas/verifyReport.ts';
 import { Cache } from '../sources/cache.ts';
 import type { GeneratedModule } from '../tlc/stage.ts';
 import type { ProofTask, TaskResult } from './task.ts';
-import { nothing } from './task.ts';
+import { emptyResult } from './task.ts';
 
-interface Work {
+interface ProofTaskContext {
   readonly proof: DeclaredProof;
   readonly context: RunContext;
   readonly tools: TaskTools;
   readonly prover: ProofTools;
 }
 
-async function requestOf(
-  { proof, context, tools }: Work,
+async function buildProofRequest(
+  { proof, context, tools }: ProofTaskContext,
   modules: readonly GeneratedModule[] = [],
 ): Promise<ProofRequest> {
   const { module, cfg, row } = proof;
@@ -48,20 +48,26 @@ async function requestOf(
   };
 }
 
-async function judgeMutant(row: MutantRow, control: VerifiedProof, work: Work) {
+async function judgeMutant(row: MutantRow, control: VerifiedProof, taskContext: ProofTaskContext) {
   if (control.verdict !== 'ok') {
     const reason = `its control ${control.name} did not pass (${control.verdict})`;
     return { verdict: 'error', reason } as const;
   }
-  const { file, mutated } = patchedFile(row, work.context.root);
-  const request = await requestOf(work, asModule(file, mutated));
-  const { report } = await prove({ ...request, focus: row.property }, work.prover);
+  const { file, mutated } = patchedFile(row, taskContext.context.root);
+  const request = await buildProofRequest(taskContext, asModule(file, mutated));
+  const { report } = await prove({ ...request, focus: row.property }, taskContext.prover);
   return { ...proofVerdict(report, row.property), seconds: report.seconds, cached: report.cached };
 }
 
-async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise<TaskResult> {
-  const { proof, prover, tools } = work;
-  const { report } = await prove({ ...(await requestOf(work)), skipInstance: true }, prover);
+async function proveWithMutants(
+  rows: readonly MutantRow[],
+  taskContext: ProofTaskContext,
+): Promise<TaskResult> {
+  const { proof, prover, tools } = taskContext;
+  const { report } = await prove(
+    { ...(await buildProofRequest(taskContext)), skipInstance: true },
+    prover,
+  );
   const verified = {
     name: proof.name,
     room: proof.room,
@@ -71,13 +77,13 @@ async function proveWithMutants(rows: readonly MutantRow[], work: Work): Promise
   const { mutants, errors } = await judgeEach(
     rows.map((row) => ({ row, model: proof })),
     tools,
-    ({ row }) => judgeMutant(row, verified, work),
+    ({ row }) => judgeMutant(row, verified, taskContext),
   );
   const killed = mutants.filter(({ verdict }) => verdict === 'killed').length;
   const line =
     proofSummary(report) +
     (rows.length === 0 ? '' : `; ${killed} of ${rows.length} mutants killed`);
-  return { ...nothing, proofs: [verified], mutants, errors, line };
+  return { ...emptyResult, proofs: [verified], mutants, errors, line };
 }
 
 export function runProof(

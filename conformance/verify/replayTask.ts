@@ -3,20 +3,20 @@ import type { AnyRunningBinding } from '../binding/loadBinding.ts';
 import { modelBehaviours, projectModel } from '../check/modelGraph.ts';
 import type { Model } from '../model/project.ts';
 import type { RunContext, TaskTools } from '../model/runContext.ts';
-import { byCause } from '../replay/causes.ts';
-import { guidedModel } from '../replay/guided/guidedModel.ts';
+import { groupByCause } from '../replay/causes.ts';
+import { loadGuidedModel } from '../replay/guided/guidedModel.ts';
 import { walkLimits } from '../replay/guided/walkLimits.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import { edgeCoverageFindings, replay, type ReplayTarget } from '../replay/replay.ts';
 import { packTraces } from '../replay/shards/packedTraces.ts';
 import { replaySettings } from '../replay/shards/shard.ts';
-import { shownFailure } from '../replay/shownFailure.ts';
-import type { ShownBehaviour, ShownHistory } from '../report/reportPage.ts';
+import { failureView } from '../replay/failureView.ts';
+import type { BehaviourView, HistoryView } from '../report/reportPage.ts';
 import type { ModelReport } from '../report/schemas/verifyReport.ts';
-import { verifyOnly } from '../report/verifyOnly.ts';
+import { verifyOnlyCommand } from '../report/verifyOnly.ts';
 import { UsageError } from '../sources/usageError.ts';
 
-export interface ReplayWork {
+export interface ReplayTaskContext {
   readonly model: Model;
   readonly context: RunContext;
   readonly tools: TaskTools;
@@ -24,7 +24,7 @@ export interface ReplayWork {
   readonly adapter?: AnyRunningBinding;
 }
 
-export interface Replayed extends Pick<
+export interface ModelReplayResult extends Pick<
   ModelReport,
   'edges' | 'replayed' | 'actions' | 'histories' | 'guided'
 > {
@@ -34,36 +34,36 @@ export interface Replayed extends Pick<
   readonly problems: readonly string[];
   readonly warnings: readonly string[];
   readonly knownBad: readonly NegativeControl[];
-  readonly counterexamples: readonly ShownBehaviour[];
-  readonly timelines: readonly ShownHistory[];
+  readonly counterexamples: readonly BehaviourView[];
+  readonly timelines: readonly HistoryView[];
 }
 
 const shownMax = 5;
 
 /** Without a `mode`, this runs the default strategies of the model's code. */
 export async function replayModel(
-  work: ReplayWork,
+  taskContext: ReplayTaskContext,
   target: ReplayTarget,
-  given: Parameters<typeof replaySettings>[0] = {},
-): Promise<Replayed> {
-  const { model, context, tools, adapter } = work;
+  overrides: Parameters<typeof replaySettings>[0] = {},
+): Promise<ModelReplayResult> {
+  const { model, context, tools, adapter } = taskContext;
   const { name } = model;
-  const [files, { cache, jar }] = projectModel(work);
+  const [files, { cache, jar }] = projectModel(taskContext);
   const isPure = adapter === undefined && model.binding?.isRunning === false;
   const run = await replay(target, {
-    settings: replaySettings({ seed: context.seed, steps: model.row.steps, ...given }),
+    settings: replaySettings({ seed: context.seed, steps: model.row.steps, ...overrides }),
     ...(adapter ? { binding: adapter } : { path: model.binding!.path }),
     signal: tools.signal,
     timeoutMs: context.limits.timeoutMs,
     // These runs are exhaustive and may legitimately take longer than TLC did, so the time limit
     // applies to each call.
-    limitsEachCall: given.mode !== 'guided' && (isPure || given.histories !== undefined),
+    limitsEachCall: overrides.mode !== 'guided' && (isPure || overrides.histories !== undefined),
     reusesThread: isPure,
     spec: { files, cache, ...(jar !== undefined && { jar }) },
     onDetail: (text) => tools.detail(`replay: ${text}`),
   });
   const { verdict, reason, coverage, guided, histories } = run;
-  const causes = byCause(run.failures.map(({ failure }) => failure)).map(({ first }) => first);
+  const causes = groupByCause(run.failures.map(({ failure }) => failure)).map(({ first }) => first);
   const problems = [...causes.map(({ text }) => text), ...(histories?.problems ?? [])];
   const more = run.failureCount - causes.length;
   if (more > 0) problems.push(`and ${more} more similar failures in this replay`);
@@ -90,29 +90,29 @@ export async function replayModel(
     counterexamples: causes
       .slice(0, shownMax)
       .map((first) =>
-        shownFailure(first, { title: `${name}: ${first.summary}`, repeat: verifyOnly(name) }),
+        failureView(first, { title: `${name}: ${first.summary}`, repeat: verifyOnlyCommand(name) }),
       ),
   };
 }
 
-export async function walkModel(work: ReplayWork): Promise<Replayed> {
-  const guided = await guidedModel(...projectModel(work));
-  const limits = walkLimits(work.model.row.guided ?? {});
-  return replayModel(work, { facts: guided.facts, guided }, { mode: 'guided', ...limits });
+export async function walkModel(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
+  const guided = await loadGuidedModel(...projectModel(taskContext));
+  const limits = walkLimits(taskContext.model.row.guided ?? {});
+  return replayModel(taskContext, { facts: guided.facts, guided }, { mode: 'guided', ...limits });
 }
 
 /** Checks the client histories of TLC's random behaviours. */
-export async function simulateModel(work: ReplayWork): Promise<Replayed> {
-  const { name, row, binding } = work.model;
+export async function simulateModel(taskContext: ReplayTaskContext): Promise<ModelReplayResult> {
+  const { name, row, binding } = taskContext.model;
   if (row.simulate === undefined || binding === undefined) {
     const next = 'Add simulate: { num, depth, seed } to its row in models.json.';
     throw new UsageError('no-simulation', `${name} does not say what to simulate`, next);
   }
-  const { traces, facts } = await modelBehaviours(...projectModel(work), row.simulate);
+  const { traces, facts } = await modelBehaviours(...projectModel(taskContext), row.simulate);
   const { values, variables } = traces[0]!;
   const packed = { traces: packTraces(values, traces, { variables, labels: [] }) };
   const settings = { mode: 'simulation', histories: name } as const;
-  const replayed = await replayModel(work, { facts, traces: packed }, settings);
+  const replayed = await replayModel(taskContext, { facts, traces: packed }, settings);
   const warnings = [...(facts.warnings ?? []), ...replayed.warnings];
   return { ...replayed, seconds: facts.seconds, warnings };
 }

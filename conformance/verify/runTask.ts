@@ -7,8 +7,8 @@ import { Cache } from '../sources/cache.ts';
 import {
   emptyReport,
   errorResult,
-  nothing,
-  unjudged,
+  emptyResult,
+  uncheckedMutantsResult,
   type CodeMutantsTask,
   type SpecMutantsTask,
   type Task,
@@ -24,7 +24,7 @@ export async function runTask(
   try {
     return await dispatch(task, context, tools);
   } catch (error) {
-    if (tools.signal.aborted) return { ...nothing, line: 'interrupted' };
+    if (tools.signal.aborted) return { ...emptyResult, line: 'interrupted' };
     const models =
       task.kind === 'model' ? [{ ...emptyReport(task.model), verdict: 'error' as const }] : [];
     return { ...errorResult(task, error), models };
@@ -48,7 +48,7 @@ async function dispatch(task: Task, context: RunContext, tools: TaskTools): Prom
     case 'known-bad': {
       const knownBad = await runCheckerControls(context, tools);
       const count = knownBad.filter(({ rejected }) => rejected).length;
-      return { ...nothing, knownBad, line: `${count} of ${knownBad.length} rejected` };
+      return { ...emptyResult, knownBad, line: `${count} of ${knownBad.length} rejected` };
     }
   }
 }
@@ -76,11 +76,13 @@ async function runCodeMutants(
   const { model, mutants, isLong } = task;
   const cache = new Cache({ folder: context.cache, warn: tools.warn });
   const run = { model, context, tools, cache };
-  const explored = await explore(run);
-  if (explored.facts?.verdict !== 'ok' || model.binding === undefined)
-    return unjudged(task, undefined);
-  const namesConjuncts = isLong && context.tlc !== undefined;
-  return taskResult(await judgeCodeMutants(mutants, { ...run, explored }, namesConjuncts));
+  const exploration = await explore(run);
+  if (exploration.facts?.verdict !== 'ok' || model.binding === undefined)
+    return uncheckedMutantsResult(task, undefined);
+  const reportsConjuncts = isLong && context.tlc !== undefined;
+  return taskResult(
+    await judgeCodeMutants(mutants, { ...run, explored: exploration }, reportsConjuncts),
+  );
 }
 
 function taskResult({ mutants, errors }: SeededResults): TaskResult {
@@ -91,5 +93,5 @@ function taskResult({ mutants, errors }: SeededResults): TaskResult {
       ? `${first?.verdict}, ${first?.reason}`
       : `${killed} of ${mutants.length} killed`;
   const isCached = first !== undefined && mutants.every(({ cached }) => cached);
-  return { ...nothing, mutants, errors, line: outcome + (isCached ? ', cached' : '') };
+  return { ...emptyResult, mutants, errors, line: outcome + (isCached ? ', cached' : '') };
 }

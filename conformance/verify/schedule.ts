@@ -26,15 +26,15 @@ export async function schedule<T>(
   signal: AbortSignal,
 ): Promise<void> {
   const waiting = [...tasks].sort((a, b) => (a.rank ?? 0) - (b.rank ?? 0) || b.cost - a.cost);
-  const ended = new Set<string>();
-  const known = new Set(tasks.map(({ id }) => id));
+  const finished = new Set<string>();
+  const scheduledIds = new Set(tasks.map(({ id }) => id));
   const running = new Set<Promise<void>>();
-  const used = new Set<string>();
+  const busyResources = new Set<string>();
   const takeReady = (): Scheduled<T> | undefined => {
     const at = waiting.findIndex(
       ({ after = [], uses }) =>
-        (uses === undefined || !used.has(uses)) &&
-        [after].flat().every((id) => ended.has(id) || !known.has(id)),
+        (uses === undefined || !busyResources.has(uses)) &&
+        [after].flat().every((id) => finished.has(id) || !scheduledIds.has(id)),
     );
     return at < 0 ? undefined : waiting.splice(at, 1)[0];
   };
@@ -42,10 +42,10 @@ export async function schedule<T>(
     while (!signal.aborted && running.size < slots) {
       const next = takeReady();
       if (next === undefined) break;
-      if (next.uses !== undefined) used.add(next.uses);
+      if (next.uses !== undefined) busyResources.add(next.uses);
       const work = run(next.task).finally(() => {
-        if (next.uses !== undefined) used.delete(next.uses);
-        ended.add(next.id);
+        if (next.uses !== undefined) busyResources.delete(next.uses);
+        finished.add(next.id);
         running.delete(work);
       });
       running.add(work);

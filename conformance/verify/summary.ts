@@ -16,17 +16,18 @@ import type { Project } from '../model/project.ts';
 import { withControls } from '../mutate/judge/verdict.ts';
 import type { TaskResult } from './task.ts';
 import type { TaskError } from '../model/runContext.ts';
-import { neverEnabled } from '../replay/coverage.ts';
+import { neverEnabledMessage } from '../replay/coverage.ts';
 
-const noBasis = 'nothing was verified: there is no Java, and no recorded graph fits the specs';
-const noBasisNext =
+const nothingVerifiedMessage =
+  'nothing was verified: there is no Java, and no recorded graph fits the specs';
+const nothingVerifiedAdvice =
   'Install Java 11 or newer, or take specs/**/recorded/ from a machine that has it (bisim verify --record).';
 
 export interface SummaryInput {
   readonly project: Project;
   /** Keyed by spec directory. */
   readonly titles: ReadonlyMap<string, string>;
-  readonly answers: readonly TaskResult[];
+  readonly results: readonly TaskResult[];
   readonly skipped: VerifyReport['skipped'];
   readonly environment: VerifyReport['environment'];
   /** True if every model of the tier was selected, because --only was not given. */
@@ -36,44 +37,46 @@ export interface SummaryInput {
 }
 
 export function summarize(input: SummaryInput): VerifyReport {
-  const { project, answers } = input;
-  const models = inOrder(
-    answers.flatMap((one) => one.models),
+  const { project, results } = input;
+  const models = sortByNames(
+    results.flatMap((result) => result.models),
     project.models.map(({ name }) => name),
   );
-  const proofs = inOrder(
-    answers.flatMap((one) => one.proofs ?? []),
+  const proofs = sortByNames(
+    results.flatMap((result) => result.proofs ?? []),
     project.proofs.map(({ name }) => name),
   );
-  const combinations = inOrder(
-    answers.flatMap((one) => one.combinations ?? []),
+  const combinations = sortByNames(
+    results.flatMap((result) => result.combinations ?? []),
     project.combinations.map(({ name }) => name),
   );
-  const harnesses = inOrder(
-    answers.flatMap((one) => one.harnesses ?? []),
+  const harnesses = sortByNames(
+    results.flatMap((result) => result.harnesses ?? []),
     project.harnesses.map(({ name }) => name),
   );
-  const judged = answers.flatMap((one) => one.mutants);
-  const proofMutants = proofs.flatMap(({ name }) => judged.filter(({ model }) => model === name));
-  const modelMutants = judged.filter((mutant) => !proofMutants.includes(mutant));
+  const allMutants = results.flatMap((result) => result.mutants);
+  const proofMutants = proofs.flatMap(({ name }) =>
+    allMutants.filter(({ model }) => model === name),
+  );
+  const modelMutants = allMutants.filter((mutant) => !proofMutants.includes(mutant));
   const mutants = [...withControls(modelMutants, project, models), ...proofMutants];
   const checks = [...models, ...proofs, ...combinations, ...harnesses];
-  const errors = answers.flatMap((one) => one.errors);
-  const knownBad = answers.flatMap((one) => one.knownBad);
+  const errors = results.flatMap((result) => result.errors);
+  const knownBad = results.flatMap((result) => result.knownBad);
   const problems = [
     ...[...models, ...combinations, ...harnesses].flatMap(({ name, problems: list }) =>
       list.map((text) => `${name}: ${text}`),
     ),
     ...proofs.filter(({ verdict }) => verdict !== 'ok').map(proofProblem),
-    ...mutants.filter(isProblem).filter(notSaidBy(errors)).map(mutantProblem),
+    ...mutants.filter(isProblem).filter(notReportedIn(errors)).map(mutantProblem),
     ...knownBad
       .filter(({ rejected }) => !rejected)
       .map(({ check, what }) => `${check} did not reject a known-bad case: ${what}`),
-    ...(knownBad.length === 0 && models.some(isChecked) ? [unproved] : []),
+    ...(knownBad.length === 0 && models.some(hasPassed) ? [noControlsMessage] : []),
     ...errors.map(errorText),
-    ...(input.complete ? unreached(models) : []),
+    ...(input.complete ? unreachedActionProblems(models) : []),
     ...(checks.length === 0 && errors.length === 0 ? ['no model was checked'] : []),
-    ...(nothingRan(checks) ? [`${noBasis}\nnext: ${noBasisNext}`] : []),
+    ...(nothingRan(checks) ? [`${nothingVerifiedMessage}\nnext: ${nothingVerifiedAdvice}`] : []),
   ];
   const exit = exitOf(input, { checks, mutants, errors, problems });
   return {
@@ -85,10 +88,10 @@ export function summarize(input: SummaryInput): VerifyReport {
     ...(project.combinations.length > 0 && { combinations }),
     ...(project.harnesses.length > 0 && { harnesses }),
     ...(input.titles.size > 0 && { titles: Object.fromEntries(input.titles) }),
-    edges: sum(models, (one) => one.replayed),
-    edgesTotal: sum(models, (one) => one.edges),
-    behaviours: sum(models, (one) => one.behaviours),
-    histories: sum(models, (one) => one.histories),
+    edges: sum(models, (result) => result.replayed),
+    edgesTotal: sum(models, (result) => result.edges),
+    behaviours: sum(models, (result) => result.behaviours),
+    histories: sum(models, (result) => result.histories),
     mutants: {
       killed: mutants.filter(({ verdict }) => verdict === 'killed').length,
       total: mutants.length,
@@ -98,7 +101,7 @@ export function summarize(input: SummaryInput): VerifyReport {
       rejected: knownBad.filter(({ rejected }) => rejected).length,
       total: knownBad.length,
     },
-    skipped: [...input.skipped, ...answers.flatMap((one) => one.skipped)],
+    skipped: [...input.skipped, ...results.flatMap((result) => result.skipped)],
     problems,
     cached:
       checks.length > 0 && [...checks, ...mutants].every((each) => 'cached' in each && each.cached),
@@ -111,14 +114,14 @@ export function summarize(input: SummaryInput): VerifyReport {
 /**
  * Without a negative control, a passing check proves nothing, because it might be unable to fail.
  */
-const unproved = 'no known-bad case was run: the check itself is not checked';
-const isChecked = ({ verdict }: ModelReport): boolean => verdict === 'ok';
+const noControlsMessage = 'no known-bad case was run: the check itself is not checked';
+const hasPassed = ({ verdict }: ModelReport): boolean => verdict === 'ok';
 
 type Exit = keyof typeof exitCodes;
 
 type Check = ModelReport | VerifiedProof | CombinationsReport | HarnessReport;
 
-interface Found {
+interface Findings {
   readonly checks: readonly Check[];
   readonly mutants: readonly MutantReport[];
   readonly errors: readonly TaskError[];
@@ -128,7 +131,7 @@ interface Found {
 // Chooses the exit code. A violation takes precedence over errors, because it is certain. An
 // environment error takes precedence over a usage error, because it can cause one: a full disk
 // truncates files, which looks like a mistake in a spec.
-function exitOf(input: SummaryInput, { checks, mutants, errors, problems }: Found): Exit {
+function exitOf(input: SummaryInput, { checks, mutants, errors, problems }: Findings): Exit {
   if (input.interrupted) return 'interrupted';
   const kinds = new Set<Exit>(errors.map(({ exit }) => exit));
   if (checks.some((check) => 'narrowest' in check && check.verdict === 'error')) kinds.add('usage');
@@ -149,11 +152,11 @@ function verdictOf(exit: Exit): VerifyReport['verdict'] {
   return exit === 'inconclusive' ? 'unknown' : exit;
 }
 
-function sum<T>(list: readonly T[], of: (one: T) => number): number {
-  return list.reduce((total, one) => total + of(one), 0);
+function sum<T>(list: readonly T[], of: (item: T) => number): number {
+  return list.reduce((total, item) => total + of(item), 0);
 }
 
-function inOrder<T extends Check>(checks: readonly T[], names: readonly string[]): T[] {
+function sortByNames<T extends Check>(checks: readonly T[], names: readonly string[]): T[] {
   return [...checks].sort((a, b) => names.indexOf(a.name) - names.indexOf(b.name));
 }
 
@@ -165,16 +168,16 @@ function isProblem({ verdict }: MutantReport): boolean {
  * Reports the actions that no replayed model of their spec directory reaches. A model that is too
  * small to reach an action does not test it, so some other model must.
  */
-function unreached(models: readonly ModelReport[]): string[] {
-  const missing = models.some(
+function unreachedActionProblems(models: readonly ModelReport[]): string[] {
+  const isIncomplete = models.some(
     ({ verdict, mode }) =>
       verdict === 'error' || verdict === 'unknown' || (verdict === 'skipped' && mode === 'check'),
   );
-  if (missing) return [];
+  if (isIncomplete) return [];
   const reached = new Map<string, number>();
   for (const { room, actions } of models) {
     for (const { action, edges } of actions) {
-      const key = `${room}: no model that was replayed reaches ${neverEnabled(action, 'any of them')}`;
+      const key = `${room}: no model that was replayed reaches ${neverEnabledMessage(action, 'any of them')}`;
       reached.set(key, (reached.get(key) ?? 0) + edges);
     }
   }
@@ -182,9 +185,9 @@ function unreached(models: readonly ModelReport[]): string[] {
 }
 
 /** Returns a filter that drops the mutants whose error is already reported as a task error. */
-function notSaidBy(errors: readonly TaskError[]): (mutant: MutantReport) => boolean {
-  const said = new Set(errors.map(({ what }) => what));
-  return ({ id, file }) => !said.has(`mutant ${id} (${file})`);
+function notReportedIn(errors: readonly TaskError[]): (mutant: MutantReport) => boolean {
+  const reported = new Set(errors.map(({ what }) => what));
+  return ({ id, file }) => !reported.has(`mutant ${id} (${file})`);
 }
 
 /** Whether every check was skipped, which must not count as a pass. */

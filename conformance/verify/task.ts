@@ -7,14 +7,14 @@ import type { HarnessRequest } from '../harness/runHarness.ts';
 import type { DeclaredProof } from '../model/declaredProof.ts';
 import type { Model, Mutant } from '../model/project.ts';
 import type { TaskError } from '../model/runContext.ts';
-import type { MutantRow } from '../model/tables.ts';
+import type { MutantRow } from '../model/manifests.ts';
 import { taskError } from '../model/taskError.ts';
 import { notJudged } from '../mutate/judge/verdict.ts';
 import type { NegativeControl } from '../replay/negativeControls.ts';
 import type { CombinationsReport } from '../report/schemas/combinationsReport.ts';
 import type { HarnessReport } from '../report/schemas/harnessReport.ts';
 import type { ModelReport, MutantReport, VerifiedProof } from '../report/schemas/verifyReport.ts';
-import type { VerifyPictures } from '../report/verifyOutcome.ts';
+import type { ReportAttachments } from '../report/verifyOutcome.ts';
 
 export interface ModelTask {
   readonly kind: 'model';
@@ -72,7 +72,7 @@ export interface ProofTask {
 /**
  * Runs the negative controls: inputs that are known to be wrong, which the checkers must reject.
  */
-interface KnownBadTask {
+interface NegativeControlsTask {
   readonly kind: 'known-bad';
   readonly name: string;
 }
@@ -84,7 +84,7 @@ export type Task =
   | CombinationsTask
   | HarnessTask
   | ProofTask
-  | KnownBadTask;
+  | NegativeControlsTask;
 
 /** The spec directory that a task checks. The negative controls belong to none. */
 export function directoryOf(task: Task): string | undefined {
@@ -106,20 +106,20 @@ export interface TaskResult {
   readonly skipped: readonly { readonly what: string; readonly reason: string }[];
   readonly errors: readonly TaskError[];
   /** Attachments for the report: graphs, counterexamples and timelines. */
-  readonly pictures: VerifyPictures;
+  readonly pictures: ReportAttachments;
   /** A one-line summary for the progress display. */
   readonly line: string;
 }
 
-export const noPictures: VerifyPictures = { graphs: [], counterexamples: [], histories: [] };
+export const noAttachments: ReportAttachments = { graphs: [], counterexamples: [], histories: [] };
 
-export const nothing: TaskResult = {
+export const emptyResult: TaskResult = {
   models: [],
   mutants: [],
   knownBad: [],
   skipped: [],
   errors: [],
-  pictures: noPictures,
+  pictures: noAttachments,
   line: '',
 };
 
@@ -152,15 +152,18 @@ export function emptyReport({
 }
 
 /** Returns the result for code mutants that cannot be checked, because their model did not pass. */
-export function unjudged(task: CodeMutantsTask, report: ModelReport | undefined): TaskResult {
+export function uncheckedMutantsResult(
+  task: CodeMutantsTask,
+  report: ModelReport | undefined,
+): TaskResult {
   const mutants = notJudged(task.mutants, report?.verdict ?? 'not run');
   const skipped = mutants
     .filter(({ verdict }) => verdict === 'skipped')
     .map(({ id, file, reason }) => ({ what: `mutant ${id} (${file})`, reason }));
-  return { ...nothing, mutants, skipped, line: `not judged: ${mutants[0]?.reason}` };
+  return { ...emptyResult, mutants, skipped, line: `not judged: ${mutants[0]?.reason}` };
 }
 
 export function errorResult(task: Task, error: unknown): TaskResult {
   const failed = taskError(task.name, error);
-  return { ...nothing, errors: [failed], line: failed.message.split('\n')[0] ?? '' };
+  return { ...emptyResult, errors: [failed], line: failed.message.split('\n')[0] ?? '' };
 }

@@ -10,13 +10,13 @@ import { join, relative, resolve } from 'node:path';
 import { findConfig, loadConfig, type LoadedConfig } from '../config.ts';
 import { loadProject, type Project } from '../model/project.ts';
 import type { RunContext } from '../model/runContext.ts';
-import { surroundings } from '../model/surroundings.ts';
+import { environmentHash } from '../model/environmentHash.ts';
 import { originOf } from '../report/failureOrigin.ts';
 import { makeProgress, type ProgressSink } from '../report/progress.ts';
 import { confirmedCounterexamples } from '../report/proveOutcome.ts';
-import type { ShownBehaviour } from '../report/reportPage.ts';
+import type { BehaviourView } from '../report/reportPage.ts';
 import type { VerifyReport } from '../report/schemas/verifyReport.ts';
-import type { VerifyPictures } from '../report/verifyOutcome.ts';
+import type { ReportAttachments } from '../report/verifyOutcome.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { makeFolder } from '../sources/makeFolder.ts';
 import { EnvironmentError } from '../tlc/environmentError.ts';
@@ -26,7 +26,13 @@ import { plan } from './plan.ts';
 import { openPool } from './pool.ts';
 import { schedule } from './schedule.ts';
 import { summarize } from './summary.ts';
-import { directoryOf, errorResult, unjudged, type Task, type TaskResult } from './task.ts';
+import {
+  directoryOf,
+  errorResult,
+  uncheckedMutantsResult,
+  type Task,
+  type TaskResult,
+} from './task.ts';
 
 /** Options for {@link verify}. Most correspond to flags of `bisim verify`. */
 export interface VerifyOptions {
@@ -52,30 +58,30 @@ export interface VerifyOptions {
 /** The result of {@link verify}. */
 export interface VerifyResult {
   readonly report: VerifyReport;
-  readonly pictures: VerifyPictures;
+  readonly pictures: ReportAttachments;
   /** Stack traces of errors, which `--debug` prints. */
   readonly stacks: readonly string[];
 }
 
 /** Runs all checks in the project configuration, like `bisim verify`. */
 export async function verify(options: VerifyOptions): Promise<VerifyResult> {
-  const begun = performance.now();
+  const startMs = performance.now();
   const transpiled = cacheFolder('transpiled');
   const config = findConfig(options.from, options.config);
   const loaded = await loadConfig(config, transpiled);
   const project = await loadProject(loaded, transpiled);
   const titles = titlesOf(loaded);
-  const java = await javaIfAny();
+  const java = await findJavaIfInstalled();
   const jar = java === undefined ? undefined : await getJar(jarOption(options));
   const temporary = mkdtempSync(join(tmpdir(), 'bisim-verify-'));
   try {
     const context = makeContext(project, { options, jar, temporary, transpiled });
-    const answered = await runAll(project, titles, context, options);
+    const completed = await runAll(project, titles, context, options);
     const report = summarize({
       project,
       titles,
-      answers: answered.answers,
-      skipped: answered.skipped,
+      results: completed.results,
+      skipped: completed.skipped,
       environment: {
         java: java?.version ?? null,
         tlc: jar?.version ?? null,
@@ -83,10 +89,10 @@ export async function verify(options: VerifyOptions): Promise<VerifyResult> {
       },
       complete: options.only === undefined,
       interrupted: options.signal.aborted,
-      seconds: (performance.now() - begun) / 1_000,
+      seconds: (performance.now() - startMs) / 1_000,
     });
-    const errors = answered.answers.flatMap((one) => one.errors);
-    const pictures = picturesOf(answered.answers, project);
+    const errors = completed.results.flatMap((result) => result.errors);
+    const pictures = mergeAttachments(completed.results, project);
     return { report, pictures, stacks: errors.flatMap(({ stack }) => stack ?? []) };
   } finally {
     rmSync(temporary, { recursive: true, force: true, maxRetries: 3 });
@@ -105,14 +111,14 @@ function titlesOf({ root, config }: LoadedConfig): ReadonlyMap<string, string> {
  * Merges the tasks' report attachments in the project's order, regardless of which task finished
  * first.
  */
-function picturesOf(answers: readonly TaskResult[], project: Project): VerifyPictures {
+function mergeAttachments(results: readonly TaskResult[], project: Project): ReportAttachments {
   const names = [...project.models, ...project.proofs].map(({ name }) => name);
-  const place = ({ models, proofs }: TaskResult): number =>
+  const projectIndex = ({ models, proofs }: TaskResult): number =>
     names.indexOf((models[0] ?? proofs?.[0])?.name ?? '');
-  const all = [...answers].sort((a, b) => place(a) - place(b));
+  const all = [...results].sort((a, b) => projectIndex(a) - projectIndex(b));
   return {
     graphs: all.flatMap(({ pictures }) => pictures.graphs),
-    counterexamples: all.flatMap((answer) => counterexamplesOf(answer, project)),
+    counterexamples: all.flatMap((result) => counterexamplesOf(result, project)),
     histories: all.flatMap(({ pictures }) => pictures.histories),
   };
 }
@@ -125,7 +131,7 @@ function jarOption({ jar, signal }: VerifyOptions): JarOptions {
  * Returns undefined if Java is missing, in which case recorded graphs are replayed. A Java that is
  * too old is an error.
  */
-async function javaIfAny(): Promise<Java | undefined> {
+async function findJavaIfInstalled(): Promise<Java | undefined> {
   try {
     return await findJava();
   } catch (error) {
@@ -134,15 +140,15 @@ async function javaIfAny(): Promise<Java | undefined> {
   }
 }
 
-interface Parts {
+interface ContextInputs {
   readonly options: VerifyOptions;
   readonly jar: Jar | undefined;
   readonly temporary: string;
   readonly transpiled: string;
 }
 
-function makeContext(project: Project, parts: Parts): RunContext {
-  const { options, jar, temporary, transpiled } = parts;
+function makeContext(project: Project, inputs: ContextInputs): RunContext {
+  const { options, jar, temporary, transpiled } = inputs;
   const cache = options.cache ? cacheFolder('results') : join(temporary, 'results');
   makeFolder(cache);
   const { root, libraries, limits, seed } = project;
@@ -154,7 +160,7 @@ function makeContext(project: Project, parts: Parts): RunContext {
     cache,
     transpiled,
     temporary,
-    surroundings: surroundings(root),
+    environmentHash: environmentHash(root),
     record: options.record,
     secondOpinion: options.secondOpinion,
     engineTimeoutMs: options.engineTimeoutMs,
@@ -165,8 +171,8 @@ function makeContext(project: Project, parts: Parts): RunContext {
   };
 }
 
-interface Answered {
-  readonly answers: TaskResult[];
+interface CompletedTasks {
+  readonly results: TaskResult[];
   readonly skipped: VerifyReport['skipped'];
 }
 
@@ -175,12 +181,12 @@ async function runAll(
   titles: ReadonlyMap<string, string>,
   context: RunContext,
   options: VerifyOptions,
-): Promise<Answered> {
+): Promise<CompletedTasks> {
   const { tasks, skipped } = plan(project, { ...options, java: context.tlc !== undefined });
   const { progress: sink, environment, signal } = options;
   const progress = makeProgress({ sink, environment, total: tasks.length });
   const pool = await openPool(context, Math.min(project.parallel, tasks.length || 1), signal);
-  const answers: TaskResult[] = [];
+  const results: TaskResult[] = [];
   const unannounced = new Set(titles.keys());
   const runOne = async (task: Task): Promise<void> => {
     const directory = directoryOf(task);
@@ -188,8 +194,8 @@ async function runAll(
       progress.note(`Checking ${directory}: ${titles.get(directory)}`);
     }
     progress.started(task.name);
-    const answer =
-      unjudgedAnswer(task, answers) ??
+    const result =
+      resultIfModelFailed(task, results) ??
       // A task that fails still has a result, so that the others continue.
       (await pool
         .run(task, {
@@ -197,8 +203,8 @@ async function runAll(
           warn: (text) => progress.note(`warning: ${text}`),
         })
         .catch((error: unknown) => errorResult(task, error)));
-    answers.push(answer);
-    progress.finished(task.name, answer.line);
+    results.push(result);
+    progress.finished(task.name, result.line);
   };
   try {
     await schedule(tasks, project.parallel, runOne, signal);
@@ -206,28 +212,28 @@ async function runAll(
     progress.end();
     await pool.close();
   }
-  return { answers, skipped };
+  return { results, skipped };
 }
 
-function unjudgedAnswer(task: Task, answers: readonly TaskResult[]): TaskResult | undefined {
+function resultIfModelFailed(task: Task, results: readonly TaskResult[]): TaskResult | undefined {
   if (task.kind !== 'code-mutants') return undefined;
-  const reports = answers.flatMap(({ models }) => models);
+  const reports = results.flatMap(({ models }) => models);
   const report = reports.find(({ name }) => name === task.model.name);
-  return report?.verdict === 'ok' ? undefined : unjudged(task, report);
+  return report?.verdict === 'ok' ? undefined : uncheckedMutantsResult(task, report);
 }
 
 /**
  * Returns a task's counterexamples. Those that fail the run get an `origin`, which the explorer
  * needs to open them.
  */
-function counterexamplesOf(answer: TaskResult, project: Project): readonly ShownBehaviour[] {
+function counterexamplesOf(result: TaskResult, project: Project): readonly BehaviourView[] {
   const { libraries: libraryPaths, root, seed } = project;
-  const [proof] = answer.proofs ?? [];
+  const [proof] = result.proofs ?? [];
   const declared = project.proofs.find(({ name }) => name === proof?.name);
   if (proof && declared)
     return confirmedCounterexamples(proof, originOf({ ...declared, libraryPaths }));
-  const { counterexamples } = answer.pictures;
-  const failed = answer.models.find(({ verdict }) => verdict !== 'ok');
+  const { counterexamples } = result.pictures;
+  const failed = result.models.find(({ verdict }) => verdict !== 'ok');
   const model = project.models.find(({ name }) => name === failed?.name);
   if (model === undefined) return counterexamples;
   const { binding, exec } = model;

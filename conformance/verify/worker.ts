@@ -4,13 +4,16 @@
  */
 import { workerData } from 'node:worker_threads';
 import type { RunContext } from '../model/runContext.ts';
-import { answering } from '../model/workerJob.ts';
+import { createJobHandler } from '../model/workerJob.ts';
 import type { TaskProgress } from './pool.ts';
 import { runTask } from './runTask.ts';
 import type { Task, TaskResult } from './task.ts';
 
-export const run = answering<Task, TaskResult, TaskProgress>('verify', (task, { signal, tell }) => {
-  const detail = (text: string): void => tell({ kind: 'detail', text });
-  const warn = (text: string): void => tell({ kind: 'warn', text });
-  return runTask(task, workerData as RunContext, { signal, detail, warn });
-});
+export const run = createJobHandler<Task, TaskResult, TaskProgress>(
+  'verify',
+  (task, { signal, report: tell }) => {
+    const detail = (text: string): void => tell({ kind: 'detail', text });
+    const warn = (text: string): void => tell({ kind: 'warn', text });
+    return runTask(task, workerData as RunContext, { signal, detail, warn });
+  },
+);

@@ -4,7 +4,7 @@ import { ownPackage } from '../sources/packageVersion.ts';
 
 /** Reads the bundle that `npm run build` produces from `NAME.browser.ts(x)`. */
 export function browserScript(name: string): string {
-  const own = ownPackage();
-  if (own === undefined) throw new Error('cannot find the bisim package: reinstall it');
-  return readFileSync(join(own.folder, 'dist/browser', `${name}.js`), 'utf8');
+  const bisimPackage = ownPackage();
+  if (bisimPackage === undefined) throw new Error('cannot find the bisim package: reinstall it');
+  return readFileSync(join(bisimPackage.folder, 'dist/browser', `${name}.js`), 'utf8');
 }

@@ -19,7 +19,7 @@ export interface PageParts {
 /**
  * Escapes the sequences that the HTML parser would interpret or normalize inside an inline script.
  */
-function inlined(script: string): string {
+function escapeInlineScript(script: string): string {
   return script
     .replace(/<(?=\/script|!--)/gi, '\\x3c')
     .replace(/\r\n?/g, '\n')
@@ -28,11 +28,11 @@ function inlined(script: string): string {
 
 /** The policy's source expression for a script, with its quotes. */
 export function scriptHash(script: string): string {
-  return `'sha256-${createHash('sha256').update(inlined(script)).digest('base64')}'`;
+  return `'sha256-${createHash('sha256').update(escapeInlineScript(script)).digest('base64')}'`;
 }
 
 export function InlineScript({ script }: { readonly script: string }): VNode {
-  return <script dangerouslySetInnerHTML={{ __html: inlined(script) }} />;
+  return <script dangerouslySetInnerHTML={{ __html: escapeInlineScript(script) }} />;
 }
 
 export function JsonData({ id, value }: { readonly id?: string; readonly value: unknown }): VNode {

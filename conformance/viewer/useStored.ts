@@ -16,9 +16,9 @@ export function useStored<T extends object>(
   const key = `bisim:${name}`;
   const stored = useMemo(() => read(key), [key]);
   const [edited, setEdited] = useState<Readonly<Record<string, object>>>({});
-  const own = edited[key] ?? stored;
+  const current = edited[key] ?? stored;
   const update = (change: Partial<T>): void => {
-    const next = { ...own, ...change };
+    const next = { ...current, ...change };
     setEdited({ ...edited, [key]: next });
     try {
       localStorage.setItem(key, JSON.stringify(next));
@@ -26,5 +26,5 @@ export function useStored<T extends object>(
       // If storage is blocked or full, the settings last only until the page closes.
     }
   };
-  return [{ ...defaults, ...own }, update];
+  return [{ ...defaults, ...current }, update];
 }

@@ -8,7 +8,7 @@
 import { dirname, relative } from 'node:path';
 import { describe, it } from 'vitest';
 import type { Model as HistoryModel } from '../history/model.ts';
-import { tlcIfAny } from '../check/modelGraph.ts';
+import { findTlcIfAvailable } from '../check/modelGraph.ts';
 import { boundModel } from '../model/bindingFiles.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import type { Binding } from '../binding/binding.ts';
@@ -16,10 +16,15 @@ import { UsageError } from '../sources/usageError.ts';
 import { capabilitiesOf, type CodeBinding } from '../replay/driver.ts';
 import type { GuidedBudget } from '../replay/guided/walkLimits.ts';
 import type { RunningBinding } from '../binding/runningBinding.ts';
-import { staleOf, typesOfSpec } from '../types/staleTypes.ts';
+import { findStaleFiles, findGeneratedFilesOfSpec } from '../types/staleTypes.ts';
 import { ConformanceError } from './conformanceError.ts';
-import { checkFacts, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
-import { asTestError, guidedTests, replayTests, testTimeout } from './replayTests.ts';
+import { assertModelPassed, modelGraph, modelTitle, type ModelGraph } from './modelGraph.ts';
+import {
+  asTestError,
+  registerGuidedTests,
+  registerReplayTests,
+  testTimeout,
+} from './replayTests.ts';
 import { testFile } from './testFile.ts';
 import { checkTraceFile, traceFilesOf, type TraceCheck } from './replayTrace.ts';
 
@@ -59,10 +64,10 @@ const defaultTimeoutMs = 120_000;
  * file or inside `describe`.
  */
 export function conformanceSuite<S>(
-  given: Binding<S> | RunningBinding<S>,
+  typedBinding: Binding<S> | RunningBinding<S>,
   options: SuiteOptions = {},
 ): void {
-  const binding = given as CodeBinding;
+  const binding = typedBinding as CodeBinding;
   const from = options.from ?? testFile();
   describe(`${binding.name} conforms to ${binding.spec}`, { concurrent: false }, async () => {
     const timeout = options.timeoutMs ?? defaultTimeoutMs;
@@ -70,30 +75,33 @@ export function conformanceSuite<S>(
     const check = { binding, from, seed, timeoutMs: timeout };
     reportUncheckedHistories(binding, options);
     if (options.mode === 'guided') {
-      const where = { path: from, from: dirname(from), ...(cfg !== undefined && { cfg }) };
-      if ((await tlcIfAny(undefined)) === undefined)
+      const location = { path: from, from: dirname(from), ...(cfg !== undefined && { cfg }) };
+      if ((await findTlcIfAvailable(undefined)) === undefined)
         return void it.skip('guided walks (no Java: it is needed to parse the spec)');
-      return boundModel(binding, where).then(
+      return boundModel(binding, location).then(
         ({ files }) => {
-          traceTests(traces, { ...check, files });
-          guidedTests({ binding, files, options, timeoutMs: timeout });
+          registerTraceTests(traces, { ...check, files });
+          registerGuidedTests({ binding, files, options, timeoutMs: timeout });
         },
-        (error: unknown) => failing('the model can be read', error),
+        (error: unknown) => registerFailingTest('the model can be read', error),
       );
     }
     let model: ModelGraph;
     try {
       model = await modelGraph({ binding, from, ...(cfg !== undefined && { model: cfg }) });
     } catch (error) {
-      return failing('the model can be explored', error);
+      return registerFailingTest('the model can be explored', error);
     }
     const { facts, graph, missing } = model;
-    await typesTests(model.files);
+    await registerTypesTests(model.files);
     if (facts === undefined) return void it.skip(`${model.name} (${missing ?? 'not explored'})`);
-    it(modelTitle(model), () => checkFacts(facts));
+    it(modelTitle(model), () => assertModelPassed(facts));
     if (graph === undefined) return void it.skip('replay: skipped unless TLC accepts the model');
-    traceTests(traces, { ...check, files: model.files });
-    replayTests({ graph, facts }, { binding, files: model.files, options, timeoutMs: timeout });
+    registerTraceTests(traces, { ...check, files: model.files });
+    registerReplayTests(
+      { graph, facts },
+      { binding, files: model.files, options, timeoutMs: timeout },
+    );
   });
 }
 
@@ -110,20 +118,20 @@ function reportUncheckedHistories(
   const error = new UsageError('histories', '`histories` needs planned tours', next);
   const { refines, hasImmutableStates } = capabilitiesOf(binding);
   if (mode === 'walk' || mode === 'guided' || refines)
-    failing('client histories are linearizable', error);
+    registerFailingTest('client histories are linearizable', error);
   // Released versions accepted this combination, so it gives only a warning.
   else if (mode === 'edges' && hasImmutableStates)
     process.stderr.write("warning: `histories` is ignored without mode 'tours'\n");
 }
 
-function failing(title: string, error: unknown): void {
+function registerFailingTest(title: string, error: unknown): void {
   it(title, () => {
     throw asTestError(error);
   });
 }
 
-function traceTests(given: readonly string[], check: TraceCheck): void {
-  for (const path of traceFilesOf(given, check.from)) {
+function registerTraceTests(paths: readonly string[], check: TraceCheck): void {
+  for (const path of traceFilesOf(paths, check.from)) {
     it(`trace ${path}`, () => checkTraceFile(path, check), testTimeout(check.timeoutMs));
   }
 }
@@ -132,10 +140,10 @@ function traceTests(given: readonly string[], check: TraceCheck): void {
  * Registers a staleness test for each generated types file. Stale types would check the binding
  * against an outdated spec.
  */
-async function typesTests({ root, module }: SpecFiles): Promise<void> {
-  for (const path of await typesOfSpec(root, module)) {
+async function registerTypesTests({ root, module }: SpecFiles): Promise<void> {
+  for (const path of await findGeneratedFilesOfSpec(root, module)) {
     it(`${relative(root, path)} is up to date with the spec`, async () => {
-      const [stale] = await staleOf(root, [path]);
+      const [stale] = await findStaleFiles(root, [path]);
       if (stale === undefined) return;
       throw new ConformanceError(`it is stale: ${stale.reason}\nregenerate it: ${stale.repeat}`);
     });

@@ -7,18 +7,18 @@ import { modelNamed, modelNames } from '../history/models/models.ts';
 import { involvedLines, prefixLines } from '../history/why/prefixLines.ts';
 import { UsageError } from '../sources/usageError.ts';
 
-export function historyModelOf(given: string | Model): Model {
-  if (typeof given !== 'string') return given;
-  const found = modelNamed(given);
+export function historyModelOf(modelOrName: string | Model): Model {
+  if (typeof modelOrName !== 'string') return modelOrName;
+  const found = modelNamed(modelOrName);
   if (found !== undefined) return found;
   const next = `Use one of ${modelNames.join(', ')}, or pass a model object.`;
-  throw new UsageError('no-history-model', `unknown history model ${given}`, next);
+  throw new UsageError('no-history-model', `unknown history model ${modelOrName}`, next);
 }
 
 export function historyText(result: HistoryResult): string {
   const { verdict, operations, reason, longestPrefix } = result;
-  const what = verdict === 'unknown' ? 'could not be decided' : 'is not linearizable';
-  const lines = [`the history of ${operations} operations ${what}`];
+  const outcome = verdict === 'unknown' ? 'could not be decided' : 'is not linearizable';
+  const lines = [`the history of ${operations} operations ${outcome}`];
   if (reason !== undefined) lines.push(reason);
   for (const text of involvedLines(result)) lines.push(`  ${text}`);
   if (longestPrefix !== undefined) lines.push(...prefixLines(longestPrefix));

@@ -13,7 +13,7 @@ import { StepRefused, type StepOracle } from '../validate/createOracle.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { historyModelOf, historyText } from './histories.ts';
 import { modelGraph, type ModelGraph } from './modelGraph.ts';
-import { assertPassed, failureText, replayHere, suiteSettings } from './replayTests.ts';
+import { assertPassed, failureText, replayInThisThread, suiteSettings } from './replayTests.ts';
 import { testFile } from './testFile.ts';
 import { traceFailure, traceSteps } from './traceSteps.ts';
 
@@ -27,63 +27,63 @@ export interface ConformOptions {
   readonly seed?: number;
 }
 
-interface Answer {
+interface MatcherResult {
   readonly pass: boolean;
   readonly message: () => string;
 }
 
-type Any = AnyBinding | AnyRunningBinding;
+type BindingUnderTest = AnyBinding | AnyRunningBinding;
 
 /**
  * The time budget for random walks. A matcher runs inside the user's test, whose default timeout is
  * five seconds.
  */
 const matcherWalksMs = 3_000;
-const matcherMsDefault = 120_000;
+const defaultTimeoutMs = 120_000;
 
-const answer = (failure: string | undefined, passed: string): Answer => ({
+const matcherResult = (failure: string | undefined, negatedMessage: string): MatcherResult => ({
   pass: failure === undefined,
-  message: () => failure ?? passed,
+  message: () => failure ?? negatedMessage,
 });
 
 async function toConform(
   this: MatcherState,
   received: unknown,
   { model, ...options }: ConformOptions = {},
-): Promise<Answer> {
+): Promise<MatcherResult> {
   const binding = asBinding(received, 'toConform');
-  const { graph, facts, files, name, missing } = await explored(binding, model);
+  const { graph, facts, files, name, missing } = await loadModelGraph(binding, model);
   if (facts === undefined) throw new ConformanceError(`${name}: ${missing ?? 'not explored'}`);
   if (graph === undefined)
     throw new ConformanceError(facts.message ?? `TLC reports ${facts.verdict} for ${name}`);
   const settings = suiteSettings({ binding, options, timeoutMs: matcherWalksMs });
   // A timeout of 0 means no limit. Under `.not`, the failure is not shown, so the spec is not
   // needed to find its false guard.
-  const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? matcherMsDefault);
+  const timeoutMs = this.task?.timeout === 0 ? Infinity : (this.task?.timeout ?? defaultTimeoutMs);
   const suite = { binding, timeoutMs, files: this.isNot ? undefined : files };
-  const run = await replayHere({ graph, facts }, suite, { settings });
+  const run = await replayInThisThread({ graph, facts }, suite, { settings });
   if (run.failures.every(({ failure }) => failure.kind === 'empty')) assertPassed(run);
-  const passed = `${binding.name} conforms to ${name}, and should not`;
-  return answer(run.verdict === 'ok' ? undefined : failureText(run), passed);
+  const negatedMessage = `${binding.name} conforms to ${name}, and should not`;
+  return matcherResult(run.verdict === 'ok' ? undefined : failureText(run), negatedMessage);
 }
 
 async function toBeBehaviorOf(
   received: unknown,
-  given: unknown,
+  bindingArgument: unknown,
   options: { readonly model?: string } = {},
-): Promise<Answer> {
-  const binding = asBinding(given, 'toBeBehaviorOf');
-  const { graph, facts, files, name, missing } = await explored(binding, options.model);
+): Promise<MatcherResult> {
+  const binding = asBinding(bindingArgument, 'toBeBehaviorOf');
+  const { graph, facts, files, name, missing } = await loadModelGraph(binding, options.model);
   if (graph === undefined || facts === undefined) {
     throw new ConformanceError(missing ?? facts?.message ?? `${name} could not be explored`);
   }
   const system = new GraphSystem(graph, facts.parameterNames);
   const steps = traceSteps(received, system);
-  const passed = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
-  return answer(await traceFailure(steps, system, { binding, files }), passed);
+  const negatedMessage = `the trace of ${steps.length} steps is a behaviour of ${name}, and should not be`;
+  return matcherResult(await traceFailure(steps, system, { binding, files }), negatedMessage);
 }
 
-function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'): Answer {
+function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'): MatcherResult {
   if (!Array.isArray(received)) {
     throw new ConformanceError('expected a history: an array of operations (bisim/history)');
   }
@@ -92,33 +92,40 @@ function toBeLinearizable(received: unknown, model: string | HistoryModel = 'kv'
     throw new ConformanceError('the history has no operations: nothing was checked');
   const result = checkLinearizable(history, historyModelOf(model));
   if (result.verdict === 'unknown') throw new ConformanceError(historyText(result));
-  const passed = `the history of ${history.length} operations is linearizable, and should not be`;
-  return answer(result.verdict === 'ok' ? undefined : historyText(result), passed);
+  const negatedMessage = `the history of ${history.length} operations is linearizable, and should not be`;
+  return matcherResult(result.verdict === 'ok' ? undefined : historyText(result), negatedMessage);
 }
 
-function toBeStepOf(received: unknown, oracle: StepOracle<unknown>, action?: string): Answer {
+function toBeStepOf(
+  received: unknown,
+  oracle: StepOracle<unknown>,
+  action?: string,
+): MatcherResult {
   if (!Array.isArray(received) || received.length !== 2)
     throw new ConformanceError('expected a step: [before, after]');
   if (typeof (oracle as Partial<StepOracle<unknown>> | undefined)?.step !== 'function')
     throw new ConformanceError('toBeStepOf needs the result of createOracle');
   try {
     const taken = oracle.step(received[0], received[1], action).action;
-    const passed = `the step is ${taken}, and should not be`;
-    const other = `the step is ${taken}, not ${action}`;
-    return answer(action === undefined || taken === action ? undefined : other, passed);
+    const negatedMessage = `the step is ${taken}, and should not be`;
+    const wrongActionMessage = `the step is ${taken}, not ${action}`;
+    return matcherResult(
+      action === undefined || taken === action ? undefined : wrongActionMessage,
+      negatedMessage,
+    );
   } catch (error) {
-    if (error instanceof StepRefused) return answer(error.message, '');
+    if (error instanceof StepRefused) return matcherResult(error.message, '');
     throw error;
   }
 }
 
-function explored(binding: Any, model: string | undefined): Promise<ModelGraph> {
+function loadModelGraph(binding: BindingUnderTest, model: string | undefined): Promise<ModelGraph> {
   return modelGraph({ binding, from: testFile(), ...(model !== undefined && { model }) });
 }
 
-function asBinding(value: unknown, matcher: string): Any {
-  const { spec, actions } = (value ?? {}) as Partial<Any>;
-  if (typeof spec === 'string' && typeof actions === 'object') return value as Any;
+function asBinding(value: unknown, matcher: string): BindingUnderTest {
+  const { spec, actions } = (value ?? {}) as Partial<BindingUnderTest>;
+  if (typeof spec === 'string' && typeof actions === 'object') return value as BindingUnderTest;
   throw new ConformanceError(
     `${matcher} needs the result of defineBinding or defineRunningBinding`,
   );
@@ -130,14 +137,14 @@ function asBinding(value: unknown, matcher: string): Any {
  */
 export function registerMatchers(): void {
   expect.extend({
-    toConform: awaited('toConform', toConform),
-    toBeBehaviorOf: awaited('toBeBehaviorOf', toBeBehaviorOf),
+    toConform: requireAwait('toConform', toConform),
+    toBeBehaviorOf: requireAwait('toBeBehaviorOf', toBeBehaviorOf),
     toBeLinearizable,
     toBeStepOf,
   });
 }
 
-function atEnd({ task }: MatcherState, check: () => void): void {
+function afterTestPasses({ task }: MatcherState, check: () => void): void {
   // Vitest cannot tell which of several concurrent tests called `expect`.
   if (task === undefined || task.concurrent === true) return;
   try {
@@ -154,16 +161,16 @@ function atEnd({ task }: MatcherState, check: () => void): void {
  * Wraps an asynchronous matcher so that a test fails if it ends before the matcher does. Otherwise,
  * a missing `await` would make anything pass.
  */
-export function awaited<A extends unknown[], R>(
+export function requireAwait<A extends unknown[], R>(
   name: string,
   matcher: (this: MatcherState, ...args: A) => Promise<R>,
 ): (this: MatcherState, ...args: A) => Promise<R> {
   return function (...args) {
-    let isAnswered = false;
-    atEnd(this, () => {
-      if (!isAnswered)
+    let isSettled = false;
+    afterTestPasses(this, () => {
+      if (!isSettled)
         throw new ConformanceError(`the test ended before ${name} completed: await it`);
     });
-    return matcher.apply(this, args).finally(() => (isAnswered = true));
+    return matcher.apply(this, args).finally(() => (isSettled = true));
   };
 }

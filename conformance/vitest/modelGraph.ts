@@ -36,7 +36,7 @@ export interface ModelGraph {
   readonly checker: string;
 }
 
-interface ModelOf {
+interface ModelGraphRequest {
   readonly binding: AnyBinding | AnyRunningBinding;
   /** The test file. The binding's paths are relative to the project that contains it. */
   readonly from: string;
@@ -44,24 +44,24 @@ interface ModelOf {
   readonly model?: string;
 }
 
-const known = new Map<string, Promise<ModelGraph>>();
+const modelGraphCache = new Map<string, Promise<ModelGraph>>();
 
 /** Explores a model once for all suites of a test file. Later runs load it from the cache. */
-export async function modelGraph({ binding, from, model }: ModelOf): Promise<ModelGraph> {
+export async function modelGraph({ binding, from, model }: ModelGraphRequest): Promise<ModelGraph> {
   const { files } = await boundModel(binding, {
     path: from,
     from: dirname(from),
     ...(model !== undefined && { cfg: model }),
   });
   const key = `${files.module} ${files.cfg} ${(files.bound ?? []).join(' ')}`;
-  const explored = known.get(key) ?? checked(files);
-  known.set(key, explored);
+  const explored = modelGraphCache.get(key) ?? exploreModel(files);
+  modelGraphCache.set(key, explored);
   return explored;
 }
 
-async function checked(files: SpecFiles): Promise<ModelGraph> {
-  const { timeoutMs, memoryMb, seed } = await settings(files.root);
-  const explored = await exploreFiles(files, {
+async function exploreModel(files: SpecFiles): Promise<ModelGraph> {
+  const { timeoutMs, memoryMb, seed } = await loadProjectConfig(files.root);
+  const exploration = await exploreFiles(files, {
     timeoutMs,
     memoryMb,
     seed,
@@ -69,27 +69,27 @@ async function checked(files: SpecFiles): Promise<ModelGraph> {
     signal: new AbortController().signal,
     engineFirst: process.env['VITEST_MODE'] === 'WATCH',
   });
-  for (const warning of explored.facts?.warnings ?? [])
+  for (const warning of exploration.facts?.warnings ?? [])
     process.stderr.write(`warning: ${files.name}: ${warning}\n`);
-  const { facts, missing, source, isStale } = explored;
+  const { facts, missing, source, isStale } = exploration;
   // A stale recorded graph is an error, because skipping would silently disable checks that the
   // user relies on.
   if (isStale) throw new ConformanceError(`${files.name}: ${missing}`);
-  const graph = await explored.graph();
+  const graph = await exploration.graph();
   return {
     name: files.name,
     files,
     recorded: source === 'recording',
-    checker: explored.decidedBy === 'engine' && graph ? 'the engine' : 'TLC',
+    checker: exploration.decidedBy === 'engine' && graph ? 'the engine' : 'TLC',
     ...(facts && { facts }),
     ...(graph && { graph }),
     ...(missing !== undefined && { missing }),
   };
 }
 
-async function settings(root: string): Promise<Config> {
-  const named = configNames.some((name) => existsSync(join(root, name)));
-  if (named) return (await loadConfig(findConfig(root))).config;
+async function loadProjectConfig(root: string): Promise<Config> {
+  const hasConfigFile = configNames.some((name) => existsSync(join(root, name)));
+  if (hasConfigFile) return (await loadConfig(findConfig(root))).config;
   return configSchema.parse({ rooms: [{ specs: '.' }] });
 }
 
@@ -100,6 +100,6 @@ export function modelTitle({ name, facts, recorded, checker }: ModelGraph): stri
   return `${name}: ${recorded ? 'recorded graph of' : `${checker} finds nothing wrong in`} ${states}`;
 }
 
-export function checkFacts({ verdict, message }: ModelCheckResult): void {
+export function assertModelPassed({ verdict, message }: ModelCheckResult): void {
   if (verdict !== 'ok') throw new ConformanceError(message ?? verdict);
 }

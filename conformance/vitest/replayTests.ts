@@ -7,11 +7,11 @@ import { checkLinearizable } from '../history/linearizability.ts';
 import { historyOf, type HistoryEvent } from '../history/operation.ts';
 import type { SpecFiles } from '../model/specFiles.ts';
 import { errorText } from '../model/taskError.ts';
-import { byCause } from '../replay/causes.ts';
+import { groupByCause } from '../replay/causes.ts';
 import { EdgeCoverage, labelText } from '../replay/coverage.ts';
 import { capabilitiesOf, type CodeBinding } from '../replay/driver.ts';
-import { guidedModel } from '../replay/guided/guidedModel.ts';
-import { timeoutBeyond, walkLimits } from '../replay/guided/walkLimits.ts';
+import { loadGuidedModel } from '../replay/guided/guidedModel.ts';
+import { timeoutAfterBudget, walkLimits } from '../replay/guided/walkLimits.ts';
 import { corruptedGraphs } from '../replay/negativeControls.ts';
 import { actionCoverageProblems, mergeResults, replay } from '../replay/replay.ts';
 import type { CoverageGap, ReplayRequest, ReplayRun, ReplayTarget } from '../replay/replay.ts';
@@ -34,7 +34,7 @@ export interface Suite {
   readonly timeoutMs: number;
 }
 
-type OnGraph = ReplayTarget & { readonly graph: StateGraph; readonly facts: ModelFacts };
+type GraphTarget = ReplayTarget & { readonly graph: StateGraph; readonly facts: ModelFacts };
 
 /** Enough to keep the first failures of every action. */
 const edgeFailuresMax = 1_000;
@@ -46,12 +46,12 @@ const memoryMb = 2_048;
  * longer, to give replay time to report which call blocked.
  */
 export const testTimeout = (timeoutMs: number): number =>
-  timeoutBeyond({ budgetMs: 60_000 }, timeoutMs);
+  timeoutAfterBudget({ budgetMs: 60_000 }, timeoutMs);
 
 /**
  * Runs a replay in this thread, because a test's binding is an object that a worker cannot load.
  */
-export function replayHere(
+export function replayInThisThread(
   target: ReplayTarget,
   { binding, files, timeoutMs }: Omit<Suite, 'options'>,
   request: Partial<ReplayRequest> & Pick<ReplayRequest, 'settings'>,
@@ -76,10 +76,15 @@ export function suiteSettings({ binding, options, timeoutMs }: Suite): ReplaySet
  */
 export function failureText(
   { failures, counts }: ReplayRun,
-  fits: (action: string | undefined) => boolean = () => true,
+  includesAction: (action: string | undefined) => boolean = () => true,
 ): string {
-  const causes = byCause(failures.map(({ failure }) => failure).filter((f) => fits(f.action)));
-  const count = counts.reduce((sum, each) => sum + (fits(each.action) ? each.count : 0), 0);
+  const causes = groupByCause(
+    failures.map(({ failure }) => failure).filter((f) => includesAction(f.action)),
+  );
+  const count = counts.reduce(
+    (sum, each) => sum + (includesAction(each.action) ? each.count : 0),
+    0,
+  );
   const more = count - causes.length;
   const rest =
     more > 0 ? [`and ${more} more ${more === 1 ? 'failure' : 'failures'} like these`] : [];
@@ -88,10 +93,10 @@ export function failureText(
 
 export function assertPassed(run: ReplayRun, hint?: string): void {
   if (run.verdict === 'ok') return;
-  fail([failureText(run) || (run.reason ?? 'undecided'), hint ?? []].flat().join('\n'));
+  failIfAny([failureText(run) || (run.reason ?? 'undecided'), hint ?? []].flat().join('\n'));
 }
 
-function fail(text: string): void {
+function failIfAny(text: string): void {
   if (text !== '') throw new ConformanceError(text);
 }
 
@@ -104,7 +109,7 @@ type Check = (run: ReplayRun, context: TestContext) => unknown;
 /**
  * Returns a function that registers tests that share one replay. The first test to run starts it.
  */
-function testsOf(
+function sharedRunTests(
   start: (context: TestContext) => Promise<ReplayRun>,
   timeoutMs: number,
 ): (title: string, check: Check) => void {
@@ -118,7 +123,7 @@ function testsOf(
 }
 
 /** Returns a function that prints each warning of a suite once. */
-function warner(): (run: ReplayRun) => ReplayRun {
+function createWarningPrinter(): (run: ReplayRun) => ReplayRun {
   const printed = new Set<string>();
   return (run) => {
     for (const warning of run.warning) {
@@ -129,17 +134,20 @@ function warner(): (run: ReplayRun) => ReplayRun {
   };
 }
 
-export function replayTests(target: OnGraph, suite: Suite): void {
+export function registerReplayTests(target: GraphTarget, suite: Suite): void {
   const settings = suiteSettings(suite);
-  if (settings.mode === 'edges') edgeTests(target, suite, settings);
-  else strategyTests(target, suite, settings);
+  if (settings.mode === 'edges') registerEdgeTests(target, suite, settings);
+  else registerStrategyTests(target, suite, settings);
 }
 
 /** Every failure of the replay fails exactly one of these tests. */
-function edgeTests(target: OnGraph, suite: Suite, settings: ReplaySettings): void {
+function registerEdgeTests(target: GraphTarget, suite: Suite, settings: ReplaySettings): void {
   const { graph, facts } = target;
   const { binding, options, timeoutMs } = suite;
-  const test = testsOf(() => replayHere(target, suite, { settings }).then(warner()), timeoutMs);
+  const test = sharedRunTests(
+    () => replayInThisThread(target, suite, { settings }).then(createWarningPrinter()),
+    timeoutMs,
+  );
   const actions = new EdgeCoverage(graph, binding.ignored)
     .actions(Object.keys(facts.parameterNames))
     .filter(({ ignored }) => ignored !== true);
@@ -149,22 +157,22 @@ function edgeTests(target: OnGraph, suite: Suite, settings: ReplaySettings): voi
     test(`${name}: ${edges.toLocaleString('en-US')} ${edges === 1 ? 'edge' : 'edges'}`, (run, {
       skip,
     }) => {
-      fail(failureText(run, (each) => each === action));
+      failIfAny(failureText(run, (each) => each === action));
       if (run.verdict === 'unknown') skip('the replay did not finish');
     });
   }
   test('matches the initial states and the variables of the model', (run) => {
-    fail(failureText(run, (each) => !actions.some(({ action }) => action === each)));
+    failIfAny(failureText(run, (each) => !actions.some(({ action }) => action === each)));
     if (run.failures.length === 0) assertPassed(run);
   });
   test('takes every edge, and the model enables every action', (run, { skip }) => {
     if (run.verdict !== 'ok') skip('another test of this suite has failed');
-    fail(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
+    failIfAny(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
   });
   for (const [i, { what }] of corruptedGraphs(graph, binding, facts.boundedLeaves).entries()) {
     test(`rejects the model ${what.replace('edge', 'step')}`, ({ knownBad }, { skip }) => {
       if (knownBad[i] === undefined) skip('another test of this suite has failed');
-      if (!knownBad[i]!.rejected) fail(`accepted ${knownBad[i]!.what}`);
+      if (!knownBad[i]!.rejected) failIfAny(`accepted ${knownBad[i]!.what}`);
     });
   }
 }
@@ -173,18 +181,18 @@ function edgeTests(target: OnGraph, suite: Suite, settings: ReplaySettings): voi
  * Registers one test for each part of the replay, and two final tests that check the combined
  * result.
  */
-function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings): void {
+function registerStrategyTests(target: GraphTarget, suite: Suite, settings: ReplaySettings): void {
   const { graph } = target;
   const { binding, options, timeoutMs } = suite;
   const coverage = new EdgeCoverage(graph, binding.ignored);
-  const warn = warner();
-  let isStuck = false;
+  const warn = createWarningPrinter();
+  let hasTimedOut = false;
   const runPart = async (part: Omit<ReplayPart, 'coverage'>, { signal, skip }: TestContext) => {
-    if (isStuck) skip('an earlier test of this suite did not finish');
+    if (hasTimedOut) skip('an earlier test of this suite did not finish');
     const request = { settings, signal, keepsOpen: true, part: { ...part, coverage } };
-    const run = warn(await replayHere(target, suite, request));
+    const run = warn(await replayInThisThread(target, suite, request));
     if (run.taken !== undefined) coverage.merge(run.taken);
-    isStuck ||= run.timedOut === true;
+    hasTimedOut ||= run.timedOut === true;
     return run;
   };
   const parts: ((context: TestContext) => Promise<ReplayRun>)[] = [];
@@ -224,7 +232,7 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
       for (const { title, paths } of groups) partTest(title, { strategy, paths, offered });
     }
   }
-  const test = testsOf(async (context) => {
+  const test = sharedRunTests(async (context) => {
     const runs: ReplayRun[] = [];
     for (const part of parts)
       runs.push(
@@ -239,13 +247,13 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
   }, timeoutMs);
   const title = 'the tours take every edge, and the model enables every action';
   test(isPlanned ? title : 'the code takes every action', (run, { skip }) => {
-    fail(failureText(run));
+    failIfAny(failureText(run));
     const isRequired = ({ kind }: CoverageGap): boolean =>
       kind === 'never-enabled' || (kind === 'never-taken' && !hasImmutableStates);
-    fail(actionCoverageProblems(run.gaps.filter(isRequired), options.mayMiss).join('\n'));
-    const left = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
-    if (isPlanned && left > 0)
-      skip(`${left} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
+    failIfAny(actionCoverageProblems(run.gaps.filter(isRequired), options.mayMiss).join('\n'));
+    const untakenEdges = graph.edgeCount - coverage.replayed - coverage.ignoredEdges;
+    if (isPlanned && untakenEdges > 0)
+      skip(`${untakenEdges} edges were not taken: ${coverage.uncoveredLabels(10).join(', ')}`);
   });
   test(controlStrategy.title, (run) => assertPassed(run));
   afterAll(() => closeBinding(binding), testTimeout(timeoutMs));
@@ -254,7 +262,7 @@ function strategyTests(target: OnGraph, suite: Suite, settings: ReplaySettings):
 function assertLinearizable(events: readonly HistoryEvent[], { histories }: SuiteOptions): void {
   if (histories === undefined) return;
   const result = checkLinearizable(historyOf(events), historyModelOf(histories));
-  if (result.verdict !== 'ok') fail(historyText(result));
+  if (result.verdict !== 'ok') failIfAny(historyText(result));
 }
 
 const titleStepsMax = 3;
@@ -279,35 +287,35 @@ function tourGroups(graph: StateGraph, tours: readonly Path[]): { title: string;
   });
 }
 
-export function guidedTests(suite: Suite & { readonly files: SpecFiles }): void {
+export function registerGuidedTests(suite: Suite & { readonly files: SpecFiles }): void {
   const { files, options, timeoutMs } = suite;
   const limits = walkLimits(options.guided ?? {});
   const settings = replaySettings({ mode: 'guided', seed: options.seed, ...limits });
   const walk = async ({ signal }: TestContext): Promise<ReplayRun> => {
     try {
       const cache = cacheFolder('results');
-      const guided = await guidedModel(files, { cache, signal, timeoutMs, memoryMb });
-      return warner()(
-        await replayHere({ facts: guided.facts, guided }, suite, { settings, signal }),
+      const guided = await loadGuidedModel(files, { cache, signal, timeoutMs, memoryMb });
+      return createWarningPrinter()(
+        await replayInThisThread({ facts: guided.facts, guided }, suite, { settings, signal }),
       );
     } catch (error) {
       throw asTestError(error);
     }
   };
-  const test = testsOf(walk, timeoutBeyond(limits, timeoutMs));
-  const hasEnded = ({ verdict, failures }: ReplayRun): boolean =>
+  const test = sharedRunTests(walk, timeoutAfterBudget(limits, timeoutMs));
+  const endedEarly = ({ verdict, failures }: ReplayRun): boolean =>
     verdict === 'unknown' || failures.length > 0;
   test('guided walks find no mismatch (not exhaustive)', (run, { annotate }) => {
-    const again = `again: seed ${settings.seed}, with guided: { steps: ${run.steps + 1} }`;
-    if (hasEnded(run)) assertPassed(run, again);
+    const reproductionHint = `again: seed ${settings.seed}, with guided: { steps: ${run.steps + 1} }`;
+    if (endedEarly(run)) assertPassed(run, reproductionHint);
     return annotate(`${run.steps} steps, ${guidedSummary(run.guided!)}`);
   });
   test('the walks take every action', (run, { skip }) => {
-    if (hasEnded(run)) skip('the walks ended early');
-    fail(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
+    if (endedEarly(run)) skip('the walks ended early');
+    failIfAny(actionCoverageProblems(run.gaps, options.mayMiss).join('\n'));
   });
   test('the walks reject a corrupted model', (run, { skip }) => {
-    if (hasEnded(run)) skip('the walks ended early');
+    if (endedEarly(run)) skip('the walks ended early');
     assertPassed(run);
   });
 }

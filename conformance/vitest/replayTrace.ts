@@ -8,12 +8,12 @@ import { type BoundModel, boundModel } from '../model/bindingFiles.ts';
 import { specFiles, type SpecFiles } from '../model/specFiles.ts';
 import { fileTraces, type TraceSource } from '../replay/modelTraces.ts';
 import type { ReplayRun } from '../replay/replay.ts';
-import { closing } from '../replay/running/instance.ts';
+import { runThenClose } from '../replay/running/instance.ts';
 import { replaySettings } from '../replay/shards/shard.ts';
 import { cacheFolder } from '../sources/cacheFolder.ts';
 import { UsageError } from '../sources/usageError.ts';
 import { ConformanceError } from './conformanceError.ts';
-import { assertPassed, replayHere } from './replayTests.ts';
+import { assertPassed, replayInThisThread } from './replayTests.ts';
 import { testFile } from './testFile.ts';
 
 /** An adapter in any language, as for `bisim replay --exec`. Paths are relative to the test file. */
@@ -49,7 +49,7 @@ export async function replayTrace<S>(
 ): Promise<void> {
   const path = testFile();
   const from = dirname(path);
-  const where = { from, ...(model !== undefined && { cfg: model }) };
+  const location = { from, ...(model !== undefined && { cfg: model }) };
   const source = typeof trace === 'string' ? trace : { itf: JSON.stringify(trace) };
   const replay = async ({ binding, files }: BoundModel): Promise<void> => {
     const check = { binding, files, from: path, seed, timeoutMs };
@@ -59,17 +59,19 @@ export async function replayTrace<S>(
   };
   if ('exec' in code) {
     const { withAdapter } = await import('../replay/exec/withAdapter.ts');
-    const files = await specFiles({ ...where, spec: code.spec, libraries });
+    const files = await specFiles({ ...location, spec: code.spec, libraries });
     const cwd = resolve(from, code.cwd ?? '.');
     const { signal } = new AbortController();
     return withAdapter({ command: code.exec, cwd, files, signal }, replay);
   }
-  const bound = await boundModel(code as AnyBinding | AnyRunningBinding, { ...where, path });
+  const bound = await boundModel(code as AnyBinding | AnyRunningBinding, { ...location, path });
   const libraryPaths = [
     ...libraries.map((each) => resolve(from, each)),
     ...bound.files.libraryPaths,
   ];
-  await closing(bound.binding, () => replay({ ...bound, files: { ...bound.files, libraryPaths } }));
+  await runThenClose(bound.binding, () =>
+    replay({ ...bound, files: { ...bound.files, libraryPaths } }),
+  );
 }
 
 export interface TraceCheck {
@@ -88,8 +90,8 @@ const memoryMb = 1024;
  * Lists the given trace files, and the trace files in the given directories. A directory without
  * any is an error.
  */
-export function traceFilesOf(given: readonly string[], from: string): string[] {
-  return given.flatMap((name) => {
+export function traceFilesOf(paths: readonly string[], from: string): string[] {
+  return paths.flatMap((name) => {
     const path = resolve(dirname(from), name);
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) return [name];
     const found = readdirSync(path).filter((file) => /\.(itf\.json|ndjson)$/.test(file));
@@ -99,14 +101,17 @@ export function traceFilesOf(given: readonly string[], from: string): string[] {
   });
 }
 
-export async function checkTraceFile(path: TraceSource, o: TraceCheck): Promise<ReplayRun> {
-  const { files, from, seed = 1, timeoutMs } = o;
+export async function checkTraceFile(path: TraceSource, check: TraceCheck): Promise<ReplayRun> {
+  const { files, from, seed = 1, timeoutMs } = check;
   const { signal } = new AbortController();
   const cache = cacheFolder('results');
-  const given = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
-  const traces = await fileTraces(files, [path], given);
+  const loadOptions = { from: dirname(from), timeoutMs, memoryMb, seed, cache, signal };
+  const traces = await fileTraces(files, [path], loadOptions);
   const settings = replaySettings({ mode: 'trace', seed });
-  const run = await replayHere({ facts: traces.facts, traces }, o, { settings, keepsOpen: true });
+  const run = await replayInThisThread({ facts: traces.facts, traces }, check, {
+    settings,
+    keepsOpen: true,
+  });
   assertPassed(run);
   return run;
 }

@@ -14,8 +14,8 @@ interface SpecFilesPlugin {
   transform(code: string, id: string): { readonly code: string; readonly map: null } | undefined;
 }
 
-const binds = /\bdefine(?:Running)?Binding\b|\bconformanceSuite\b|\btoConform\b/;
-const named = /(['"`])((?:(?!\1)[^\\\n])+\.(?:tla|cfg))\1/g;
+const usesBindingPattern = /\bdefine(?:Running)?Binding\b|\bconformanceSuite\b|\btoConform\b/;
+const specPathPattern = /(['"`])((?:(?!\1)[^\\\n])+\.(?:tla|cfg))\1/g;
 
 /** Reruns tests in watch mode when their specs change. Add it to `plugins` in vitest.config.ts. */
 export function bisimPlugin(): SpecFilesPlugin {
@@ -23,8 +23,8 @@ export function bisimPlugin(): SpecFilesPlugin {
     name: 'bisim:spec-files',
     transform(code, id) {
       const [path = ''] = id.split('?');
-      if (path.includes('/node_modules/') || !binds.test(code)) return undefined;
-      const files = filesNamed(code, path);
+      if (path.includes('/node_modules/') || !usesBindingPattern.test(code)) return undefined;
+      const files = referencedSpecFiles(code, path);
       if (files.length === 0) return undefined;
       // The imports are appended, so that no line moves and the source map stays valid.
       const imports = files.map((file) => `import ${JSON.stringify(`${file}?raw`)};`);
@@ -37,11 +37,11 @@ export function bisimPlugin(): SpecFilesPlugin {
  * Lists the specs and cfgs that the code names in string literals, and the modules that they depend
  * on.
  */
-function filesNamed(code: string, path: string): string[] {
+function referencedSpecFiles(code: string, path: string): string[] {
   const folder = dirname(path);
   const root = projectRoot(folder);
   const files = new Set<string>();
-  for (const [, , name = ''] of code.matchAll(named)) {
+  for (const [, , name = ''] of code.matchAll(specPathPattern)) {
     for (const file of [resolve(root, name), resolve(folder, name)]) {
       if (!existsSync(file)) continue;
       files.add(file);

@@ -10,28 +10,33 @@ import type { Trace } from '../graph/traces/simulation.ts';
 import type { NamedTrace } from '../graph/traces/traceFile.ts';
 import type { BoundModel } from '../model/bindingFiles.ts';
 import type { GraphSystem } from '../system/graphSystem.ts';
-import { GraphMatch, runOf, seenSteps, type SeenStep } from '../validate/graphTrace.ts';
+import {
+  GraphMatch,
+  stepsToRun,
+  observedSteps,
+  type ObservedStep,
+} from '../validate/graphTrace.ts';
 import { falseGuardLine } from '../validate/rejection.ts';
 import type { TraceRules } from '../validate/tracePlan.ts';
-import { diagnoseRuns, rulesOf } from '../validate/validateTraces.ts';
+import { diagnoseRuns, bindingRules } from '../validate/validateTraces.ts';
 import { ValueError } from '../value/valueError.ts';
 import { ConformanceError } from './conformanceError.ts';
 import { testFile } from './testFile.ts';
 
 /** Why the steps are not a behaviour of the model; undefined if they are. */
 export async function traceFailure(
-  steps: readonly SeenStep[],
+  steps: readonly ObservedStep[],
   system: GraphSystem,
-  bound: Pick<BoundModel, 'binding' | 'files'>,
+  target: Pick<BoundModel, 'binding' | 'files'>,
 ): Promise<string | undefined> {
   if (steps.length === 0) throw new ConformanceError('the trace has no steps: nothing was checked');
-  const rules = rulesOf(bound.binding);
+  const rules = bindingRules(target.binding);
   for (const [at, step] of steps.entries()) {
-    const problem = unknownIn(step, system, { stutter: [], ...rules.composed });
+    const problem = findInvalidContent(step, system, { stutter: [], ...rules.composed });
     if (problem !== undefined)
       throw new ConformanceError(`step ${at + 1} of the trace: ${problem}`);
   }
-  const run = runOf(steps);
+  const run = stepsToRun(steps);
   const match = new GraphMatch(system, run, rules);
   const { verdict, matched } = match.result;
   if (verdict === 'accepted') return undefined;
@@ -39,14 +44,14 @@ export async function traceFailure(
     throw new ConformanceError('too many paths fit the trace: give more arguments or variables');
   // A state graph has no guards. If Java is available, evaluating the spec shows which guard is
   // false.
-  const [bySpec] = await diagnoseRuns(bound, [
+  const [diagnosis] = await diagnoseRuns(target, [
     { ...run, events: run.events.slice(0, matched + 1) },
   ]);
-  const guard = bySpec?.matched === matched ? bySpec.rejection?.falseGuard : undefined;
+  const guard = diagnosis?.matched === matched ? diagnosis.rejection?.falseGuard : undefined;
   return [
     ...match.rejectionLines(),
     ...(guard === undefined ? [] : [falseGuardLine(guard)]),
-    ...(bySpec?.verdict === 'accepted'
+    ...(diagnosis?.verdict === 'accepted'
       ? ['the spec allows this step, but the bounds of the model do not']
       : []),
   ].join('\n');
@@ -56,8 +61,8 @@ export async function traceFailure(
  * Describes an unknown name or invalid value in a step. Either would make any trace fail, and so
  * would wrongly pass under `.not`.
  */
-function unknownIn(
-  { action, args = {}, state = {} }: SeenStep,
+function findInvalidContent(
+  { action, args = {}, state = {} }: ObservedStep,
   system: GraphSystem,
   composed: TraceRules['composed'],
 ): string | undefined {
@@ -72,8 +77,8 @@ function unknownIn(
     const params = (isAction ? [action] : composed[action]!).flatMap(
       (each) => parameterNames[each],
     );
-    const others = Object.keys(args).filter((name) => !params.includes(name));
-    if (others.length > 0) return `${action} has no parameter ${others.join(', ')}`;
+    const unknownParams = Object.keys(args).filter((name) => !params.includes(name));
+    if (unknownParams.length > 0) return `${action} has no parameter ${unknownParams.join(', ')}`;
   }
   try {
     for (const value of [...Object.values(args), ...Object.values(state)]) system.valueOf(value);
@@ -84,51 +89,56 @@ function unknownIn(
   }
 }
 
-export function traceSteps(given: unknown, system: GraphSystem): readonly SeenStep[] {
+export function traceSteps(input: unknown, system: GraphSystem): readonly ObservedStep[] {
   const { parameterNames } = system;
-  if (typeof given === 'string') return seenSteps(readTrace(given, system), parameterNames);
-  if (Array.isArray(given)) {
-    for (const [at, step] of (given as readonly unknown[]).entries()) {
-      const why = whyNoStep(step);
-      if (why === undefined) continue;
+  if (typeof input === 'string') return observedSteps(readTrace(input, system), parameterNames);
+  if (Array.isArray(input)) {
+    for (const [at, step] of (input as readonly unknown[]).entries()) {
+      const problem = invalidStepReason(step);
+      if (problem === undefined) continue;
       throw new ConformanceError(
-        `element ${at} of the trace is not a valid { action, args, state }: ${why}`,
+        `element ${at} of the trace is not a valid { action, args, state }: ${problem}`,
       );
     }
-    const steps = given as readonly SeenStep[];
+    const steps = input as readonly ObservedStep[];
     if (steps.length === 0 || steps.some(constrainsAnything)) return steps;
     throw new ConformanceError('the steps of the trace specify neither an action nor a variable');
   }
-  const { states, variables } = (given ?? {}) as Partial<Trace>;
+  const { states, variables } = (input ?? {}) as Partial<Trace>;
   if (states !== undefined && variables !== undefined)
-    return seenSteps(given as Trace, parameterNames);
+    return observedSteps(input as Trace, parameterNames);
   throw new ConformanceError('expected a trace: an array of steps, a Trace object, or a file path');
 }
 
-const isByName = (value: unknown): value is Readonly<Record<string, unknown>> =>
+const isRecordObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !(Symbol.iterator in value);
 
-const constrainsAnything = ({ action, state = {} }: SeenStep): boolean =>
+const constrainsAnything = ({ action, state = {} }: ObservedStep): boolean =>
   action !== undefined || Object.keys(state).length > 0;
 
 /**
  * Likely misspellings of a step's fields. A step may have extra fields, but ignoring these would
  * let it match any model.
  */
-const meantBy = { changed: 'state', changes: 'state', arguments: 'args' };
+const misspeltFields = { changed: 'state', changes: 'state', arguments: 'args' };
 
-function whyNoStep(step: unknown): string | undefined {
-  if (!isByName(step)) return 'it is not an object';
+function invalidStepReason(step: unknown): string | undefined {
+  if (!isRecordObject(step)) return 'it is not an object';
   const { action = '', args = {}, state = {} } = step;
-  const [other] =
-    Object.entries(meantBy).find(([name, meant]) => isByName(step[name]) && !(meant in step)) ?? [];
-  if (other !== undefined) return `it has \`${other}\``;
-  if (!isByName(args) || !isByName(state)) return 'args and state must be objects keyed by name';
+  const [misspelt] =
+    Object.entries(misspeltFields).find(
+      ([name, meant]) => isRecordObject(step[name]) && !(meant in step),
+    ) ?? [];
+  if (misspelt !== undefined) return `it has \`${misspelt}\``;
+  if (!isRecordObject(args) || !isRecordObject(state))
+    return 'args and state must be objects keyed by name';
   return typeof action === 'string' ? undefined : 'its action is not a string';
 }
 
 function readTrace(path: string, { variables, parameterNames }: GraphSystem): NamedTrace {
-  const file = [resolve(path), resolve(dirname(testFile()), path)].find((one) => existsSync(one));
+  const file = [resolve(path), resolve(dirname(testFile()), path)].find((candidate) =>
+    existsSync(candidate),
+  );
   if (file === undefined) throw new ConformanceError(`trace file not found: ${path}`);
   const text = readFileSync(file, 'utf8');
   const options = { file: path, variables, parameterNames };

@@ -1,12 +1,12 @@
 /** Converts internal errors to the API errors that clients receive. */
-import { WrongShape } from '../item/jsonTypes.ts';
-import { Refused } from '../item/refused.ts';
+import { JsonShapeError } from '../item/jsonTypes.ts';
+import { ValidationError } from '../item/validationError.ts';
 import { DiskFull, GroupGone, OutcomeUnknown, Unavailable } from '../services/requests/client.ts';
 import {
   ApiError,
   diskFull,
   internal,
-  notThere,
+  resourceNotFound,
   serialization,
   unavailable,
   validation,
@@ -15,10 +15,10 @@ import {
 /** Returns the API error for any thrown value. Unexpected errors are also passed to `warn`. */
 export function apiErrorOf(error: unknown, warn: (error: unknown) => void): ApiError {
   if (error instanceof ApiError) return error;
-  if (error instanceof Refused) return validation(error.message);
-  if (error instanceof WrongShape) return serialization(error.message);
+  if (error instanceof ValidationError) return validation(error.message);
+  if (error instanceof JsonShapeError) return serialization(error.message);
   // Another endpoint has just deleted the table.
-  if (error instanceof GroupGone) return notThere();
+  if (error instanceof GroupGone) return resourceNotFound();
   if (error instanceof DiskFull) return diskFull(error.message);
   if (error instanceof Unavailable) return unavailable();
   if (!(error instanceof OutcomeUnknown)) warn(error);

@@ -6,13 +6,13 @@
 import { isObject } from '../item/jsonTypes.ts';
 import { ApiError, emptyResponse } from './errors.ts';
 import type { Json } from './errors.ts';
-import { account, describedRegion, withRegion } from './table/tableArn.ts';
+import { account, internalRegion, withRegion } from './table/tableArn.ts';
 
 /** Operations whose responses contain users' items and no ARNs. */
 const itemOperation = /^(?:Batch|Transact|Execute|Query|Scan|SearchVectors|GetRecords)|Item$/;
 /** A replica's ARN names the replica's region. `resource` is part of a throttling reason. */
 const arnMember = /^(?:(?!Replica)[A-Za-z]+Arn|resource)$/;
-const ownArn = new RegExp(`^arn:aws:(?:dynamodb|kms):${describedRegion}:${account}:`);
+const ownArn = new RegExp(`^arn:aws:(?:dynamodb|kms):${internalRegion}:${account}:`);
 
 /** ARNs are near the top, while job descriptions echo parameters of any depth. */
 const depthMax = 8;
@@ -28,22 +28,17 @@ function translate(json: unknown, region: string, member = '', depth = 0): unkno
   );
 }
 
-export function responseInRegion(
-  operation: string,
-  response: Json,
-  region = describedRegion,
-): Json {
-  if (region === describedRegion || response === emptyResponse || itemOperation.test(operation))
+export function responseInRegion(operation: string, response: Json, region = internalRegion): Json {
+  if (region === internalRegion || response === emptyResponse || itemOperation.test(operation))
     return response;
   return translate(response, region) as Json;
 }
 
-export function errorInRegion(error: unknown, region = describedRegion): unknown {
-  if (region === describedRegion || !(error instanceof ApiError && error.isThrottling))
-    return error;
+export function errorInRegion(error: unknown, region = internalRegion): unknown {
+  if (region === internalRegion || !(error instanceof ApiError && error.isThrottling)) return error;
   const { body, message, status } = error;
   return new ApiError(String(body['__type']), message, {
     status,
-    more: translate(body, region) as Json,
+    extraFields: translate(body, region) as Json,
   });
 }

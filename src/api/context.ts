@@ -1,19 +1,19 @@
 /** The dependencies that an endpoint passes to every operation. */
-import type { SealedObjects, TableBackups } from '../services/backup/tableBackups.ts';
+import type { ChecksummedObjects, TableBackups } from '../services/backup/tableBackups.ts';
 import type { TableHistory } from '../services/backup/tableHistory.ts';
 import type { Kinesis } from '../services/kinesis/kinesis.ts';
 import type { TableGroups } from '../services/metadata/tableGroups.ts';
-import type { Tolls } from '../services/admission/tolls.ts';
+import type { AdmissionClient } from '../services/admission/admissionClient.ts';
 import type { ItemClient } from '../services/requests/itemClient.ts';
 import type { Coordinator } from '../services/transactions/coordinator.ts';
 import type { StepClient } from '../services/transactions/stepClient.ts';
-import type { Sweep } from '../services/transactions/sweep.ts';
+import type { TransactionSweeper } from '../services/transactions/sweeper.ts';
 import type { Buckets } from '../services/backup/buckets.ts';
-import type { Clock } from '../world/clock.ts';
+import type { Clock } from '../platform/clock.ts';
 import type { Rights } from './policy/authorization.ts';
 import type { JobQueue } from './jobs/jobQueue.ts';
 import type { Json } from './errors.ts';
-import type { Feed } from './indexes/feed.ts';
+import type { IndexFeed } from './indexes/feed.ts';
 import type { Regions } from './global/regions.ts';
 import type { Contributors } from './insights/contributors.ts';
 import type { Parameters } from './input/parameters.ts';
@@ -26,21 +26,21 @@ export interface Context {
   /** Undefined if tables use the shared groups of the config instead of dedicated groups. */
   readonly groups?: TableGroups | undefined;
   /** Admission control. If undefined, requests are neither metered nor throttled. */
-  readonly tolls?: Tolls | undefined;
-  readonly feed: Feed;
+  readonly admission?: AdmissionClient | undefined;
+  readonly feed: IndexFeed;
   readonly regions: Regions;
   readonly contributors: Contributors;
   readonly transactions: {
     readonly steps: StepClient;
     readonly coordinator: Coordinator;
-    readonly sweep: Sweep;
+    readonly sweep: TransactionSweeper;
   };
   /** Undefined if the region has no archive. */
   readonly archive?:
     | {
         readonly history: TableHistory;
         readonly backups: TableBackups<Backup>;
-        readonly objects: SealedObjects;
+        readonly objects: ChecksummedObjects;
         readonly buckets: Buckets;
         /** The archive's retention period. */
         readonly days: number;
@@ -61,7 +61,7 @@ export interface Context {
   /** Whether requests may specify server-side encryption: see src/api/table/encryption.ts. */
   readonly acceptsSse: boolean;
   /** Reports an error in background work. */
-  readonly failed: (error: unknown, worker?: string) => void;
+  readonly reportError: (error: unknown, worker?: string) => void;
   readonly clock: Clock;
   /** Reads the wall clock. */
   readonly nowMs: () => number;
@@ -75,16 +75,16 @@ export interface Context {
   /** Generates a table id of `tableIdLength` characters. */
   readonly newId: () => string;
   /** The ids of the tables whose items this endpoint is deleting. */
-  readonly removing: Set<string>;
+  readonly deletingTables: Set<string>;
   /** Undefined unless the region's config specifies Kinesis. */
   readonly kinesis?: Kinesis | undefined;
   /** The ids of the Kinesis destinations that this endpoint is sending to or trying to claim. */
-  readonly forwarding: Set<string>;
+  readonly activeDestinations: Set<string>;
   /**
    * Starts background work that continues after the response. It is aborted when the endpoint
    * stops.
    */
-  readonly later: (work: (signal: AbortSignal) => Promise<void>) => void;
+  readonly runInBackground: (work: (signal: AbortSignal) => Promise<void>) => void;
 }
 
 /** The sender of a request. */
@@ -101,7 +101,7 @@ export interface Caller {
 
 /** Handles one API operation. Throws `ApiError`, or the validation error of src/item. */
 export type Operation = (
-  given: Parameters,
+  params: Parameters,
   context: Context,
   caller: Caller,
 ) => Json | Promise<Json>;

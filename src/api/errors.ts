@@ -9,36 +9,45 @@ export type Json = Readonly<Record<string, unknown>>;
 /** The result of an operation for which DynamoDB sends no body, not even `{}`. Compared by identity. */
 export const emptyResponse: Json = {};
 
-const own = 'com.amazonaws.dynamodb.v20120810#';
-const service = 'com.amazon.coral.service#';
-const availability = 'com.amazon.coral.availability#';
-const validate = 'com.amazon.coral.validate#';
+const dynamoDbNamespace = 'com.amazonaws.dynamodb.v20120810#';
+const serviceNamespace = 'com.amazon.coral.service#';
+const availabilityNamespace = 'com.amazon.coral.availability#';
+const validateNamespace = 'com.amazon.coral.validate#';
 
 interface ErrorOptions {
   readonly status?: number;
   /** Additional fields of the response body. */
-  readonly more?: Json;
+  readonly extraFields?: Json;
   /** The name of the response field that holds the message. AWS capitalizes it for some errors. */
-  readonly called?: string;
+  readonly messageField?: string;
   /** Whether to close the connection after the response. */
-  readonly isLast?: boolean;
+  readonly closesConnection?: boolean;
 }
 
 export class ApiError extends Error {
   override readonly name = 'ApiError';
   readonly status: number;
   readonly body: Json;
-  readonly isLast: boolean;
+  readonly closesConnection: boolean;
 
   constructor(
     type: string,
     message: string | undefined,
-    { status = 400, more, called = 'message', isLast = false }: ErrorOptions = {},
+    {
+      status = 400,
+      extraFields,
+      messageField = 'message',
+      closesConnection = false,
+    }: ErrorOptions = {},
   ) {
     super(message ?? type);
     this.status = status;
-    this.isLast = isLast;
-    this.body = { __type: type, ...(message !== undefined && { [called]: message }), ...more };
+    this.closesConnection = closesConnection;
+    this.body = {
+      __type: type,
+      ...(message !== undefined && { [messageField]: message }),
+      ...extraFields,
+    };
   }
 
   /** The exception name without its namespace and its "Exception" suffix. */
@@ -55,66 +64,79 @@ export class ApiError extends Error {
 const throttlingCodes = ['ProvisionedThroughputExceeded', 'Throttling'];
 
 export const validation = (message: string): ApiError =>
-  new ApiError(`${validate}ValidationException`, message);
+  new ApiError(`${validateNamespace}ValidationException`, message);
 
-export const invalidValues = (why: string): ApiError =>
-  validation(`One or more parameter values were invalid: ${why}`);
+export const invalidValues = (detail: string): ApiError =>
+  validation(`One or more parameter values were invalid: ${detail}`);
 
 export const itemTooLarge = (): ApiError =>
   validation('Item size has exceeded the maximum allowed size');
 
 export const serialization = (message?: string): ApiError =>
-  new ApiError(`${service}SerializationException`, message, { called: 'Message' });
+  new ApiError(`${serviceNamespace}SerializationException`, message, { messageField: 'Message' });
 
 export const unknownOperation = (): ApiError =>
-  new ApiError(`${service}UnknownOperationException`, undefined);
+  new ApiError(`${serviceNamespace}UnknownOperationException`, undefined);
 
-export const notThere = (message = 'Requested resource not found'): ApiError =>
-  new ApiError(`${own}ResourceNotFoundException`, message);
+export const resourceNotFound = (message = 'Requested resource not found'): ApiError =>
+  new ApiError(`${dynamoDbNamespace}ResourceNotFoundException`, message);
 
-export const tableNotThere = (name: string): ApiError =>
-  notThere(`Requested resource not found: Table: ${name} not found`);
+export const tableNotFound = (name: string): ApiError =>
+  resourceNotFound(`Requested resource not found: Table: ${name} not found`);
 
-export const arnNotThere = (arn: string): ApiError =>
-  notThere(`Requested resource not found: ResourcArn: ${arn} not found`);
+export const arnNotFound = (arn: string): ApiError =>
+  resourceNotFound(`Requested resource not found: ResourcArn: ${arn} not found`);
 
 /** Creates an error in DynamoDB's namespace. `type` is AWS's name for the exception. */
-export const noSuch = (type: string, message: string): ApiError =>
-  new ApiError(`${own}${type}`, message);
+export const dynamoDbError = (type: string, message: string): ApiError =>
+  new ApiError(`${dynamoDbNamespace}${type}`, message);
 
 /**
  * For operations, such as backups, that report a missing table as TableNotFoundException instead of
  * ResourceNotFoundException.
  */
-export const backupsNotThere = (name: string): ApiError =>
-  new ApiError(`${own}TableNotFoundException`, `Table not found: ${name}`);
+export const tableNotFoundException = (name: string): ApiError =>
+  new ApiError(`${dynamoDbNamespace}TableNotFoundException`, `Table not found: ${name}`);
 
-export const inUse = (message: string): ApiError =>
-  new ApiError(`${own}ResourceInUseException`, message);
+export const resourceInUse = (message: string): ApiError =>
+  new ApiError(`${dynamoDbNamespace}ResourceInUseException`, message);
 
 export const limitExceeded = (message: string): ApiError =>
-  new ApiError(`${own}LimitExceededException`, `Subscriber limit exceeded: ${message}`);
+  new ApiError(
+    `${dynamoDbNamespace}LimitExceededException`,
+    `Subscriber limit exceeded: ${message}`,
+  );
 
 /** `item` is the item that failed the condition, if the client asked for it to be returned. */
 export const conditionFailed = (item?: Json): ApiError =>
-  new ApiError(`${own}ConditionalCheckFailedException`, 'The conditional request failed', {
-    more: item === undefined ? {} : { Item: item },
-  });
+  new ApiError(
+    `${dynamoDbNamespace}ConditionalCheckFailedException`,
+    'The conditional request failed',
+    {
+      extraFields: item === undefined ? {} : { Item: item },
+    },
+  );
 
 export const duplicateItem = (): ApiError =>
-  new ApiError(`${own}DuplicateItemException`, 'Duplicate primary key exists in table');
+  new ApiError(
+    `${dynamoDbNamespace}DuplicateItemException`,
+    'Duplicate primary key exists in table',
+  );
 
 export const transactionConflict = (): ApiError =>
-  new ApiError(`${own}TransactionConflictException`, 'Transaction is ongoing for the item');
+  new ApiError(
+    `${dynamoDbNamespace}TransactionConflictException`,
+    'Transaction is ongoing for the item',
+  );
 
 export const replicatedWriteConflict = (): ApiError =>
   new ApiError(
-    `${own}ReplicatedWriteConflictException`,
+    `${dynamoDbNamespace}ReplicatedWriteConflictException`,
     'One or more items in this request are being modified by a request in another Region',
   );
 
-export const notOfStrong = (what: string): ApiError =>
-  validation(`${what} not supported for a global table with MultiRegionConsistency STRONG`);
+export const unsupportedOnStrongTable = (feature: string): ApiError =>
+  validation(`${feature} not supported for a global table with MultiRegionConsistency STRONG`);
 
 export const unknownRegion = (region: string, known: readonly string[]): ApiError =>
   validation(
@@ -125,8 +147,8 @@ export const unknownRegion = (region: string, known: readonly string[]): ApiErro
   );
 
 /** Another region is unreachable, and the request had no effect. */
-export const regionAway = (message: string): ApiError =>
-  new ApiError(`${service}ServiceUnavailableException`, message, { status: 503 });
+export const regionUnavailable = (message: string): ApiError =>
+  new ApiError(`${serviceNamespace}ServiceUnavailableException`, message, { status: 503 });
 
 /** Maps error codes to the different names that AWS uses for them in batches and transactions. */
 const reasonCodes = new Map([
@@ -150,9 +172,9 @@ export function transactionCancelled(errors: readonly (ApiError | undefined)[]):
   const reasons = errors.map((error) => (error === undefined ? { Code: 'None' } : reasonOf(error)));
   const codes = reasons.map(({ Code }) => Code).join(', ');
   return new ApiError(
-    `${own}TransactionCanceledException`,
+    `${dynamoDbNamespace}TransactionCanceledException`,
     `Transaction cancelled, please refer cancellation reasons for specific reasons [${codes}]`,
-    { called: 'Message', more: { CancellationReasons: reasons } },
+    { messageField: 'Message', extraFields: { CancellationReasons: reasons } },
   );
 }
 
@@ -161,16 +183,16 @@ export const transactionTooLarge = (): ApiError =>
 
 export const transactionInProgress = (): ApiError =>
   new ApiError(
-    `${own}TransactionInProgressException`,
+    `${dynamoDbNamespace}TransactionInProgressException`,
     'The transaction with the given request token is already in progress',
-    { called: 'Message' },
+    { messageField: 'Message' },
   );
 
 export const tokenMismatch = (): ApiError =>
   new ApiError(
-    `${own}IdempotentParameterMismatchException`,
+    `${dynamoDbNamespace}IdempotentParameterMismatchException`,
     'Specified idempotent token was used with different request parameters within the idempotency window',
-    { called: 'Message' },
+    { messageField: 'Message' },
   );
 
 /** Which limit throttled a request, and the resource that has the limit. */
@@ -183,119 +205,123 @@ export interface ThrottlingReason {
 /** The throttling error of a provisioned table or index. */
 export const throughputExceeded = (reason: ThrottlingReason): ApiError =>
   new ApiError(
-    `${own}ProvisionedThroughputExceededException`,
+    `${dynamoDbNamespace}ProvisionedThroughputExceededException`,
     reason.reason.startsWith('Index')
       ? 'The level of configured provisioned throughput for one or more global secondary indexes of the ' +
           'table was exceeded. Consider increasing your provisioning level for the under-provisioned global ' +
           'secondary indexes with the UpdateTable API'
       : 'The level of configured provisioned throughput for the table was exceeded. Consider increasing ' +
           'your provisioning level with the UpdateTable API.',
-    { more: { ThrottlingReasons: [reason] } },
+    { extraFields: { ThrottlingReasons: [reason] } },
   );
 
 /** The throttling error of an on-demand table or index. */
 export const throttled = (reason: ThrottlingReason): ApiError =>
   new ApiError(
-    `${availability}ThrottlingException`,
+    `${availabilityNamespace}ThrottlingException`,
     reason.reason.startsWith('IndexWrite')
       ? 'Throughput exceeds the current capacity for one or more global secondary indexes. DynamoDB is ' +
           'automatically scaling your index so please try again shortly.'
       : 'Throughput exceeds the current capacity of your table or index. DynamoDB is automatically scaling ' +
           'your table or index so please try again shortly. If exceptions persist, check if you have a hot key: ' +
           'https://docs.aws.amazon.com/amazondynamodb/latest/developerguide/bp-partition-key-design.html',
-    { more: { throttlingReasons: [reason] } },
+    { extraFields: { throttlingReasons: [reason] } },
   );
 
 /** A write may have taken effect, or may still do so. */
 export const internal = (): ApiError =>
-  new ApiError(`${own}InternalServerError`, 'Internal server error', { status: 500 });
+  new ApiError(`${dynamoDbNamespace}InternalServerError`, 'Internal server error', { status: 500 });
 
 /** The request had no effect. */
 export const unavailable = (): ApiError =>
-  new ApiError(`${service}ServiceUnavailableException`, 'The service is unavailable, try again', {
-    status: 503,
-  });
+  new ApiError(
+    `${serviceNamespace}ServiceUnavailableException`,
+    'The service is unavailable, try again',
+    {
+      status: 503,
+    },
+  );
 
 /** The request had no effect, and retries will fail until space is freed. */
 export const diskFull = (message: string): ApiError =>
-  new ApiError(`${service}ServiceUnavailableException`, message, { status: 503 });
+  new ApiError(`${serviceNamespace}ServiceUnavailableException`, message, { status: 503 });
 
 /** The endpoint has no memory to spare for another large request. */
-export const crowded = (): ApiError =>
+export const tooManyLargeRequests = (): ApiError =>
   new ApiError(
-    `${service}ServiceUnavailableException`,
+    `${serviceNamespace}ServiceUnavailableException`,
     'Too many large requests are in progress, try again',
-    { status: 503, isLast: true },
+    { status: 503, closesConnection: true },
   );
 
-export const tooLarge = (): ApiError =>
-  new ApiError(`${service}RequestEntityTooLargeException`, 'Request body is too large', {
+export const requestTooLarge = (): ApiError =>
+  new ApiError(`${serviceNamespace}RequestEntityTooLargeException`, 'Request body is too large', {
     status: 413,
   });
 
 export const missingToken = (): ApiError =>
   new ApiError(
-    `${service}MissingAuthenticationTokenException`,
+    `${serviceNamespace}MissingAuthenticationTokenException`,
     'Request is missing Authentication Token',
   );
 
-export const incompleteSignature = (why: string): ApiError =>
-  new ApiError(`${service}IncompleteSignatureException`, why);
+export const incompleteSignature = (detail: string): ApiError =>
+  new ApiError(`${serviceNamespace}IncompleteSignatureException`, detail);
 
 export const unknownClient = (): ApiError =>
   new ApiError(
-    `${service}UnrecognizedClientException`,
+    `${serviceNamespace}UnrecognizedClientException`,
     'The security token included in the request is invalid.',
   );
 
-const refusedAccess = (message: string): ApiError =>
-  new ApiError(`${service}AccessDeniedException`, message, { called: 'Message' });
+const accessDeniedError = (message: string): ApiError =>
+  new ApiError(`${serviceNamespace}AccessDeniedException`, message, { messageField: 'Message' });
 
 /** The client's access key does not permit this operation on this table. */
 export const accessDenied = (operation: string, table: string): ApiError =>
-  refusedAccess(
+  accessDeniedError(
     `The key is not authorized to perform: dynamodb:${operation} on resource: ${table}`,
   );
 
 /** `user` and `resource` are ARNs. */
-type Attempt = Readonly<Record<'user' | 'action' | 'resource', string>>;
+type AccessAttempt = Readonly<Record<'user' | 'action' | 'resource', string>>;
 
-const notAuthorized = ({ user, action, resource }: Attempt, why: string): ApiError =>
-  refusedAccess(
-    `User: ${user} is not authorized to perform: dynamodb:${action} on resource: ${resource} ${why}`,
+const notAuthorized = ({ user, action, resource }: AccessAttempt, detail: string): ApiError =>
+  accessDeniedError(
+    `User: ${user} is not authorized to perform: dynamodb:${action} on resource: ${resource} ${detail}`,
   );
 
-export const deniedByPolicy = (attempt: Attempt): ApiError =>
+export const deniedByPolicy = (attempt: AccessAttempt): ApiError =>
   notAuthorized(attempt, 'with an explicit deny in a resource-based policy');
 
-export const ofOtherAccount = (attempt: Attempt): ApiError =>
+export const crossAccountDenied = (attempt: AccessAttempt): ApiError =>
   notAuthorized(
     attempt,
     `because no resource-based policy allows the dynamodb:${attempt.action} action`,
   );
 
-export const ofOtherRegion = (arn: string): ApiError =>
+export const invalidArnRegion = (arn: string): ApiError =>
   validation(`1 validation error detected: Invalid AWS region in '${arn}'`);
 
-export const publicPolicy = (): ApiError =>
-  refusedAccess(
+export const publicPolicyBlocked = (): ApiError =>
+  accessDeniedError(
     'Resource-based policy grants public access, which is blocked. Name its principals',
   );
 
-export const lockedOut = (): ApiError =>
-  refusedAccess(
+export const policyLocksOutCaller = (): ApiError =>
+  accessDeniedError(
     'The new resource policy will not allow you to update the resource policy in the future. ' +
       'Set ConfirmRemoveSelfResourceAccess to attach it anyway',
   );
 
-export const wrongSignature = (
-  why = 'The request signature we calculated does not match the signature you provided. Check your ' +
+export const invalidSignature = (
+  detail = 'The request signature we calculated does not match the signature you provided. Check your ' +
     'AWS Secret Access Key and signing method. Consult the service documentation for details.',
-): ApiError => new ApiError(`${service}InvalidSignatureException`, why);
+): ApiError => new ApiError(`${serviceNamespace}InvalidSignatureException`, detail);
 
 /**
  * Rejects a DynamoDB feature that this endpoint does not implement, instead of silently ignoring
  * it.
  */
-export const notYet = (parameter: string): ApiError =>
+export const notSupported = (parameter: string): ApiError =>
   validation(`${parameter} is not supported by this endpoint yet`);

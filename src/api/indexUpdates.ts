@@ -6,42 +6,52 @@
  *   once its backfill has started.
  * - If any part of a request is rejected, nothing is changed.
  */
-import { definedOf } from '../item/indexes.ts';
-import { inUse, invalidValues, limitExceeded, notThere, validation } from './errors.ts';
+import { typedAttributesOf } from '../item/indexes.ts';
+import {
+  resourceInUse,
+  invalidValues,
+  limitExceeded,
+  resourceNotFound,
+  validation,
+} from './errors.ts';
 import {
   checkIndexes,
-  checkTogether,
-  checkUnits,
-  indexOf,
+  checkAcrossIndexes,
+  checkIndexThroughput,
+  buildIndex,
   readIndex,
-  readUnits,
+  readIndexThroughput,
 } from './table/indexDefinitions.ts';
-import type { GivenIndex } from './table/indexDefinitions.ts';
-import { beginning } from './indexes/indexWork.ts';
+import type { IndexDefinition } from './table/indexDefinitions.ts';
+import { newIndexWork } from './indexes/indexWork.ts';
 import type { Parameters } from './input/parameters.ts';
 import { changedThroughput } from './table/quotas.ts';
 import type { Index, KeyType, Table } from './table/table.ts';
-import { limitsIn, toProvisioned, withLimits } from './table/throughputLimits.ts';
-import type { LimitsAsked } from './table/throughputLimits.ts';
+import { parseThroughputLimits, toProvisioned, withLimits } from './table/throughputLimits.ts';
+import type { LimitsRequest } from './table/throughputLimits.ts';
 import {
   checkVectorIndex,
   checkVectorIndexes,
   isVectorIndex,
   readVectorIndex,
-  vectorIndexOf,
+  createVectorIndex,
 } from './vector/vectorDefinitions.ts';
-import type { GivenVectorIndex } from './vector/vectorDefinitions.ts';
+import type { VectorIndexRequest } from './vector/vectorDefinitions.ts';
 
 type Units = NonNullable<Index['throughput']>;
 
-interface Paid {
+interface CapacityUpdate {
   readonly units: Units | undefined;
-  readonly limits: LimitsAsked;
+  readonly limits: LimitsRequest;
 }
 
 type Update =
-  | { readonly kind: 'make'; readonly name: string; readonly index: GivenIndex | GivenVectorIndex }
-  | ({ readonly kind: 'change'; readonly name: string } & Paid)
+  | {
+      readonly kind: 'make';
+      readonly name: string;
+      readonly index: IndexDefinition | VectorIndexRequest;
+    }
+  | ({ readonly kind: 'change'; readonly name: string } & CapacityUpdate)
   | { readonly kind: 'delete'; readonly name: string; readonly isVector?: true };
 
 export interface IndexUpdates {
@@ -52,17 +62,21 @@ export interface IndexUpdates {
 const indexesMax = 20;
 const oneAtATime = 'Only 1 online index can be created or deleted simultaneously per table';
 
-function updateOf(given: Parameters): Update {
-  const [made, changed, deleted] = ['Create', 'Update', 'Delete'].map((kind) => given.inner(kind));
-  const [one, other] = [made, changed, deleted].filter((each) => each !== undefined);
-  if (one === undefined || other !== undefined)
+function parseIndexUpdate(params: Parameters): Update {
+  const [toCreate, toUpdate, toDelete] = ['Create', 'Update', 'Delete'].map((kind) =>
+    params.nested(kind),
+  );
+  const [action, secondAction] = [toCreate, toUpdate, toDelete].filter(
+    (each) => each !== undefined,
+  );
+  if (action === undefined || secondAction !== undefined)
     throw invalidValues(
       'Each of GlobalSecondaryIndexUpdates must have exactly one of Create, Update and Delete',
     );
-  const name = one.neededText('IndexName');
-  if (made !== undefined) return { kind: 'make', name, index: readIndex(made) };
-  if (changed === undefined) return { kind: 'delete', name };
-  const [units, limits] = [readUnits(changed), limitsIn(changed)];
+  const name = action.requiredText('IndexName');
+  if (toCreate !== undefined) return { kind: 'make', name, index: readIndex(toCreate) };
+  if (toUpdate === undefined) return { kind: 'delete', name };
+  const [units, limits] = [readIndexThroughput(toUpdate), parseThroughputLimits(toUpdate)];
   if ((units ?? limits.onDemand ?? limits.warm) === undefined)
     throw invalidValues(
       `One of ProvisionedThroughput, OnDemandThroughput and WarmThroughput must be specified for index: ${name}`,
@@ -70,54 +84,62 @@ function updateOf(given: Parameters): Update {
   return { kind: 'change', name, units, limits };
 }
 
-function vectorUpdateOf(given: Parameters): Update {
-  const [made, deleted] = ['Create', 'Delete'].map((kind) => given.inner(kind));
-  if ((made === undefined) === (deleted === undefined))
+function parseVectorIndexUpdate(params: Parameters): Update {
+  const [toCreate, toDelete] = ['Create', 'Delete'].map((kind) => params.nested(kind));
+  if ((toCreate === undefined) === (toDelete === undefined))
     throw invalidValues('Each of VectorIndexUpdates must have exactly one of Create and Delete');
-  const name = (made ?? deleted)!.neededText('IndexName');
-  return made === undefined
+  const name = (toCreate ?? toDelete)!.requiredText('IndexName');
+  return toCreate === undefined
     ? { kind: 'delete', name, isVector: true }
-    : { kind: 'make', name, index: readVectorIndex(made) };
+    : { kind: 'make', name, index: readVectorIndex(toCreate) };
 }
 
 /** Returns undefined if the request has no index updates. */
-export function readIndexUpdates(given: Parameters): IndexUpdates | undefined {
+export function readIndexUpdates(params: Parameters): IndexUpdates | undefined {
   const all = [
-    ...given.each('GlobalSecondaryIndexUpdates').map(updateOf),
-    ...given.each('VectorIndexUpdates').map(vectorUpdateOf),
+    ...params.nestedList('GlobalSecondaryIndexUpdates').map(parseIndexUpdate),
+    ...params.nestedList('VectorIndexUpdates').map(parseVectorIndexUpdate),
   ];
   if (all.length === 0) return undefined;
-  const twice = all.find(({ name }, i) => all.findIndex((each) => each.name === name) < i);
-  if (twice !== undefined)
+  const duplicate = all.find(({ name }, i) => all.findIndex((each) => each.name === name) < i);
+  if (duplicate !== undefined)
     throw invalidValues(
-      `Only one global secondary index update per index is allowed simultaneously. Index: ${twice.name}`,
+      `Only one global secondary index update per index is allowed simultaneously. Index: ${duplicate.name}`,
     );
   if (all.filter(({ kind }) => kind !== 'change').length > 1) throw limitExceeded(oneAtATime);
-  const types = given
-    .each('AttributeDefinitions')
+  const types = params
+    .nestedList('AttributeDefinitions')
     .map(
-      (each) => [each.neededText('AttributeName'), each.text('AttributeType') as KeyType] as const,
+      (each) =>
+        [each.requiredText('AttributeName'), each.text('AttributeType') as KeyType] as const,
     );
   return { all, types: new Map(types) };
 }
 
-type Types = IndexUpdates['types'];
+type AttributeTypes = IndexUpdates['types'];
 
-const definedIn = (table: Table) =>
-  [table, ...(table.local ?? []), ...(table.global ?? [])].flatMap(definedOf);
+const definedAttributes = (table: Table) =>
+  [table, ...(table.local ?? []), ...(table.global ?? [])].flatMap(typedAttributesOf);
 
-function checkTypes(table: Table, types: Types): void {
-  const other = definedIn(table).find(({ name, type }) => (types.get(name) ?? type) !== type);
-  if (other !== undefined)
-    throw invalidValues(`The type of attribute ${other.name} is ${other.type} already`);
+function checkTypes(table: Table, types: AttributeTypes): void {
+  const conflicting = definedAttributes(table).find(
+    ({ name, type }) => (types.get(name) ?? type) !== type,
+  );
+  if (conflicting !== undefined)
+    throw invalidValues(`The type of attribute ${conflicting.name} is ${conflicting.type} already`);
 }
 
-export interface MadeWith {
+export interface IndexGenerators {
   readonly newId: () => string;
   readonly nowMs: () => number;
 }
 
-function newGlobal({ global = [] }: Table, index: GivenIndex, types: Types, id: string): Index {
+function newGlobalIndex(
+  { global = [] }: Table,
+  index: IndexDefinition,
+  types: AttributeTypes,
+  id: string,
+): Index {
   if (global.filter((each) => !isVectorIndex(each)).length >= indexesMax)
     throw limitExceeded(
       `Number of global secondary indexes exceeds per-table limit of ${indexesMax}`,
@@ -125,41 +147,48 @@ function newGlobal({ global = [] }: Table, index: GivenIndex, types: Types, id: 
   checkIndexes({ local: undefined, global: [index] }, []);
   if (index.schema.some(({ name }) => !types.has(name)))
     throw validation('Invalid KeySchema: Some index key attribute have no definition');
-  return indexOf(index, id, types);
+  return buildIndex(index, id, types);
 }
 
 /** The search schema may use attributes that the table has already defined. */
-function newVector(table: Table, index: GivenVectorIndex, given: Types, id: string): Index {
+function newVectorIndex(
+  table: Table,
+  index: VectorIndexRequest,
+  requestedTypes: AttributeTypes,
+  id: string,
+): Index {
   const types = new Map([
-    ...definedIn(table).map(({ name, type }) => [name, type] as const),
-    ...given,
+    ...definedAttributes(table).map(({ name, type }) => [name, type] as const),
+    ...requestedTypes,
   ]);
   checkVectorIndex(index, types);
-  return vectorIndexOf(index, { id, types, table });
+  return createVectorIndex(index, { id, types, table });
 }
 
-function made(
+function withNewIndex(
   table: Table,
-  index: GivenIndex | GivenVectorIndex,
-  types: Types,
-  o: MadeWith,
+  index: IndexDefinition | VectorIndexRequest,
+  types: AttributeTypes,
+  generators: IndexGenerators,
 ): Table {
   const { global = [], local = [], version = 0 } = table;
   if ([...global, ...local].some(({ name }) => name === index.name))
     throw validation('Attempting to create an index which already exists');
-  const id = o.newId();
+  const id = generators.newId();
   const defined =
-    'dimensions' in index ? newVector(table, index, types, id) : newGlobal(table, index, types, id);
+    'dimensions' in index
+      ? newVectorIndex(table, index, types, id)
+      : newGlobalIndex(table, index, types, id);
   checkTypes(table, types);
   const since = version + 1;
-  const work = beginning('made', o.nowMs());
+  const work = newIndexWork('made', generators.nowMs());
   const after = { ...table, version: since, global: [...global, { ...defined, since, work }] };
-  checkTogether([...local, ...after.global]);
+  checkAcrossIndexes([...local, ...after.global]);
   checkVectorIndexes(after);
   return after;
 }
 
-function withUnits(index: Index, units: Paid['units'], nowMs: number): Index {
+function withUnits(index: Index, units: CapacityUpdate['units'], nowMs: number): Index {
   if (units === undefined) return index;
   if (index.throughput === undefined) return toProvisioned(index, units);
   const { read, write } = index.throughput;
@@ -176,47 +205,57 @@ function withUnits(index: Index, units: Paid['units'], nowMs: number): Index {
 /**
  * An index cannot be changed or deleted until all groups know of it, or while it is being deleted.
  */
-function refuseBusy(table: Table, { name, work }: Index, kind: 'change' | 'delete'): void {
+function rejectIfBusy(table: Table, { name, work }: Index, kind: 'change' | 'delete'): void {
   const isBusy = work?.phase === 'made' || work?.phase === 'gone';
   if (!isBusy) return;
-  const what = work.phase === 'made' ? 'created' : 'deleted';
+  const activity = work.phase === 'made' ? 'created' : 'deleted';
   if (kind === 'delete' && work.phase === 'gone') throw limitExceeded(oneAtATime);
-  throw inUse(
-    `Attempt to change a resource which is still in use: Index is being ${what}.  Table: ${table.name} Index: ${name}`,
+  throw resourceInUse(
+    `Attempt to change a resource which is still in use: Index is being ${activity}.  Table: ${table.name} Index: ${name}`,
   );
 }
 
-function changed(table: Table, update: Exclude<Update, { kind: 'make' }>, o: MadeWith): Table {
+function withChangedIndex(
+  table: Table,
+  update: Exclude<Update, { kind: 'make' }>,
+  generators: IndexGenerators,
+): Table {
   const { global = [] } = table;
-  const at = global.findIndex(({ name }) => name === update.name);
-  const index = global[at];
+  const position = global.findIndex(({ name }) => name === update.name);
+  const index = global[position];
   if (index === undefined || isVectorIndex(index) !== 'isVector' in update)
-    throw notThere(`Requested resource not found: Index ${update.name} for table ${table.name}`);
-  refuseBusy(table, index, update.kind);
+    throw resourceNotFound(
+      `Requested resource not found: Index ${update.name} for table ${table.name}`,
+    );
+  rejectIfBusy(table, index, update.kind);
   const next =
     update.kind === 'delete'
-      ? { ...index, work: beginning('gone', o.nowMs()) }
-      : withLimits(withUnits(index, update.units, o.nowMs()), update.limits);
-  return { ...table, global: global.with(at, next) };
+      ? { ...index, work: newIndexWork('gone', generators.nowMs()) }
+      : withLimits(withUnits(index, update.units, generators.nowMs()), update.limits);
+  return { ...table, global: global.with(position, next) };
 }
 
 /** `table` must already have the billing mode that the request sets. */
 export function withIndexUpdates(
   table: Table,
   { all, types }: IndexUpdates,
-  context: MadeWith,
+  context: IndexGenerators,
 ): Table {
   const busy = table.global?.find(({ work }) => work !== undefined);
-  const isWork = ({ kind, name }: Update): boolean => kind !== 'change' && name !== busy?.name;
-  if (busy !== undefined && all.some(isWork)) throw limitExceeded(oneAtATime);
+  const createsOrDeletesAnother = ({ kind, name }: Update): boolean =>
+    kind !== 'change' && name !== busy?.name;
+  if (busy !== undefined && all.some(createsOrDeletesAnother)) throw limitExceeded(oneAtATime);
   const updated = all.reduce(
-    (now, update) =>
+    (latest, update) =>
       update.kind === 'make'
-        ? made(now, update.index, types, context)
-        : changed(now, update, context),
+        ? withNewIndex(latest, update.index, types, context)
+        : withChangedIndex(latest, update, context),
     table,
   );
-  const had = new Set(table.global?.filter(isVectorIndex).map(({ id }) => id));
-  checkUnits({ ...updated, global: updated.global?.filter(({ id }) => !had.has(id)) ?? [] });
+  const existingVectorIds = new Set(table.global?.filter(isVectorIndex).map(({ id }) => id));
+  checkIndexThroughput({
+    ...updated,
+    global: updated.global?.filter(({ id }) => !existingVectorIds.has(id)) ?? [],
+  });
   return updated;
 }

@@ -5,19 +5,19 @@
  * being created or deleted has fewer fields.
  */
 import { createHash } from 'node:crypto';
-import { definedOf, partitionKeysOf, sortKeysOf } from '../item/indexes.ts';
+import { typedAttributesOf, partitionKeysOf, sortKeysOf } from '../item/indexes.ts';
 import { encryptionDescription } from './table/encryption.ts';
 import type { Json } from './errors.ts';
 import { replicasDescription } from './global/description.ts';
 import { decreasesOn } from './table/quotas.ts';
-import { warmOf } from './table/throughputLimits.ts';
+import { warmThroughput } from './table/throughputLimits.ts';
 import { arnOf } from './table/tableArn.ts';
 import type { Index, KeyAttribute, Table } from './table/table.ts';
-import { isVectorIndex, vectorSettings } from './vector/vectorDefinitions.ts';
-import { latestDescription, liveStream } from './stream/streams.ts';
+import { isVectorIndex, describeVectorSettings } from './vector/vectorDefinitions.ts';
+import { latestStreamDescription, liveStream } from './stream/streams.ts';
 
 /** AWS's table ids are UUIDs, so one is derived from the internal id. */
-export function idOf({ id }: Pick<Table, 'id'>): string {
+export function tableUuid({ id }: Pick<Table, 'id'>): string {
   const digits = createHash('sha256').update(id).digest('hex');
   return digits.replace(/^(.{8})(.{4}).(.{3}).(.{3})(.{12}).*$/, '$1-$2-4$3-8$4-$5');
 }
@@ -55,10 +55,10 @@ function classSummary({ tableClass, tableClassMs }: Table): Json {
   };
 }
 
-type Limited = Pick<Table, 'throughput' | 'onDemand' | 'warm'>;
+type CapacityLimits = Pick<Table, 'throughput' | 'onDemand' | 'warm'>;
 
-function limitsDescription(limited: Limited, isNew: boolean): Json {
-  const { onDemand, warm } = limited;
+function limitsDescription(limits: CapacityLimits, isNew: boolean): Json {
+  const { onDemand, warm } = limits;
   return {
     ...(onDemand && {
       OnDemandThroughput: {
@@ -68,40 +68,45 @@ function limitsDescription(limited: Limited, isNew: boolean): Json {
     }),
     ...((!isNew || warm) && {
       WarmThroughput: {
-        ReadUnitsPerSecond: warmOf(limited, 'read'),
-        WriteUnitsPerSecond: warmOf(limited, 'write'),
+        ReadUnitsPerSecond: warmThroughput(limits, 'read'),
+        WriteUnitsPerSecond: warmThroughput(limits, 'write'),
         Status: isNew ? 'UPDATING' : 'ACTIVE',
       },
     }),
   };
 }
 
-export function schemaOf(keys: Pick<Index, 'partition' | 'sort' | 'more'>): readonly Json[] {
-  const elementsOf = (all: readonly KeyAttribute[], KeyType: string): readonly Json[] =>
-    all.map(({ name }) => ({ AttributeName: name, KeyType }));
+export function describeKeySchema(
+  keys: Pick<Index, 'partition' | 'sort' | 'more'>,
+): readonly Json[] {
+  const elementsOf = (attributes: readonly KeyAttribute[], KeyType: string): readonly Json[] =>
+    attributes.map(({ name }) => ({ AttributeName: name, KeyType }));
   return [...elementsOf(partitionKeysOf(keys), 'HASH'), ...elementsOf(sortKeysOf(keys), 'RANGE')];
 }
 
 function indexDescription(table: Table, index: Index): Json {
   const { name, projection, included } = index;
-  const counted = table.counts?.indexes[index.id];
+  const counts = table.counts?.indexes[index.id];
   return {
     IndexName: name,
-    ...(isVectorIndex(index) ? vectorSettings(index) : { KeySchema: schemaOf(index) }),
+    ...(isVectorIndex(index)
+      ? describeVectorSettings(index)
+      : { KeySchema: describeKeySchema(index) }),
     Projection: { ProjectionType: projection, ...(included && { NonKeyAttributes: included }) },
-    IndexSizeBytes: counted?.bytes ?? 0,
-    ItemCount: counted?.items ?? 0,
+    IndexSizeBytes: counts?.bytes ?? 0,
+    ItemCount: counts?.items ?? 0,
     IndexArn: `${arnOf(table.name)}/index/${name}`,
   };
 }
 
-function indexStatus({ name, work }: Index, { changed }: Occasion): Json {
-  if (work === undefined) return { IndexStatus: changed?.includes(name) ? 'UPDATING' : 'ACTIVE' };
+function indexStatus({ name, work }: Index, { updatedIndexes }: DescribeOptions): Json {
+  if (work === undefined)
+    return { IndexStatus: updatedIndexes?.includes(name) ? 'UPDATING' : 'ACTIVE' };
   if (work.phase === 'gone') return { IndexStatus: 'DELETING' };
   return { IndexStatus: 'CREATING', Backfilling: work.phase === 'filling' };
 }
 
-interface Occasion {
+interface DescribeOptions {
   /**
    * True in the response to the request that creates the table. The table already exists, but is
    * reported as CREATING, as clients expect from AWS.
@@ -110,26 +115,26 @@ interface Occasion {
   /** Undefined when describing a past state of the table, such as in a backup. */
   readonly nowMs?: number;
   /** In the response to a request that updates global indexes, the names of those indexes. */
-  readonly changed?: readonly string[] | undefined;
+  readonly updatedIndexes?: readonly string[] | undefined;
 }
 
-function globalDescriptions(table: Table, occasion: Occasion): Json {
-  const { isNew = false, nowMs } = occasion;
-  const described = (index: Index): Json => ({
+function globalDescriptions(table: Table, options: DescribeOptions): Json {
+  const { isNew = false, nowMs } = options;
+  const describeIndex = (index: Index): Json => ({
     ...indexDescription(table, index),
-    ...(isNew ? { IndexStatus: 'CREATING' } : indexStatus(index, occasion)),
+    ...(isNew ? { IndexStatus: 'CREATING' } : indexStatus(index, options)),
   });
   const vector = table.global?.filter(isVectorIndex) ?? [];
   const secondary = table.global?.filter((index) => !isVectorIndex(index)) ?? [];
   return {
     ...(secondary.length > 0 && {
       GlobalSecondaryIndexes: secondary.map((index) => ({
-        ...described(index),
+        ...describeIndex(index),
         ProvisionedThroughput: throughputDescription(index, nowMs),
         ...limitsDescription(index, isNew),
       })),
     }),
-    ...(vector.length > 0 && { VectorIndexes: vector.map(described) }),
+    ...(vector.length > 0 && { VectorIndexes: vector.map(describeIndex) }),
   };
 }
 
@@ -137,10 +142,10 @@ function globalDescriptions(table: Table, occasion: Occasion): Json {
  * Omits the indexes of a table that is being deleted, unless this describes a past state for a
  * backup.
  */
-function indexDescriptions(table: Table, occasion: Occasion): Json {
-  if (table.status === 'DELETING' && occasion.nowMs !== undefined) return {};
+function indexDescriptions(table: Table, options: DescribeOptions): Json {
+  if (table.status === 'DELETING' && options.nowMs !== undefined) return {};
   return {
-    ...globalDescriptions(table, occasion),
+    ...globalDescriptions(table, options),
     ...(table.local && {
       LocalSecondaryIndexes: table.local.map((index) => indexDescription(table, index)),
     }),
@@ -150,13 +155,17 @@ function indexDescriptions(table: Table, occasion: Occasion): Json {
 /** Whether a stream or index change has not yet reached all of the table's groups. */
 function isUpdating(table: Table): boolean {
   const { status, global = [] } = table;
-  const isTold = (liveStream(table)?.status ?? 'ENABLED') === 'ENABLED';
-  return status === 'ACTIVE' && (!isTold || global.some(({ work }) => work?.phase === 'made'));
+  const isStreamSettled = (liveStream(table)?.status ?? 'ENABLED') === 'ENABLED';
+  return (
+    status === 'ACTIVE' && (!isStreamSettled || global.some(({ work }) => work?.phase === 'made'))
+  );
 }
 
-function definitionsOf(table: Table): readonly Json[] {
-  const all = [table, ...(table.local ?? []), ...(table.global ?? [])].flatMap(definedOf);
-  const types = new Map(all.map(({ name, type }) => [name, type]));
+function attributeDefinitionsOf(table: Table): readonly Json[] {
+  const attributes = [table, ...(table.local ?? []), ...(table.global ?? [])].flatMap(
+    typedAttributesOf,
+  );
+  const types = new Map(attributes.map(({ name, type }) => [name, type]));
   return [...types]
     .sort(([a], [b]) => (a < b ? -1 : 1))
     .map(([name, type]) => ({ AttributeName: name, AttributeType: type }));
@@ -185,33 +194,33 @@ export const deletionDescription = (table: Table): Json => ({
   TableSizeBytes: table.counts?.bytes ?? 0,
   ItemCount: table.counts?.items ?? 0,
   TableArn: arnOf(table.name),
-  TableId: idOf(table),
+  TableId: tableUuid(table),
   ...billingSummary(table, false),
   ...classSummary(table),
-  ...latestDescription(table),
+  ...latestStreamDescription(table),
   ...encryptionDescription(table),
   DeletionProtectionEnabled: table.isProtected,
 });
 
-export function tableDescription(table: Table, occasion: Occasion = {}): Json {
-  const { isNew = false, nowMs } = occasion;
+export function tableDescription(table: Table, options: DescribeOptions = {}): Json {
+  const { isNew = false, nowMs } = options;
   return {
-    AttributeDefinitions: definitionsOf(table),
+    AttributeDefinitions: attributeDefinitionsOf(table),
     TableName: table.name,
-    KeySchema: schemaOf(table),
+    KeySchema: describeKeySchema(table),
     TableStatus: isNew ? 'CREATING' : isUpdating(table) ? 'UPDATING' : table.status,
     CreationDateTime: table.createdMs / 1_000,
     ProvisionedThroughput: throughputDescription(table, nowMs),
     TableSizeBytes: table.counts?.bytes ?? 0,
     ItemCount: table.counts?.items ?? 0,
     TableArn: arnOf(table.name),
-    TableId: idOf(table),
+    TableId: tableUuid(table),
     ...billingSummary(table, isNew),
-    ...latestDescription(table),
+    ...latestStreamDescription(table),
     ...restoreDescription(table),
     ...replicasDescription(table),
     ...classSummary(table),
-    ...indexDescriptions(table, occasion),
+    ...indexDescriptions(table, options),
     ...encryptionDescription(table),
     DeletionProtectionEnabled: table.isProtected,
     ...limitsDescription(table, isNew),

@@ -5,39 +5,39 @@
  * Invariant: all background work stops when the service is closed.
  */
 import { setMaxListeners } from 'node:events';
-import { SealedObjects, TableBackups } from '../services/backup/tableBackups.ts';
+import { ChecksummedObjects, TableBackups } from '../services/backup/tableBackups.ts';
 import { TableHistory } from '../services/backup/tableHistory.ts';
 import type { ArchiveAccess } from '../services/backup/archiveAccess.ts';
 import type { Kinesis } from '../services/kinesis/kinesis.ts';
 import { TableGroups } from '../services/metadata/tableGroups.ts';
 import type { TableGroupsOptions } from '../services/metadata/tableGroups.ts';
-import { readTokens, tokensKey } from '../services/admission/tokensText.ts';
+import { decodeTokenResponse, encodeTokenRequest } from '../services/admission/tokenCodec.ts';
 import type { RegionWire } from '../services/global/regionWire.ts';
-import { Tolls } from '../services/admission/tolls.ts';
+import { AdmissionClient } from '../services/admission/admissionClient.ts';
 import { ItemClient } from '../services/requests/itemClient.ts';
 import { tableIdLength } from '../services/requests/keyLayout.ts';
 import { isUnanswered } from '../services/requests/client.ts';
 import type { Client } from '../services/requests/client.ts';
 import type { ItemRouter } from '../services/requests/itemClient.ts';
 import { unlessAborted } from '../services/requests/unlessAborted.ts';
-import { sleep } from '../world/clock.ts';
-import type { Clock } from '../world/clock.ts';
-import { randomBytes, randomName } from '../world/random.ts';
-import { answer } from './answer.ts';
+import { sleep } from '../platform/clock.ts';
+import type { Clock } from '../platform/clock.ts';
+import { randomBytes, randomName } from '../platform/random.ts';
+import { dispatchRequest } from './dispatch.ts';
 import { JobQueue } from './jobs/jobQueue.ts';
 import type { Caller, Context } from './context.ts';
 import type { Json } from './errors.ts';
-import { Feed } from './indexes/feed.ts';
-import { regionTroubles } from './global/link.ts';
+import { IndexFeed } from './indexes/feed.ts';
+import { findRegionProblems } from './global/link.ts';
 import { Regions } from './global/regions.ts';
 import { Contributors } from './insights/contributors.ts';
-import { Served } from './served.ts';
-import type { ServedOptions } from './served.ts';
+import { AvailabilityReporter } from './availabilityReporter.ts';
+import type { AvailabilityReporterOptions } from './availabilityReporter.ts';
 import { Tables } from './table/tables.ts';
-import { transactionsOf } from './transaction/transactions.ts';
+import { createTransactionServices } from './transaction/transactions.ts';
 import { workersFor } from './workers.ts';
 
-const retryMs = 1_000;
+const retryDelayMs = 1_000;
 
 export interface TableServiceOptions {
   /** The client of the region's storage nodes. The caller must close it. */
@@ -60,7 +60,7 @@ export interface TableServiceOptions {
   /**
    * Sends availability reports to the control plane. If undefined, availability is not measured.
    */
-  readonly report?: ServedOptions['send'] | undefined;
+  readonly report?: AvailabilityReporterOptions['send'] | undefined;
   /** If undefined, no table can have a Kinesis destination. The caller must close it. */
   readonly kinesis?: Kinesis | undefined;
   /** The transport for global tables, or undefined if there are no other regions. */
@@ -68,7 +68,7 @@ export interface TableServiceOptions {
   /** Whether requests may specify server-side encryption: see src/api/table/encryption.ts. */
   readonly acceptsSse?: boolean | undefined;
   /** Handles the requests of `triad dev --test`. */
-  readonly testMode?: { readonly answer: typeof answer } | undefined;
+  readonly testMode?: { readonly answer: typeof dispatchRequest } | undefined;
   /** Receives unexpected errors, with the worker's name if a background worker failed. */
   readonly warn: (error: unknown, worker?: string) => void;
 }
@@ -81,18 +81,23 @@ export interface AdmissionOptions {
    * An admission server that does not respond within this time is presumed down, and the next one
    * is used.
    */
-  readonly serverMs?: number;
+  readonly serverTimeoutMs?: number;
 }
 
-function tollsOf({ client, clock }: TableServiceOptions, o: AdmissionOptions): Tolls {
-  const { isHeld, serverMs = 250 } = o;
-  return new Tolls({
+function newAdmissionClient(
+  { client, clock }: TableServiceOptions,
+  options: AdmissionOptions,
+): AdmissionClient {
+  const { isHeld, serverTimeoutMs = 250 } = options;
+  return new AdmissionClient({
     clock,
-    isHeld,
+    isEnforced: isHeld,
     router: randomName(),
     servers: client.nodes,
-    ask: async (node, asked) =>
-      readTokens((await client.askNode(node, tokensKey(asked), serverMs)) ?? null),
+    requestFromServer: async (node, request) =>
+      decodeTokenResponse(
+        (await client.askNode(node, encodeTokenRequest(request), serverTimeoutMs)) ?? null,
+      ),
   });
 }
 
@@ -100,95 +105,97 @@ type Work = (signal: AbortSignal) => Promise<void>;
 
 export class TableService {
   readonly context: Context;
-  readonly served: Served | undefined;
-  readonly #o: TableServiceOptions;
-  readonly #ending = new AbortController();
-  readonly #later = new Set<Promise<void>>();
+  readonly availability: AvailabilityReporter | undefined;
+  readonly #options: TableServiceOptions;
+  readonly #shutdown = new AbortController();
+  readonly #backgroundTasks = new Set<Promise<void>>();
 
-  constructor(o: TableServiceOptions) {
+  constructor(options: TableServiceOptions) {
     // Every background task listens to this signal.
-    setMaxListeners(0, this.#ending.signal);
-    this.#o = o;
-    const { client, clock, nowMs, host } = o;
-    const items = new ItemClient(client, o.groups);
-    if (o.router !== undefined) items.goBy(o.router);
-    const groups = o.ownGroups && new TableGroups(items, o.ownGroups);
+    setMaxListeners(0, this.#shutdown.signal);
+    this.#options = options;
+    const { client, clock, nowMs, host } = options;
+    const items = new ItemClient(client, options.groups);
+    if (options.router !== undefined) items.useRouter(options.router);
+    const groups = options.ownGroups && new TableGroups(items, options.ownGroups);
     const tables = new Tables({ items, clock, nowMs, groups });
-    const troubles = o.regions && (() => regionTroubles(this.context.regions.links.values(), o));
-    this.served =
-      o.report && new Served({ tables, clock, regionTroubles: troubles, send: o.report });
-    const failed = (error: unknown, worker?: string): void => this.#failed(error, worker);
+    const regionProblems =
+      options.regions && (() => findRegionProblems(this.context.regions.links.values(), options));
+    this.availability =
+      options.report &&
+      new AvailabilityReporter({ tables, clock, regionProblems, send: options.report });
+    const reportError = (error: unknown, worker?: string): void => this.#reportError(error, worker);
     this.context = {
       items,
       clock,
       nowMs,
       host,
       groups,
-      tolls: o.admission && tollsOf(o, o.admission),
+      admission: options.admission && newAdmissionClient(options, options.admission),
       tables,
-      transactions: transactionsOf({ items, tables, groups, clock, nowMs }, (error) =>
-        failed(error, 'transaction-recovery'),
+      transactions: createTransactionServices({ items, tables, groups, clock, nowMs }, (error) =>
+        reportError(error, 'transaction-recovery'),
       ),
-      failed,
-      isTestMode: o.testMode !== undefined,
-      regionMs: o.regionMs,
-      acceptsSse: o.acceptsSse ?? false,
-      archive: o.archive && {
-        history: new TableHistory(o.archive),
-        backups: new TableBackups(o.archive.store),
-        objects: new SealedObjects(o.archive.store),
-        buckets: o.archive.buckets,
-        days: o.archive.days,
+      reportError,
+      isTestMode: options.testMode !== undefined,
+      regionMs: options.regionMs,
+      acceptsSse: options.acceptsSse ?? false,
+      archive: options.archive && {
+        history: new TableHistory(options.archive),
+        backups: new TableBackups(options.archive.store),
+        objects: new ChecksummedObjects(options.archive.store),
+        buckets: options.archive.buckets,
+        days: options.archive.days,
         jobs: new JobQueue(),
         transfers: new JobQueue(),
       },
-      feed: new Feed(items, clock, randomName),
+      feed: new IndexFeed(items, clock, randomName),
       contributors: new Contributors(nowMs),
-      regions: new Regions(o.regions, clock),
+      regions: new Regions(options.regions, clock),
       newId: () => randomBytes(tableIdLength / 2).toString('hex'),
-      removing: new Set(),
-      kinesis: o.kinesis,
-      forwarding: new Set(),
-      later: (work) => this.#begin(work),
+      deletingTables: new Set(),
+      kinesis: options.kinesis,
+      activeDestinations: new Set(),
+      runInBackground: (work) => this.#runInBackground(work),
     };
   }
 
-  answer(operation: string, request: Json, caller?: Caller): Promise<Json> {
-    const answered =
-      this.#o.testMode?.answer(operation, request, this.context, caller) ??
-      answer(operation, request, this.context, caller);
-    this.served?.watch(operation, request, answered);
-    return answered;
+  handleRequest(operation: string, request: Json, caller?: Caller): Promise<Json> {
+    const result =
+      this.#options.testMode?.answer(operation, request, this.context, caller) ??
+      dispatchRequest(operation, request, this.context, caller);
+    this.availability?.trackRequest(operation, request, result);
+    return result;
   }
 
   /** Starts the background workers. */
-  begin(): void {
+  start(): void {
     const workers = workersFor({
-      sharedGroups: this.#o.groups,
+      sharedGroups: this.#options.groups,
       hasTableGroups: this.context.groups !== undefined,
       hasArchive: this.context.archive !== undefined,
-      isTestMode: this.#o.testMode !== undefined,
-      hasOtherRegions: this.#o.regions !== undefined,
-      isMetered: this.context.tolls !== undefined,
+      isTestMode: this.#options.testMode !== undefined,
+      hasOtherRegions: this.#options.regions !== undefined,
+      isMetered: this.context.admission !== undefined,
     });
     for (const { name, run } of workers) {
       const context: Context = {
         ...this.context,
-        failed: (error) => this.context.failed(error, name),
-        later: (work) => this.#begin(work, name),
+        reportError: (error) => this.context.reportError(error, name),
+        runInBackground: (work) => this.#runInBackground(work, name),
       };
-      context.later((signal) => run(context, signal));
+      context.runInBackground((signal) => run(context, signal));
     }
   }
 
-  #failed(error: unknown, worker?: string): void {
+  #reportError(error: unknown, worker?: string): void {
     // An unresponsive region is not logged here, because client requests already report it.
-    if (!this.#ending.signal.aborted && !isUnanswered(error)) this.#o.warn(error, worker);
+    if (!this.#shutdown.signal.aborted && !isUnanswered(error)) this.#options.warn(error, worker);
   }
 
   /** Runs background work, and retries it until it succeeds or the service is closed. */
-  #begin(work: Work, worker?: string): void {
-    const { signal } = this.#ending;
+  #runInBackground(work: Work, worker?: string): void {
+    const { signal } = this.#shutdown;
     const run = async (): Promise<void> => {
       while (!signal.aborted) {
         try {
@@ -196,17 +203,17 @@ export class TableService {
           return await unlessAborted(work(signal), signal);
         } catch (error) {
           if (signal.aborted) return;
-          this.#failed(error, worker);
-          await sleep(this.#o.clock, retryMs, signal);
+          this.#reportError(error, worker);
+          await sleep(this.#options.clock, retryDelayMs, signal);
         }
       }
     };
-    const done = run().finally(() => this.#later.delete(done));
-    this.#later.add(done);
+    const task = run().finally(() => this.#backgroundTasks.delete(task));
+    this.#backgroundTasks.add(task);
   }
 
   async close(): Promise<void> {
-    this.#ending.abort();
-    await Promise.all([...this.#later, this.served?.close()]);
+    this.#shutdown.abort();
+    await Promise.all([...this.#backgroundTasks, this.availability?.close()]);
   }
 }

@@ -1,14 +1,14 @@
 /** The background workers of an endpoint. */
 import type { Context } from './context.ts';
-import { runArchiveJobs } from './backup/backupWork.ts';
+import { runArchiveJobs } from './backup/backupJobs.ts';
 import { runWarming } from './capacity/warming.ts';
-import { runGlobalReplication } from './global/replicating.ts';
-import { runIndexPropagation } from './indexes/feeding.ts';
+import { runGlobalReplication } from './global/replicationWorkers.ts';
+import { runIndexPropagation } from './indexes/feeders.ts';
 import { runIndexBuilds } from './indexes/indexWork.ts';
 import { runInsightsReporting } from './insights/reports.ts';
-import { runRetention } from './maintenance/ageing.ts';
+import { runRetention } from './maintenance/retention.ts';
 import { runTtlExpiry } from './maintenance/expiry.ts';
-import { runTableDeletion } from './maintenance/removal.ts';
+import { runTableDeletion } from './maintenance/tableDeletion.ts';
 import { runChangeCapture, runStreamTrimming } from './stream/streamWork.ts';
 import { runTransactionRecovery } from './transaction/transactions.ts';
 

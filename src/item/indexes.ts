@@ -9,14 +9,14 @@
  * Invariants: The writes depend only on the item before and after the change. An item that lacks a
  * key attribute of an index has no entry in that index.
  */
-import { isKeySize, isKeyValue, keyText } from './keyText.ts';
+import { isWithinKeySizeLimit, isKeyValue, encodeKeyValue } from './keyText.ts';
 import type { KeyValue } from './keyText.ts';
-import { storedText } from './storedText.ts';
+import { encodeStoredItem } from './storedText.ts';
 import type { Attributes } from './value.ts';
-import { isVector, packed } from './vectors.ts';
+import { isVector, packVector } from './vectors.ts';
 import type { DistanceFunction, VectorShape } from './vectors.ts';
-import { recordOf, recordText, sequenceOf } from './streamRecord.ts';
-import type { Streaming } from './streamRecord.ts';
+import { buildStreamRecord, encodeStreamRecord, formatSequenceNumber } from './streamRecord.ts';
+import type { StreamConfig } from './streamRecord.ts';
 
 export interface KeyAttribute {
   readonly name: string;
@@ -24,7 +24,7 @@ export interface KeyAttribute {
 }
 
 /** The settings that make a global index a vector index. */
-export interface Vectors extends VectorShape {
+export interface VectorIndexSettings extends VectorShape {
   readonly distance: DistanceFunction;
   /**
    * The attributes that a search can test. The `HASH` is the index's partition key; the rest are
@@ -42,7 +42,7 @@ export interface IndexKeys {
     readonly partition: readonly KeyAttribute[];
     readonly sort: readonly KeyAttribute[];
   };
-  readonly vector?: Vectors;
+  readonly vector?: VectorIndexSettings;
 }
 
 interface LocalIndex extends IndexKeys {
@@ -64,7 +64,7 @@ export interface GlobalIndex extends IndexKeys {
 }
 
 /** The information that a leader needs about a global table: see src/services/global/copies.ts. */
-export interface Replicating {
+export interface GlobalTableInfo {
   readonly region: string;
   /** The ID of this region's replica. `others` holds the IDs of the replicas in other regions. */
   readonly own: string;
@@ -84,10 +84,10 @@ export interface Indexing {
   readonly global: readonly GlobalIndex[];
   /** The prefix of the storage keys of marks. */
   readonly marks: string;
-  readonly stream?: Streaming | undefined;
+  readonly stream?: StreamConfig | undefined;
   /** The Kinesis destination, which has its own view type and lifetime. */
-  readonly destination?: Streaming | undefined;
-  readonly replicas?: Replicating | undefined;
+  readonly destination?: StreamConfig | undefined;
+  readonly replicas?: GlobalTableInfo | undefined;
   readonly atMs: number;
 }
 
@@ -109,16 +109,16 @@ export interface KeyWrite {
   readonly value: string | null;
 }
 
-const zero = /\0/g;
+const nulCharacters = /\0/g;
 /**
  * Escapes NUL, so that terminated components of a composite key sort correctly whatever follows
  * them.
  */
-export const escaped = (text: string): string =>
-  text.includes('\0') ? text.replace(zero, '\0\u0001') : text;
-export const ended = (text: string): string => `${escaped(text)}\0\0`;
+export const escapeKeyPart = (text: string): string =>
+  text.includes('\0') ? text.replace(nulCharacters, '\0\u0001') : text;
+export const terminateKeyPart = (text: string): string => `${escapeKeyPart(text)}\0\0`;
 /** An exclusive upper bound for all keys that start with this terminated component. */
-export const afterEnded = (text: string): string => `${escaped(text)}\0\u0001`;
+export const keyPartUpperBound = (text: string): string => `${escapeKeyPart(text)}\0\u0001`;
 
 type Keys = Omit<IndexKeys, 'name'>;
 export const partitionKeysOf = ({ partition, more }: Keys): readonly KeyAttribute[] =>
@@ -136,7 +136,7 @@ export const filtersOf = ({ vector }: Keys): readonly KeyAttribute[] =>
   vector?.schema.filter(({ isHash }) => !isHash) ?? [];
 
 /** The attributes whose types the index prescribes: its keys and its filters. */
-export const definedOf = (keys: Keys): readonly KeyAttribute[] => [
+export const typedAttributesOf = (keys: Keys): readonly KeyAttribute[] => [
   ...keysOf(keys),
   ...filtersOf(keys),
 ];
@@ -145,9 +145,9 @@ export const definedOf = (keys: Keys): readonly KeyAttribute[] => [
  * Encodes the partition key of an index, including its types, as the text that determines its key
  * hash.
  */
-export function partitionText(values: readonly KeyValue[]): string {
-  const texts = values.map((value) => value.type + keyText(value));
-  return texts.length === 1 ? texts[0]! : texts.map(ended).join('');
+export function encodeIndexPartitionKey(values: readonly KeyValue[]): string {
+  const texts = values.map((value) => value.type + encodeKeyValue(value));
+  return texts.length === 1 ? texts[0]! : texts.map(terminateKeyPart).join('');
 }
 
 export const isSortKey = (keys: Keys, name: string): boolean =>
@@ -162,7 +162,7 @@ export function indexedValues(
   const values = keys.flatMap(({ name, type }) => {
     const value = item?.get(name);
     if (value?.type !== type || !isKeyValue(value) || value.value === '') return [];
-    return isKeySize(value, isSortKey(index, name)) ? [value] : [];
+    return isWithinKeySizeLimit(value, isSortKey(index, name)) ? [value] : [];
   });
   return values.length === keys.length ? values : undefined;
 }
@@ -177,14 +177,14 @@ export function hasEntry(index: Keys, item: Attributes | undefined): item is Att
  * Builds the index entry of an item that has one. The second argument lists the projected
  * attributes, and undefined means all.
  */
-export function entryOf(
+export function buildIndexEntry(
   { vector }: Keys,
-  held: readonly string[] | undefined,
+  projected: readonly string[] | undefined,
   item: Attributes,
 ): Attributes {
-  const entry = held ? new Map([...item].filter(([name]) => held.includes(name))) : item;
+  const entry = projected ? new Map([...item].filter(([name]) => projected.includes(name))) : item;
   if (vector === undefined) return entry;
-  return new Map(entry).set(vector.attribute, packed(item.get(vector.attribute)!));
+  return new Map(entry).set(vector.attribute, packVector(item.get(vector.attribute)!));
 }
 
 function localWrites(
@@ -193,14 +193,14 @@ function localWrites(
   after: Attributes | undefined,
 ): readonly KeyWrite[] {
   return local.flatMap((index) => {
-    const [was, is] = [before, after].map((item) => {
+    const [oldKey, newKey] = [before, after].map((item) => {
       const sort = indexedValues(index, item)?.[1];
-      return sort && index.from + ended(keyText(sort)) + end;
+      return sort && index.from + terminateKeyPart(encodeKeyValue(sort)) + end;
     });
-    if (was === is) return [];
+    if (oldKey === newKey) return [];
     return [
-      ...(was === undefined ? [] : [{ key: was, value: null }]),
-      ...(is === undefined ? [] : [{ key: is, value: key }]),
+      ...(oldKey === undefined ? [] : [{ key: oldKey, value: null }]),
+      ...(newKey === undefined ? [] : [{ key: newKey, value: key }]),
     ];
   });
 }
@@ -209,7 +209,7 @@ function localWrites(
 const slotDigits = 16;
 
 /** The log position and table version at which the leader applies a change. */
-export interface DecidedAt {
+export interface WritePosition {
   readonly slot: number;
   /** The position of this write within a log entry that writes several items. */
   readonly nth?: number;
@@ -217,23 +217,25 @@ export interface DecidedAt {
   readonly fence: number;
 }
 
-interface Streamed {
+interface ItemTransition {
   readonly before: Attributes | undefined;
   readonly after: Attributes | undefined;
   readonly atMs: number;
 }
 
 function streamWrites(
-  stream: Streaming | undefined,
-  { before, after, atMs }: Streamed,
-  { slot, nth = 0, fence }: DecidedAt,
+  stream: StreamConfig | undefined,
+  { before, after, atMs }: ItemTransition,
+  { slot, nth = 0, fence }: WritePosition,
 ): readonly KeyWrite[] {
   if (stream === undefined || fence < stream.since || fence >= (stream.until ?? Infinity))
     return [];
-  const record = recordOf(stream, before, after);
+  const record = buildStreamRecord(stream, before, after);
   if (record === undefined) return [];
-  const sequence = sequenceOf(slot, nth);
-  return [{ key: stream.records + sequence, value: recordText({ ...record, sequence, atMs }) }];
+  const sequence = formatSequenceNumber(slot, nth);
+  return [
+    { key: stream.records + sequence, value: encodeStreamRecord({ ...record, sequence, atMs }) },
+  ];
 }
 
 /**
@@ -245,14 +247,14 @@ export function indexWrites(
   indexing: Indexing,
   before: Attributes | undefined,
   after: Attributes | undefined,
-  at: DecidedAt,
+  position: WritePosition,
 ): readonly KeyWrite[] {
-  const { slot, nth, fence } = at;
-  const streamed = { before, after, atMs: indexing.atMs };
+  const { slot, nth, fence } = position;
+  const transition = { before, after, atMs: indexing.atMs };
   const writes = [
     ...localWrites(indexing, before, after),
-    ...streamWrites(indexing.stream, streamed, at),
-    ...streamWrites(indexing.destination, streamed, at),
+    ...streamWrites(indexing.stream, transition, position),
+    ...streamWrites(indexing.destination, transition, position),
   ];
   const { marks, key, atMs } = indexing;
   const global = indexing.global.filter(({ since = 0 }) => since <= fence);
@@ -260,11 +262,11 @@ export function indexWrites(
   const items = [before, after].flatMap((item) => {
     const isIndexed = global.some((index) => hasEntry(index, item));
     if (item === undefined || !isIndexed) return [];
-    return [storedText(new Map([...item].filter(([name]) => names.has(name))))];
+    return [encodeStoredItem(new Map([...item].filter(([name]) => names.has(name))))];
   });
   if (items.length === 0) return writes;
   // The slot is zero-padded so that marks sort in log order.
-  const own = marks + String(slot).padStart(slotDigits, '0') + (nth ?? '');
-  const mark: Mark = { mark: own, key, global, items: [...new Set(items)], atMs };
-  return [...writes, { key: own, value: JSON.stringify(mark) }];
+  const markKey = marks + String(slot).padStart(slotDigits, '0') + (nth ?? '');
+  const mark: Mark = { mark: markKey, key, global, items: [...new Set(items)], atMs };
+  return [...writes, { key: markKey, value: JSON.stringify(mark) }];
 }

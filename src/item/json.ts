@@ -5,38 +5,40 @@
  * Invariants: Every value has exactly one type. An invalid value is rejected with AWS's error
  * message.
  */
-import { fromBase64, toBase64 } from './bytesText.ts';
+import { fromBase64, toBase64 } from './base64.ts';
 import type { JsonObject } from './jsonTypes.ts';
-import { numberOf } from './number.ts';
-import { invalidValues as invalid, Refused } from './refused.ts';
-import { nestingMax, tooDeep } from './value.ts';
+import { normalizeNumber } from './number.ts';
+import { invalidValues as invalid, ValidationError } from './validationError.ts';
+import { nestingMax, nestingTooDeepMessage } from './value.ts';
 import type { Attributes, SetValue, Value } from './value.ts';
 
 /** An attribute value with no type, or with several. */
-export class UntypedValue extends Refused {}
+export class UntypedValueError extends ValidationError {}
 
 /** AWS's error messages differ for each type of set. */
-const sets = {
+const setFormats = {
   SS: {
     empty: 'An string set  may not be empty',
     read: (text: string): string => text,
-    duplicateError: (shown: string): Refused => invalid(`Input collection ${shown} contains duplicates.`),
+    duplicateError: (formatted: string): ValidationError =>
+      invalid(`Input collection ${formatted} contains duplicates.`),
   },
   NS: {
     empty: 'An number set  may not be empty',
-    read: numberOf,
-    duplicateError: (): Refused => new Refused('Input collection contains duplicates'),
+    read: normalizeNumber,
+    duplicateError: (): ValidationError =>
+      new ValidationError('Input collection contains duplicates'),
   },
   BS: {
     empty: 'Binary sets should not be empty',
     read: fromBase64,
-    duplicateError: (shown: string): Refused =>
-      invalid(`Input collection ${shown}of type BS contains duplicates.`),
+    duplicateError: (formatted: string): ValidationError =>
+      invalid(`Input collection ${formatted}of type BS contains duplicates.`),
   },
 };
 
-function setOf(type: SetValue['type'], json: readonly string[]): SetValue {
-  const { empty, read, duplicateError } = sets[type];
+function parseSet(type: SetValue['type'], json: readonly string[]): SetValue {
+  const { empty, read, duplicateError } = setFormats[type];
   if (json.length === 0) throw invalid(empty);
   const value = json.map(read);
   if (new Set(value).size < value.length) throw duplicateError(`[${json.join(', ')}]`);
@@ -51,7 +53,7 @@ function typeOf(json: JsonObject | null): string | undefined {
   for (const type in json) {
     if (json[type] === null || !types.has(type)) continue;
     if (found !== undefined)
-      throw new UntypedValue(
+      throw new UntypedValueError(
         'Supplied AttributeValue has more than one datatypes set, must contain exactly one of the supported datatypes',
       );
     found = type;
@@ -59,16 +61,16 @@ function typeOf(json: JsonObject | null): string | undefined {
   return found;
 }
 
-export function valueOf(json: unknown, depth = 0): Value {
-  const given = json as JsonObject | null;
-  const type = typeOf(given);
-  if (depth >= nestingMax) throw new Refused(tooDeep);
-  const value = type === undefined ? undefined : given![type];
+export function parseAttributeValue(json: unknown, depth = 0): Value {
+  const members = json as JsonObject | null;
+  const type = typeOf(members);
+  if (depth >= nestingMax) throw new ValidationError(nestingTooDeepMessage);
+  const value = type === undefined ? undefined : members![type];
   switch (type) {
     case 'S':
       return { type, value: value as string };
     case 'N':
-      return { type, value: numberOf(value as string) };
+      return { type, value: normalizeNumber(value as string) };
     case 'B':
       return { type, value: fromBase64(value as string) };
     case 'NULL':
@@ -79,35 +81,38 @@ export function valueOf(json: unknown, depth = 0): Value {
     case 'SS':
     case 'NS':
     case 'BS':
-      return setOf(type, value as readonly string[]);
+      return parseSet(type, value as readonly string[]);
     case 'L':
-      return { type, value: (value as unknown[]).map((each) => valueOf(each, depth + 1)) };
+      return {
+        type,
+        value: (value as unknown[]).map((each) => parseAttributeValue(each, depth + 1)),
+      };
     case 'M':
-      return { type, value: attributesOf(value, depth + 1) };
+      return { type, value: parseAttributeMap(value, depth + 1) };
     default:
-      throw new UntypedValue(
+      throw new UntypedValueError(
         'Supplied AttributeValue is empty, must contain exactly one of the supported datatypes',
       );
   }
 }
 
-export function attributesOf(json: unknown, depth = 0): Attributes {
+export function parseAttributeMap(json: unknown, depth = 0): Attributes {
   const attributes = new Map<string, Value>();
   for (const [name, value] of Object.entries(json as JsonObject))
-    attributes.set(name, valueOf(value, depth));
+    attributes.set(name, parseAttributeValue(value, depth));
   return attributes;
 }
 
-export function jsonOf({ type, value }: Value): JsonObject {
+export function valueToJson({ type, value }: Value): JsonObject {
   switch (type) {
     case 'B':
       return { B: toBase64(value) };
     case 'BS':
       return { BS: value.map(toBase64) };
     case 'L':
-      return { L: value.map(jsonOf) };
+      return { L: value.map(valueToJson) };
     case 'M':
-      return { M: attributesJson(value) };
+      return { M: attributesToJson(value) };
     // These are the most common types, and a literal property name is much faster than a computed
     // one.
     case 'S':
@@ -120,10 +125,10 @@ export function jsonOf({ type, value }: Value): JsonObject {
 }
 
 /** Treats `__proto__` as an ordinary attribute name. */
-export function attributesJson(attributes: Attributes): Record<string, unknown> {
+export function attributesToJson(attributes: Attributes): Record<string, unknown> {
   if (attributes.has('__proto__'))
-    return Object.fromEntries([...attributes].map(([name, value]) => [name, jsonOf(value)]));
+    return Object.fromEntries([...attributes].map(([name, value]) => [name, valueToJson(value)]));
   const json: Record<string, unknown> = {};
-  for (const [name, value] of attributes) json[name] = jsonOf(value);
+  for (const [name, value] of attributes) json[name] = valueToJson(value);
   return json;
 }

@@ -4,14 +4,14 @@
  * Invariants: The error messages are DynamoDB's. The parser in json.ts reads only JSON that has
  * passed these checks.
  */
-import { base64Fault } from './bytesText.ts';
+import { findBase64Error } from './base64.ts';
 import { nestingMax } from './value.ts';
 
 /**
  * The JSON does not have the shape that the protocol requires. Clients get a
  * `SerializationException`.
  */
-export class WrongShape extends Error {
+export class JsonShapeError extends Error {
   override readonly name = 'JsonShapeError';
 }
 
@@ -20,45 +20,45 @@ export type JsonObject = Readonly<Record<string, unknown>>;
 export const isObject = (json: unknown): json is JsonObject =>
   typeof json === 'object' && json !== null && !Array.isArray(json);
 
-function shapeOf(json: unknown): string {
+function jsonTokenName(json: unknown): string {
   if (typeof json === 'boolean') return `${json ? 'TRUE' : 'FALSE'}_VALUE`;
   return typeof json === 'number' ? 'NUMBER_VALUE' : 'STRING_VALUE';
 }
 
-const notExpected = 'Start of structure or map found where not expected';
-const notField = 'Unexpected field type';
-const notList = 'Start of list found where not expected';
+const unexpectedStructure = 'Start of structure or map found where not expected';
+const unexpectedFieldType = 'Unexpected field type';
+const unexpectedList = 'Start of list found where not expected';
 
-const typeOf = { String: 'string', Boolean: 'boolean', Integer: 'number', Long: 'number' };
-export type ScalarType = keyof typeof typeOf;
+const jsTypeByScalar = { String: 'string', Boolean: 'boolean', Integer: 'number', Long: 'number' };
+export type ScalarType = keyof typeof jsTypeByScalar;
 
-/** Throws `WrongShape`, as do all the checks below. */
+/** Throws `JsonShapeError`, as do all the checks below. */
 export function checkScalar(json: unknown, type: ScalarType): void {
-  if (typeof json === typeOf[type]) return;
-  if (Array.isArray(json)) throw new WrongShape(notList);
-  if (isObject(json)) throw new WrongShape(notExpected);
+  if (typeof json === jsTypeByScalar[type]) return;
+  if (Array.isArray(json)) throw new JsonShapeError(unexpectedList);
+  if (isObject(json)) throw new JsonShapeError(unexpectedStructure);
   if (type === 'Boolean' && typeof json === 'string')
-    throw new WrongShape('Unexpected token received from parser');
-  throw new WrongShape(`${shapeOf(json)} cannot be converted to ${type}`);
+    throw new JsonShapeError('Unexpected token received from parser');
+  throw new JsonShapeError(`${jsonTokenName(json)} cannot be converted to ${type}`);
 }
 
 export function checkList(json: unknown): asserts json is readonly unknown[] {
-  if (isObject(json)) throw new WrongShape(notExpected);
-  if (!Array.isArray(json)) throw new WrongShape(notField);
+  if (isObject(json)) throw new JsonShapeError(unexpectedStructure);
+  if (!Array.isArray(json)) throw new JsonShapeError(unexpectedFieldType);
 }
 
 export function checkObject(json: unknown): asserts json is JsonObject {
-  if (Array.isArray(json)) throw new WrongShape(notList);
-  if (!isObject(json)) throw new WrongShape(notField);
+  if (Array.isArray(json)) throw new JsonShapeError(unexpectedList);
+  if (!isObject(json)) throw new JsonShapeError(unexpectedFieldType);
 }
 
 function checkBytes(json: unknown): void {
-  if (Array.isArray(json)) throw new WrongShape(notList);
-  if (isObject(json)) throw new WrongShape(notExpected);
+  if (Array.isArray(json)) throw new JsonShapeError(unexpectedList);
+  if (isObject(json)) throw new JsonShapeError(unexpectedStructure);
   if (typeof json !== 'string')
-    throw new WrongShape('only base-64-encoded strings are convertible to bytes');
-  const fault = base64Fault(json);
-  if (fault !== undefined) throw new WrongShape(fault);
+    throw new JsonShapeError('only base-64-encoded strings are convertible to bytes');
+  const problem = findBase64Error(json);
+  if (problem !== undefined) throw new JsonShapeError(problem);
 }
 
 function checkMember(type: string, json: unknown, depth: number): void {
@@ -86,8 +86,8 @@ function checkMember(type: string, json: unknown, depth: number): void {
 
 export function checkValueTypes(json: unknown, depth = 0): void {
   if (json === null) return;
-  if (Array.isArray(json)) throw new WrongShape(notList);
-  if (!isObject(json)) throw new WrongShape('Unexpected value type in payload');
+  if (Array.isArray(json)) throw new JsonShapeError(unexpectedList);
+  if (!isObject(json)) throw new JsonShapeError('Unexpected value type in payload');
   // Stop here: the parser rejects a value that is nested this deeply.
   if (depth > nestingMax) return;
   for (const type in json) if (json[type] !== null) checkMember(type, json[type], depth);

@@ -1,17 +1,17 @@
 /** Computes item sizes as AWS does: names plus values, with a small overhead for lists and maps. */
-import { partsOf } from './number.ts';
+import { decomposeNumber } from './number.ts';
 import type { Attributes, Value } from './value.ts';
 
 export const itemBytesMax = 400 * 1024;
-const holderBytes = 3;
+const containerOverheadBytes = 3;
 
 /** Testing this pattern is many times faster than a loop over the characters. */
-const isAscii = /^[^\u0080-\uffff]*$/;
+const asciiOnly = /^[^\u0080-\uffff]*$/;
 
 /** The length of a string in UTF-8 bytes. */
 export function textBytes(text: string): number {
   let bytes = text.length;
-  if (isAscii.test(text)) return bytes;
+  if (asciiOnly.test(text)) return bytes;
   for (let i = 0; i < text.length; i += 1) {
     const unit = text.charCodeAt(i);
     // Each surrogate counts for 2 of its pair's 4 bytes.
@@ -22,10 +22,10 @@ export function textBytes(text: string): number {
 
 /** Numbers are stored in base 100, so each byte holds two digits, aligned at even powers of ten. */
 function numberBytes(number: string): number {
-  const { sign, digits, exponent } = partsOf(number);
+  const { sign, digits, exponent } = decomposeNumber(number);
   if (sign === 0) return 1;
-  const before = exponent % 2 === 0 ? 1 : 0;
-  return Math.ceil((digits.length + before) / 2) + 1 + (sign < 0 ? 1 : 0);
+  const leadingPadding = exponent % 2 === 0 ? 1 : 0;
+  return Math.ceil((digits.length + leadingPadding) / 2) + 1 + (sign < 0 ? 1 : 0);
 }
 
 export function valueBytes(value: Value): number {
@@ -46,9 +46,12 @@ export function valueBytes(value: Value): number {
     case 'BS':
       return value.value.reduce((bytes, each) => bytes + each.length, 0);
     case 'L':
-      return value.value.reduce((bytes, each) => bytes + 1 + valueBytes(each), holderBytes);
+      return value.value.reduce(
+        (bytes, each) => bytes + 1 + valueBytes(each),
+        containerOverheadBytes,
+      );
     case 'M':
-      return holderBytes + value.value.size + attributesBytes(value.value);
+      return containerOverheadBytes + value.value.size + attributesBytes(value.value);
   }
 }
 

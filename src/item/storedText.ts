@@ -13,66 +13,70 @@
  * - L: `l` count `:` values.
  * - M: `m` count `:` names and values. An item is encoded as a map without the `m`.
  */
-import { numberFrom, partsOf } from './number.ts';
+import { composeNumber, decomposeNumber } from './number.ts';
 import type { Attributes, Value } from './value.ts';
 
 const base = 36;
 /** Added to exponents, so that none is negative. */
-const exponentAdded = 200;
+const exponentBias = 200;
 
-const counted = (count: number): string => `${count.toString(base)}:`;
-const textOf = (text: string): string => counted(text.length) + text;
+const encodeCount = (count: number): string => `${count.toString(base)}:`;
+const encodeString = (text: string): string => encodeCount(text.length) + text;
 
-function numberText(number: string): string {
-  const { sign, digits, exponent } = partsOf(number);
+function encodeNumber(number: string): string {
+  const { sign, digits, exponent } = decomposeNumber(number);
   if (sign === 0) return ';';
-  return `${sign < 0 ? '-' : ''}${digits}e${(exponent + exponentAdded).toString(base)};`;
+  return `${sign < 0 ? '-' : ''}${digits}e${(exponent + exponentBias).toString(base)};`;
 }
 
-function write(value: Value, to: string[]): void {
+function write(value: Value, output: string[]): void {
   switch (value.type) {
     case 'S':
-      if (value.value === '') to.push('e');
-      else to.push('s', textOf(value.value));
+      if (value.value === '') output.push('e');
+      else output.push('s', encodeString(value.value));
       return;
     case 'B':
-      to.push('b', textOf(value.value));
+      output.push('b', encodeString(value.value));
       return;
     case 'N':
-      to.push('n', numberText(value.value));
+      output.push('n', encodeNumber(value.value));
       return;
     case 'BOOL':
-      to.push(value.value ? 't' : 'f');
+      output.push(value.value ? 't' : 'f');
       return;
     case 'NULL':
-      to.push('z');
+      output.push('z');
       return;
     case 'SS':
     case 'BS':
-      to.push(value.type[0]!, counted(value.value.length), value.value.map(textOf).join(''));
+      output.push(
+        value.type[0]!,
+        encodeCount(value.value.length),
+        value.value.map(encodeString).join(''),
+      );
       return;
     case 'NS':
-      to.push('N', counted(value.value.length), value.value.map(numberText).join(''));
+      output.push('N', encodeCount(value.value.length), value.value.map(encodeNumber).join(''));
       return;
     case 'L':
-      to.push('l', counted(value.value.length));
-      for (const each of value.value) write(each, to);
+      output.push('l', encodeCount(value.value.length));
+      for (const each of value.value) write(each, output);
       return;
     case 'M':
-      to.push('m');
-      writeAttributes(value.value, to);
+      output.push('m');
+      writeAttributes(value.value, output);
   }
 }
 
-function writeAttributes(attributes: Attributes, to: string[]): void {
-  to.push(counted(attributes.size));
+function writeAttributes(attributes: Attributes, output: string[]): void {
+  output.push(encodeCount(attributes.size));
   for (const [name, value] of attributes) {
-    to.push(textOf(name));
-    write(value, to);
+    output.push(encodeString(name));
+    write(value, output);
   }
 }
 
-export function storedText(attributes: Attributes): string {
+export function encodeStoredItem(attributes: Attributes): string {
   const parts: string[] = [];
   writeAttributes(attributes, parts);
   return parts.join('');
@@ -80,64 +84,64 @@ export function storedText(attributes: Attributes): string {
 
 class Reader {
   readonly #text: string;
-  #at = 0;
+  #position = 0;
 
   constructor(text: string) {
     this.#text = text;
   }
 
   get isDone(): boolean {
-    return this.#at === this.#text.length;
+    return this.#position === this.#text.length;
   }
 
-  #until(end: string): string {
-    const at = this.#text.indexOf(end, this.#at);
+  #readUntil(end: string): string {
+    const at = this.#text.indexOf(end, this.#position);
     if (at < 0) throw new Error('invalid stored item: truncated');
-    const part = this.#text.slice(this.#at, at);
-    this.#at = at + 1;
+    const part = this.#text.slice(this.#position, at);
+    this.#position = at + 1;
     return part;
   }
 
-  #count(): number {
-    const count = parseInt(this.#until(':'), base);
+  #readCount(): number {
+    const count = parseInt(this.#readUntil(':'), base);
     if (!(count >= 0 && count <= this.#text.length))
       throw new Error('invalid stored item: missing count');
     return count;
   }
 
-  #string(): string {
-    const length = this.#count();
-    this.#at += length;
-    return this.#text.slice(this.#at - length, this.#at);
+  #readString(): string {
+    const length = this.#readCount();
+    this.#position += length;
+    return this.#text.slice(this.#position - length, this.#position);
   }
 
-  #number(): string {
-    const text = this.#until(';');
+  #readNumber(): string {
+    const text = this.#readUntil(';');
     if (text === '') return '0';
     // Split at the first `e`, because the base-36 exponent may contain one too.
     const end = text.indexOf('e');
     const [signed, exponent] = [text.slice(0, end), text.slice(end + 1)];
     const sign = signed.startsWith('-') ? '-' : '';
-    return numberFrom(sign, signed.slice(sign.length), parseInt(exponent, base) - exponentAdded);
+    return composeNumber(sign, signed.slice(sign.length), parseInt(exponent, base) - exponentBias);
   }
 
-  #list<T>(read: () => T): T[] {
+  #readList<T>(read: () => T): T[] {
     const list: T[] = [];
-    for (let left = this.#count(); left > 0; left -= 1) list.push(read());
+    for (let remaining = this.#readCount(); remaining > 0; remaining -= 1) list.push(read());
     return list;
   }
 
   attributes(): Attributes {
-    const attributes = new Map<string, Value>();
-    for (let left = this.#count(); left > 0; left -= 1)
-      attributes.set(this.#string(), this.#value());
-    return attributes;
+    const readAttributes = new Map<string, Value>();
+    for (let remaining = this.#readCount(); remaining > 0; remaining -= 1)
+      readAttributes.set(this.#readString(), this.#readValue());
+    return readAttributes;
   }
 
-  #value(): Value {
-    const letter = this.#text[this.#at];
-    this.#at += 1;
-    const string = (): string => this.#string();
+  #readValue(): Value {
+    const letter = this.#text[this.#position];
+    this.#position += 1;
+    const string = (): string => this.#readString();
     switch (letter) {
       case 'e':
         return { type: 'S', value: '' };
@@ -146,20 +150,20 @@ class Reader {
       case 'b':
         return { type: 'B', value: string() };
       case 'n':
-        return { type: 'N', value: this.#number() };
+        return { type: 'N', value: this.#readNumber() };
       case 't':
       case 'f':
         return { type: 'BOOL', value: letter === 't' };
       case 'z':
         return { type: 'NULL', value: true };
       case 'S':
-        return { type: 'SS', value: this.#list(string) };
+        return { type: 'SS', value: this.#readList(string) };
       case 'B':
-        return { type: 'BS', value: this.#list(string) };
+        return { type: 'BS', value: this.#readList(string) };
       case 'N':
-        return { type: 'NS', value: this.#list(() => this.#number()) };
+        return { type: 'NS', value: this.#readList(() => this.#readNumber()) };
       case 'l':
-        return { type: 'L', value: this.#list(() => this.#value()) };
+        return { type: 'L', value: this.#readList(() => this.#readValue()) };
       case 'm':
         return { type: 'M', value: this.attributes() };
       default:
@@ -169,7 +173,7 @@ class Reader {
 }
 
 /** Decodes a stored item, and throws if the text is malformed. */
-export function readStored(text: string): Attributes {
+export function decodeStoredItem(text: string): Attributes {
   const reader = new Reader(text);
   const attributes = reader.attributes();
   if (!reader.isDone) throw new Error('invalid stored item: trailing data');

@@ -4,14 +4,14 @@
  * Invariants: Records sort in log order. A write that changes nothing produces no record.
  */
 import { attributesBytes } from './size.ts';
-import { readStored, storedText } from './storedText.ts';
+import { decodeStoredItem, encodeStoredItem } from './storedText.ts';
 import { equalAttributes } from './value.ts';
 import type { Attributes, Value } from './value.ts';
 
 export type StreamView = 'KEYS_ONLY' | 'NEW_IMAGE' | 'OLD_IMAGE' | 'NEW_AND_OLD_IMAGES';
 
 /** The information that a leader needs about a stream. */
-export interface Streaming {
+export interface StreamConfig {
   /** The prefix of the storage keys of the stream's records. */
   readonly records: string;
   readonly view: StreamView;
@@ -36,20 +36,20 @@ export interface StreamRecord {
 }
 
 /** An upper bound on the position of a write within one log entry. */
-export const nthMax = 9_999;
+export const writeIndexMax = 9_999;
 
 /**
  * Builds a sequence number. AWS's have at least 21 digits and are compared as numbers. These have a
  * fixed width, so they sort the same way as strings.
  */
-export const sequenceOf = (slot: number, nth: number): string =>
+export const formatSequenceNumber = (slot: number, nth: number): string =>
   `1${String(slot).padStart(16, '0')}${String(nth).padStart(4, '0')}`;
 
 type Item = Attributes | undefined;
 
 /** Returns undefined if the item did not change. */
-export function recordOf(
-  { view, keys, isExpiry }: Streaming,
+export function buildStreamRecord(
+  { view, keys, isExpiry }: StreamConfig,
   before: Item,
   after: Item,
 ): Pick<StreamRecord, 'event' | 'images'> | undefined {
@@ -65,19 +65,19 @@ export function recordOf(
 }
 
 /** The record's time in whole seconds, as stream readers receive it. */
-export const secondsOf = ({ atMs }: StreamRecord): number => Math.floor(atMs / 1_000);
+export const recordTimeSeconds = ({ atMs }: StreamRecord): number => Math.floor(atMs / 1_000);
 
 export const recordBytes = ({ images }: StreamRecord): number =>
   [...images.values()].reduce((sum, image) => sum + attributesBytes(image), 0);
 
-export function recordText({ sequence, atMs, event, images }: StreamRecord): string {
+export function encodeStreamRecord({ sequence, atMs, event, images }: StreamRecord): string {
   const maps = [...images].map(([name, value]): [string, Value] => [name, { type: 'M', value }]);
-  return `${sequence} ${atMs} ${event} ${storedText(new Map(maps))}`;
+  return `${sequence} ${atMs} ${event} ${encodeStoredItem(new Map(maps))}`;
 }
 
-export function readRecord(text: string): StreamRecord {
+export function decodeStreamRecord(text: string): StreamRecord {
   const head = text.split(' ', 3) as [string, string, StreamRecord['event']];
-  const maps = readStored(text.slice(head.join(' ').length + 1));
+  const maps = decodeStoredItem(text.slice(head.join(' ').length + 1));
   const images = new Map([...maps].map(([name, { value }]) => [name, value as Attributes]));
   return { sequence: head[0], atMs: Number(head[1]), event: head[2], images };
 }

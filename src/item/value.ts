@@ -25,14 +25,14 @@ export type SetValue = Extract<Value, { type: 'SS' | 'NS' | 'BS' }>;
 
 /** The innermost value counts as a level, so it can be inside 31 maps or lists. */
 export const nestingMax = 32;
-export const tooDeep =
+export const nestingTooDeepMessage =
   'Nesting Levels have exceeded supported limits: Attributes in the item have nested levels beyond supported limit';
 
 /** A scalar, set or empty container has one level. */
-export function levelsOf(value: Value): number {
+export function nestingDepthOf(value: Value): number {
   if (value.type !== 'L' && value.type !== 'M') return 1;
   let levels = 0;
-  for (const each of value.value.values()) levels = Math.max(levels, levelsOf(each));
+  for (const each of value.value.values()) levels = Math.max(levels, nestingDepthOf(each));
   return levels + 1;
 }
 
@@ -71,15 +71,15 @@ export function compareTexts(a: string, b: string): number {
   const length = Math.min(a.length, b.length);
   for (let i = 0; i < length; i += 1) {
     const [x, y] = [a.charCodeAt(i), b.charCodeAt(i)];
-    if (x !== y) return placeOf(x) - placeOf(y);
+    if (x !== y) return sortRank(x) - sortRank(y);
   }
   return a.length - b.length;
 }
 
-const surrogates = 0xd800;
+const firstSurrogate = 0xd800;
 const afterSurrogates = 0xe000;
-const placeOf = (unit: number): number => {
-  if (unit < surrogates) return unit;
+const sortRank = (unit: number): number => {
+  if (unit < firstSurrogate) return unit;
   return unit < afterSurrogates ? unit + 0x1_0000 : unit;
 };
 

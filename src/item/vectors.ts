@@ -4,8 +4,8 @@
  *
  * Invariant: Every element of an accepted vector is a finite 32-bit float, so no score is NaN.
  */
-import { numberOf } from './number.ts';
-import { Refused } from './refused.ts';
+import { normalizeNumber } from './number.ts';
+import { ValidationError } from './validationError.ts';
 import type { Value } from './value.ts';
 
 export type DistanceFunction = 'COSINE' | 'DOT_PRODUCT' | 'EUCLIDEAN';
@@ -20,46 +20,48 @@ export const elementBytes = 4;
 /**
  * Converts a value to a 32-bit float. Returns undefined if it is not a number or is out of range.
  */
-export function elementOf(value: Value): number | undefined {
+export function toFloat32(value: Value): number | undefined {
   const element = value.type === 'N' ? Math.fround(Number(value.value)) : NaN;
   return Number.isFinite(element) ? element : undefined;
 }
 
 const expected = 'Expected: 32-bit floating point number';
 
-function faultOf({ attribute, dimensions }: VectorShape, value: Value): string | undefined {
+function findVectorError({ attribute, dimensions }: VectorShape, value: Value): string | undefined {
   if (value.type !== 'L')
     return `Invalid type for parameter ${attribute}, ${expected} list, Actual: ${value.type}`;
   const { length } = value.value;
   if (length !== dimensions)
     return `Invalid size for parameter ${attribute}, Expected: ${dimensions}, Actual: ${length}`;
-  const at = value.value.findIndex((each) => elementOf(each) === undefined);
-  const wrong = value.value[at];
-  if (wrong === undefined) return undefined;
-  return wrong.type === 'N'
-    ? `Invalid value for parameter ${attribute}[${at}], Value: ${Number(wrong.value)} is outside the range of 32-bit floating point numbers`
-    : `Invalid type for parameter ${attribute}[${at}], ${expected}, Actual: ${wrong.type}`;
+  const at = value.value.findIndex((each) => toFloat32(each) === undefined);
+  const invalidElement = value.value[at];
+  if (invalidElement === undefined) return undefined;
+  return invalidElement.type === 'N'
+    ? `Invalid value for parameter ${attribute}[${at}], Value: ${Number(invalidElement.value)} is outside the range of 32-bit floating point numbers`
+    : `Invalid type for parameter ${attribute}[${at}], ${expected}, Actual: ${invalidElement.type}`;
 }
 
 export const isVector = (shape: VectorShape, value: Value | undefined): boolean =>
-  value !== undefined && faultOf(shape, value) === undefined;
+  value !== undefined && findVectorError(shape, value) === undefined;
 
 /**
  * Throws a validation error unless the value is a vector of this shape. `index` is the index's
  * name.
  */
 export function checkVector(shape: VectorShape, value: Value, index: string): void {
-  const fault = faultOf(shape, value);
-  if (fault === undefined) return;
-  throw new Refused(`One or more parameter values were invalid: ${fault}. IndexName: ${index}`);
+  const problem = findVectorError(shape, value);
+  if (problem === undefined) return;
+  throw new ValidationError(
+    `One or more parameter values were invalid: ${problem}. IndexName: ${index}`,
+  );
 }
 
 /** Packs a valid vector into a binary value of little-endian 32-bit floats. */
-export function packed(vector: Value): Value {
+export function packVector(vector: Value): Value {
   const elements = vector.value as readonly Value[];
   const view = new DataView(new ArrayBuffer(elements.length * elementBytes));
   for (const [i, each] of elements.entries())
-    view.setFloat32(i * elementBytes, elementOf(each)!, true);
+    view.setFloat32(i * elementBytes, toFloat32(each)!, true);
   return { type: 'B', value: String.fromCharCode(...new Uint8Array(view.buffer)) };
 }
 
@@ -67,7 +69,7 @@ export function packed(vector: Value): Value {
  * Decodes a packed vector into `into`, so that a search does not allocate an array per entry.
  * Returns false if the value is not a packed vector of that length.
  */
-export function unpack(value: Value | undefined, into: Float32Array): boolean {
+export function unpackVector(value: Value | undefined, into: Float32Array): boolean {
   if (value?.type !== 'B' || value.value.length !== into.byteLength) return false;
   const text = value.value;
   const bits = new Int32Array(into.buffer, into.byteOffset, into.length);
@@ -84,7 +86,7 @@ export function unpack(value: Value | undefined, into: Float32Array): boolean {
 const digitsMax = 9;
 
 /** Formats a 32-bit float with the fewest digits that parse back to the same float. */
-function shortest(element: number): string {
+function formatFloat32(element: number): string {
   for (let digits = 1; digits < digitsMax; digits += 1) {
     const text = element.toPrecision(digits);
     if (Math.fround(Number(text)) === element) return text;
@@ -92,9 +94,9 @@ function shortest(element: number): string {
   return element.toPrecision(digitsMax);
 }
 
-export const listOf = (vector: Float32Array): Value => ({
+export const vectorToList = (vector: Float32Array): Value => ({
   type: 'L',
-  value: Array.from(vector, (each) => ({ type: 'N', value: numberOf(shortest(each)) })),
+  value: Array.from(vector, (each) => ({ type: 'N', value: normalizeNumber(formatFloat32(each)) })),
 });
 
 function dotProduct(a: Float32Array, b: Float32Array): number {
@@ -115,12 +117,12 @@ function cosine(a: Float32Array, b: Float32Array): number {
   return lengths === 0 ? 1 : Math.min(2, Math.max(0, 1 - dotProduct(a, b) / lengths));
 }
 
-export interface Measure {
+export interface DistanceMeasure {
   readonly score: (a: Float32Array, b: Float32Array) => number;
   readonly isNearer: (score: number, other: number) => boolean;
 }
 
-export const measures: Readonly<Record<DistanceFunction, Measure>> = {
+export const distanceMeasures: Readonly<Record<DistanceFunction, DistanceMeasure>> = {
   COSINE: { score: cosine, isNearer: (score, other) => score < other },
   EUCLIDEAN: { score: euclidean, isNearer: (score, other) => score < other },
   DOT_PRODUCT: { score: dotProduct, isNearer: (score, other) => score > other },

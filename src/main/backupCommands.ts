@@ -6,13 +6,13 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { backUp } from '../services/backup/backup.ts';
 import { restore } from '../services/backup/restore.ts';
-import { listText, timeText } from '../services/backup/restoreFindings.ts';
-import { archivedMs } from '../services/backup/restorePlan.ts';
+import { formatList, formatTime } from '../services/backup/restoreFindings.ts';
+import { archiveLagMs } from '../services/backup/restorePlan.ts';
 import { restoreTo } from '../services/backup/restoreTo.ts';
-import { besides } from '../services/local/besides.ts';
+import { withFreePorts } from '../services/local/withFreePorts.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import { wallMs } from '../world/clock.ts';
-import { text, until, whole } from './command.ts';
+import { wallMs } from '../platform/clock.ts';
+import { parseText, runReportingErrors, parseWholeNumber } from './command.ts';
 
 interface BackupFlags {
   readonly data: string;
@@ -33,18 +33,18 @@ export const backupCommand = buildCommand<BackupFlags, [], CommandContext>({
     flags: {
       data: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Data folder of the region to back up (contains region.json)',
       },
       to: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Folder to write the backup to; must be new or empty',
       },
     },
   },
   func: ({ data, to }: BackupFlags) =>
-    until('backup', async () => {
+    runReportingErrors('backup', async () => {
       const { nodes, missing } = await backUp({ data, backup: to });
       const others =
         missing.length > 0
@@ -54,21 +54,21 @@ export const backupCommand = buildCommand<BackupFlags, [], CommandContext>({
     }),
 });
 
-function missingText(missing: readonly string[]): string {
+function formatMissingNodes(missing: readonly string[]): string {
   if (missing.length === 0) return '';
-  const text =
+  const notice =
     ` Not in the backup: ${missing.join(', ')}. Start those that are still ` +
     'members with empty folders, and they will be rebuilt.';
   // The affected groups cannot be named here: only the nodes' logs record which groups exist and
   // where their replicas are.
   return missing.length === 1
-    ? text
-    : `${text} A group that had two replicas on those nodes may lack acknowledged ` +
+    ? notice
+    : `${notice} A group that had two replicas on those nodes may lack acknowledged ` +
         'writes and stays unavailable: see triad status.';
 }
 
 /** A script must not mistake a partial restore for a whole one, nor for one that wrote nothing. */
-const partialCode = 3;
+const partialRestoreExitCode = 3;
 
 interface RestoreFlags {
   readonly from: string;
@@ -79,12 +79,12 @@ interface RestoreFlags {
 }
 
 /** Parses a timestamp, which must include a time zone to be unambiguous. */
-function time(input: string): number {
+function parseTimestamp(input: string): number {
   if (input === 'latest') return Infinity;
   const atMs = /(Z|[+-]\d\d:?\d\d)$/.test(input) ? Date.parse(input) : NaN;
   // Date.parse accepts February 30 as a day in March, so check that the date survives a round trip.
   const day = /^\d{4}-\d\d-\d\d/.exec(input)?.[0];
-  if (Number.isNaN(atMs) || (day !== undefined && !timeText(Date.parse(day)).startsWith(day))) {
+  if (Number.isNaN(atMs) || (day !== undefined && !formatTime(Date.parse(day)).startsWith(day))) {
     throw new SyntaxError(
       `${input} is not a valid timestamp with a time zone, such as 2026-03-01T09:30:00Z, or "latest"`,
     );
@@ -94,38 +94,46 @@ function time(input: string): number {
 
 async function restoreAsOf(flags: RestoreFlags, atMs: number): Promise<void> {
   const { from, data, group, allowPartial } = flags;
-  if (atMs !== Infinity && atMs > wallMs() - archivedMs) {
+  if (atMs !== Infinity && atMs > wallMs() - archiveLagMs) {
     throw new BadConfig(
-      `${timeText(atMs)} is not archived yet: choose a time at least ${archivedMs / 1000} s ago, ` +
+      `${formatTime(atMs)} is not archived yet: choose a time at least ${archiveLagMs / 1000} s ago, ` +
         'or pass --to latest',
     );
   }
-  const progress = (done: number): void => {
-    process.stderr.write(`triad restore: restored group ${done}\n`);
+  const progress = (restoredGroup: number): void => {
+    process.stderr.write(`triad restore: restored group ${restoredGroup}\n`);
   };
   const request = { atMs, group, allowPartial };
-  const restored = await restoreTo({ from, data, placed: besides, progress, ...request });
+  const restored = await restoreTo({
+    from,
+    data,
+    assignAddresses: withFreePorts,
+    progress,
+    ...request,
+  });
   const { groups, provenMs, warnings, missing } = restored;
   for (const warning of warnings) process.stderr.write(`triad restore: warning: ${warning}\n`);
   if (missing.length > 0) {
     process.stderr.write(
       'triad restore: warning: this restore is partial, so items may be missing and transactions ' +
-        `incomplete. The archive lacks:\n${listText(missing)}`,
+        `incomplete. The archive lacks:\n${formatList(missing)}`,
     );
-    process.exitCode = partialCode;
+    process.exitCode = partialRestoreExitCode;
   }
-  const all = groups.length === 1 ? '1 group' : `${groups.length} groups`;
-  const what = `${missing.length > 0 ? 'part of ' : ''}${group === undefined ? all : `group ${group}`}`;
-  const isEnd = provenMs > 0 && restored.atMs < atMs;
-  const end = isEnd ? ', the last time that the archive has for all groups' : '';
-  const when = restored.atMs > 0 ? ` as of ${timeText(restored.atMs)}${end}` : '';
-  const proof =
+  const groupCount = groups.length === 1 ? '1 group' : `${groups.length} groups`;
+  const scope = `${missing.length > 0 ? 'part of ' : ''}${group === undefined ? groupCount : `group ${group}`}`;
+  const isAtArchiveEnd = provenMs > 0 && restored.atMs < atMs;
+  const archiveEndNote = isAtArchiveEnd
+    ? ', the last time that the archive has for all groups'
+    : '';
+  const when = restored.atMs > 0 ? ` as of ${formatTime(restored.atMs)}${archiveEndNote}` : '';
+  const completenessNote =
     provenMs > 0 && provenMs < restored.atMs
-      ? ` It has every write acknowledged before ${timeText(provenMs)}; later ones were selected ` +
+      ? ` It has every write acknowledged before ${formatTime(provenMs)}; later ones were selected ` +
         'by their timestamps.'
       : '';
   process.stdout.write(
-    `Restored ${what} in ${data}${when}.${proof} Start ` +
+    `Restored ${scope} in ${data}${when}.${completenessNote} Start ` +
       'all nodes without --fresh. A single-machine region has been given new ports; otherwise, ' +
       'change the addresses in region.json.\n',
   );
@@ -148,24 +156,24 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
     flags: {
       from: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Backup folder to restore from; with --to, the source region's data folder",
       },
       data: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Data folder to restore into; must be new or empty',
       },
       to: {
         kind: 'parsed',
-        parse: time,
+        parse: parseTimestamp,
         brief:
           'Restore from the log archive to this time, such as 2026-03-01T09:30:00Z, or "latest"',
         optional: true,
       },
       group: {
         kind: 'parsed',
-        parse: whole,
+        parse: parseWholeNumber,
         brief: 'Restore only the replication group with this number (requires --to)',
         optional: true,
       },
@@ -179,12 +187,14 @@ export const restoreCommand = buildCommand<RestoreFlags, [], CommandContext>({
     },
   },
   func: (flags: RestoreFlags) =>
-    until('restore', async () => {
+    runReportingErrors('restore', async () => {
       const { from, data } = flags;
       if (flags.to !== undefined) return restoreAsOf(flags, flags.to);
       if (flags.group !== undefined) throw new BadConfig('--group requires --to');
       if (flags.allowPartial === true) throw new BadConfig('--allow-partial requires --to');
       const { nodes, missing } = await restore({ data, backup: from });
-      process.stdout.write(`Restored ${nodes.join(', ')} in ${data}.${missingText(missing)}\n`);
+      process.stdout.write(
+        `Restored ${nodes.join(', ')} in ${data}.${formatMissingNodes(missing)}\n`,
+      );
     }),
 });

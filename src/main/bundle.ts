@@ -1,7 +1,7 @@
 /** Loads triad's bundles (rolldown.config.js), which start several times faster than its modules. */
 import { statSync } from 'node:fs';
 
-const projects = ['.', 'api', 'item', 'protocol', 'recorded', 'services', 'storage', 'world'];
+const projects = ['.', 'api', 'item', 'protocol', 'recorded', 'services', 'storage', 'platform'];
 
 const modifiedMs = (path: string): number | undefined =>
   statSync(new URL(path, import.meta.url), { throwIfNoEntry: false })?.mtimeMs;

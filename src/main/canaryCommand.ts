@@ -7,17 +7,17 @@ import type { CommandContext } from '@stricli/core';
 import type { Logger } from 'pino';
 import { Canary, canaryTable } from '../services/availability/canary.ts';
 import { sendReports } from '../services/availability/sendReports.ts';
-import type { Key } from '../services/availability/signedHttp.ts';
+import type { CanaryAccessKey } from '../services/availability/signedHttp.ts';
 import { clientKeyFile } from '../services/region/clientKeys.ts';
 import { localKey } from '../services/region/endpointAccess.ts';
 import { BadConfig, readRegion } from '../services/region/regionConfig.ts';
-import { zonesOf } from '../services/region/regionFaults.ts';
-import { keysFor } from '../services/region/regionKeys.ts';
-import { realClock } from '../world/clock.ts';
-import type { Warn } from '../world/fileAgain.ts';
-import { asked, text, until } from './command.ts';
-import { logger } from './logger.ts';
-import type { AtEnd } from './startWhole.ts';
+import { zonesOf } from '../services/region/configValidation.ts';
+import { loadProcessKeys } from '../services/region/regionKeys.ts';
+import { realClock } from '../platform/clock.ts';
+import type { Warn } from '../platform/reloadingFile.ts';
+import { waitForShutdown, parseText, runReportingErrors } from './command.ts';
+import { createLogger } from './logger.ts';
+import type { OnClose } from './startWithCleanup.ts';
 
 interface CanaryFlags {
   readonly config: string;
@@ -27,44 +27,51 @@ interface CanaryFlags {
   readonly profile?: string;
 }
 
-function urlOf(endpoint: string): URL {
+function parseEndpointUrl(endpoint: string): URL {
   const url = URL.canParse(endpoint) ? new URL(endpoint) : undefined;
   if (url?.protocol === 'http:' || url?.protocol === 'https:') return url;
   throw new BadConfig(`${endpoint} is not an endpoint URL, such as http://127.0.0.1:8000`);
 }
 
-function keyOf({ credentials, profile }: CanaryFlags, warn: Warn): () => Key {
+function createKeyProvider(
+  { credentials, profile }: CanaryFlags,
+  warn: Warn,
+): () => CanaryAccessKey {
   if (credentials === undefined) {
     if (profile !== undefined) throw new BadConfig('--profile requires --credentials.');
     return () => ({ keyId: localKey, secret: localKey });
   }
   const file = clientKeyFile(credentials, warn);
-  const find = (): Key | undefined =>
+  const find = (): CanaryAccessKey | undefined =>
     file.current.find((key) => profile === undefined || key.profile === profile);
   const first = find();
   if (first === undefined) throw new BadConfig(`${credentials} has no profile ${profile}.`);
   return () => find() ?? first;
 }
 
-async function startCanaryOf(flags: CanaryFlags, log: Logger): Promise<Canary> {
+async function startCanary(flags: CanaryFlags, log: Logger): Promise<Canary> {
   const { config, zone } = flags;
   const warn = (message: string): void => log.warn(message);
-  const [url, key, region] = [urlOf(flags.endpoint), keyOf(flags, warn), await readRegion(config)];
+  const [url, key, region] = [
+    parseEndpointUrl(flags.endpoint),
+    createKeyProvider(flags, warn),
+    await readRegion(config),
+  ];
   const zones = zonesOf(region);
   if (!zones.includes(zone))
     throw new BadConfig(`The region has no zone ${zone}: choose one of ${zones.join(', ')}.`);
-  const keys = keysFor({ region, config, role: 'client', name: 'client', warn });
-  const send = sendReports(region, { keys }, (told, message) =>
-    log.warn({ zone, ...told }, message),
+  const keys = loadProcessKeys({ region, config, role: 'client', name: 'client', warn });
+  const send = sendReports(region, { keys }, (fields, message) =>
+    log.warn({ zone, ...fields }, message),
   );
   // Imported lazily, so that other commands do not load the request signer.
   const { signedHttp } = await import('../services/availability/signedHttp.ts');
   return new Canary({
     zone,
     clock: realClock,
-    ask: signedHttp(url, key),
+    callApi: signedHttp(url, key),
     send,
-    changed: (why) =>
+    onChange: (why) =>
       why === undefined
         ? log.info({ zone }, 'probes succeed again')
         : log.warn({ zone, why }, 'probes fail'),
@@ -75,27 +82,27 @@ async function startCanaryOf(flags: CanaryFlags, log: Logger): Promise<Canary> {
  * Starts a canary in each zone that has storage nodes, using the default access key of a local
  * region.
  */
-export async function startCanariesOf(
+export async function startZoneCanaries(
   config: string,
   endpoint: string,
-  atEnd: AtEnd,
+  onClose: OnClose,
 ): Promise<void> {
   const { nodes } = await readRegion(config);
   const zones = zonesOf({ nodes: nodes.filter(({ role }) => role === 'storage') });
-  const log = logger('canary');
+  const log = createLogger('canary');
   const started: Canary[] = [];
-  atEnd(() => Promise.all(started.map((each) => each.close())));
-  for (const zone of zones) started.push(await startCanaryOf({ config, zone, endpoint }, log));
+  onClose(() => Promise.all(started.map((each) => each.close())));
+  for (const zone of zones) started.push(await startCanary({ config, zone, endpoint }, log));
 }
 
-async function canary(flags: CanaryFlags): Promise<void> {
-  const ended = asked();
-  const started = await startCanaryOf(flags, logger('canary'));
+async function runCanary(flags: CanaryFlags): Promise<void> {
+  const shutdown = waitForShutdown();
+  const started = await startCanary(flags, createLogger('canary'));
   process.stdout.write(
     `The canary in ${flags.zone} is probing the table ${canaryTable} at ` +
       `${flags.endpoint}. Results: triad status. Stop: Ctrl-C.\n`,
   );
-  await ended;
+  await shutdown;
   await started.close();
 }
 
@@ -112,28 +119,32 @@ export const canaryCommand = buildCommand<CanaryFlags, [], CommandContext>({
     flags: {
       config: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Path to the region's config file (region.json)",
       },
       zone: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Availability zone that this canary runs in, as named in the config',
       },
-      endpoint: { kind: 'parsed', parse: text, brief: 'URL of the DynamoDB endpoint to probe' },
+      endpoint: {
+        kind: 'parsed',
+        parse: parseText,
+        brief: 'URL of the DynamoDB endpoint to probe',
+      },
       credentials: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'AWS credentials file to sign probes with (default: access key and secret "local")',
         optional: true,
       },
       profile: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Profile to use from the --credentials file (default: the first)',
         optional: true,
       },
     },
   },
-  func: (flags: CanaryFlags) => until('canary', () => canary(flags)),
+  func: (flags: CanaryFlags) => runReportingErrors('canary', () => runCanary(flags)),
 });

@@ -4,16 +4,16 @@ import {
   DiskFailed,
   diskFailedCode,
   FilesShort,
-  isFilesShort,
+  isOutOfFileDescriptors,
 } from '../services/node/disk/diskFailed.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 
 export const portMax = 65_535;
 
 /** The values of TRIAD_LOG. */
-export const levels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
+export const logLevels = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'];
 
-export const heldBrief =
+export const heldFlagHelp =
   'Check a sample of live protocol steps against Membership.tla and ' +
   'Replication.tla, and log violations (requires Java)';
 
@@ -21,25 +21,25 @@ export const heldBrief =
  * npx forwards a Ctrl-C that the terminal also sends directly, so a repeat within this time is
  * ignored.
  */
-const echoMs = 200;
+const duplicateSigintMs = 200;
 
 /** Calls the handler on the first Ctrl-C. A second Ctrl-C exits the process immediately. */
-function atFirstCtrlC(work: () => void): void {
-  const heard = (): void => {
-    setTimeout(() => process.off('SIGINT', heard), echoMs).unref();
-    work();
+function onFirstCtrlC(handler: () => void): void {
+  const onSigint = (): void => {
+    setTimeout(() => process.off('SIGINT', onSigint), duplicateSigintMs).unref();
+    handler();
   };
-  process.on('SIGINT', heard);
+  process.on('SIGINT', onSigint);
 }
 
 /**
  * Resolves on the first Ctrl-C or SIGTERM, or when the parent process exits. A process that `triad
  * dev` started ignores the first Ctrl-C, because its parent stops the processes in order.
  */
-export function asked(): Promise<void> {
+export function waitForShutdown(): Promise<void> {
   return new Promise<void>((done) => {
-    const isRole = process.env[roleVariable] !== undefined && process.send !== undefined;
-    atFirstCtrlC(isRole ? () => undefined : done);
+    const isSupervised = process.env[roleVariable] !== undefined && process.send !== undefined;
+    onFirstCtrlC(isSupervised ? () => undefined : done);
     process.once('SIGTERM', () => done());
     if (process.send === undefined) return;
     process.once('disconnect', () => done());
@@ -51,32 +51,32 @@ export function asked(): Promise<void> {
   });
 }
 
-export const text = (input: string): string => input;
-export const whole = (input: string): number => {
+export const parseText = (input: string): string => input;
+export const parseWholeNumber = (input: string): number => {
   if (!/^\d{1,9}$/.test(input)) throw new SyntaxError(`${input} is not a whole number`);
   return Number(input);
 };
-export const within =
-  (least: number, most: number) =>
+export const wholeNumberBetween =
+  (min: number, max: number) =>
   (input: string): number => {
-    const number = whole(input);
-    if (number >= least && number <= most) return number;
-    throw new RangeError(`${input} is not between ${least} and ${most}`);
+    const number = parseWholeNumber(input);
+    if (number >= min && number <= max) return number;
+    throw new RangeError(`${input} is not between ${min} and ${max}`);
   };
 
 /** Runs a command. If it throws, prints the error and sets the exit code. */
-export async function until(name: string, work: () => Promise<void>): Promise<void> {
+export async function runReportingErrors(name: string, work: () => Promise<void>): Promise<void> {
   try {
     await work();
   } catch (thrown) {
-    const isShort = isFilesShort(thrown) && !(thrown instanceof FilesShort);
-    const error = isShort ? new FilesShort(thrown as Error) : thrown;
+    const isOutOfDescriptors = isOutOfFileDescriptors(thrown) && !(thrown instanceof FilesShort);
+    const error = isOutOfDescriptors ? new FilesShort(thrown as Error) : thrown;
     const { message, code } = error as NodeJS.ErrnoException;
-    const next =
+    const hint =
       code === 'EADDRINUSE' ? ' Stop the process that uses the port, or change the config.' : '';
-    process.stderr.write(`triad ${name}: ${message}${next}\n`);
-    const failed = error instanceof DiskFailed ? diskFailedCode : 1;
-    process.exitCode = error instanceof BadConfig ? 2 : failed;
+    process.stderr.write(`triad ${name}: ${message}${hint}\n`);
+    const failureCode = error instanceof DiskFailed ? diskFailedCode : 1;
+    process.exitCode = error instanceof BadConfig ? 2 : failureCode;
     if (process.connected) process.disconnect();
   }
 }

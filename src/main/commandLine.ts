@@ -34,18 +34,18 @@ const commands: Readonly<Record<string, () => Promise<Routes[string]>>> = {
 };
 
 /** Loads only the named command, so that a restarting node skips the endpoint's code. Help needs all. */
-async function routesFor(named: string | undefined): Promise<Routes> {
+async function loadRoutes(commandName: string | undefined): Promise<Routes> {
   const all = Object.entries(commands);
-  const one = all.filter(([name]) => name === named);
+  const matching = all.filter(([name]) => name === commandName);
   const routes: Routes = {};
-  for (const [name, load] of one.length > 0 ? one : all) routes[name] = await load();
+  for (const [name, load] of matching.length > 0 ? matching : all) routes[name] = await load();
   return routes;
 }
 
 export async function runCommandLine(args: readonly string[]): Promise<void> {
   const application = buildApplication(
     buildRouteMap({
-      routes: await routesFor(args[0]),
+      routes: await loadRoutes(args[0]),
       docs: {
         brief:
           'A DynamoDB-compatible database, replicated with Paxos and tested against its TLA+ specs',
@@ -60,8 +60,8 @@ export async function runCommandLine(args: readonly string[]): Promise<void> {
   );
 
   const { stdout, stderr, env } = process;
-  const seen: StricliProcess = { stdout, stderr, env };
-  await run(application, args, { process: seen });
+  const cliProcess: StricliProcess = { stdout, stderr, env };
+  await run(application, args, { process: cliProcess });
   // Stricli reports an unknown command or flag with its own negative codes. Those are usage errors.
-  if (typeof seen.exitCode === 'number' && seen.exitCode !== 0) process.exitCode = 2;
+  if (typeof cliProcess.exitCode === 'number' && cliProcess.exitCode !== 0) process.exitCode = 2;
 }

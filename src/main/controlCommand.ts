@@ -3,23 +3,23 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { startControl } from '../services/control/control.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
-import { keysFor } from '../services/region/regionKeys.ts';
-import { asked, text, until } from './command.ts';
-import { logger } from './logger.ts';
+import { loadProcessKeys } from '../services/region/regionKeys.ts';
+import { waitForShutdown, parseText, runReportingErrors } from './command.ts';
+import { createLogger } from './logger.ts';
 
 interface ControlFlags {
   readonly config: string;
   readonly credentials?: string;
 }
 
-async function control({ config, credentials }: ControlFlags): Promise<void> {
-  const ended = asked();
+async function runControlPlane({ config, credentials }: ControlFlags): Promise<void> {
+  const shutdown = waitForShutdown();
   const region = await readRegion(config);
-  const log = logger('control');
+  const log = createLogger('control');
   const warn = (message: string): void => log.warn(message);
-  const keys = keysFor({ region, config, role: 'control', name: 'control', warn });
+  const keys = loadProcessKeys({ region, config, role: 'control', name: 'control', warn });
   const started = await startControl(region, log, keys, credentials);
-  await ended;
+  await shutdown;
   await started.close();
 }
 
@@ -35,17 +35,17 @@ export const controlCommand = buildCommand<ControlFlags, [], CommandContext>({
     flags: {
       config: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Path to the region's config file (region.json)",
       },
       credentials: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief:
           'AWS credentials file with the access keys that endpoints started with --authority accept',
         optional: true,
       },
     },
   },
-  func: (flags: ControlFlags) => until('control', () => control(flags)),
+  func: (flags: ControlFlags) => runReportingErrors('control', () => runControlPlane(flags)),
 });

@@ -9,107 +9,124 @@ import { controlPort, regionFile } from '../services/local/devLayout.ts';
 import type { DevLayout } from '../services/local/devLayout.ts';
 import { startDevRegion } from '../services/local/devRegion.ts';
 import { startInProcessRegion } from '../services/local/inProcessRegion.ts';
-import { accessOf, clientLine, loopback } from '../services/region/endpointAccess.ts';
-import { endpointFree } from '../services/region/portsFree.ts';
+import {
+  loadEndpointAccess,
+  clientSetupLine,
+  loopback,
+} from '../services/region/endpointAccess.ts';
+import { checkEndpointPortFree } from '../services/region/portCheck.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
 import { operatorKeys } from '../services/region/regionKeys.ts';
-import { startCanariesOf } from './canaryCommand.ts';
+import { startZoneCanaries } from './canaryCommand.ts';
 import type { DevFlags } from './devCommand.ts';
-import { startEndpointOf } from './endpointCommand.ts';
-import { logger } from './logger.ts';
-import { devRegions } from './regionsFlags.ts';
-import { startWhole } from './startWhole.ts';
-import type { AtEnd } from './startWhole.ts';
+import { startRegionEndpoint } from './endpointCommand.ts';
+import { createLogger } from './logger.ts';
+import { validateDevRegions } from './regionsFlags.ts';
+import { startWithCleanup } from './startWithCleanup.ts';
+import type { OnClose } from './startWithCleanup.ts';
 
-const main = fileURLToPath(new URL('../main.js', import.meta.url));
+const mainScript = fileURLToPath(new URL('../main.js', import.meta.url));
 
-interface Starting {
+interface StartContext {
   readonly folder: string;
-  readonly others: ReturnType<typeof devRegions>;
+  readonly others: ReturnType<typeof validateDevRegions>;
   readonly signal: AbortSignal;
-  readonly atEnd: AtEnd;
+  readonly atEnd: OnClose;
 }
 
 function layoutOf({ groups, inMemory, control, port }: DevFlags, folder: string): DevLayout {
   return { folder, groups, inMemory, controlPort: control, hasMetadata: port !== undefined };
 }
 
-async function startProcesses(flags: DevFlags, o: Starting): Promise<RegionConfig> {
+async function startProcesses(flags: DevFlags, context: StartContext): Promise<RegionConfig> {
   const { port, auth, throttle, record, held } = flags;
   const started = await startDevRegion({
-    ...layoutOf(flags, o.folder),
-    logger: logger('dev'),
-    signal: o.signal,
+    ...layoutOf(flags, context.folder),
+    logger: createLogger('dev'),
+    signal: context.signal,
     held,
     ...(record !== undefined && { record: resolve(record) }),
-    ...(port !== undefined && { endpoint: { port, auth, throttle, ...o.others } }),
-    program: [process.execPath, ...process.execArgv, main],
+    ...(port !== undefined && { endpoint: { port, auth, throttle, ...context.others } }),
+    program: [process.execPath, ...process.execArgv, mainScript],
   });
-  o.atEnd(() => started.close());
+  context.atEnd(() => started.close());
   return started.region;
 }
 
-async function startInProcess(flags: DevFlags, o: Starting): Promise<RegionConfig> {
+async function startInProcess(flags: DevFlags, context: StartContext): Promise<RegionConfig> {
   const { port, auth, throttle, record, held } = flags;
   if (record !== undefined || held) {
     const flag = held ? '--held' : '--record';
     throw new BadConfig(`${flag} cannot be combined with --in-process`);
   }
   // Check the port first, so that a new region is not created in vain.
-  if (port !== undefined) await endpointFree({ host: loopback, port });
+  if (port !== undefined) await checkEndpointPortFree({ host: loopback, port });
   const started = await startInProcessRegion({
-    ...layoutOf(flags, o.folder),
-    logger: logger('dev'),
+    ...layoutOf(flags, context.folder),
+    logger: createLogger('dev'),
   });
-  o.atEnd(() => started.close());
+  context.atEnd(() => started.close());
   if (port === undefined) return started.region;
-  const endpoint = await startEndpointOf(
-    { config: regionFile(o.folder), host: loopback, port, throttle, acceptSse: true, ...o.others },
-    accessOf({ host: loopback, auth }),
-    logger('endpoint'),
+  const endpoint = await startRegionEndpoint(
+    {
+      config: regionFile(context.folder),
+      host: loopback,
+      port,
+      throttle,
+      acceptSse: true,
+      ...context.others,
+    },
+    loadEndpointAccess({ host: loopback, auth }),
+    createLogger('endpoint'),
   );
-  o.atEnd(() => endpoint.close());
+  context.atEnd(() => endpoint.close());
   return started.region;
 }
 
-export async function runCluster(flags: DevFlags, asked: Promise<void>): Promise<void> {
+export async function runCluster(flags: DevFlags, shutdown: Promise<void>): Promise<void> {
   const { data, port } = flags;
   if (flags.canaries && port === undefined) throw new BadConfig('--canaries requires --port.');
-  const others = devRegions(flags);
-  const broken = new AbortController();
-  const ended = asked.then(() => broken.abort());
+  const regionsSettings = validateDevRegions(flags);
+  const abortController = new AbortController();
+  const aborted = shutdown.then(() => abortController.abort());
   const folder = data ?? (await mkdtemp(join(tmpdir(), 'triad-')));
   try {
-    const all = await startWhole(async (atEnd) => {
+    const cluster = await startWithCleanup(async (onClose) => {
       const start = flags.inProcess ? startInProcess : startProcesses;
-      const region = await start(flags, { folder, others, signal: broken.signal, atEnd });
+      const region = await start(flags, {
+        folder,
+        others: regionsSettings,
+        signal: abortController.signal,
+        atEnd: onClose,
+      });
       if (flags.canaries)
-        await startCanariesOf(regionFile(folder), `http://${loopback}:${port}`, atEnd);
-      process.stdout.write(greeting(region, flags));
+        await startZoneCanaries(regionFile(folder), `http://${loopback}:${port}`, onClose);
+      process.stdout.write(formatStartupMessage(region, flags));
     });
-    await ended;
-    await all.close();
+    await aborted;
+    await cluster.close();
   } catch (error) {
-    if (!broken.signal.aborted) throw error;
+    if (!abortController.signal.aborted) throw error;
   } finally {
     if (data === undefined) await rm(folder, { recursive: true, force: true });
   }
 }
 
-function greeting(region: RegionConfig, { data, port }: DevFlags): string {
+function formatStartupMessage(region: RegionConfig, { data, port }: DevFlags): string {
   const { nodes, control } = region;
   const addresses = nodes.map(({ address }) => `${address.host}:${address.port}`).join(' ');
-  const hasKeys = data !== undefined && operatorKeys(region, regionFile(data))?.isOffered === false;
+  const hasKeys =
+    data !== undefined && operatorKeys(region, regionFile(data))?.isOptional === false;
   const page = hasKeys ? `triad page --data ${data}` : `http://${control.host}:${control.port}/`;
   return (
     `A region of ${nodes.length} nodes is up: ${addresses}\n` +
     `Watch it in a browser: ${page}\n` +
     `Data: ${data ?? 'temporary, deleted on exit'}. ` +
-    `Status: triad status${whereControl(region)}. Stop: Ctrl-C.\n` +
-    (port === undefined ? '' : clientLine({ host: loopback, port }))
+    `Status: triad status${formatControlFlag(region)}. Stop: Ctrl-C.\n` +
+    (port === undefined ? '' : clientSetupLine({ host: loopback, port }))
   );
 }
 
-const whereControl = ({ control: { host, port } }: RegionConfig): string =>
+const formatControlFlag = ({ control: { host, port } }: RegionConfig): string =>
   port === controlPort ? '' : ` --control ${host}:${port}`;

@@ -3,7 +3,16 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { controlPort } from '../services/local/devLayout.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import { asked, heldBrief, levels, portMax, text, until, whole, within } from './command.ts';
+import {
+  waitForShutdown,
+  heldFlagHelp,
+  logLevels,
+  portMax,
+  parseText,
+  runReportingErrors,
+  parseWholeNumber,
+  wholeNumberBetween,
+} from './command.ts';
 import { regionsFlags } from './regionsFlags.ts';
 import type { RegionsFlags } from './regionsFlags.ts';
 
@@ -28,15 +37,15 @@ export interface DevFlags extends RegionsFlags {
   readonly allowRemote: boolean;
 }
 
-async function dev(flags: DevFlags): Promise<void> {
+async function runDev(flags: DevFlags): Promise<void> {
   if (flags.test || flags.stale !== undefined)
-    return (await import('./devTest.ts')).runTestMode(flags, asked());
+    return (await import('./devTest.ts')).runTestMode(flags, waitForShutdown());
   if (flags.host !== undefined || flags.allowRemote)
     throw new BadConfig(
       '--host and --allow-remote require --test. To serve other machines from a full region, run triad endpoint.',
     );
   if (flags.port === 0) throw new BadConfig('--port 0 (any free port) requires --test.');
-  return (await import('./devCluster.ts')).runCluster(flags, asked());
+  return (await import('./devCluster.ts')).runCluster(flags, waitForShutdown());
 }
 
 export const devCommand = buildCommand<DevFlags, [], CommandContext>({
@@ -47,7 +56,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       'control plane, as separate processes on 127.0.0.1. Add --port to serve the DynamoDB API. Ctrl-C ' +
       'stops everything. If the data folder already contains a region, it restarts with the ' +
       'groups, ports and archive in its region.json. Logs go to stderr as JSON lines; ' +
-      `TRIAD_LOG sets the level: ${levels.join(', ')}.\n\n` +
+      `TRIAD_LOG sets the level: ${logLevels.join(', ')}.\n\n` +
       'With --test it replaces DynamoDB Local instead: one process, in memory, with no control plane, so ' +
       '--groups, --control and --auth have no effect.\n\n' +
       'Example: triad dev --data ./region --port 8000',
@@ -56,7 +65,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
     flags: {
       data: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Folder for persistent data (default: a temporary folder, deleted on exit)',
         optional: true,
       },
@@ -67,20 +76,20 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       },
       groups: {
         kind: 'parsed',
-        parse: within(1, groupsMax),
+        parse: wholeNumberBetween(1, groupsMax),
         brief:
           'Number of initial Paxos replication groups; tables add their own (new regions only)',
         default: '8',
       },
       control: {
         kind: 'parsed',
-        parse: within(1, portMax),
+        parse: wholeNumberBetween(1, portMax),
         brief: 'HTTP port of the control plane and its dashboard (new regions only)',
         default: String(controlPort),
       },
       port: {
         kind: 'parsed',
-        parse: within(0, portMax),
+        parse: wholeNumberBetween(0, portMax),
         brief:
           'Serve the DynamoDB API on this port (default: none; with --test 8000, and 0 picks a free one)',
         optional: true,
@@ -93,7 +102,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       },
       stale: {
         kind: 'parsed',
-        parse: whole,
+        parse: parseWholeNumber,
         placeholder: 'SEED',
         brief:
           'Like --test, but eventually consistent reads and indexes lag, reproducibly for this seed',
@@ -106,7 +115,7 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       },
       host: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Address for --test to listen on (default: 127.0.0.1)',
         optional: true,
       },
@@ -134,11 +143,11 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       ...regionsFlags,
       record: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Record every node's protocol steps in this folder, for triad validate",
         optional: true,
       },
-      held: { kind: 'boolean', brief: heldBrief, default: false },
+      held: { kind: 'boolean', brief: heldFlagHelp, default: false },
       inProcess: {
         kind: 'boolean',
         brief: 'Run all components in one process, for debugging',
@@ -146,5 +155,5 @@ export const devCommand = buildCommand<DevFlags, [], CommandContext>({
       },
     },
   },
-  func: (flags: DevFlags) => until('dev', () => dev(flags)),
+  func: (flags: DevFlags) => runReportingErrors('dev', () => runDev(flags)),
 });

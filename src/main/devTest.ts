@@ -6,11 +6,11 @@ import { startTestServer } from './testServer.ts';
 /** The same as DynamoDB Local's. */
 const defaultPort = 8000;
 
-const needFullRegion = ['data', 'record', 'held', 'canaries', 'regions', 'region'] as const;
+const fullRegionFlags = ['data', 'record', 'held', 'canaries', 'regions', 'region'] as const;
 
-export async function runTestMode(flags: DevFlags, ended: Promise<void>): Promise<void> {
+export async function runTestMode(flags: DevFlags, shutdown: Promise<void>): Promise<void> {
   const { host, allowRemote, stale, throttle, sharedDb, port = defaultPort } = flags;
-  const unsupported = needFullRegion.find((name) => (flags[name] ?? false) !== false);
+  const unsupported = fullRegionFlags.find((name) => (flags[name] ?? false) !== false);
   if (unsupported !== undefined)
     throw new BadConfig(
       `--${unsupported} needs a full region, but ${flags.test ? '--test' : '--stale'} runs ` +
@@ -27,6 +27,6 @@ export async function runTestMode(flags: DevFlags, ended: Promise<void>): Promis
       `${reads}. Credentials: any. Data: in memory. Stop: Ctrl-C.\n` +
       `For DynamoDB's clients: export ${settings.join(' ')}\n`,
   );
-  await ended;
+  await shutdown;
   await server.close();
 }

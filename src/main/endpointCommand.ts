@@ -5,43 +5,49 @@ import type { Logger } from 'pino';
 import type { ApiError } from '../api/errors.ts';
 import type { Endpoint } from '../api/http/endpoint.ts';
 import { sendReports } from '../services/availability/sendReports.ts';
-import { kinesisAt } from '../services/kinesis/kinesis.ts';
-import { AskedKeys } from '../services/region/askedKeys.ts';
-import { accessPage } from '../services/region/clientKeys.ts';
+import { connectKinesis } from '../services/kinesis/kinesis.ts';
+import { ControlPlaneKeyCache } from '../services/region/controlPlaneKeyCache.ts';
+import { accessKeysPath } from '../services/region/clientKeys.ts';
 import type { ClientKey } from '../services/region/clientKeys.ts';
-import { dateAt, fetchPage, keptAgents } from '../services/region/fetchPage.ts';
+import { fetchServerTime, fetchPage, createKeepAliveAgents } from '../services/region/fetchPage.ts';
 import type { FetchOptions } from '../services/region/fetchPage.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
-import { keysFor } from '../services/region/regionKeys.ts';
-import { endpointFree } from '../services/region/portsFree.ts';
-import { regionTime } from '../services/requests/regionTime.ts';
+import { loadProcessKeys } from '../services/region/regionKeys.ts';
+import { checkEndpointPortFree } from '../services/region/portCheck.ts';
+import { createRegionClock } from '../services/requests/regionTime.ts';
 import { connect } from '../services/requests/client.ts';
 import { Router } from '../services/router/router.ts';
-import { realClock, wallMs } from '../world/clock.ts';
-import type { KeyRing } from '../world/keys.ts';
-import { securedWire } from '../world/wire.ts';
-import { asked, portMax, text, until, within } from './command.ts';
+import { realClock, wallMs } from '../platform/clock.ts';
+import type { KeyRing } from '../platform/keys.ts';
+import { securedWire } from '../platform/wire.ts';
 import {
-  accessOf,
-  clientLine,
+  waitForShutdown,
+  portMax,
+  parseText,
+  runReportingErrors,
+  wholeNumberBetween,
+} from './command.ts';
+import {
+  loadEndpointAccess,
+  clientSetupLine,
   localKey,
   localKeys,
   loopback,
 } from '../services/region/endpointAccess.ts';
 import type { Access, AccessFlags } from '../services/region/endpointAccess.ts';
-import { letHeapGrow } from './heapGrowth.ts';
-import { otherRegions, regionsFlags } from './regionsFlags.ts';
+import { tuneHeapGrowth } from './heapGrowth.ts';
+import { connectOtherRegions, regionsFlags } from './regionsFlags.ts';
 import type { RegionsFlags } from './regionsFlags.ts';
-import { logger } from './logger.ts';
-import { startWhole } from './startWhole.ts';
-import type { AtEnd } from './startWhole.ts';
+import { createLogger } from './logger.ts';
+import { startWithCleanup } from './startWithCleanup.ts';
+import type { OnClose } from './startWithCleanup.ts';
 
 /**
  * The initial number of partitions of an on-demand table, as on AWS. A region with fewer storage
  * nodes uses one per node.
  */
-const onDemandMax = 4;
+const onDemandPartitionsMax = 4;
 
 interface EndpointFlags extends AccessFlags, RegionsFlags {
   readonly acceptSse: boolean;
@@ -51,13 +57,13 @@ interface EndpointFlags extends AccessFlags, RegionsFlags {
   readonly throttle: boolean;
 }
 
-type Serving = Pick<
+type ServeOptions = Pick<
   EndpointFlags,
   'config' | 'host' | 'port' | 'throttle' | 'acceptSse' | 'region' | 'regions'
 >;
 
 /** Returns undefined if the region has no metadata service. */
-function routerOf(
+function createRouter(
   { region, metadata = [] }: RegionConfig,
   keys: KeyRing | undefined,
 ): Router | undefined {
@@ -80,40 +86,46 @@ function explainLocalKeyOnce(log: Logger): (error: unknown) => void {
   };
 }
 
-export function startEndpointOf(flags: Serving, access: Access, log: Logger): Promise<Endpoint> {
-  return startWhole((atEnd) => startParts(flags, access, { log, atEnd }));
+export function startRegionEndpoint(
+  flags: ServeOptions,
+  access: Access,
+  log: Logger,
+): Promise<Endpoint> {
+  return startWithCleanup((onClose) => startComponents(flags, access, { log, atEnd: onClose }));
 }
 
-async function startParts(
-  flags: Serving,
+async function startComponents(
+  flags: ServeOptions,
   { secrets, certificate, isAsked }: Access,
-  { log, atEnd }: { readonly log: Logger; readonly atEnd: AtEnd },
+  { log, atEnd: onClose }: { readonly log: Logger; readonly atEnd: OnClose },
 ): Promise<void> {
   const { config, host, port, throttle } = flags;
   const region = await readRegion(config);
   const warn = (message: string): void => log.warn(message);
-  const regions = await otherRegions(flags, region.region, warn);
-  atEnd(() => regions?.close());
-  await endpointFree({ host, port });
-  const keys = keysFor({ region, config, role: 'client', name: 'client', warn });
+  const regions = await connectOtherRegions(flags, region.region, warn);
+  onClose(() => regions?.close());
+  await checkEndpointPortFree({ host, port });
+  const keys = loadProcessKeys({ region, config, role: 'client', name: 'client', warn });
   const groups = region.groups.length;
-  const staying = region.nodes.filter(({ role, leaving }) => role === 'storage' && !leaving);
+  const activeStorageNodes = region.nodes.filter(
+    ({ role, leaving }) => role === 'storage' && !leaving,
+  );
   const client = connect(region.nodes, groups, { region: region.region, wire: securedWire(keys) });
-  atEnd(() => client.close());
-  const asked = isAsked === true ? await keysAskedFor(region, keys, log) : undefined;
-  atEnd(() => asked?.close());
-  const router = routerOf(region, keys);
-  atEnd(() => router?.close());
+  onClose(() => client.close());
+  const fetchedKeys = isAsked === true ? await fetchAccessKeys(region, keys, log) : undefined;
+  onClose(() => fetchedKeys?.close());
+  const router = createRouter(region, keys);
+  onClose(() => router?.close());
   // Imported lazily, so that other commands do not load the expression grammars.
   const { startEndpoint } = await import('../api/http/endpoint.ts');
-  const { archiveAccess } = await import('../services/backup/archiveAccess.ts');
-  const archive = await archiveAccess(region);
-  atEnd(() => archive?.store.close?.());
-  atEnd(() => archive?.buckets.close());
-  const agents = keptAgents();
-  atEnd(() => agents.destroy());
-  const kinesis = region.kinesis && kinesisAt(region.kinesis);
-  atEnd(() => kinesis?.close());
+  const { openArchiveAccess } = await import('../services/backup/archiveAccess.ts');
+  const archive = await openArchiveAccess(region);
+  onClose(() => archive?.store.close?.());
+  onClose(() => archive?.buckets.close());
+  const agents = createKeepAliveAgents();
+  onClose(() => agents.destroy());
+  const kinesis = region.kinesis && connectKinesis(region.kinesis);
+  onClose(() => kinesis?.close());
   const endpoint = await startEndpoint({
     host,
     port,
@@ -121,20 +133,24 @@ async function startParts(
     groups,
     nowMs: wallMs,
     ...(router && { router }),
-    regionMs: regionTime({ region, clock: realClock, dateOf: (door) => dateAt(door, { keys }) }),
+    regionMs: createRegionClock({
+      region,
+      clock: realClock,
+      fetchTime: (address) => fetchServerTime(address, { keys }),
+    }),
     archive,
     kinesis,
-    report: sendReports(region, { keys, agents }, (told, message) => log.warn(told, message)),
+    report: sendReports(region, { keys, agents }, (fields, message) => log.warn(fields, message)),
     regions,
     regionKeys: keys,
     acceptsSse: flags.acceptSse,
     admission: { isHeld: throttle },
     ownGroups: {
-      onDemand: Math.min(onDemandMax, staying.length),
+      onDemand: Math.min(onDemandPartitionsMax, activeStorageNodes.length),
       // A failure is harmless: the control plane also polls for tables to place, only later.
       wake: () => void fetchPage(region.control, '/placing', { keys }).catch(() => undefined),
     },
-    ...((secrets ?? asked) && { secrets: secrets ?? asked! }),
+    ...((secrets ?? fetchedKeys) && { secrets: secrets ?? fetchedKeys! }),
     authFailed: secrets === localKeys ? explainLocalKeyOnce(log) : undefined,
     ...(certificate && { certificate }),
     warn: (err, worker) =>
@@ -143,38 +159,39 @@ async function startParts(
         worker === undefined ? 'request failed' : 'background worker failed',
       ),
   });
-  atEnd(() => endpoint.close());
+  onClose(() => endpoint.close());
 }
 
 /**
  * Fetches the accepted access keys from the control plane. If it is unavailable, the endpoint
  * rejects requests until a fetch succeeds.
  */
-async function keysAskedFor(
+async function fetchAccessKeys(
   region: RegionConfig,
   keys: KeyRing | undefined,
   log: Logger,
-): Promise<AskedKeys> {
-  const kept: FetchOptions['kept'] = new Map();
-  const asked = new AskedKeys({
-    ask: async () => (await fetchPage(region.control, accessPage, { keys, kept })) as ClientKey[],
+): Promise<ControlPlaneKeyCache> {
+  const pageCache: FetchOptions['cache'] = new Map();
+  const accessKeys = new ControlPlaneKeyCache({
+    fetchKeys: async () =>
+      (await fetchPage(region.control, accessKeysPath, { keys, cache: pageCache })) as ClientKey[],
     clock: realClock,
     nowMs: wallMs,
-    failed: (err) => log.warn({ err }, 'cannot fetch access keys from the control plane'),
+    onError: (err) => log.warn({ err }, 'cannot fetch access keys from the control plane'),
   });
-  await asked.ask();
-  return asked;
+  await accessKeys.refresh();
+  return accessKeys;
 }
 
 async function runEndpoint(flags: EndpointFlags): Promise<void> {
-  letHeapGrow();
-  const ended = asked();
-  const log = logger('endpoint');
-  const access = accessOf(flags, (message) => log.warn(message));
-  const started = await startEndpointOf(flags, access, log);
+  tuneHeapGrowth();
+  const shutdown = waitForShutdown();
+  const log = createLogger('endpoint');
+  const access = loadEndpointAccess(flags, (message) => log.warn(message));
+  const started = await startRegionEndpoint(flags, access, log);
   // If `triad dev` started this process, the parent prints the client settings instead.
-  if (process.send === undefined) process.stdout.write(clientLine(flags, access));
-  await ended;
+  if (process.send === undefined) process.stdout.write(clientSetupLine(flags, access));
+  await shutdown;
   await started.close();
 }
 
@@ -191,13 +208,13 @@ export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({
     flags: {
       config: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Path to the region's config file (region.json)",
       },
-      port: { kind: 'parsed', parse: within(1, portMax), brief: 'Port to listen on' },
+      port: { kind: 'parsed', parse: wholeNumberBetween(1, portMax), brief: 'Port to listen on' },
       host: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Address to listen on; a non-loopback address requires --certificate',
         default: loopback,
       },
@@ -222,7 +239,7 @@ export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({
       },
       credentials: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'File of access keys to accept, in the format of ~/.aws/credentials',
         optional: true,
       },
@@ -234,17 +251,17 @@ export const endpointCommand = buildCommand<EndpointFlags, [], CommandContext>({
       ...regionsFlags,
       certificate: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Serve HTTPS with this PEM certificate chain (requires --certificate-key)',
         optional: true,
       },
       certificateKey: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'PEM file with the private key for --certificate',
         optional: true,
       },
     },
   },
-  func: (flags: EndpointFlags) => until('endpoint', () => runEndpoint(flags)),
+  func: (flags: EndpointFlags) => runReportingErrors('endpoint', () => runEndpoint(flags)),
 });

@@ -9,11 +9,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Report } from '../services/gameday/report.ts';
-import { Stuck } from '../services/gameday/waiting.ts';
+import { Stuck } from '../services/gameday/waiter.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import { makeFolder } from '../world/makeFolder.ts';
-import { randomBelow } from '../world/random.ts';
-import { text, until, whole, within } from './command.ts';
+import { makeFolder } from '../platform/makeFolder.ts';
+import { randomBelow } from '../platform/random.ts';
+import { parseText, runReportingErrors, parseWholeNumber, wholeNumberBetween } from './command.ts';
 
 interface GamedayFlags {
   readonly data?: string;
@@ -30,20 +30,24 @@ interface GamedayFlags {
   readonly json: boolean;
 }
 
-const usualNodes = 7;
+const defaultNodeCount = 7;
 const seedsMax = 1_000_000;
-const main = fileURLToPath(new URL('../main.js', import.meta.url));
-const say = (line: string): void => void process.stderr.write(`triad gameday: ${line}\n`);
+const mainScript = fileURLToPath(new URL('../main.js', import.meta.url));
+const printProgress = (line: string): void => void process.stderr.write(`triad gameday: ${line}\n`);
 
-async function played(flags: GamedayFlags, folder: string, signal: AbortSignal): Promise<Report> {
+async function runGameday(
+  flags: GamedayFlags,
+  folder: string,
+  signal: AbortSignal,
+): Promise<Report> {
   // Imported lazily, because `triad --help` loads this file too.
-  const { tableRules } = await import('../api/validItems.ts');
+  const { tableRules } = await import('../api/verifyStoredTables.ts');
   const { gameday } = await import('../services/gameday/gameday.ts');
-  const { checkGround } = await import('../services/gameday/ground.ts');
-  const { hostsOf } = await import('../services/gameday/outages.ts');
+  const { checkPreflight } = await import('../services/gameday/preflight.ts');
+  const { layOutHosts } = await import('../services/gameday/outages.ts');
   const { record } = flags;
   const isRecorded = record !== undefined;
-  await checkGround({
+  await checkPreflight({
     folder,
     hasOwnDisks: flags.disks,
     hasNodes: flags.nodes !== undefined,
@@ -59,8 +63,8 @@ async function played(flags: GamedayFlags, folder: string, signal: AbortSignal):
   const report = await gameday({
     folder,
     recording,
-    hosts: hostsOf(flags.nodes ?? usualNodes),
-    program: () => [process.execPath, ...process.execArgv, main],
+    hosts: layOutHosts(flags.nodes ?? defaultNodeCount),
+    program: () => [process.execPath, ...process.execArgv, mainScript],
     rounds: flags.rounds,
     limitMs: 60_000 * (flags.minutes ?? Infinity),
     seed: flags.seed ?? randomBelow(seedsMax),
@@ -68,55 +72,57 @@ async function played(flags: GamedayFlags, folder: string, signal: AbortSignal):
     hasOwnDisks: flags.disks,
     patienceMs: 1_000 * flags.patience,
     rules: tableRules,
-    progress: say,
+    progress: printProgress,
     signal,
   }).finally(() => recording?.close());
   if (recorder === undefined || recording === undefined || signal.aborted) return report;
-  say(`checking the client history and the traces in ${recording.folder}`);
+  printProgress(`checking the client history and the traces in ${recording.folder}`);
   return recorder.withRecordedChecks(report, recording.folder, signal);
 }
 
-async function tell(report: Report, { json, html }: GamedayFlags): Promise<void> {
+async function printReport(report: Report, { json, html }: GamedayFlags): Promise<void> {
   const { exitCodes, reportText } = await import('../services/gameday/report.ts');
   const { reportPage } = await import('../services/gameday/reportPage.ts');
   process.stdout.write(json ? `${JSON.stringify(report)}\n` : reportText(report));
   process.exitCode = exitCodes[report.verdict];
   if (html === undefined) return;
   await writeFile(html, reportPage(report)).catch(({ message }: Error) => {
-    say(`--html: ${message}`);
+    printProgress(`--html: ${message}`);
     // A failed verdict keeps its own exit code.
     if (report.verdict === 'passed') process.exitCode = 2;
   });
 }
 
-async function play(flags: GamedayFlags): Promise<void> {
+async function runAndCleanUp(flags: GamedayFlags): Promise<void> {
   const { data, html } = flags;
   if (html !== undefined) {
     await access(dirname(html), constants.W_OK).catch((cause: Error) => {
       throw new BadConfig(`--html: ${dirname(html)} is not a writable folder`, { cause });
     });
   }
-  const broken = new AbortController();
+  const abortController = new AbortController();
   // The listeners stay installed, so that a second Ctrl-C does not interrupt the cleanup.
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => broken.abort());
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'])
+    process.on(signal, () => abortController.abort());
   // Nor must a closed stderr pipe interrupt it.
   process.stderr.on('error', () => undefined);
   const folder = resolve(data ?? (await mkdtemp(join(tmpdir(), 'triad-gameday-'))));
-  let isEvidence = false;
+  let shouldKeepFolder = false;
   try {
-    const report = await played(flags, folder, broken.signal);
-    isEvidence = report.verdict !== 'passed' && report.verdict !== 'interrupted';
-    await tell(report, flags);
+    const report = await runGameday(flags, folder, abortController.signal);
+    shouldKeepFolder = report.verdict !== 'passed' && report.verdict !== 'interrupted';
+    await printReport(report, flags);
   } catch (error) {
-    isEvidence ||= !broken.signal.aborted && !(error instanceof BadConfig);
-    if (broken.signal.aborted) process.exitCode = 130;
+    shouldKeepFolder ||= !abortController.signal.aborted && !(error instanceof BadConfig);
+    if (abortController.signal.aborted) process.exitCode = 130;
     else if (error instanceof Stuck) {
-      say(error.message);
+      printProgress(error.message);
       // Not exit code 1, which means that data was lost.
       process.exitCode = 3;
     } else throw error;
   } finally {
-    if (data === undefined && isEvidence) say(`the region and its log are kept in ${folder}`);
+    if (data === undefined && shouldKeepFolder)
+      printProgress(`the region and its log are kept in ${folder}`);
     else if (data === undefined) await rm(folder, { recursive: true, force: true });
   }
 }
@@ -137,7 +143,7 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
     flags: {
       data: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief:
           "Data folder: a new one, or a stopped region's, to which two test " +
           'tables are added (default: a temporary folder)',
@@ -145,33 +151,33 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
       },
       rounds: {
         kind: 'parsed',
-        parse: within(1, 10_000),
+        parse: wholeNumberBetween(1, 10_000),
         brief: 'Number of power failures to inject',
         default: '10',
       },
       minutes: {
         kind: 'parsed',
-        parse: within(1, 1_440),
+        parse: wholeNumberBetween(1, 1_440),
         brief: 'Start no new round after this many minutes (default: no limit)',
         optional: true,
       },
       seed: {
         kind: 'parsed',
-        parse: whole,
+        parse: parseWholeNumber,
         brief: 'Random seed, to repeat the same outages and durations (default: random)',
         optional: true,
       },
       nodes: {
         kind: 'parsed',
-        parse: within(3, 30),
+        parse: wholeNumberBetween(3, 30),
         brief:
           'Number of nodes in a new region, spread over three zones, ' +
-          `two per rack (default: ${usualNodes})`,
+          `two per rack (default: ${defaultNodeCount})`,
         optional: true,
       },
       clients: {
         kind: 'parsed',
-        parse: within(1, 256),
+        parse: wholeNumberBetween(1, 256),
         brief: 'Number of concurrent clients',
         default: '8',
       },
@@ -184,13 +190,13 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
       },
       patience: {
         kind: 'parsed',
-        parse: within(1, 3_600),
+        parse: wholeNumberBetween(1, 3_600),
         brief: 'Seconds to wait for the region to recover before giving up with exit code 3',
         default: '120',
       },
       record: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief:
           'Record traces and client histories, and check both (new regions only; requires Java). ' +
           'Takes an optional folder to keep them in (default: recorded, in the data folder)',
@@ -199,12 +205,12 @@ export const gamedayCommand = buildCommand<GamedayFlags, [], CommandContext>({
       },
       html: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'Also write an HTML report with a timeline to this file',
         optional: true,
       },
       json: { kind: 'boolean', brief: 'Print the result as one JSON object', default: false },
     },
   },
-  func: (flags: GamedayFlags) => until('gameday', () => play(flags)),
+  func: (flags: GamedayFlags) => runReportingErrors('gameday', () => runAndCleanUp(flags)),
 });

@@ -11,7 +11,7 @@ import type { HistoryRecorder } from 'bisim/history';
 import { validateRegion } from '../recorded/validateRegion.ts';
 import type { Recording } from '../services/gameday/gameday.ts';
 import type { RegisterCounts } from '../services/gameday/registers.ts';
-import { figure, listed } from '../services/gameday/report.ts';
+import { formatNumber, formatCounts } from '../services/gameday/report.ts';
 import type { RecordedCheck, Report } from '../services/gameday/report.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 
@@ -31,7 +31,7 @@ export async function prepareRecording(folder: string): Promise<Recording & { cl
   if (names.length > 0) throw new BadConfig(`--record: ${folder} is not empty. Pass a new folder.`);
   // The file is created at the first call, because a region starts only in an empty folder.
   let recorder: HistoryRecorder | undefined;
-  const opened = (): HistoryRecorder => {
+  const openRecorder = (): HistoryRecorder => {
     if (recorder !== undefined) return recorder;
     mkdirSync(folder, { recursive: true });
     return (recorder = createHistoryRecorder({ to: historyFile(folder) }));
@@ -39,14 +39,14 @@ export async function prepareRecording(folder: string): Promise<Recording & { cl
   return {
     folder,
     history: {
-      invoke: (call) => opened().invoke(call),
-      return: (...end) => opened().return(...end),
+      invoke: (call) => openRecorder().invoke(call),
+      return: (...result) => openRecorder().return(...result),
     },
     close: () => recorder?.close(),
   };
 }
 
-const undecided = (error: unknown) =>
+const unknownResult = (error: unknown) =>
   ({
     verdict: 'unknown',
     violations: [],
@@ -63,7 +63,7 @@ async function checkTraces(folder: string, signal: AbortSignal): Promise<Recorde
     return { check: 'traces', verdict, violations, checked, notChecked, groups };
   } catch (error) {
     if (signal.aborted) throw error;
-    return { check: 'traces', ...undecided(error) };
+    return { check: 'traces', ...unknownResult(error) };
   }
 }
 
@@ -78,8 +78,8 @@ async function checkHistory(
     const { verdict, operations, reason = '', operationsInvolved = [] } = result;
     const { keys, requests, failedConditions, retries, unknownOutcomes } = counts;
     const covered = [
-      `${figure(operations)} calls on ${keys} keys: ${listed(requests)}`,
-      `failed conditions: ${figure(failedConditions)}; retries: ${figure(retries)}; unknown outcomes: ${figure(unknownOutcomes)}`,
+      `${formatNumber(operations)} calls on ${keys} keys: ${formatCounts(requests)}`,
+      `failed conditions: ${formatNumber(failedConditions)}; retries: ${formatNumber(retries)}; unknown outcomes: ${formatNumber(unknownOutcomes)}`,
     ];
     const witness = [reason, ...operationsInvolved.map((each) => operationText(each))].join('; ');
     return {
@@ -95,7 +95,7 @@ async function checkHistory(
     };
   } catch (error) {
     if (signal.aborted) throw error;
-    return { check: 'histories', ...undecided(error) };
+    return { check: 'histories', ...unknownResult(error) };
   }
 }
 
@@ -114,10 +114,11 @@ export async function withRecordedChecks(
   }
   const violations = checks.flatMap((check) => check.violations).length;
   const isDecided = checks.every(({ verdict }) => verdict === 'ok');
-  const ending = signal.aborted ? 'interrupted' : isDecided ? 'passed' : 'inconclusive';
+  const checkVerdict = signal.aborted ? 'interrupted' : isDecided ? 'passed' : 'inconclusive';
   return {
     ...report,
-    verdict: violations > 0 ? 'failed' : report.verdict === 'passed' ? ending : report.verdict,
+    verdict:
+      violations > 0 ? 'failed' : report.verdict === 'passed' ? checkVerdict : report.verdict,
     violations: report.violations + violations,
     recorded: { folder, checks },
   };

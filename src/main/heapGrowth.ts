@@ -8,28 +8,28 @@ import type { PerformanceEntry } from 'node:perf_hooks';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 
 /** How much the heap may grow beyond what survived the last full collection. */
-const grownBytes = 256 << 20;
+const growthBytes = 256 << 20;
 /**
  * A smaller heap is treated as having this size. The percentage applies to what survives the next
  * collection, which may be much more.
  */
-const leastBytes = 32 << 20;
+const heapBytesMin = 32 << 20;
 
-const isFull = (entry: PerformanceEntry): boolean =>
+const isFullCollection = (entry: PerformanceEntry): boolean =>
   'detail' in entry &&
   (entry.detail as { kind: number }).kind === constants.NODE_PERFORMANCE_GC_MAJOR;
 
 /** V8's flag is a percentage of the live heap, not a size, so it must be recomputed. */
-function grow(): void {
-  const used = Math.max(getHeapStatistics().used_heap_size, leastBytes);
-  const percent = Math.max(100, Math.round((100 * grownBytes) / used));
+function updateGrowthFlag(): void {
+  const used = Math.max(getHeapStatistics().used_heap_size, heapBytesMin);
+  const percent = Math.max(100, Math.round((100 * growthBytes) / used));
   setFlagsFromString(`--heap-growing-percent=${percent}`);
 }
 
 /** Call this at startup, while the heap is still small. */
-export function letHeapGrow(): void {
-  grow();
+export function tuneHeapGrowth(): void {
+  updateGrowthFlag();
   new PerformanceObserver((list) => {
-    if (list.getEntries().some(isFull)) grow();
+    if (list.getEntries().some(isFullCollection)) updateGrowthFlag();
   }).observe({ entryTypes: ['gc'] });
 }

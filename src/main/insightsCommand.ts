@@ -5,11 +5,11 @@ import type { Ranking, Rule } from '../api/insights/contributors.ts';
 import { regionSchema } from '../services/region/regionConfig.ts';
 import { connect } from '../services/requests/client.ts';
 import { ItemClient } from '../services/requests/itemClient.ts';
-import { wallMs } from '../world/clock.ts';
-import { securedWire } from '../world/wire.ts';
-import { text, until } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { wallMs } from '../platform/clock.ts';
+import { securedWire } from '../platform/wire.ts';
+import { parseText, runReportingErrors } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
 const titles: Readonly<Record<Rule, string>> = {
   PKC: 'most accessed partition keys, in units',
@@ -23,22 +23,23 @@ const countWidth = 10;
 /**
  * Replaces control characters, because keys come from clients and a terminal would interpret them.
  */
-const harmless = (key: string): string => key.replace(/[\p{Cc}\p{Cf}]/gu, '\ufffd');
+const sanitizeKey = (key: string): string => key.replace(/[\p{Cc}\p{Cf}]/gu, '\ufffd');
 
-function rankingText({ table, index, rule, top }: Ranking): string {
+function formatRanking({ table, index, rule, top }: Ranking): string {
   const rows = top
     .slice(0, rowsMax)
-    .map(([key, count]) => `${String(count).padStart(countWidth)}  ${harmless(key)}\n`);
+    .map(([key, count]) => `${String(count).padStart(countWidth)}  ${sanitizeKey(key)}\n`);
   return `${table}${index === undefined ? '' : `/${index}`}: ${titles[rule]}\n${rows.join('')}`;
 }
 
-const nothingText = (table = 'TABLE'): string =>
+const formatEmptyResult = (table = 'TABLE'): string =>
   'Nothing was counted in the last minute. To enable Contributor Insights for a table:\n' +
   `  aws dynamodb update-contributor-insights --table-name ${table} --contributor-insights-action ENABLE\n`;
 
-async function rankingsOf(flags: RegionFlags): Promise<readonly Ranking[]> {
-  const { address, keys, region: known } = await whereOf(flags);
-  const region = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
+async function fetchRankings(flags: RegionFlags): Promise<readonly Ranking[]> {
+  const { address, keys, region: localConfig } = await locateRegion(flags);
+  const region =
+    localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { region: region.region, wire: securedWire(keys) });
   try {
@@ -50,10 +51,13 @@ async function rankingsOf(flags: RegionFlags): Promise<readonly Ranking[]> {
   }
 }
 
-async function insights(flags: RegionFlags, table: string | undefined): Promise<void> {
-  const rankings = (await rankingsOf(flags)).filter((each) => each.table === (table ?? each.table));
-  const shown = rankings.length === 0 ? nothingText(table) : rankings.map(rankingText).join('\n');
-  process.stdout.write(flags.json ? `${JSON.stringify({ rankings })}\n` : shown);
+async function showInsights(flags: RegionFlags, table: string | undefined): Promise<void> {
+  const rankings = (await fetchRankings(flags)).filter(
+    (each) => each.table === (table ?? each.table),
+  );
+  const output =
+    rankings.length === 0 ? formatEmptyResult(table) : rankings.map(formatRanking).join('\n');
+  process.stdout.write(flags.json ? `${JSON.stringify({ rankings })}\n` : output);
 }
 
 export const insightsCommand = buildCommand<RegionFlags, [string?], CommandContext>({
@@ -72,12 +76,13 @@ export const insightsCommand = buildCommand<RegionFlags, [string?], CommandConte
       parameters: [
         {
           brief: 'Table to show (default: all tables)',
-          parse: text,
+          parse: parseText,
           placeholder: 'TABLE',
           optional: true,
         },
       ],
     },
   },
-  func: (flags: RegionFlags, table?: string) => until('insights', () => insights(flags, table)),
+  func: (flags: RegionFlags, table?: string) =>
+    runReportingErrors('insights', () => showInsights(flags, table)),
 });

@@ -6,18 +6,18 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { existsSync } from 'node:fs';
 import { authorityFile, keysFolder } from '../services/region/regionKeys.ts';
-import type { Step } from '../services/region/authority.ts';
+import type { RotationStep } from '../services/region/certificateAuthority.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
-import { wallMs } from '../world/clock.ts';
-import { realDisk } from '../world/disk.ts';
-import { text, until } from './command.ts';
+import { wallMs } from '../platform/clock.ts';
+import { realDisk } from '../platform/disk.ts';
+import { parseText, runReportingErrors } from './command.ts';
 
 interface KeysFlags {
   readonly config: string;
   readonly changeAuthority: boolean;
 }
 
-const nextOf: Record<Step, string> = {
+const instructionsByStep: Record<RotationStep, string> = {
   believed:
     'Step 1 of 3: the new certificate authority is trusted, but does not sign yet. ' +
     'Distribute the new files to every machine and client, wait ten seconds, then run this ' +
@@ -31,28 +31,28 @@ const nextOf: Record<Step, string> = {
     'Distribute the new files to every machine and client.',
 };
 
-async function keys({ config, changeAuthority }: KeysFlags): Promise<void> {
+async function writeKeys({ config, changeAuthority }: KeysFlags): Promise<void> {
   const region = await readRegion(config);
   const folder = keysFolder(config);
   // Imported lazily, because it takes 100 ms to load and no other command needs it.
-  const { makeKeys, noAuthority } = await import('../services/region/authority.ts');
+  const { makeKeys, noAuthority } = await import('../services/region/certificateAuthority.ts');
   // Fail before creating the folder, because an empty key folder prevents every process from
   // starting.
   if (changeAuthority && !existsSync(folder)) throw noAuthority();
   const disk = await realDisk(folder);
-  const made = await makeKeys({ region, disk, changeAuthority, nowMs: wallMs() });
-  const { files, step, authorityDaysLeft: days } = made;
-  const next =
+  const result = await makeKeys({ region, disk, changeAuthority, nowMs: wallMs() });
+  const { files, step, authorityDaysLeft: days } = result;
+  const instructions =
     step === undefined
       ? "Copy each node's file to its machine, into a folder of the same name next to the " +
         `config, and give client.pem to clients. Do not distribute ${authorityFile}; the next ` +
         'run needs it in this folder.'
-      : nextOf[step];
-  process.stdout.write(`Wrote ${files.join(', ')} in ${folder}. ${next}\n`);
+      : instructionsByStep[step];
+  process.stdout.write(`Wrote ${files.join(', ')} in ${folder}. ${instructions}\n`);
   if (days === undefined || step !== undefined) return;
-  const ends = days < 0 ? 'has expired' : `expires in ${days} days`;
+  const expiry = days < 0 ? 'has expired' : `expires in ${days} days`;
   process.stdout.write(
-    `The certificate authority ${ends}, and these certificates expire ` +
+    `The certificate authority ${expiry}, and these certificates expire ` +
       'with it: run this with --change-authority.\n',
   );
 }
@@ -72,7 +72,7 @@ export const keysCommand = buildCommand<KeysFlags, [], CommandContext>({
     flags: {
       config: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Path to the region's config file (region.json)",
       },
       changeAuthority: {
@@ -83,5 +83,5 @@ export const keysCommand = buildCommand<KeysFlags, [], CommandContext>({
       },
     },
   },
-  func: (flags: KeysFlags) => until('keys', () => keys(flags)),
+  func: (flags: KeysFlags) => runReportingErrors('keys', () => writeKeys(flags)),
 });

@@ -4,12 +4,12 @@
 import pino from 'pino';
 import type { Logger } from 'pino';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import { levels } from './command.ts';
+import { logLevels } from './command.ts';
 
-export function logger(role: string): Logger {
+export function createLogger(role: string): Logger {
   const level = process.env['TRIAD_LOG'] ?? 'info';
-  if (!levels.includes(level)) {
-    throw new BadConfig(`TRIAD_LOG is ${level}: set it to one of ${levels.join(', ')}`);
+  if (!logLevels.includes(level)) {
+    throw new BadConfig(`TRIAD_LOG is ${level}: set it to one of ${logLevels.join(', ')}`);
   }
   return pino({ name: role, level }, pino.destination({ dest: 2, sync: true }));
 }

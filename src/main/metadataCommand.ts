@@ -6,23 +6,23 @@ import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { startMetadata } from '../services/metadata/metadataProcess.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
-import { keysFor } from '../services/region/regionKeys.ts';
-import { asked, text, until } from './command.ts';
-import { logger } from './logger.ts';
+import { loadProcessKeys } from '../services/region/regionKeys.ts';
+import { waitForShutdown, parseText, runReportingErrors } from './command.ts';
+import { createLogger } from './logger.ts';
 
 interface MetadataFlags {
   readonly config: string;
   readonly instance: string;
 }
 
-async function metadata({ config, instance }: MetadataFlags): Promise<void> {
-  const ended = asked();
+async function runMetadataService({ config, instance }: MetadataFlags): Promise<void> {
+  const shutdown = waitForShutdown();
   const region = await readRegion(config);
-  const log = logger(instance);
+  const log = createLogger(instance);
   const warn = (message: string): void => log.warn(message);
-  const keys = keysFor({ region, config, role: 'metadata', name: instance, warn });
+  const keys = loadProcessKeys({ region, config, role: 'metadata', name: instance, warn });
   const started = await startMetadata({ region, instance, logger: log, keys });
-  await ended;
+  await shutdown;
   await started.close();
 }
 
@@ -39,15 +39,15 @@ export const metadataCommand = buildCommand<MetadataFlags, [], CommandContext>({
     flags: {
       config: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Path to the region's config file (region.json)",
       },
       instance: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'ID of the instance to run, as listed under `metadata` in the config',
       },
     },
   },
-  func: (flags: MetadataFlags) => until('metadata', () => metadata(flags)),
+  func: (flags: MetadataFlags) => runReportingErrors('metadata', () => runMetadataService(flags)),
 });

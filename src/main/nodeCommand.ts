@@ -4,13 +4,13 @@ import type { CommandContext } from '@stricli/core';
 import { dirname } from 'node:path';
 import { startNode } from '../services/node/nodeProcess.ts';
 import { readRegion } from '../services/region/regionConfig.ts';
-import { keysFor } from '../services/region/regionKeys.ts';
-import { asked, heldBrief, text, until } from './command.ts';
-import { letHeapGrow } from './heapGrowth.ts';
-import { logger } from './logger.ts';
-import { nodeTrace } from './nodeTrace.ts';
+import { loadProcessKeys } from '../services/region/regionKeys.ts';
+import { waitForShutdown, heldFlagHelp, parseText, runReportingErrors } from './command.ts';
+import { tuneHeapGrowth } from './heapGrowth.ts';
+import { createLogger } from './logger.ts';
+import { createNodeTrace } from './nodeTrace.ts';
 
-const ownerOnly = 0o077;
+const ownerOnlyUmask = 0o077;
 
 interface NodeFlags {
   readonly config: string;
@@ -21,14 +21,14 @@ interface NodeFlags {
 }
 
 async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Promise<void> {
-  letHeapGrow();
-  const ended = asked();
+  tuneHeapGrowth();
+  const shutdown = waitForShutdown();
   // Without this, the item store would create world-readable files.
-  process.umask(ownerOnly);
+  process.umask(ownerOnlyUmask);
   const region = await readRegion(config);
   const folder = dirname(config);
-  const log = logger(id);
-  const keys = keysFor({
+  const log = createLogger(id);
+  const keys = loadProcessKeys({
     region,
     config,
     role: 'node',
@@ -36,7 +36,12 @@ async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Pr
     isNew: fresh && !region.inMemory,
     warn: (message) => log.warn(message),
   });
-  const traced = await nodeTrace({ node: id, log, held, ...(record !== undefined && { record }) });
+  const tracing = await createNodeTrace({
+    node: id,
+    log,
+    held,
+    ...(record !== undefined && { record }),
+  });
   const started = await startNode({
     region,
     node: id,
@@ -44,17 +49,17 @@ async function runNode({ config, node: id, fresh, record, held }: NodeFlags): Pr
     fresh,
     logger: log,
     keys,
-    ...(traced.trace && { trace: traced.trace }),
+    ...(tracing.trace && { trace: tracing.trace }),
   });
-  const failure = await Promise.race([ended, started.failed]);
+  const failure = await Promise.race([shutdown, started.failed]);
   await started.close();
-  await traced.close();
+  await tracing.close();
   if (failure !== undefined) throw failure;
 }
 
 const config = {
   kind: 'parsed',
-  parse: text,
+  parse: parseText,
   brief: "Path to the region's config file (region.json)",
 } as const;
 
@@ -73,7 +78,7 @@ export const nodeCommand = buildCommand<NodeFlags, [], CommandContext>({
       config,
       node: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: 'ID of the node to run, as listed in the config',
       },
       fresh: {
@@ -85,12 +90,12 @@ export const nodeCommand = buildCommand<NodeFlags, [], CommandContext>({
       },
       record: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief: "Append the node's protocol steps to this .ndjson file, for triad validate",
         optional: true,
       },
-      held: { kind: 'boolean', brief: heldBrief, default: false },
+      held: { kind: 'boolean', brief: heldFlagHelp, default: false },
     },
   },
-  func: (flags: NodeFlags) => until('node', () => runNode(flags)),
+  func: (flags: NodeFlags) => runReportingErrors('node', () => runNode(flags)),
 });

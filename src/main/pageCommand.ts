@@ -9,29 +9,29 @@ import { overviewPage } from '../services/control/page/overview.ts';
 import type { Overview } from '../services/control/page/overview.ts';
 import { loopback } from '../services/region/endpointAccess.ts';
 import { jsonPage, startHttpServer } from '../services/region/httpServer.ts';
-import { portsFree } from '../services/region/portsFree.ts';
-import { asked, portMax, until, within } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { checkPortsFree } from '../services/region/portCheck.ts';
+import { waitForShutdown, portMax, runReportingErrors, wholeNumberBetween } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
 interface PageFlags extends Omit<RegionFlags, 'json'> {
   readonly port: number;
 }
 
-async function page({ port, ...flags }: PageFlags): Promise<void> {
-  const { address, keys } = await whereOf({ ...flags, json: false });
-  const overview = (): Promise<unknown> => controlPage(address, overviewPage, keys);
-  await controlPage(address, '/region', keys);
-  const own = { host: loopback, port };
-  const next = 'Stop the process that uses the port, or choose another with --port.';
-  await portsFree([{ whose: 'the dashboard', address: own }], next);
-  const ended = asked();
-  const httpServer = await startHttpServer(own, {
-    '/': async () => operatorsPage((await overview()) as Overview),
-    [overviewPage]: async () => jsonPage(await overview()),
+async function serveDashboard({ port, ...flags }: PageFlags): Promise<void> {
+  const { address, keys } = await locateRegion({ ...flags, json: false });
+  const fetchOverview = (): Promise<unknown> => fetchFromControl(address, overviewPage, keys);
+  await fetchFromControl(address, '/region', keys);
+  const listenAddress = { host: loopback, port };
+  const hint = 'Stop the process that uses the port, or choose another with --port.';
+  await checkPortsFree([{ whose: 'the dashboard', address: listenAddress }], hint);
+  const shutdown = waitForShutdown();
+  const httpServer = await startHttpServer(listenAddress, {
+    '/': async () => operatorsPage((await fetchOverview()) as Overview),
+    [overviewPage]: async () => jsonPage(await fetchOverview()),
   });
   process.stdout.write(`Watch it in a browser: http://${loopback}:${port}/ Stop: Ctrl-C.\n`);
-  await ended;
+  await shutdown;
   await httpServer.close();
 }
 
@@ -53,11 +53,11 @@ export const pageCommand = buildCommand<PageFlags, [], CommandContext>({
       keys,
       port: {
         kind: 'parsed',
-        parse: within(1, portMax),
+        parse: wholeNumberBetween(1, portMax),
         brief: 'Port on 127.0.0.1 to serve the dashboard on',
         default: '7480',
       },
     },
   },
-  func: (flags: PageFlags) => until('page', () => page(flags)),
+  func: (flags: PageFlags) => runReportingErrors('page', () => serveDashboard(flags)),
 });

@@ -4,21 +4,21 @@
  */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
+import { findLostGroups, incompleteListWarning } from '../services/control/lostGroups.ts';
 import type { LostMembers } from '../services/control/lostMembers.ts';
-import { proceedWithout, realWorld, recover } from '../services/control/recover.ts';
-import type { Recovered } from '../services/control/recover.ts';
-import { noCopy } from '../services/control/recovery.ts';
-import type { Recovery, Stuck } from '../services/control/recovery.ts';
-import { toRecover } from '../services/control/toRecover.ts';
-import type { ToRecover } from '../services/control/toRecover.ts';
-import { nodeStatuses, withPlaced } from '../services/node/status/nodeStatus.ts';
+import { proceedWithout, realRecoveryPlatform, recover } from '../services/control/recover.ts';
+import type { RecoveryResult } from '../services/control/recover.ts';
+import { noReplicaReason } from '../services/control/recovery.ts';
+import type { RecoveryPlan, UnrecoverableGroup } from '../services/control/recovery.ts';
+import { findGroupsToRecover } from '../services/control/toRecover.ts';
+import type { GroupsToRecover } from '../services/control/toRecover.ts';
+import { fetchNodeStatuses, withRuntimeGroups } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
-import type { KeyRing } from '../world/keys.ts';
-import { text, until, whole } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import type { KeyRing } from '../platform/keys.ts';
+import { parseText, runReportingErrors, parseWholeNumber } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
 interface RecoverFlags extends RegionFlags {
   readonly group?: number;
@@ -27,44 +27,44 @@ interface RecoverFlags extends RegionFlags {
 
 const shownMax = 20;
 
-function listed<T>(all: readonly T[], line: (one: T) => string): string[] {
+function formatGroupList<T>(all: readonly T[], formatLine: (entry: T) => string): string[] {
   const more = all.length > shownMax ? [`  … and ${all.length - shownMax} more groups`] : [];
-  return [...all.slice(0, shownMax).map((one) => `  ${line(one)}`), ...more];
+  return [...all.slice(0, shownMax).map((entry) => `  ${formatLine(entry)}`), ...more];
 }
 
-const stuckText = ({ group, why }: Stuck): string => `group ${group}: ${why}`;
+const formatStuckGroup = ({ group, why }: UnrecoverableGroup): string => `group ${group}: ${why}`;
 
-function ofGroup(all: ToRecover, only: number | undefined): ToRecover {
-  const isMeant = ({ group }: { readonly group: number }): boolean => group === (only ?? group);
+function filterByGroup(all: GroupsToRecover, only: number | undefined): GroupsToRecover {
+  const isSelected = ({ group }: { readonly group: number }): boolean => group === (only ?? group);
   const { plans, waiting, stuck } = all;
   return {
-    plans: plans.filter(isMeant),
-    waiting: waiting.filter(isMeant),
-    stuck: stuck.filter(isMeant),
+    plans: plans.filter(isSelected),
+    waiting: waiting.filter(isSelected),
+    stuck: stuck.filter(isSelected),
   };
 }
 
-const lostIn = (plans: readonly { readonly lost: readonly string[] }[]): string[] =>
+const lostNodesOf = (plans: readonly { readonly lost: readonly string[] }[]): string[] =>
   [...new Set(plans.flatMap((plan) => plan.lost))].sort();
 
-function plansText(plans: readonly Recovery[]): string[] {
+function formatPlans(plans: readonly RecoveryPlan[]): string[] {
   if (plans.length === 0) return [];
   return [
     'These groups have lost their quorum and would be recovered from the surviving replica:',
-    ...listed(plans, ({ group, from, slot, to }) => {
+    ...formatGroupList(plans, ({ group, from, slot, to }) => {
       return `group ${group}: ${from} has data up to slot ${slot}, which ${to.id} will copy`;
     }),
-    `Data that only ${lostIn(plans).join(' and ')} had will be lost: ` +
+    `Data that only ${lostNodesOf(plans).join(' and ')} had will be lost: ` +
       'acknowledged writes that reached neither the',
     'surviving replica nor the archive. Unacknowledged writes may appear.',
   ];
 }
 
-function waitingText(waiting: readonly LostMembers[]): string[] {
+function formatWaitingGroups(waiting: readonly LostMembers[]): string[] {
   if (waiting.length === 0) return [];
   return [
     'These groups are waiting for all their members, because a power failure truncated a log:',
-    ...listed(waiting, ({ group, left, lost }) => {
+    ...formatGroupList(waiting, ({ group, left, lost }) => {
       return `group ${group}: ${left.join(' and ')} would continue without ${lost.join(' and ')}`;
     }),
     'This loses no data, unless a surviving disk has lost synced writes.',
@@ -72,69 +72,78 @@ function waitingText(waiting: readonly LostMembers[]): string[] {
 }
 
 /** Describes what the recovery would do, and what it would lose. */
-function foundText({ plans, waiting }: ToRecover, lost: readonly string[]): string {
+function formatDryRun({ plans, waiting }: GroupsToRecover, lost: readonly string[]): string {
   return [
-    ...plansText(plans),
-    ...waitingText(waiting),
+    ...formatPlans(plans),
+    ...formatWaitingGroups(waiting),
     `Make sure that ${lost.join(' and ')} will never start again with the data they had. Then:`,
     `  triad recover --lost ${lost.join(',')}`,
   ].join('\n');
 }
 
-function doneText(done: readonly Recovered[], failed: readonly Stuck[]): string {
+function formatOutcome(
+  done: readonly RecoveryResult[],
+  failed: readonly UnrecoverableGroup[],
+): string {
   if (done.length + failed.length === 0) return 'Every group has a quorum.';
   const count = done.filter(({ why }) => why === undefined).length;
-  return [`${count} groups recovered.`, ...listed(failed, stuckText)].join('\n');
+  return [`${count} groups recovered.`, ...formatGroupList(failed, formatStuckGroup)].join('\n');
 }
 
 /** Returns the groups that have no replica left. If `only` is given, considers only that group. */
-async function withoutCopy(
+async function findGroupsWithoutReplica(
   config: RegionConfig,
   only: number | undefined,
   keys: KeyRing | undefined,
-): Promise<readonly Stuck[]> {
-  const { groups, isAll } = await lostGroups(config, keys);
-  if (!isAll) process.stderr.write(`triad recover: ${notAllKnown}\n`);
-  const meant = groups.filter(({ number }) => number === (only ?? number));
-  if (only !== undefined && meant.length === 0) {
+): Promise<readonly UnrecoverableGroup[]> {
+  const { groups, isComplete: isAll } = await findLostGroups(config, keys);
+  if (!isAll) process.stderr.write(`triad recover: ${incompleteListWarning}\n`);
+  const selected = groups.filter(({ number }) => number === (only ?? number));
+  if (only !== undefined && selected.length === 0) {
     throw new BadConfig(`the region has no group ${only}`);
   }
-  return meant.map(({ number }) => ({ group: number, why: noCopy }));
+  return selected.map(({ number }) => ({ group: number, why: noReplicaReason }));
 }
 
 async function recoverRegion(flags: RecoverFlags): Promise<void> {
-  const { address, keys, region: known } = await whereOf(flags);
+  const { address, keys, region: localConfig } = await locateRegion(flags);
   const config: RegionConfig =
-    known ?? regionSchema.parse(await controlPage(address, '/region', keys));
-  const seen = await nodeStatuses(config, keys);
-  if (seen.every((each) => each === undefined)) throw new Error('no node of the region answers');
-  const region = withPlaced(config, seen);
-  const found = ofGroup(toRecover(config, seen), flags.group);
+    localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
+  const statuses = await fetchNodeStatuses(config, keys);
+  if (statuses.every((each) => each === undefined))
+    throw new Error('no node of the region answers');
+  const region = withRuntimeGroups(config, statuses);
+  const found = filterByGroup(findGroupsToRecover(config, statuses), flags.group);
   const { plans, waiting } = found;
-  const lost = lostIn([...plans, ...waiting]);
-  const told = flags.lost?.split(',').filter((node) => node !== '');
-  if (lost.length > 0 && told === undefined) {
-    process.stdout.write(`${flags.json ? JSON.stringify(found) : foundText(found, lost)}\n`);
+  const lost = lostNodesOf([...plans, ...waiting]);
+  const confirmedLost = flags.lost?.split(',').filter((node) => node !== '');
+  if (lost.length > 0 && confirmedLost === undefined) {
+    process.stdout.write(`${flags.json ? JSON.stringify(found) : formatDryRun(found, lost)}\n`);
     process.exitCode = 1;
     return;
   }
-  const unnamed = lost.filter((node) => told?.includes(node) !== true);
-  if (unnamed.length > 0) {
+  const unconfirmed = lost.filter((node) => confirmedLost?.includes(node) !== true);
+  if (unconfirmed.length > 0) {
     throw new BadConfig(
-      `--lost must also name ${unnamed.join(', ')}, whose data is unavailable too`,
+      `--lost must also name ${unconfirmed.join(', ')}, whose data is unavailable too`,
     );
   }
   const recovered = [
-    ...(await recover(region, plans, realWorld(keys))),
-    ...(await proceedWithout(region, waiting, realWorld(keys))),
+    ...(await recover(region, plans, realRecoveryPlatform(keys))),
+    ...(await proceedWithout(region, waiting, realRecoveryPlatform(keys))),
   ];
   // Look for lost groups last, because the table records that list them may have just been
   // recovered.
-  const isHeld = region.groups.some(({ number }) => number === flags.group);
-  const stuck = [...found.stuck, ...(isHeld ? [] : await withoutCopy(config, flags.group, keys))];
+  const hasReplica = region.groups.some(({ number }) => number === flags.group);
+  const stuck = [
+    ...found.stuck,
+    ...(hasReplica ? [] : await findGroupsWithoutReplica(config, flags.group, keys)),
+  ];
   const failed = [...stuck, ...recovered.flatMap(({ group, why }) => (why ? { group, why } : []))];
-  const said = flags.json ? JSON.stringify({ recovered, stuck }) : doneText(recovered, failed);
-  process.stdout.write(`${said}\n`);
+  const output = flags.json
+    ? JSON.stringify({ recovered, stuck })
+    : formatOutcome(recovered, failed);
+  process.stdout.write(`${output}\n`);
   process.exitCode = failed.length > 0 ? 1 : 0;
 }
 
@@ -153,13 +162,13 @@ export const recoverCommand = buildCommand<RecoverFlags, [], CommandContext>({
       ...regionFlags,
       group: {
         kind: 'parsed',
-        parse: whole,
+        parse: parseWholeNumber,
         brief: 'Recover only the replication group with this number (default: all)',
         optional: true,
       },
       lost: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief:
           'Confirm that these nodes (such as n2,n3) are permanently lost, and ' +
           'recover without them. May lose acknowledged writes',
@@ -167,5 +176,5 @@ export const recoverCommand = buildCommand<RecoverFlags, [], CommandContext>({
       },
     },
   },
-  func: (flags: RecoverFlags) => until('recover', () => recoverRegion(flags)),
+  func: (flags: RecoverFlags) => runReportingErrors('recover', () => recoverRegion(flags)),
 });

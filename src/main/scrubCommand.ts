@@ -1,16 +1,16 @@
 /** `triad scrub` compares the replicas of each group with each other and with the archive. */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { lostGroups, notAllKnown } from '../services/control/lostGroups.ts';
-import { nodeStatuses, withPlaced } from '../services/node/status/nodeStatus.ts';
+import { findLostGroups, incompleteListWarning } from '../services/control/lostGroups.ts';
+import { fetchNodeStatuses, withRuntimeGroups } from '../services/node/status/nodeStatus.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
 import type { RegionConfig } from '../services/region/regionConfig.ts';
 import { scrub } from '../services/scrub/scrub.ts';
-import { scrubExitCode, scrubText } from '../services/scrub/scrubText.ts';
-import type { KeyRing } from '../world/keys.ts';
-import { until, whole } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { scrubExitCode, formatScrubReport } from '../services/scrub/scrubText.ts';
+import type { KeyRing } from '../platform/keys.ts';
+import { runReportingErrors, parseWholeNumber } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
 interface ScrubFlags extends RegionFlags {
   readonly group?: number;
@@ -28,50 +28,51 @@ async function withAllGroups(
   only: number | undefined,
   keys: KeyRing | undefined,
 ): Promise<RegionConfig> {
-  const region = withPlaced(config, await nodeStatuses(config, keys));
-  const held = new Set(region.groups.map(({ number }) => number));
-  if (only !== undefined && held.has(only)) return region;
-  const { groups, isAll } = await lostGroups(config, keys);
-  if (!isAll) process.stderr.write(`triad scrub: ${notAllKnown}\n`);
-  const lost = groups.filter(({ number }) => !held.has(number));
+  const region = withRuntimeGroups(config, await fetchNodeStatuses(config, keys));
+  const listedGroups = new Set(region.groups.map(({ number }) => number));
+  if (only !== undefined && listedGroups.has(only)) return region;
+  const { groups, isComplete: isAll } = await findLostGroups(config, keys);
+  if (!isAll) process.stderr.write(`triad scrub: ${incompleteListWarning}\n`);
+  const lost = groups.filter(({ number }) => !listedGroups.has(number));
   return { ...region, groups: [...region.groups, ...lost] };
 }
 
 async function scrubRegion(flags: ScrubFlags): Promise<void> {
   const { group, json, mend: mends } = flags;
-  const { address, keys, region: known } = await whereOf(flags);
-  const config = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
+  const { address, keys, region: localConfig } = await locateRegion(flags);
+  const config =
+    localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
   const region = await withAllGroups(config, group, keys);
   if (group !== undefined && !region.groups.some(({ number }) => number === group)) {
     throw new BadConfig(`the region has no group ${group}`);
   }
-  const broken = new AbortController();
-  const interrupt = (): void => broken.abort();
+  const abortController = new AbortController();
+  const interrupt = (): void => abortController.abort();
   process.once('SIGINT', interrupt).once('SIGTERM', interrupt);
-  let said = `0 of ${region.groups.length}`;
-  const told = setInterval(() => {
-    process.stderr.write(`triad scrub: ${said} groups compared\n`);
+  let progressText = `0 of ${region.groups.length}`;
+  const progressTimer = setInterval(() => {
+    process.stderr.write(`triad scrub: ${progressText} groups compared\n`);
   }, progressMs);
   try {
     const report = await scrub({
       region,
       keys,
-      mends,
+      shouldRepair: mends,
       ...(group !== undefined && { groups: [group] }),
-      signal: broken.signal,
-      unsaved: (number, error) =>
+      signal: abortController.signal,
+      onSaveFailed: (number, error) =>
         process.stderr.write(
           `triad scrub: cannot archive a snapshot of group ${number}: ${String(error)}\n`,
         ),
-      progress: (done, all) => (said = `${done} of ${all}`),
+      progress: (done, total) => (progressText = `${done} of ${total}`),
     });
-    process.stdout.write(json ? `${JSON.stringify(report)}\n` : scrubText(report));
+    process.stdout.write(json ? `${JSON.stringify(report)}\n` : formatScrubReport(report));
     process.exitCode = scrubExitCode(report);
   } catch (error) {
-    if (!broken.signal.aborted) throw error;
+    if (!abortController.signal.aborted) throw error;
     process.exitCode = 130;
   } finally {
-    clearInterval(told);
+    clearInterval(progressTimer);
     process.off('SIGINT', interrupt).off('SIGTERM', interrupt);
   }
 }
@@ -96,11 +97,11 @@ export const scrubCommand = buildCommand<ScrubFlags, [], CommandContext>({
       },
       group: {
         kind: 'parsed',
-        parse: whole,
+        parse: parseWholeNumber,
         brief: 'Scrub only the replication group with this number (default: all)',
         optional: true,
       },
     },
   },
-  func: (flags: ScrubFlags) => until('scrub', () => scrubRegion(flags)),
+  func: (flags: ScrubFlags) => runReportingErrors('scrub', () => scrubRegion(flags)),
 });

@@ -2,31 +2,32 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { splitTable } from '../services/control/splitTable.ts';
-import type { SplitDone } from '../services/control/splitter.ts';
+import type { SplitResult } from '../services/control/splitter.ts';
 import { regionSchema } from '../services/region/regionConfig.ts';
-import { isPlace } from '../services/requests/keyLayout.ts';
-import { text, until } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { isSplitPoint } from '../services/requests/keyLayout.ts';
+import { parseText, runReportingErrors } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
 interface SplitFlags extends RegionFlags {
   readonly at?: string;
 }
 
-const place = (input: string): string => {
-  if (isPlace(input)) return input;
+const parseKeyHash = (input: string): string => {
+  if (isSplitPoint(input)) return input;
   throw new SyntaxError(
     `${input} is not a valid key hash: use up to 22 characters from - 0-9 A-Z _ a-z`,
   );
 };
 
-async function split(flags: SplitFlags, table: string): Promise<SplitDone> {
-  const { address, keys, region: known } = await whereOf(flags);
-  const region = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
+async function requestSplit(flags: SplitFlags, table: string): Promise<SplitResult> {
+  const { address, keys, region: localConfig } = await locateRegion(flags);
+  const region =
+    localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
   return splitTable({ region, keys }, table, flags.at);
 }
 
-const doneText = ({ table, group, child, at }: SplitDone): string =>
+const formatSplitResult = ({ table, group, child, at }: SplitResult): string =>
   `Group ${group} of ${table} has split: group ${child} now owns the key hashes from ${at} on.\n`;
 
 export const splitCommand = buildCommand<SplitFlags, [string], CommandContext>({
@@ -44,7 +45,7 @@ export const splitCommand = buildCommand<SplitFlags, [string], CommandContext>({
       ...regionFlags,
       at: {
         kind: 'parsed',
-        parse: place,
+        parse: parseKeyHash,
         brief:
           'Partition key hash, or a prefix such as V, at which the new partition ' +
           'starts (default: the middle of the largest partition)',
@@ -53,12 +54,12 @@ export const splitCommand = buildCommand<SplitFlags, [string], CommandContext>({
     },
     positional: {
       kind: 'tuple',
-      parameters: [{ brief: 'Table to split', parse: text, placeholder: 'TABLE' }],
+      parameters: [{ brief: 'Table to split', parse: parseText, placeholder: 'TABLE' }],
     },
   },
   func: (flags: SplitFlags, table: string) =>
-    until('split', async () => {
-      const done = await split(flags, table);
-      process.stdout.write(flags.json ? `${JSON.stringify(done)}\n` : doneText(done));
+    runReportingErrors('split', async () => {
+      const result = await requestSplit(flags, table);
+      process.stdout.write(flags.json ? `${JSON.stringify(result)}\n` : formatSplitResult(result));
     }),
 });

@@ -2,24 +2,24 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
-import type { ConsumersPage } from '../services/control/consumers.ts';
+import type { ConsumptionReport } from '../services/control/consumers.ts';
 import { statusText } from '../services/control/regionStatus.ts';
 import type { RegionStatus } from '../services/control/regionStatus.ts';
 import { busiestText } from '../services/control/topText.ts';
-import { until } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { runReportingErrors } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
-async function status(flags: RegionFlags): Promise<void> {
-  const { address, keys } = await whereOf(flags);
+async function showStatus(flags: RegionFlags): Promise<void> {
+  const { address, keys } = await locateRegion(flags);
   const [page, consumption] = (await Promise.all([
-    controlPage(address, '/status', keys),
+    fetchFromControl(address, '/status', keys),
     // Consumption is optional. It needs the table names, which are stored in a group, and the rest
     // of the status matters most when that group has no leader.
-    controlPage(address, consumptionPage, keys).catch(() => undefined),
-  ])) as [RegionStatus, ConsumersPage | undefined];
-  const text = (): string => statusText(page) + (consumption ? busiestText(consumption) : '');
-  process.stdout.write(flags.json ? `${JSON.stringify({ ...page, consumption })}\n` : text());
+    fetchFromControl(address, consumptionPage, keys).catch(() => undefined),
+  ])) as [RegionStatus, ConsumptionReport | undefined];
+  const formatText = (): string => statusText(page) + (consumption ? busiestText(consumption) : '');
+  process.stdout.write(flags.json ? `${JSON.stringify({ ...page, consumption })}\n` : formatText());
 }
 
 export const statusCommand = buildCommand<RegionFlags, [], CommandContext>({
@@ -30,5 +30,5 @@ export const statusCommand = buildCommand<RegionFlags, [], CommandContext>({
       'Example: triad status --data ./region',
   },
   parameters: { flags: regionFlags },
-  func: (flags: RegionFlags) => until('status', () => status(flags)),
+  func: (flags: RegionFlags) => runReportingErrors('status', () => showStatus(flags)),
 });

@@ -7,9 +7,9 @@ import { StaleReads } from '../api/testMode/staleReads.ts';
 import { TestMode } from '../api/testMode/testMode.ts';
 import { TestRegions } from '../api/testMode/testRegions.ts';
 import { startMemoryRegion } from '../services/local/memoryRegion.ts';
-import { realClock, wallMs } from '../world/clock.ts';
-import { startWhole } from './startWhole.ts';
-import type { AtEnd } from './startWhole.ts';
+import { realClock, wallMs } from '../platform/clock.ts';
+import { startWithCleanup } from './startWithCleanup.ts';
+import type { OnClose } from './startWithCleanup.ts';
 
 interface Options {
   readonly host: string;
@@ -19,7 +19,7 @@ interface Options {
   readonly sharedDb: boolean;
 }
 
-interface Started {
+interface RunningEndpoint {
   readonly port: number;
   readonly close: () => Promise<void>;
 }
@@ -32,9 +32,9 @@ type Database = Omit<TableServiceOptions, 'host' | 'regions' | 'testMode'> & {
   readonly testMode: TestMode;
 };
 
-async function startDatabase({ stale, throttle }: Options, atEnd: AtEnd): Promise<Database> {
+async function startDatabase({ stale, throttle }: Options, onClose: OnClose): Promise<Database> {
   const region = await startMemoryRegion((error) => warn(error, 'storage'));
-  atEnd(() => region.close());
+  onClose(() => region.close());
   return {
     client: region.client,
     groups: region.groups,
@@ -47,20 +47,24 @@ async function startDatabase({ stale, throttle }: Options, atEnd: AtEnd): Promis
   };
 }
 
-async function startService(options: Options, host: string, atEnd: AtEnd): Promise<TableService> {
-  const service = new TableService({ ...(await startDatabase(options, atEnd)), host });
-  atEnd(() => service.close());
-  service.begin();
+async function startService(
+  options: Options,
+  host: string,
+  onClose: OnClose,
+): Promise<TableService> {
+  const service = new TableService({ ...(await startDatabase(options, onClose)), host });
+  onClose(() => service.close());
+  service.start();
   return service;
 }
 
-export async function startTestEndpoint(options: Options): Promise<Started> {
-  let endpoint!: Started;
-  const databases = await startWhole(async (atEnd) => {
-    const first = await startDatabase(options, atEnd);
+export async function startTestEndpoint(options: Options): Promise<RunningEndpoint> {
+  let endpoint!: RunningEndpoint;
+  const databases = await startWithCleanup(async (onClose) => {
+    const first = await startDatabase(options, onClose);
     const testMode = options.sharedDb
       ? first.testMode
-      : new TestRegions(first.testMode, (host) => startService(options, host, atEnd));
+      : new TestRegions(first.testMode, (host) => startService(options, host, onClose));
     endpoint = await startEndpoint({ ...first, host: options.host, port: options.port, testMode });
   });
   // The endpoint drains first: its requests may use databases that were started after it.

@@ -5,7 +5,7 @@
  */
 import { inspect } from 'node:util';
 import { endpointUrl, localKey, loopback } from '../services/region/endpointAccess.ts';
-import { endpointFree } from '../services/region/portsFree.ts';
+import { checkEndpointPortFree } from '../services/region/portCheck.ts';
 import { BadConfig } from '../services/region/regionConfig.ts';
 import { isLoopback } from '../services/region/regionKeys.ts';
 import { importBundle } from './bundle.ts';
@@ -39,13 +39,18 @@ export interface TestServer {
   readonly close: () => Promise<void>;
 }
 
-const isWhole = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
+const isWholeNumber = (value: number): boolean => Number.isSafeInteger(value) && value >= 0;
 
-function check({ host = loopback, port = 0, stale = 0, allowRemote }: TestServerOptions): void {
+function checkOptions({
+  host = loopback,
+  port = 0,
+  stale = 0,
+  allowRemote,
+}: TestServerOptions): void {
   // Node would treat a string as the path of a socket file.
-  if (!isWhole(port) || port > portMax)
+  if (!isWholeNumber(port) || port > portMax)
     throw new BadConfig(`port must be a whole number from 0 to ${portMax}, not ${inspect(port)}.`);
-  if (!isWhole(stale))
+  if (!isWholeNumber(stale))
     throw new BadConfig(`stale must be a whole number (the seed), not ${inspect(stale)}.`);
   if (isLoopback(host) || allowRemote === true) return;
   throw new BadConfig(
@@ -61,16 +66,22 @@ function check({ host = loopback, port = 0, stale = 0, allowRemote }: TestServer
  * @throws If an option is invalid or the port is in use.
  */
 export async function startTestServer(options: TestServerOptions = {}): Promise<TestServer> {
-  check(options);
-  const { host = loopback, port: wanted = 0, stale, throttle = false, sharedDb = false } = options;
-  if (wanted !== 0) await endpointFree({ host, port: wanted });
+  checkOptions(options);
+  const {
+    host = loopback,
+    port: requestedPort = 0,
+    stale,
+    throttle = false,
+    sharedDb = false,
+  } = options;
+  if (requestedPort !== 0) await checkEndpointPortFree({ host, port: requestedPort });
   const { startTestEndpoint } = await importBundle(
     'testEndpoint.js',
     () => import('./testEndpoint.ts'),
   );
   const { port, close } = await startTestEndpoint({
     host,
-    port: wanted,
+    port: requestedPort,
     stale,
     throttle,
     sharedDb,

@@ -2,35 +2,35 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { consumptionPage } from '../services/admission/consumption.ts';
-import type { ConsumersPage } from '../services/control/consumers.ts';
+import type { ConsumptionReport } from '../services/control/consumers.ts';
 import { topText } from '../services/control/topText.ts';
-import { asked, until } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { waitForShutdown, runReportingErrors } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
-const everyMs = 1_000;
-const usualRows = 24;
+const refreshMs = 1_000;
+const defaultRows = 24;
 /** Moves the cursor to the top left corner, and clears the screen. */
-const clear = '\u001b[H\u001b[J';
+const clearScreen = '\u001b[H\u001b[J';
 
-async function top(flags: RegionFlags): Promise<void> {
-  const { address, keys } = await whereOf(flags);
+async function showTop(flags: RegionFlags): Promise<void> {
+  const { address, keys } = await locateRegion(flags);
   const { stdout } = process;
-  const page = async (): Promise<ConsumersPage> =>
-    (await controlPage(address, consumptionPage, keys)) as ConsumersPage;
+  const fetchConsumption = async (): Promise<ConsumptionReport> =>
+    (await fetchFromControl(address, consumptionPage, keys)) as ConsumptionReport;
   if (flags.json || !stdout.isTTY) {
-    const now = await page();
-    stdout.write(flags.json ? `${JSON.stringify(now)}\n` : topText(now));
+    const consumption = await fetchConsumption();
+    stdout.write(flags.json ? `${JSON.stringify(consumption)}\n` : topText(consumption));
     return;
   }
-  let isOver = false;
-  const ended = asked().then(() => (isOver = true));
-  while (!isOver) {
-    const rows = topText(await page()).split('\n');
-    stdout.write(`${clear}${rows.slice(0, (stdout.rows ?? usualRows) - 1).join('\n')}\n`);
+  let isStopping = false;
+  const shutdown = waitForShutdown().then(() => (isStopping = true));
+  while (!isStopping) {
+    const rows = topText(await fetchConsumption()).split('\n');
+    stdout.write(`${clearScreen}${rows.slice(0, (stdout.rows ?? defaultRows) - 1).join('\n')}\n`);
     let timer: NodeJS.Timeout | undefined;
-    const later = new Promise<void>((done) => (timer = setTimeout(done, everyMs)));
-    await Promise.race([later, ended]);
+    const delay = new Promise<void>((done) => (timer = setTimeout(done, refreshMs)));
+    await Promise.race([delay, shutdown]);
     clearTimeout(timer);
   }
 }
@@ -44,5 +44,5 @@ export const topCommand = buildCommand<RegionFlags, [], CommandContext>({
       'Example: triad top --data ./region',
   },
   parameters: { flags: regionFlags },
-  func: (flags: RegionFlags) => until('top', () => top(flags)),
+  func: (flags: RegionFlags) => runReportingErrors('top', () => showTop(flags)),
 });

@@ -4,16 +4,16 @@
  */
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
-import { endpointAt } from '../services/deployment/endpointAddress.ts';
+import { parseEndpointAddress } from '../services/deployment/endpointAddress.ts';
 import { survey } from '../services/deployment/survey.ts';
 import type { EndpointAddress } from '../services/deployment/endpointAddress.ts';
 import { upgradePlan } from '../services/deployment/upgradePlan.ts';
 import { upgradeExitCodes, upgradeText } from '../services/deployment/upgradeText.ts';
 import { newestFormat, program } from '../services/region/formats.ts';
 import { BadConfig, regionSchema } from '../services/region/regionConfig.ts';
-import { text, until, within } from './command.ts';
-import { controlPage, regionFlags, whereOf } from './whereRegion.ts';
-import type { RegionFlags } from './whereRegion.ts';
+import { parseText, runReportingErrors, wholeNumberBetween } from './command.ts';
+import { fetchFromControl, regionFlags, locateRegion } from './locateRegion.ts';
+import type { RegionFlags } from './locateRegion.ts';
 
 interface UpgradeFlags extends RegionFlags {
   readonly check: boolean;
@@ -28,13 +28,14 @@ async function checkUpgrade(flags: UpgradeFlags): Promise<void> {
     throw new BadConfig(
       '--check is required. This command restarts nothing; it reports what to restart next.',
     );
-  const { address, keys, folder, region: known } = await whereOf(flags);
-  const region = known ?? regionSchema.parse(await controlPage(address, '/region', keys));
-  const seen = await survey({ region, keys, folder, endpoints });
-  const names = seen.processes.map(({ name }) => name);
+  const { address, keys, folder, region: localConfig } = await locateRegion(flags);
+  const region =
+    localConfig ?? regionSchema.parse(await fetchFromControl(address, '/region', keys));
+  const surveyResult = await survey({ region, keys, folder, endpoints });
+  const names = surveyResult.processes.map(({ name }) => name);
   if (next !== undefined && !names.includes(next))
     throw new BadConfig(`${next} is not one of the region's processes: ${names.join(', ')}`);
-  const plan = upgradePlan(seen, to === undefined ? program : { reads: to }, next);
+  const plan = upgradePlan(surveyResult, to === undefined ? program : { reads: to }, next);
   process.stdout.write(json ? `${JSON.stringify(plan)}\n` : upgradeText(plan));
   process.exitCode = upgradeExitCodes[plan.verdict];
 }
@@ -59,20 +60,20 @@ export const upgradeCommand = buildCommand<UpgradeFlags, [], CommandContext>({
       ...regionFlags,
       to: {
         kind: 'parsed',
-        parse: within(0, newestFormat),
+        parse: wholeNumberBetween(0, newestFormat),
         brief: 'Check a rollback to a version that reads data formats up to this number',
         optional: true,
       },
       next: {
         kind: 'parsed',
-        parse: text,
+        parse: parseText,
         brief:
           'Check whether this process (such as n2) can be stopped safely now, whatever its version',
         optional: true,
       },
       endpoint: {
         kind: 'parsed',
-        parse: endpointAt,
+        parse: parseEndpointAddress,
         brief:
           'DynamoDB endpoint to include in the plan, as a URL or HOST:PORT (HTTP); repeat for each',
         variadic: true,
@@ -80,5 +81,5 @@ export const upgradeCommand = buildCommand<UpgradeFlags, [], CommandContext>({
       },
     },
   },
-  func: (flags: UpgradeFlags) => until('upgrade', () => checkUpgrade(flags)),
+  func: (flags: UpgradeFlags) => runReportingErrors('upgrade', () => checkUpgrade(flags)),
 });

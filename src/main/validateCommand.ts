@@ -2,7 +2,7 @@
 import { buildCommand } from '@stricli/core';
 import type { CommandContext } from '@stricli/core';
 import { BadConfig } from '../services/region/regionConfig.ts';
-import { text, until, within } from './command.ts';
+import { parseText, runReportingErrors, wholeNumberBetween } from './command.ts';
 
 interface ValidateFlags {
   readonly json: boolean;
@@ -47,7 +47,7 @@ export const validateCommand = buildCommand<ValidateFlags, [string], CommandCont
       json: { kind: 'boolean', brief: 'Print the result as one JSON object', default: false },
       timeout: {
         kind: 'parsed',
-        parse: within(1, 86_400),
+        parse: wholeNumberBetween(1, 86_400),
         brief: 'Seconds after which unfinished groups are reported as not fully checked',
         default: '600',
       },
@@ -55,9 +55,14 @@ export const validateCommand = buildCommand<ValidateFlags, [string], CommandCont
     positional: {
       kind: 'tuple',
       parameters: [
-        { parse: text, brief: 'Folder that contains the .ndjson recordings', placeholder: 'DIR' },
+        {
+          parse: parseText,
+          brief: 'Folder that contains the .ndjson recordings',
+          placeholder: 'DIR',
+        },
       ],
     },
   },
-  func: (flags: ValidateFlags, folder: string) => until('validate', () => validate(flags, folder)),
+  func: (flags: ValidateFlags, folder: string) =>
+    runReportingErrors('validate', () => validate(flags, folder)),
 });

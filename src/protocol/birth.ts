@@ -4,11 +4,11 @@
  *
  * Invariant: At most one process ever leads under the child's initial ballot.
  */
-import type { Opening, State } from './membership/state.ts';
+import type { EpochStart, State } from './membership/state.ts';
 import type { Ballot, ReplicaId } from './replication/ballot.ts';
 
 /** The state that a member persists when it forks the child group. */
-export interface ForkedFacts {
+export interface ForkedState {
   readonly replica: ReplicaId;
   readonly promised: Ballot;
   readonly logBallot: Ballot;
@@ -16,7 +16,7 @@ export interface ForkedFacts {
   readonly base: number;
   /** The last slot that is durably known to be chosen. */
   readonly kept: number;
-  readonly configuration: Opening;
+  readonly configuration: EpochStart;
 }
 
 /**
@@ -27,7 +27,7 @@ export function begin(
   replica: ReplicaId,
   members: readonly ReplicaId[],
   slot: number,
-): ForkedFacts {
+): ForkedState {
   const ballot = { epoch: 1, round: 1, replica: members[0] ?? '' };
   const configuration = { epoch: 1, opened: slot, members, storage: members };
   return { replica, promised: ballot, logBallot: ballot, base: slot, kept: slot, configuration };
@@ -38,7 +38,7 @@ export function begin(
  * entries before persisting them. If a crash undid its fork, it would lead again under the same
  * ballot, and propose different entries for the same slots.
  */
-export function waitsForDisk({ replica, promised }: ForkedFacts): boolean {
+export function waitsForDisk({ replica, promised }: ForkedState): boolean {
   return promised.replica === replica;
 }
 

@@ -7,7 +7,7 @@
  */
 
 /** The state that a node persists in its data folder. */
-export interface Kept {
+export interface FormatState {
   /** A program that cannot read this format refuses to start on this node. */
   readonly pinned: number;
   /** The newest format that all nodes are known to have pinned. */
@@ -15,23 +15,23 @@ export interface Kept {
 }
 
 /** What a node announces to the others about its formats. */
-export interface Told extends Kept {
+export interface FormatAnnouncement extends FormatState {
   /** The newest format that the node's program can read. */
   readonly reads: number;
 }
 
-export interface State extends Told {
+export interface State extends FormatAnnouncement {
   /** The latest announcement from each other node. */
-  readonly heard: Readonly<Record<string, Pick<Told, 'reads' | 'pinned'>>>;
+  readonly heard: Readonly<Record<string, Pick<FormatAnnouncement, 'reads' | 'pinned'>>>;
 }
 
-export const init: Kept = { pinned: 0, inUse: 0 };
+export const init: FormatState = { pinned: 0, inUse: 0 };
 
 /** Whether a node may be stopped. `othersUp` says for each other node whether it is healthy. */
 export const stop = (othersUp: readonly boolean[]): boolean => othersUp.every((isUp) => isUp);
 
 export function start(
-  { pinned, inUse }: Kept,
+  { pinned, inUse }: FormatState,
   { reads, others }: { readonly reads: number; readonly others: readonly string[] },
 ): State | undefined {
   if (reads < pinned) return undefined;
@@ -39,12 +39,12 @@ export function start(
   return { reads, pinned, inUse, heard };
 }
 
-export function hear(state: State, node: string, told: Told): State {
-  const heard = { ...state.heard, [node]: { reads: told.reads, pinned: told.pinned } };
-  const followed = told.pinned <= state.reads ? told.pinned : told.inUse;
-  const pinned = Math.max(state.pinned, followed);
-  const common = Math.min(pinned, ...Object.values(heard).map((other) => other.pinned));
-  return { ...state, heard, pinned, inUse: Math.max(state.inUse, told.inUse, common) };
+export function hear(state: State, node: string, announced: FormatAnnouncement): State {
+  const heard = { ...state.heard, [node]: { reads: announced.reads, pinned: announced.pinned } };
+  const adopted = announced.pinned <= state.reads ? announced.pinned : announced.inUse;
+  const pinned = Math.max(state.pinned, adopted);
+  const pinnedByAll = Math.min(pinned, ...Object.values(heard).map((other) => other.pinned));
+  return { ...state, heard, pinned, inUse: Math.max(state.inUse, announced.inUse, pinnedByAll) };
 }
 
 export function pin(state: State, format: number): State | undefined {
@@ -54,8 +54,9 @@ export function pin(state: State, format: number): State | undefined {
 }
 
 /** Whether a format may be written. */
-export const write = ({ inUse }: Kept, format: number): boolean => format <= inUse;
+export const write = ({ inUse }: FormatState, format: number): boolean => format <= inUse;
 
 export const invariants = {
-  ReadableInv: (written: number, { reads }: Pick<Told, 'reads'>): boolean => written <= reads,
+  ReadableInv: (written: number, { reads }: Pick<FormatAnnouncement, 'reads'>): boolean =>
+    written <= reads,
 };

@@ -34,21 +34,24 @@ const step = (state: State): Step => ({ state, outputs: [] });
  * Whether the candidate `by` is known to have started this ballot after this member's doubt began.
  */
 export function isNew({ told }: State, ballot: Ballot, by: string): boolean {
-  const before = told[by];
-  return before !== undefined && compareBallots(before, ballot) < 0;
+  const reported = told[by];
+  return reported !== undefined && compareBallots(reported, ballot) < 0;
 }
 
 function vow(state: State, ballot: Ballot): Step {
-  if (!state.doubt || state.joining.some((one) => sameBallot(one, ballot))) return step(state);
+  if (!state.doubt || state.joining.some((other) => sameBallot(other, ballot))) return step(state);
   return step({ ...state, joining: [...state.joining, ballot] });
 }
 
 /** Campaigns for a ballot. A member in doubt must choose one above every other member's promise. */
 export function stand(
   state: State,
-  { ballot, fellows }: { readonly ballot: Ballot; readonly fellows: readonly string[] },
+  {
+    ballot,
+    fellows: otherMembers,
+  }: { readonly ballot: Ballot; readonly fellows: readonly string[] },
 ): Step | undefined {
-  if (state.doubt && !fellows.every((by) => isNew(state, ballot, by))) return undefined;
+  if (state.doubt && !otherMembers.every((by) => isNew(state, ballot, by))) return undefined;
   return vow(state, ballot);
 }
 
@@ -68,15 +71,15 @@ export function answer(
  */
 export function lead(
   state: State,
-  o: {
+  election: {
     readonly members: readonly string[];
     readonly lost: readonly string[];
     readonly heard: readonly { readonly from: string; readonly sure: boolean }[];
   },
 ): Step | undefined {
-  const { members, lost, heard } = o;
-  const left = members.filter((member) => !lost.includes(member));
-  if (left.every((member) => heard.some(({ from }) => from === member))) return step(state);
+  const { members, lost, heard } = election;
+  const survivors = members.filter((member) => !lost.includes(member));
+  if (survivors.every((member) => heard.some(({ from }) => from === member))) return step(state);
   if (state.doubt || heard.some(({ sure }) => !sure)) return undefined;
   return isQuorum(heard.length, members.length) ? step(state) : undefined;
 }
@@ -86,7 +89,7 @@ export function lead(
  * ballot while in doubt.
  */
 export function join(state: State, { ballot }: { readonly ballot: Ballot }): Step | undefined {
-  if (state.doubt && !state.joining.some((one) => sameBallot(one, ballot))) return undefined;
+  if (state.doubt && !state.joining.some((other) => sameBallot(other, ballot))) return undefined;
   return step(state.doubt ? init(false) : state);
 }
 

@@ -70,7 +70,9 @@ export interface Step<S> {
 
 function assertTimes({ interval, timeout }: Setup): void {
   if (interval < 1 || interval >= timeout) {
-    throw new Error('failureDetector: the heartbeat interval must be at least 1 and below the timeout');
+    throw new Error(
+      'failureDetector: the heartbeat interval must be at least 1 and below the timeout',
+    );
   }
 }
 
@@ -99,7 +101,7 @@ export function sendHeartbeat(state: LeaderState, setup: Setup): Step<LeaderStat
  * Restarts the timeout and abandons any open question, because a heartbeat or a peer shows that the
  * leader is alive.
  */
-const waiting = (state: Follower, { timeout }: Setup): Follower => ({
+const resetTimeout = (state: Follower, { timeout }: Setup): Follower => ({
   ...state,
   left: timeout,
   phase: 'following',
@@ -109,7 +111,7 @@ const waiting = (state: Follower, { timeout }: Setup): Follower => ({
 /** A follower receives a heartbeat from the leader. */
 export function receiveHeartbeat(state: Follower, setup: Setup): Step<Follower> | undefined {
   if (state.phase === 'electing') return undefined;
-  return { state: { ...waiting(state, setup), heard: setup.timeout }, outputs: [] };
+  return { state: { ...resetTimeout(state, setup), heard: setup.timeout }, outputs: [] };
 }
 
 /** A follower asks its peers after a whole timeout without a heartbeat or a peer's confirmation. */
@@ -155,7 +157,7 @@ export function receiveAnswer(
 ): Step<Follower> | undefined {
   if (state.phase !== 'asking') return undefined;
   if (message.number !== state.question) return undefined;
-  if (message.hears) return { state: waiting(state, setup), outputs: [] };
+  if (message.hears) return { state: resetTimeout(state, setup), outputs: [] };
   const silent = [...new Set([...state.silent, message.from])].sort();
   return { state: { ...state, silent }, outputs: [] };
 }
@@ -168,8 +170,8 @@ export function elect(state: Follower, setup: Setup): Step<Follower> | undefined
 }
 
 /** Time passes, for a leader or a follower. */
-export function advance(state: LeaderState, given: { readonly elapsed: number }): LeaderState;
-export function advance(state: Follower, given: { readonly elapsed: number }): Follower;
+export function advance(state: LeaderState, args: { readonly elapsed: number }): LeaderState;
+export function advance(state: Follower, args: { readonly elapsed: number }): Follower;
 export function advance(
   state: LeaderState | Follower,
   { elapsed }: { readonly elapsed: number },

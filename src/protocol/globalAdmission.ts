@@ -68,13 +68,22 @@ function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new Error(`globalAdmission: ${rule}`);
 }
 
-const positive = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
+const isPositiveInteger = (value: number): boolean => Number.isSafeInteger(value) && value >= 1;
 
 function assertLimits(setup: Setup): void {
   const { rate, bucketCap, chunk, lowWater, lifetime, askInterval, restartBudget } = setup;
-  assert(positive(rate) && positive(bucketCap), 'rate and bucketCap must be positive integers');
-  assert(positive(lowWater) && positive(chunk), 'lowWater and chunk must be positive integers');
-  assert(positive(lifetime) && positive(askInterval), 'times must be positive integers');
+  assert(
+    isPositiveInteger(rate) && isPositiveInteger(bucketCap),
+    'rate and bucketCap must be positive integers',
+  );
+  assert(
+    isPositiveInteger(lowWater) && isPositiveInteger(chunk),
+    'lowWater and chunk must be positive integers',
+  );
+  assert(
+    isPositiveInteger(lifetime) && isPositiveInteger(askInterval),
+    'times must be positive integers',
+  );
   assert(chunk >= lowWater, 'chunk must be at least lowWater');
   assert(askInterval <= lifetime, 'askInterval must not exceed lifetime');
   assert(restartBudget >= 0, 'the restart budget must not be negative');
@@ -146,7 +155,7 @@ export function receiveGrant(
 }
 
 function assertCost(cost: number, setup: Setup): void {
-  assert(positive(cost), 'a cost must be a positive integer');
+  assert(isPositiveInteger(cost), 'a cost must be a positive integer');
   assert(cost <= setup.lowWater, 'a cost must not exceed lowWater');
 }
 
@@ -226,23 +235,24 @@ export function advance(
   { elapsed }: { readonly elapsed: number },
   setup: Setup,
 ): Step<Server> | Step<Router> {
-  assert(positive(elapsed), 'elapsed time must be a positive integer');
+  assert(isPositiveInteger(elapsed), 'elapsed time must be a positive integer');
   return state.role === 'server'
     ? { state: advanceServer(state, elapsed, setup), outputs: [] }
     : { state: advanceRouter(state, elapsed), outputs: [] };
 }
 
-const within = (value: number, high: number): boolean =>
+const isInRange = (value: number, high: number): boolean =>
   Number.isSafeInteger(value) && value >= 0 && value <= high;
 
 /** The spec's invariants that can be checked on one record. They hold in every reachable state. */
 export const invariants = {
   TypeOK: (state: Server | Router, setup: Setup): boolean =>
     state.role === 'server'
-      ? within(state.bucket, setup.bucketCap) && within(state.restartsLeft, setup.restartBudget)
-      : within(state.tokens, setup.chunk) &&
-        within(state.life, setup.lifetime) &&
-        within(state.asked, setup.lifetime),
+      ? isInRange(state.bucket, setup.bucketCap) &&
+        isInRange(state.restartsLeft, setup.restartBudget)
+      : isInRange(state.tokens, setup.chunk) &&
+        isInRange(state.life, setup.lifetime) &&
+        isInRange(state.asked, setup.lifetime),
   ExpiryInv: (state: Server | Router): boolean =>
     state.role === 'server' || state.tokens > 0 === state.life > 0,
 } as const;

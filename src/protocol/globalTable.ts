@@ -21,7 +21,7 @@ export const init: Copy = { time: 0, region: '', value: null };
 export const isLater = (a: Stamp, b: Stamp): boolean =>
   a.time > b.time || (a.time === b.time && a.region > b.region);
 
-interface Written {
+interface LocalWrite {
   readonly region: string;
   readonly now: number;
   readonly value: string | null;
@@ -31,8 +31,8 @@ interface Written {
  * A local write. The caller must log it together with a mark (a pending replication) for every
  * other region.
  */
-export function write(own: Stamp, { region, now, value }: Written): Copy {
-  return { time: Math.max(now, own.time + 1), region, value };
+export function write(local: Stamp, { region, now, value }: LocalWrite): Copy {
+  return { time: Math.max(now, local.time + 1), region, value };
 }
 
 /**
@@ -43,10 +43,11 @@ export function expire({ time, region }: Stamp): Copy {
   return { time, region: `${region}!`, value: null };
 }
 
-export const merge = <C extends Copy>(own: C, sent: C): C => (isLater(sent, own) ? sent : own);
+export const merge = <C extends Copy>(local: C, sent: C): C =>
+  isLater(sent, local) ? sent : local;
 
 /** Whether the mark for a region can be removed, now that the region has acknowledged `sent`. */
-export const unmark = (own: Stamp, sent: Stamp): boolean => !isLater(own, sent);
+export const unmark = (local: Stamp, sent: Stamp): boolean => !isLater(local, sent);
 
 export const invariants = {
   /** `copies` holds every region's version at a time when no marks remain. */

@@ -25,7 +25,7 @@ export interface PartitionLimits {
   readonly ceilingCap: Tokens;
   readonly ceilingRate: Tokens;
 }
-export interface Led {
+export interface LedPartition {
   readonly limits: PartitionLimits;
   readonly followers: readonly string[];
   /** Increases with each change of leader. A new leader counts its writes from 0. */
@@ -42,9 +42,9 @@ export interface Setup {
    * Greater than any report number that an earlier run of this node used, such as its start time.
    */
   readonly firstReport: number;
-  readonly led: ByName<Led>;
+  readonly led: ByName<LedPartition>;
 }
-export interface Total {
+export interface WriteTotal {
   readonly term: number;
   readonly total: number;
 }
@@ -62,16 +62,16 @@ export interface State {
   /** By partition and follower: the write tokens that the follower's node is believed to have. */
   readonly reported: ByName<ByName<number>>;
   /** By partition that this node leads: the total cost of its writes in this term. */
-  readonly written: ByName<Total>;
+  readonly written: ByName<WriteTotal>;
   /** By partition that this node follows: the leader's total that has been charged here. */
-  readonly charged: ByName<Total>;
+  readonly charged: ByName<WriteTotal>;
   /** The number of the last report that this node sent. */
   readonly reports: number;
   /** By partition and follower: the number of the last report received. */
   readonly heard: ByName<ByName<number>>;
 }
 /** Sends a follower the running total of the leader's writes. */
-export interface ChargeMessage extends Total {
+export interface ChargeMessage extends WriteTotal {
   readonly type: 'Charge';
   readonly partition: string;
 }
@@ -79,7 +79,7 @@ export interface ChargeMessage extends Total {
  * Reports the write tokens left on a follower's node, and the leader's total that it has been
  * charged for.
  */
-export interface ReportMessage extends Total {
+export interface ReportMessage extends WriteTotal {
   readonly type: 'Report';
   readonly partition: string;
   readonly from: string;
@@ -105,14 +105,14 @@ function assert(condition: boolean, rule: string): asserts condition {
   if (!condition) throw new Error(`partitionAdmission: ${rule}`);
 }
 
-const each = (f: (kind: Kind) => number): Tokens => ({ read: f('read'), write: f('write') });
+const perKind = (f: (kind: Kind) => number): Tokens => ({ read: f('read'), write: f('write') });
 
-const less = (tokens: Tokens, kind: Kind, cost: number): Tokens => ({
+const subtract = (tokens: Tokens, kind: Kind, cost: number): Tokens => ({
   ...tokens,
   [kind]: tokens[kind] - cost,
 });
 
-function of<T>(map: ByName<T>, name: string): T {
+function lookUp<T>(map: ByName<T>, name: string): T {
   const value = map[name];
   assert(value !== undefined, `this node does not lead ${name}`);
   return value;
@@ -143,17 +143,17 @@ function assertLimits({ led, lagMax }: Setup): void {
 export function init(setup: Setup, previous?: State): State {
   assertLimits(setup);
   const names = Object.keys(setup.led).sort();
-  const keeps = (name: string) => previous?.written[name]?.term === setup.led[name]?.term;
+  const isSameTerm = (name: string) => previous?.written[name]?.term === setup.led[name]?.term;
   const bucket = (old: ByName<Tokens> | undefined, cap: (limits: PartitionLimits) => Tokens) =>
     mapOf(names, (name) => {
-      const full = cap(of(setup.led, name).limits);
-      const kept = keeps(name) ? old?.[name] : undefined;
-      return kept ? each((kind) => Math.min(kept[kind], full[kind])) : full;
+      const full = cap(lookUp(setup.led, name).limits);
+      const retained = isSameTerm(name) ? old?.[name] : undefined;
+      return retained ? perKind((kind) => Math.min(retained[kind], full[kind])) : full;
     });
   const perFollower = (old: ByName<ByName<number>> | undefined) =>
     mapOf(names, (name) =>
-      mapOf(of(setup.led, name).followers, (follower) =>
-        keeps(name) ? (old?.[name]?.[follower] ?? 0) : 0,
+      mapOf(lookUp(setup.led, name).followers, (follower) =>
+        isSameTerm(name) ? (old?.[name]?.[follower] ?? 0) : 0,
       ),
     );
   return {
@@ -164,8 +164,8 @@ export function init(setup: Setup, previous?: State): State {
     unrefilled: previous?.unrefilled ?? 0,
     reported: perFollower(previous?.reported),
     written: mapOf(names, (name) => {
-      const fresh = { term: of(setup.led, name).term, total: 0 };
-      return keeps(name) ? (previous?.written[name] ?? fresh) : fresh;
+      const fresh = { term: lookUp(setup.led, name).term, total: 0 };
+      return isSameTerm(name) ? (previous?.written[name] ?? fresh) : fresh;
     }),
     charged: previous?.charged ?? {},
     reports: previous?.reports ?? setup.firstReport,
@@ -178,21 +178,21 @@ const fresh = (state: State): boolean => state.unrefilled === 0;
 
 /** The followers that a request also loads: all of them for a write, and none for a read. */
 const reached = ({ partition, kind }: Request, setup: Setup): readonly string[] =>
-  kind === 'write' ? of(setup.led, partition).followers : [];
+  kind === 'write' ? lookUp(setup.led, partition).followers : [];
 
 const coveredByShare = (state: State, { partition, kind, cost }: Request): boolean =>
-  of(state.allocated, partition)[kind] >= cost;
+  lookUp(state.allocated, partition)[kind] >= cost;
 
 /** Checks the conditions for bursting, one per line as in the spec. */
 function coveredByBurst(state: State, request: Request, setup: Setup): boolean {
   const { partition, kind, cost } = request;
   const followers = reached(request, setup);
-  const reported = of(state.reported, partition);
-  if (of(state.burst, partition)[kind] < cost) return false;
-  if (of(state.ceiling, partition)[kind] - cost < of(state.allocated, partition)[kind])
+  const reported = lookUp(state.reported, partition);
+  if (lookUp(state.burst, partition)[kind] < cost) return false;
+  if (lookUp(state.ceiling, partition)[kind] - cost < lookUp(state.allocated, partition)[kind])
     return false;
   if (state.node[kind] < cost) return false;
-  if (followers.some((follower) => of(reported, follower) < cost)) return false;
+  if (followers.some((follower) => lookUp(reported, follower) < cost)) return false;
   return true;
 }
 
@@ -203,17 +203,17 @@ function coveredByBurst(state: State, request: Request, setup: Setup): boolean {
 function account(state: State, request: Request, setup: Setup): Step {
   const { partition, kind, cost } = request;
   const followers = reached(request, setup);
-  const { term, total } = of(state.written, partition);
-  const written: Total = { term, total: total + (followers.length > 0 ? cost : 0) };
+  const { term, total } = lookUp(state.written, partition);
+  const written: WriteTotal = { term, total: total + (followers.length > 0 ? cost : 0) };
   assert(Number.isSafeInteger(written.total), 'the total of writes must be a safe integer');
   return {
     state: {
       ...state,
       ceiling: {
         ...state.ceiling,
-        [partition]: less(of(state.ceiling, partition), kind, cost),
+        [partition]: subtract(lookUp(state.ceiling, partition), kind, cost),
       },
-      node: less(state.node, kind, cost),
+      node: subtract(state.node, kind, cost),
       written: { ...state.written, [partition]: written },
     },
     outputs: followers.map((to) => ({
@@ -225,17 +225,22 @@ function account(state: State, request: Request, setup: Setup): Step {
 }
 
 function assertCost({ cost, kind, partition }: Request, setup: Setup): void {
-  const { allocatedCap } = of(setup.led, partition).limits;
+  const { allocatedCap } = lookUp(setup.led, partition).limits;
   assert(Number.isSafeInteger(cost) && cost >= 1, 'a cost must be a positive integer');
   assert(cost <= allocatedCap[kind], 'a cost must not exceed allocatedCap');
 }
 
 /** Deducts the request's cost from the reported tokens of the followers that it reaches. */
-function deducted(state: State, request: Request, setup: Setup, floor: number): State['reported'] {
-  const old = of(state.reported, request.partition);
+function deductFromReported(
+  state: State,
+  request: Request,
+  setup: Setup,
+  floor: number,
+): State['reported'] {
+  const old = lookUp(state.reported, request.partition);
   const followers = reached(request, setup);
-  const left = mapOf(followers, (to) => Math.max(floor, of(old, to) - request.cost));
-  return { ...state.reported, [request.partition]: { ...old, ...left } };
+  const remaining = mapOf(followers, (to) => Math.max(floor, lookUp(old, to) - request.cost));
+  return { ...state.reported, [request.partition]: { ...old, ...remaining } };
 }
 
 /** Admits a request that the allocated tokens cover, regardless of the node's bucket. */
@@ -248,9 +253,9 @@ export function admitAllocated(state: State, request: Request, setup: Setup): St
     ...state,
     allocated: {
       ...state.allocated,
-      [partition]: less(of(state.allocated, partition), kind, cost),
+      [partition]: subtract(lookUp(state.allocated, partition), kind, cost),
     },
-    reported: deducted(state, request, setup, 0),
+    reported: deductFromReported(state, request, setup, 0),
   };
   const step = account(paid, request, setup);
   return { ...step, outputs: [...step.outputs, { kind: 'reply', outcome: 'allocated' }] };
@@ -268,8 +273,8 @@ export function admitBurst(state: State, request: Request, setup: Setup): Step |
   const { partition, kind, cost } = request;
   const paid: State = {
     ...state,
-    burst: { ...state.burst, [partition]: less(of(state.burst, partition), kind, cost) },
-    reported: deducted(state, request, setup, -Infinity),
+    burst: { ...state.burst, [partition]: subtract(lookUp(state.burst, partition), kind, cost) },
+    reported: deductFromReported(state, request, setup, -Infinity),
   };
   const step = account(paid, request, setup);
   return { ...step, outputs: [...step.outputs, { kind: 'reply', outcome: 'burst' }] };
@@ -290,12 +295,12 @@ export function charge(state: State, message: ChargeMessage): Step | undefined {
   const old = state.charged[partition];
   if (!fresh(state)) return undefined;
   if (old !== undefined && term < old.term) return undefined;
-  const already = old !== undefined && old.term === term ? old.total : 0;
-  if (total <= already) return undefined;
+  const alreadyCharged = old !== undefined && old.term === term ? old.total : 0;
+  if (total <= alreadyCharged) return undefined;
   return {
     state: {
       ...state,
-      node: less(state.node, 'write', total - already),
+      node: subtract(state.node, 'write', total - alreadyCharged),
       charged: { ...state.charged, [partition]: { term, total } },
     },
     outputs: [],
@@ -333,11 +338,11 @@ export function collect(state: State, message: ReportMessage): Step | undefined 
   if (written === undefined || reported === undefined || heard === undefined) return undefined;
   if (written.term !== term || reported[from] === undefined) return undefined;
   if (number <= (heard[from] ?? 0)) return undefined;
-  const left = Math.max(0, tokens - (written.total - total));
+  const remaining = Math.max(0, tokens - (written.total - total));
   return {
     state: {
       ...state,
-      reported: { ...state.reported, [partition]: { ...reported, [from]: left } },
+      reported: { ...state.reported, [partition]: { ...reported, [from]: remaining } },
       heard: { ...state.heard, [partition]: { ...heard, [from]: number } },
     },
     outputs: [],
@@ -352,11 +357,11 @@ export function refill(state: State, setup: Setup): Step | undefined {
   const time = state.unrefilled;
   if (time <= 0) return undefined;
   const names = Object.keys(state.allocated);
-  const limits = (name: string) => of(setup.led, name).limits;
+  const limits = (name: string) => lookUp(setup.led, name).limits;
   const filled = (name: string, kind: Kind) =>
-    of(state.allocated, name)[kind] + limits(name).allocatedRate[kind] * time;
+    lookUp(state.allocated, name)[kind] + limits(name).allocatedRate[kind] * time;
   const buckets = (f: (name: string, kind: Kind) => number) =>
-    mapOf(names, (name) => each((kind) => f(name, kind)));
+    mapOf(names, (name) => perKind((kind) => f(name, kind)));
   return {
     state: {
       ...state,
@@ -365,13 +370,13 @@ export function refill(state: State, setup: Setup): Step | undefined {
       ),
       burst: buckets((name, kind) => {
         const unused = Math.max(0, filled(name, kind) - limits(name).allocatedCap[kind]);
-        return Math.min(limits(name).burstCap[kind], of(state.burst, name)[kind] + unused);
+        return Math.min(limits(name).burstCap[kind], lookUp(state.burst, name)[kind] + unused);
       }),
       ceiling: buckets((name, kind) => {
-        const raised = of(state.ceiling, name)[kind] + limits(name).ceilingRate[kind] * time;
+        const raised = lookUp(state.ceiling, name)[kind] + limits(name).ceilingRate[kind] * time;
         return Math.min(limits(name).ceilingCap[kind], raised);
       }),
-      node: each((kind) =>
+      node: perKind((kind) =>
         Math.min(setup.nodeCap[kind], state.node[kind] + setup.nodeRate[kind] * time),
       ),
       unrefilled: 0,
@@ -391,7 +396,7 @@ export function advance(
   return { state: { ...state, unrefilled: state.unrefilled + elapsed }, outputs: [] };
 }
 
-const within = (value: number, low: number, high: number): boolean =>
+const isInRange = (value: number, low: number, high: number): boolean =>
   Number.isSafeInteger(value) && value >= low && value <= high;
 
 const everyBucket = (
@@ -400,7 +405,7 @@ const everyBucket = (
   holds: (name: string, kind: Kind, limits: PartitionLimits) => boolean,
 ): boolean =>
   Object.keys(state.allocated).every((name) =>
-    kinds.every((kind) => holds(name, kind, of(setup.led, name).limits)),
+    kinds.every((kind) => holds(name, kind, lookUp(setup.led, name).limits)),
   );
 
 /** The spec's invariants that can be checked on one node. They hold in every reachable state. */
@@ -410,18 +415,18 @@ export const invariants = {
       state,
       setup,
       (name, kind, limits) =>
-        within(of(state.allocated, name)[kind], 0, limits.allocatedCap[kind]) &&
-        within(of(state.burst, name)[kind], 0, limits.burstCap[kind]) &&
-        within(of(state.ceiling, name)[kind], 0, limits.ceilingCap[kind]),
-    ) && kinds.every((kind) => within(state.node[kind], -Infinity, setup.nodeCap[kind])),
+        isInRange(lookUp(state.allocated, name)[kind], 0, limits.allocatedCap[kind]) &&
+        isInRange(lookUp(state.burst, name)[kind], 0, limits.burstCap[kind]) &&
+        isInRange(lookUp(state.ceiling, name)[kind], 0, limits.ceilingCap[kind]),
+    ) && kinds.every((kind) => isInRange(state.node[kind], -Infinity, setup.nodeCap[kind])),
   HeadroomInv: (state: State, setup: Setup): boolean =>
     everyBucket(
       state,
       setup,
-      (name, kind) => of(state.ceiling, name)[kind] >= of(state.allocated, name)[kind],
+      (name, kind) => lookUp(state.ceiling, name)[kind] >= lookUp(state.allocated, name)[kind],
     ),
   ReportedInv: (state: State): boolean =>
     Object.values(state.reported).every((followers) =>
-      Object.values(followers).every((tokens) => within(tokens, 0, Infinity)),
+      Object.values(followers).every((tokens) => isInRange(tokens, 0, Infinity)),
     ),
 } as const;

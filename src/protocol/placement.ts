@@ -39,34 +39,41 @@ export function init(parts: readonly string[]): State {
   return { table: 'making', parts, groups: [] };
 }
 
-type OfGroup = { readonly number: number };
+type GroupArgs = { readonly number: number };
 
-function inPhase({ groups }: State, number: number, phase: Group['phase']): Group | undefined {
+function findInPhase({ groups }: State, number: number, phase: Group['phase']): Group | undefined {
   return groups.find((group) => group.number === number && group.phase === phase);
 }
 
-const changed = (state: State, group: Group, phase: Group['phase']): State => ({
+const withPhase = (state: State, group: Group, phase: Group['phase']): State => ({
   ...state,
   groups: state.groups.map((each) => (each === group ? { ...group, phase } : each)),
 });
 
 /** Assigns a group to a partition that has none. `number` must never have been used before. */
-export function reserve(state: State, { from, ...o }: Omit<Group, 'phase'>): State | undefined {
+export function reserve(
+  state: State,
+  { from, ...assignment }: Omit<Group, 'phase'>,
+): State | undefined {
   const { table, groups } = state;
-  const isOver = ({ phase }: Group): boolean => phase === 'ending' || phase === 'ended';
-  const lacks = groups.every((group) => group.from !== from || isOver(group));
-  if (table !== 'making' || !lacks || groups.some(({ number }) => number === o.number))
+  const isAbandoned = ({ phase }: Group): boolean => phase === 'ending' || phase === 'ended';
+  const needsGroup = groups.every((group) => group.from !== from || isAbandoned(group));
+  if (
+    table !== 'making' ||
+    !needsGroup ||
+    groups.some(({ number }) => number === assignment.number)
+  )
     return undefined;
-  return { ...state, groups: [...groups, { ...o, from, phase: 'making' }] };
+  return { ...state, groups: [...groups, { ...assignment, from, phase: 'making' }] };
 }
 
 /**
  * Abandons a group because a member seems not to have started in time. The partition will get
  * another group.
  */
-export function giveUp(state: State, { number }: OfGroup): State | undefined {
-  const group = inPhase(state, number, 'making');
-  return group && changed(state, group, 'ending');
+export function giveUp(state: State, { number }: GroupArgs): State | undefined {
+  const group = findInPhase(state, number, 'making');
+  return group && withPhase(state, group, 'ending');
 }
 
 /**
@@ -75,13 +82,15 @@ export function giveUp(state: State, { number }: OfGroup): State | undefined {
  */
 export function confirm(
   state: State,
-  { number, standing }: OfGroup & { readonly standing: readonly string[] },
+  { number, standing }: GroupArgs & { readonly standing: readonly string[] },
 ): State | undefined {
-  const group = inPhase(state, number, 'making');
+  const group = findInPhase(state, number, 'making');
   if (group === undefined || !isQuorum(standing.length, group.members.length)) return undefined;
-  const after = changed(state, group, 'made');
-  const made = new Set(after.groups.flatMap(({ phase, from }) => (phase === 'made' ? from : [])));
-  return state.parts.every((part) => made.has(part)) ? { ...after, table: 'active' } : after;
+  const after = withPhase(state, group, 'made');
+  const readyParts = new Set(
+    after.groups.flatMap(({ phase, from }) => (phase === 'made' ? from : [])),
+  );
+  return state.parts.every((part) => readyParts.has(part)) ? { ...after, table: 'active' } : after;
 }
 
 /**
@@ -90,7 +99,7 @@ export function confirm(
  */
 export function bear(
   disk: Disk,
-  { number, members }: OfGroup & { readonly members: readonly string[] },
+  { number, members }: GroupArgs & { readonly members: readonly string[] },
 ): Disk | undefined {
   if (disk.known.has(number) || !members.includes(disk.id)) return undefined;
   const known = new Set([...disk.known, number]);
@@ -98,7 +107,7 @@ export function bear(
 }
 
 /** Drops a replica. If it has not been started yet, this prevents it from ever starting. */
-export function drop(disk: Disk, { number }: OfGroup): Disk | undefined {
+export function drop(disk: Disk, { number }: GroupArgs): Disk | undefined {
   if (disk.known.has(number) && !disk.held.has(number)) return undefined;
   const held = new Set([...disk.held].filter((each) => each !== number));
   return { ...disk, known: new Set([...disk.known, number]), held };
@@ -110,11 +119,11 @@ export function drop(disk: Disk, { number }: OfGroup): Disk | undefined {
  */
 export function end(
   state: State,
-  { number, without }: OfGroup & { readonly without: readonly string[] },
+  { number, without }: GroupArgs & { readonly without: readonly string[] },
 ): State | undefined {
-  const group = inPhase(state, number, 'ending');
+  const group = findInPhase(state, number, 'ending');
   if (group === undefined || !isQuorum(without.length, group.members.length)) return undefined;
-  return changed(state, group, 'ended');
+  return withPhase(state, group, 'ended');
 }
 
 /** A table can be deleted at any time, even while its groups are being created or written to. */
@@ -128,14 +137,14 @@ export function deleteTable(state: State): State | undefined {
 
 /** Removes the table's record once all its groups have ended. */
 export function strike(state: State): State | undefined {
-  const isOver = state.groups.every(({ phase }) => phase === 'ended');
-  return state.table === 'deleting' && isOver ? { ...state, table: 'deleted' } : undefined;
+  const isEnded = state.groups.every(({ phase }) => phase === 'ended');
+  return state.table === 'deleting' && isEnded ? { ...state, table: 'deleted' } : undefined;
 }
 
 export const invariants = {
   OneGroupInv: ({ parts, groups }: State): boolean =>
     parts.every((part) => {
-      const now = groups.filter(({ phase }) => phase === 'making' || phase === 'made');
-      return now.filter(({ from }) => from === part).length <= 1;
+      const liveGroups = groups.filter(({ phase }) => phase === 'making' || phase === 'made');
+      return liveGroups.filter(({ from }) => from === part).length <= 1;
     }),
 };

@@ -17,7 +17,7 @@ export interface Mark {
   readonly reach: Slots;
 }
 
-interface Between {
+interface MarkBounds {
   readonly lower: Mark;
   readonly upper: Mark;
 }
@@ -48,9 +48,10 @@ export const init: State = { pass: new Map(), previous: undefined };
 
 export const origin: Mark = { slots: new Map(), reach: new Map() };
 
-const at = (slots: Slots, group: number): number => slots.get(group) ?? 0;
+const slotOf = (slots: Slots, group: number): number => slots.get(group) ?? 0;
 
-const isIn = ({ group, slot }: Omit<Step, 'phase'>, cut: Slots): boolean => slot <= at(cut, group);
+const isInCut = ({ group, slot }: Omit<Step, 'phase'>, cut: Slots): boolean =>
+  slot <= slotOf(cut, group);
 
 /**
  * Adds the slots that serving leaders reported after the pass began. The pass ends once it has all
@@ -62,9 +63,9 @@ export function observe(
 ): { readonly state: State; readonly mark?: Mark } {
   const pass = state.pass.size === 0 ? serving : new Map([...state.pass, ...serving]);
   if (!groups.every((group) => pass.has(group))) return { state: { ...state, pass } };
-  const ended = { pass: init.pass, previous: pass };
-  if (state.previous === undefined) return { state: ended };
-  return { state: ended, mark: { slots: state.previous, reach: pass } };
+  const nextState = { pass: init.pass, previous: pass };
+  if (state.previous === undefined) return { state: nextState };
+  return { state: nextState, mark: { slots: state.previous, reach: pass } };
 }
 
 /**
@@ -72,7 +73,7 @@ export function observe(
  * slot.
  */
 export function missing({ reach }: Mark, archived: Slots): readonly number[] {
-  return [...reach].flatMap(([group, slot]) => (at(archived, group) < slot ? [group] : []));
+  return [...reach].flatMap(([group, slot]) => (slotOf(archived, group) < slot ? [group] : []));
 }
 
 /** The newest of these marks, listed oldest first, that may be published. */
@@ -82,12 +83,12 @@ export function publish<M extends Mark>(observed: readonly M[], archived: Slots)
 
 /** Whether two marks can bound a cut. Groups that ended in between do not count. */
 export function precedes(lower: Mark, upper: Mark): boolean {
-  return [...upper.slots].every(([group, slot]) => at(lower.reach, group) <= slot);
+  return [...upper.slots].every(([group, slot]) => slotOf(lower.reach, group) <= slot);
 }
 
 /** Clamps the slot that a group's clock suggests to the range between the marks. */
-export function bounded(group: number, byClock: number, { lower, upper }: Between): number {
-  return Math.max(at(lower.reach, group), Math.min(byClock, at(upper.slots, group)));
+export function bounded(group: number, byClock: number, { lower, upper }: MarkBounds): number {
+  return Math.max(slotOf(lower.reach, group), Math.min(byClock, slotOf(upper.slots, group)));
 }
 
 /**
@@ -95,7 +96,7 @@ export function bounded(group: number, byClock: number, { lower, upper }: Betwee
  * passes.
  */
 export function isSettled(cut: Slots, { reach }: Mark): boolean {
-  return [...reach].every(([group, slot]) => at(cut, group) === slot);
+  return [...reach].every(([group, slot]) => slotOf(cut, group) === slot);
 }
 
 /**
@@ -104,9 +105,9 @@ export function isSettled(cut: Slots, { reach }: Mark): boolean {
  */
 export function window(
   group: number,
-  { lower, upper }: Between,
+  { lower, upper }: MarkBounds,
 ): { readonly after: number; readonly last: number } {
-  return { after: at(lower.slots, group), last: at(upper.reach, group) };
+  return { after: slotOf(lower.slots, group), last: slotOf(upper.reach, group) };
 }
 
 /**
@@ -116,14 +117,14 @@ export function window(
  */
 export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): Slots {
   const result = new Map(cut);
-  for (let isMoved = true; isMoved;) {
-    isMoved = false;
+  for (let hasChanged = true; hasChanged;) {
+    hasChanged = false;
     for (const steps of transactions) {
-      const reached = Math.max(0, ...steps.map((step) => (isIn(step, result) ? step.phase : 0)));
+      const reached = Math.max(0, ...steps.map((step) => (isInCut(step, result) ? step.phase : 0)));
       for (const step of steps) {
-        if (step.phase >= reached || isIn(step, result)) continue;
+        if (step.phase >= reached || isInCut(step, result)) continue;
         result.set(step.group, step.slot);
-        isMoved = true;
+        hasChanged = true;
       }
     }
   }
@@ -135,12 +136,12 @@ export function closed(cut: Slots, transactions: readonly (readonly Step[])[]): 
  * that the cut lacks, or lack one that the cut has dequeued. Applying an update twice is harmless.
  */
 export function isRequeued(step: QueueStep, cut: Slots): boolean {
-  return step.isDequeued === isIn(step, cut);
+  return step.isDequeued === isInCut(step, cut);
 }
 
 export const invariants = {
   WholeInv: (cut: Slots, steps: readonly Step[]): boolean =>
     steps.every((later) => {
-      return !isIn(later, cut) || steps.every((s) => s.phase >= later.phase || isIn(s, cut));
+      return !isInCut(later, cut) || steps.every((s) => s.phase >= later.phase || isInCut(s, cut));
     }),
 };

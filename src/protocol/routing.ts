@@ -27,7 +27,7 @@ export interface Call {
   readonly group: number;
 }
 
-export interface Called {
+export interface CallStep {
   readonly state: State;
   readonly call: Call;
   readonly outputs: readonly { readonly kind: 'ask'; readonly place: string }[];
@@ -54,13 +54,13 @@ export const hear = (memds: Owners, owner: Owner): Owners => learnOwner(memds, o
 export function learnTold(known: Owners, range: Range): Owners {
   const { group, generation, child } = range;
   return learn(known, range).map((owner) => {
-    const isOver = owner.group === group && owner.generation < generation;
-    return isOver && child !== null ? { ...owner, group: child.group } : owner;
+    const isStale = owner.group === group && owner.generation < generation;
+    return isStale && child !== null ? { ...owner, group: child.group } : owner;
   });
 }
 
 /** Sends a write to the cached owner, and queries the metadata service regardless. */
-export function call(state: State, place: string): Called {
+export function call(state: State, place: string): CallStep {
   const { cache, called, asked } = state;
   return {
     state: { cache, called: called + 1, asked: asked + 1 },
@@ -77,8 +77,8 @@ export function answer(state: State, owner: Owner | undefined): State {
 /**
  * Falls back to the initial owners in the table's record when the metadata service does not answer.
  */
-export function lookUp(state: State, first: Owners): State {
-  return { ...state, cache: first.reduce(learnOwner, state.cache) };
+export function lookUp(state: State, initialOwners: Owners): State {
+  return { ...state, cache: initialOwners.reduce(learnOwner, state.cache) };
 }
 
 /**

@@ -109,14 +109,14 @@ export function compare(
   if (replicas.some((r) => reports[r] === undefined)) return undefined;
   const differs = ({ at, copy }: CopyReport): boolean =>
     at !== reference.at || copy !== reference.copy;
-  const wrong = replicas.filter((r) => {
-    const given = reports[r];
-    return given !== undefined && differs(given);
+  const mismatched = replicas.filter((r) => {
+    const received = reports[r];
+    return received !== undefined && differs(received);
   });
-  const known = [...new Set([...alarm, ...wrong])].sort();
+  const alarmed = [...new Set([...alarm, ...mismatched])].sort();
   return {
-    state: { ...init('scrubber'), alarm: known },
-    outputs: wrong.length === 0 ? [] : [{ kind: 'alarm', replicas: wrong }],
+    state: { ...init('scrubber'), alarm: alarmed },
+    outputs: mismatched.length === 0 ? [] : [{ kind: 'alarm', replicas: mismatched }],
   };
 }
 

@@ -61,7 +61,7 @@ export function init(part: Omit<Owner, 'generation'> & Pick<Range, 'table'>): Ra
   return { ...part, generation: 1, child: null };
 }
 
-export interface SplitAsk {
+export interface SplitRequest {
   /** The generation of the range that this request was made for. */
   readonly generation: number;
   /** The first key hash of the child. */
@@ -81,11 +81,13 @@ export interface Halves {
 type Members = Pick<Configuration, 'members' | 'storage'>;
 
 /**
- * Whether `some` are exactly the group's members and all are storage replicas. A log replica would
+ * Whether `candidates` are exactly the group's members and all are storage replicas. A log replica would
  * never fork the child.
  */
-function canFork({ members, storage }: Members, some: readonly string[]): boolean {
-  return some.length === members.length && some.every((member) => storage.includes(member));
+function canFork({ members, storage }: Members, candidates: readonly string[]): boolean {
+  return (
+    candidates.length === members.length && candidates.every((member) => storage.includes(member))
+  );
 }
 
 /**
@@ -95,15 +97,20 @@ function canFork({ members, storage }: Members, some: readonly string[]): boolea
  */
 export function split(
   range: Range,
-  { generation, at, group, members }: SplitAsk,
-  now: Members = { members, storage: members },
+  { generation, at, group, members }: SplitRequest,
+  current: Members = { members, storage: members },
 ): Halves | undefined {
   if (generation !== range.generation || at === range.from || !owns(range, at)) return undefined;
-  if (!canFork(now, members)) return undefined;
-  const own = { group, from: at, until: range.until, generation: generation + 1 };
+  if (!canFork(current, members)) return undefined;
+  const childOwner = { group, from: at, until: range.until, generation: generation + 1 };
   return {
-    parent: { ...range, until: at, generation: own.generation, child: { ...own, members } },
-    child: { table: range.table, ...own, child: range.child },
+    parent: {
+      ...range,
+      until: at,
+      generation: childOwner.generation,
+      child: { ...childOwner, members },
+    },
+    child: { table: range.table, ...childOwner, child: range.child },
   };
 }
 
@@ -132,13 +139,13 @@ export function ownerOf(owners: Owners, place: string): Owner | undefined {
 }
 
 /** Subtracts another owner's range from this owner's, which leaves up to two pieces. */
-function without(owner: Owner, other: Owner): readonly Owner[] {
+function subtractRange(owner: Owner, other: Owner): readonly Owner[] {
   const { from, until } = other;
   if (until !== null && until <= owner.from) return [owner];
   if (owner.until !== null && owner.until <= from) return [owner];
   const before = owner.from < from ? [{ ...owner, until: from }] : [];
-  const isMore = until !== null && (owner.until === null || until < owner.until);
-  return isMore ? [...before, { ...owner, from: until }] : before;
+  const hasRemainder = until !== null && (owner.until === null || until < owner.until);
+  return hasRemainder ? [...before, { ...owner, from: until }] : before;
 }
 
 /**
@@ -146,15 +153,15 @@ function without(owner: Owner, other: Owner): readonly Owner[] {
  * order updates arrive.
  */
 function learnOne(owners: Owners, { group, from, until, generation }: Owner): Owners {
-  const told = { group, from, until, generation };
+  const incoming = { group, from, until, generation };
   const newer = owners.filter((owner) => owner.generation >= generation);
   const older = owners.filter((owner) => owner.generation < generation);
-  const news = newer.reduce<readonly Owner[]>(
-    (places, owner) => places.flatMap((each) => without(each, owner)),
-    [told],
+  const gained = newer.reduce<readonly Owner[]>(
+    (pieces, owner) => pieces.flatMap((each) => subtractRange(each, owner)),
+    [incoming],
   );
-  return [...newer, ...older.flatMap((owner) => without(owner, told)), ...news].sort((a, b) =>
-    a.from < b.from ? -1 : 1,
+  return [...newer, ...older.flatMap((owner) => subtractRange(owner, incoming)), ...gained].sort(
+    (a, b) => (a.from < b.from ? -1 : 1),
   );
 }
 

@@ -39,19 +39,19 @@ export function parentOf<G extends Group>(groups: readonly G[], child: G): G | u
  * Lists the shards, parents first. `groups` must be all groups of the table, sorted by key hash.
  */
 export function shards(groups: readonly Group[]): readonly Shard[] {
-  const ended: Shard[] = [];
+  const closed: Shard[] = [];
   const open = new Map<number, Shard>();
   for (const child of groups.toSorted((a, b) => a.base - b.base)) {
-    const from = parentOf(groups, child);
-    const before = from && open.get(from.group);
-    const parent = before && { group: before.group, after: before.after };
+    const parentGroup = parentOf(groups, child);
+    const parentShard = parentGroup && open.get(parentGroup.group);
+    const parent = parentShard && { group: parentShard.group, after: parentShard.after };
     const next = { after: child.base, last: undefined, parent };
     open.set(child.group, { group: child.group, ...next });
-    if (before === undefined) continue;
-    ended.push({ ...before, last: child.base });
-    open.set(before.group, { group: before.group, ...next });
+    if (parentShard === undefined) continue;
+    closed.push({ ...parentShard, last: child.base });
+    open.set(parentShard.group, { group: parentShard.group, ...next });
   }
-  return [...ended, ...open.values()];
+  return [...closed, ...open.values()];
 }
 
 export const invariants = {

@@ -57,11 +57,11 @@ function keep(item: State): State {
   return { ...init, floor: max(item.floor, item.stamp) };
 }
 
-export function begin(entry: Entry | undefined, own: Stamp, nowMs: number): Entry | undefined {
-  return entry === undefined ? { stamp: own, state: 'open', atMs: nowMs } : undefined;
+export function begin(entry: Entry | undefined, txStamp: Stamp, nowMs: number): Entry | undefined {
+  return entry === undefined ? { stamp: txStamp, state: 'open', atMs: nowMs } : undefined;
 }
 
-export interface Prepared {
+export interface PrepareResult {
   readonly state: State;
   /**
    * The reasons for a no:
@@ -76,43 +76,51 @@ export interface Prepared {
  * Tries to lock an item. `staged` is its new value, or undefined if the transaction's condition
  * failed.
  */
-export function prepare(item: State, own: Stamp, staged: string | null | undefined): Prepared {
-  if (item.lock?.stamp === own) return { state: item, vote: 'yes' };
+export function prepare(
+  item: State,
+  txStamp: Stamp,
+  staged: string | null | undefined,
+): PrepareResult {
+  if (item.lock?.stamp === txStamp) return { state: item, vote: 'yes' };
   if (item.lock !== undefined) return { state: item, vote: 'locked' };
   if (staged === undefined) return { state: item, vote: 'refused' };
-  if (own <= stampOf(item)) return { state: item, vote: 'late' };
-  return { state: { ...item, stamp: own, lock: { stamp: own, staged } }, vote: 'yes' };
+  if (txStamp <= stampOf(item)) return { state: item, vote: 'late' };
+  return { state: { ...item, stamp: txStamp, lock: { stamp: txStamp, staged } }, vote: 'yes' };
 }
 
-export type Decided = Entry & { readonly state: Decision };
+export type DecidedEntry = Entry & { readonly state: Decision };
 
 /** The first decision is final. A later proposal gets that decision back. */
-function propose(entry: Entry | undefined, own: Stamp, wish: Decision): Decided | undefined {
-  if (entry?.stamp !== own || entry.state === 'done') return undefined;
-  return { ...entry, state: entry.state === 'open' ? wish : entry.state };
+function propose(
+  entry: Entry | undefined,
+  txStamp: Stamp,
+  proposed: Decision,
+): DecidedEntry | undefined {
+  if (entry?.stamp !== txStamp || entry.state === 'done') return undefined;
+  return { ...entry, state: entry.state === 'open' ? proposed : entry.state };
 }
 
 /** The coordinator decides. `isAgreed` means that all items voted yes. */
 export const decide = (
   entry: Entry | undefined,
-  own: Stamp,
+  txStamp: Stamp,
   isAgreed: boolean,
-): Decided | undefined => propose(entry, own, isAgreed ? 'commit' : 'cancel');
+): DecidedEntry | undefined => propose(entry, txStamp, isAgreed ? 'commit' : 'cancel');
 
 /**
  * Another coordinator suspects, rightly or not, that the first one has failed, and proposes to
  * cancel.
  */
-export const recover = (entry: Entry | undefined, own: Stamp): Decided | undefined =>
-  propose(entry, own, 'cancel');
+export const recover = (entry: Entry | undefined, txStamp: Stamp): DecidedEntry | undefined =>
+  propose(entry, txStamp, 'cancel');
 
 /**
  * Applies the decision to an item. The item takes the stamp even if it was never locked, because a
  * prepare may still be in flight.
  */
-export function release(item: State, own: Stamp, decision: Decision): State {
-  const stamped = { ...item, stamp: max(stampOf(item), own) };
-  if (item.lock?.stamp !== own) return keep(stamped);
+export function release(item: State, txStamp: Stamp, decision: Decision): State {
+  const stamped = { ...item, stamp: max(stampOf(item), txStamp) };
+  if (item.lock?.stamp !== txStamp) return keep(stamped);
   const value = decision === 'commit' ? item.lock.staged : item.value;
   return keep({ ...stamped, value, lock: undefined });
 }
@@ -123,11 +131,11 @@ export function release(item: State, own: Stamp, decision: Decision): State {
  */
 export function finish(
   entry: Entry | undefined,
-  own: Stamp,
+  txStamp: Stamp,
   nowMs: number,
 ): Entry | null | undefined {
-  if (entry?.stamp !== own) return undefined;
-  if (entry.state === 'commit') return { stamp: own, state: 'done', atMs: nowMs };
+  if (entry?.stamp !== txStamp) return undefined;
+  if (entry.state === 'commit') return { stamp: txStamp, state: 'done', atMs: nowMs };
   return entry.state === 'cancel' ? null : undefined;
 }
 
@@ -157,5 +165,5 @@ export const confirm = (item: State, isWritten: boolean): boolean => isFree(item
 
 export const invariants = {
   /** An item that has acknowledged a transaction's decision no longer holds its lock. */
-  ReleasedInv: (item: State, own: Stamp): boolean => item.lock?.stamp !== own,
+  ReleasedInv: (item: State, txStamp: Stamp): boolean => item.lock?.stamp !== txStamp,
 };

@@ -72,17 +72,18 @@ export interface Step {
 }
 
 /** The part of the state that survives a crash. */
-export type Kept = Pick<State, 'first' | 'snapshot' | 'manifest'>;
+export type PersistedLogState = Pick<State, 'first' | 'snapshot' | 'manifest'>;
 
 /**
  * Creates a new log or, given persisted state, a log that is down until `recover` has read its
  * file.
  */
-export function init(kept?: Kept): State {
-  const fixed = { reason: 'none', pending: [], known: 0, durable: 0 } as const;
-  if (kept === undefined) return { mode: 'up', ...fixed, first: 1, snapshot: 0, manifest: 0 };
-  const { first, snapshot, manifest } = kept;
-  return { mode: 'down', ...fixed, first, snapshot, manifest };
+export function init(persisted?: PersistedLogState): State {
+  const initial = { reason: 'none', pending: [], known: 0, durable: 0 } as const;
+  if (persisted === undefined)
+    return { mode: 'up', ...initial, first: 1, snapshot: 0, manifest: 0 };
+  const { first, snapshot, manifest } = persisted;
+  return { mode: 'down', ...initial, first, snapshot, manifest };
 }
 
 /** This runs twice per entry, and listing the fields is much faster than an object spread. */

@@ -30,14 +30,14 @@ export interface RegionReport {
   readonly notChecked: readonly string[];
 }
 
-const figure = (count: number): string => count.toLocaleString('en-US');
+const formatCount = (count: number): string => count.toLocaleString('en-US');
 
 const sum = (groups: readonly GroupReport[], name: keyof ClientCounts | 'recordedSteps'): number =>
   groups.reduce((total, group) => total + (group[name] ?? 0), 0);
 
-function checkedIn(accepted: readonly GroupReport[]): string[] {
+function describeChecked(accepted: readonly GroupReport[]): string[] {
   if (accepted.length === 0) return [];
-  const total = (name: Parameters<typeof sum>[1]): string => figure(sum(accepted, name));
+  const total = (name: Parameters<typeof sum>[1]): string => formatCount(sum(accepted, name));
   const children = accepted.filter(({ parent }) => parent !== undefined).length;
   return [
     `${total('recordedSteps')} steps of elections, replication, leases, membership changes and restarts`,
@@ -49,7 +49,7 @@ function checkedIn(accepted: readonly GroupReport[]): string[] {
   ];
 }
 
-function notCheckedIn(groups: readonly GroupReport[]): string[] {
+function describeNotChecked(groups: readonly GroupReport[]): string[] {
   const computed = sum(groups, 'computedWrites');
   const undetermined = sum(groups, 'undeterminedValues');
   return [
@@ -61,12 +61,12 @@ function notCheckedIn(groups: readonly GroupReport[]): string[] {
     ...(undetermined === 0
       ? []
       : [
-          `${figure(undetermined)} values that were read: an earlier version recorded only one key per write`,
+          `${formatCount(undetermined)} values that were read: an earlier version recorded only one key per write`,
         ]),
     ...(computed === 0
       ? []
       : [
-          `how ${figure(computed)} writes followed from the values that they read (expressions, transaction steps)`,
+          `how ${formatCount(computed)} writes followed from the values that they read (expressions, transaction steps)`,
         ]),
     'range reads, such as Query, Scan and GetRecords, which nodes do not record',
     'anything that spans groups: routing, atomicity of transactions, global indexes and tables',
@@ -90,13 +90,13 @@ export function regionReport(
     verdict,
     exitCode: { ok: 0, violation: 1, unknown: unknownCode }[verdict],
     groups,
-    checked: checkedIn(groups.filter((group) => group.verdict === 'accepted')),
-    notChecked: [...problems, ...notCheckedIn(groups)],
+    checked: describeChecked(groups.filter((group) => group.verdict === 'accepted')),
+    notChecked: [...problems, ...describeNotChecked(groups)],
   };
 }
 
 export function regionReportText({ verdict, groups, checked, notChecked }: RegionReport): string {
-  const listed = (title: string, lines: readonly string[]): string[] =>
+  const section = (title: string, lines: readonly string[]): string[] =>
     lines.length === 0 ? [] : [`${title}:`, ...lines.map((line) => `  - ${line}`), ''];
   const counts = (['accepted', 'rejected', 'unknown', 'empty'] as const).flatMap((name) => {
     const count = groups.filter((group) => group.verdict === name).length;
@@ -104,16 +104,16 @@ export function regionReportText({ verdict, groups, checked, notChecked }: Regio
   });
   const rejected = groups.filter((group) => group.verdict === 'rejected');
   const headline = { ok: 'OK', violation: 'VIOLATION', unknown: 'INCONCLUSIVE' }[verdict];
-  const next = 'Record all nodes of a new region from their first start, on one machine.';
+  const advice = 'Record all nodes of a new region from their first start, on one machine.';
   return [
-    ...listed(
+    ...section(
       'Rejected',
       rejected.map(({ group, reason }) => `group ${group}: ${reason}`),
     ),
-    ...listed('Checked', checked),
-    ...listed('Not checked', notChecked),
+    ...section('Checked', checked),
+    ...section('Not checked', notChecked),
     `${headline}: ${groups.length} group${groups.length === 1 ? '' : 's'}${counts.map((each) => `, ${each}`).join('')}.`,
-    ...(verdict === 'unknown' ? [next] : []),
+    ...(verdict === 'unknown' ? [advice] : []),
     '',
   ].join('\n');
 }

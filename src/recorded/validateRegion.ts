@@ -35,13 +35,13 @@ export class ValidatorUnavailable extends Error {}
 const environmentExitCode = 3;
 
 async function lowerFolder(folder: string): Promise<LoweredGroup[]> {
-  const next = 'Pass the folder given to triad dev --record';
+  const advice = 'Pass the folder given to triad dev --record';
   try {
     const names = (await readdir(folder)).filter((name) => name.endsWith('.ndjson')).sort();
     if (names.length === 0) throw new Error(`${folder} contains no recordings`);
     return await lowerGroups(names.map((name) => join(folder, name)));
   } catch (cause) {
-    throw new BadRecordings(`${(cause as Error).message.replace(/\.$/, '')}. ${next}`, { cause });
+    throw new BadRecordings(`${(cause as Error).message.replace(/\.$/, '')}. ${advice}`, { cause });
   }
 }
 
@@ -50,7 +50,10 @@ interface ToolkitRun extends Pick<ValidateOutcome, 'traces' | 'problems'> {
   readonly output: string;
 }
 
-async function runToolkit(files: readonly string[], o: ValidateRegionOptions): Promise<ToolkitRun> {
+async function runToolkit(
+  files: readonly string[],
+  options: ValidateRegionOptions,
+): Promise<ToolkitRun> {
   const root = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
   const binding = join(root, 'dist/src/recorded/membershipTrace/binding.js');
   const scratch = await mkdtemp(join(tmpdir(), 'triad-validate-'));
@@ -58,18 +61,19 @@ async function runToolkit(files: readonly string[], o: ValidateRegionOptions): P
     const json = join(scratch, 'report.json');
     const args = [join(root, 'dist/conformance/cli.js'), 'validate', binding, ...files];
     args.push('--reporter', 'text', '--reporter', `json=${json}`);
-    if (o.timeoutSeconds !== undefined) args.push('--timeout', String(o.timeoutSeconds));
-    o.signal.throwIfAborted();
+    if (options.timeoutSeconds !== undefined)
+      args.push('--timeout', String(options.timeoutSeconds));
+    options.signal.throwIfAborted();
     const child = spawn(process.execPath, args, { stdio: ['ignore', 'pipe', 'pipe'] });
     const interrupt = (): void => void child.kill('SIGINT');
-    o.signal.addEventListener('abort', interrupt);
+    options.signal.addEventListener('abort', interrupt);
     const [stdout, stderr] = await Promise.all([
       text(child.stdout),
       text(child.stderr),
       once(child, 'close'),
     ]);
-    o.signal.removeEventListener('abort', interrupt);
-    o.signal.throwIfAborted();
+    options.signal.removeEventListener('abort', interrupt);
+    options.signal.throwIfAborted();
     const { exitCode } = child;
     if (exitCode === environmentExitCode)
       throw new ValidatorUnavailable(stderr.trim() || stdout.trim());
@@ -88,13 +92,14 @@ async function runToolkit(files: readonly string[], o: ValidateRegionOptions): P
  */
 async function runForEach(
   files: readonly string[],
-  o: ValidateRegionOptions,
+  options: ValidateRegionOptions,
 ): Promise<Map<string, ToolkitRun>> {
   const runs = new Map<string, ToolkitRun>();
   if (files.length === 0) return runs;
-  const together = await runToolkit(files, o);
-  const isShared = together.traces.length > 0 || files.length === 1;
-  for (const file of files) runs.set(file, isShared ? together : await runToolkit([file], o));
+  const combinedRun = await runToolkit(files, options);
+  const isShared = combinedRun.traces.length > 0 || files.length === 1;
+  for (const file of files)
+    runs.set(file, isShared ? combinedRun : await runToolkit([file], options));
   return runs;
 }
 
@@ -141,12 +146,12 @@ function groupReport(lowered: LoweredGroup, run: ToolkitRun | undefined): GroupR
 
 export async function validateRegion(
   folder: string,
-  o: ValidateRegionOptions,
+  options: ValidateRegionOptions,
 ): Promise<RegionValidation> {
   const lowered = await lowerFolder(folder);
   const byFile = await runForEach(
     lowered.flatMap(({ file }) => file ?? []),
-    o,
+    options,
   );
   const runs = [...new Set(byFile.values())];
   const groups = lowered.map((group) => groupReport(group, byFile.get(group.file ?? '')));

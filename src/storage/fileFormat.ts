@@ -9,7 +9,7 @@
 import { crc32 } from 'node:zlib';
 
 export const prefixBytes = 16;
-const sumAt = 12;
+const checksumOffset = 12;
 
 /** A file was written by a newer version. It is left unmodified. */
 export class NewerFormat extends Error {
@@ -33,7 +33,7 @@ export function writePrefix(target: Buffer, { magic, format }: FileKind): void {
   if (magic.length !== 8) throw new RangeError('fileFormat: a magic has eight letters');
   target.write(magic, 0, 'latin1');
   target.writeUInt32LE(format, 8);
-  target.writeUInt32LE(crc32(target.subarray(0, sumAt)), sumAt);
+  target.writeUInt32LE(crc32(target.subarray(0, checksumOffset)), checksumOffset);
 }
 
 /**
@@ -42,24 +42,25 @@ export function writePrefix(target: Buffer, { magic, format }: FileKind): void {
  */
 export function hasPrefix(source: Buffer, { magic, format }: FileKind, file: string): boolean {
   if (source.length < prefixBytes) return false;
-  if (crc32(source.subarray(0, sumAt)) !== source.readUInt32LE(sumAt)) return false;
+  if (crc32(source.subarray(0, checksumOffset)) !== source.readUInt32LE(checksumOffset))
+    return false;
   if (source.toString('latin1', 0, 8) !== magic) return false;
   const found = source.readUInt32LE(8);
   if (found > format) throw new NewerFormat(file, found, format);
   return true;
 }
 
-const half = 2 ** 32;
+const uint32Range = 2 ** 32;
 
 /** Writes an integer of up to 2^53 - 1 as 8 little-endian bytes. */
-export function writeCount(target: Buffer, value: number, offset: number): void {
-  target.writeUInt32LE(value % half, offset);
-  target.writeUInt32LE(Math.floor(value / half), offset + 4);
+export function writeUint64(target: Buffer, value: number, offset: number): void {
+  target.writeUInt32LE(value % uint32Range, offset);
+  target.writeUInt32LE(Math.floor(value / uint32Range), offset + 4);
 }
 
 /**
- * Reads what `writeCount` wrote. Out-of-range bytes yield a value above the largest safe integer.
+ * Reads what `writeUint64` wrote. Out-of-range bytes yield a value above the largest safe integer.
  */
-export function readCount(source: Buffer, offset: number): number {
-  return source.readUInt32LE(offset + 4) * half + source.readUInt32LE(offset);
+export function readUint64(source: Buffer, offset: number): number {
+  return source.readUInt32LE(offset + 4) * uint32Range + source.readUInt32LE(offset);
 }

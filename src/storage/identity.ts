@@ -10,9 +10,9 @@
  * Each copy consists of the prefix of fileFormat.ts (16 bytes), a checksum of the rest (4 bytes),
  * and the fields as JSON. Later versions may add fields.
  */
-import type { Kept } from '../protocol/deployment.ts';
-import type { Disk } from '../world/disk.ts';
-import { randomBytes } from '../world/random.ts';
+import type { FormatState } from '../protocol/deployment.ts';
+import type { Disk } from '../platform/disk.ts';
+import { randomBytes } from '../platform/random.ts';
 import type { FileKind } from './fileFormat.ts';
 import { openJson, sealJson } from './sealedJson.ts';
 import { readWhole, replaceFile } from './wholeFile.ts';
@@ -31,7 +31,7 @@ export const unpinnedFormatMax = 5;
 export interface Identity {
   readonly region: string;
   readonly node: string;
-  /** The history id from `newHistory`, or '' until this node has learned it. */
+  /** The history id from `newHistoryId`, or '' until this node has learned it. */
   readonly history: string;
   /** The initial members of each group, in order of group number. */
   readonly groups: readonly string[];
@@ -41,7 +41,7 @@ export interface Identity {
   readonly grantMs: number;
   /**
    * The number of times a node has started on this data. Its peers record the count too; see
-   * src/services/node/disk/otherLogs.ts.
+   * src/services/node/disk/peerLogTracker.ts.
    */
   readonly starts?: number;
   /**
@@ -53,11 +53,11 @@ export interface Identity {
   readonly bears?: boolean;
   /** Whether the folder has lost durable log records whose group cannot be determined. */
   readonly hasForgotten?: boolean;
-  readonly formats?: KeptFormats;
+  readonly formats?: PersistedFormats;
 }
 
 /** The persisted state of format upgrades. See src/protocol/deployment.ts. */
-export interface KeptFormats extends Kept {
+export interface PersistedFormats extends FormatState {
   /**
    * The last program with format pinning that started on this folder. `reads` is its newest format.
    */
@@ -69,34 +69,34 @@ export interface KeptFormats extends Kept {
   readonly starts?: number;
 }
 
-const historyBytes = 12;
+const historyIdBytes = 12;
 
-const diskBytes = 6;
+const diskIdBytes = 6;
 
 /** Generates an id for a folder. It is alphanumeric, because it becomes part of replica names. */
-export const newDisk = (): string => randomBytes(diskBytes).toString('hex');
+export const newDiskId = (): string => randomBytes(diskIdBytes).toString('hex');
 
 /**
  * Generates a unique history id, for a new region or one that is restored from another's backup.
  */
-export const newHistory = (): string => randomBytes(historyBytes).toString('hex');
+export const newHistoryId = (): string => randomBytes(historyIdBytes).toString('hex');
 
 /** Returns undefined if no copy is intact. Modifies nothing. */
 export async function readIdentity(disk: Disk): Promise<Identity | undefined> {
   let identity: Identity | undefined;
   for (const name of identityNames) {
     const bytes = await readWhole(disk, name);
-    const read = bytes && (openJson(identityKind, bytes, name) as Identity | undefined);
-    identity ??= read;
+    const decoded = bytes && (openJson(identityKind, bytes, name) as Identity | undefined);
+    identity ??= decoded;
   }
   return identity;
 }
 
 /** Writes both copies durably. Calls must not overlap. */
 export async function writeIdentity(disk: Disk, identity: Identity): Promise<void> {
-  const unpinned = identity.bears === true ? 2 : 1;
+  const unpinnedFormat = identity.bears === true ? 2 : 1;
   const isPinned = (identity.formats?.pinned ?? 0) > unpinnedFormatMax;
-  const format = isPinned ? identityKind.format : unpinned;
+  const format = isPinned ? identityKind.format : unpinnedFormat;
   const bytes = sealJson({ ...identityKind, format }, identity);
   for (const name of identityNames) {
     await replaceFile(disk, name, bytes);

@@ -15,7 +15,7 @@ export const placement = 'crc32';
 export const groupOf = (key: string, groups: number): number => 1 + (crc32(key) % groups);
 
 /** Groups created at runtime have numbers above this one, and no config has this many groups. */
-export const placedAfter = 1_000_000;
+export const configuredGroupsMax = 1_000_000;
 
 /**
  * The first character of the keys of table items. It keeps them apart from the raw keys of other
@@ -23,38 +23,38 @@ export const placedAfter = 1_000_000;
  */
 export const itemMark = '\u0000';
 export const tableIdLength = 16;
-export const placeLength = 22;
+export const keyHashLength = 22;
 /** The length of the part of a key that determines the item's group: its table id and key hash. */
-const prefixLength = itemMark.length + tableIdLength + placeLength;
+const partitionPrefixLength = itemMark.length + tableIdLength + keyHashLength;
 
 /** Returns the prefix that all items with one partition key share. `table` is the table's id. */
 export function partitionPrefix(table: string, partition: string): string {
-  const place = hash('sha256', partition, 'base64url').slice(0, placeLength);
-  return `${itemMark}${table}${place}`;
+  const keyHash = hash('sha256', partition, 'base64url').slice(0, keyHashLength);
+  return `${itemMark}${table}${keyHash}`;
 }
 
 /** Returns the prefix that a key shares with all items that have the same partition key. */
-export const partitionOfKey = (key: string): string => key.slice(0, prefixLength);
+export const partitionOfKey = (key: string): string => key.slice(0, partitionPrefixLength);
 
 /** Returns the same key in another table or index, whose id is `table`. */
-export const inTable = (key: string, table: string): string =>
+export const keyInTable = (key: string, table: string): string =>
   itemMark + table + key.slice(itemMark.length + tableIdLength);
 
 /** Returns the id of the table or index that a key belongs to. */
 export const tableOfKey = (key: string): string =>
   key.slice(itemMark.length, itemMark.length + tableIdLength);
 
-const fences = `${itemMark}${'fences'.padEnd(tableIdLength, '-')}`;
+const fencesPrefix = `${itemMark}${'fences'.padEnd(tableIdLength, '-')}`;
 
 /**
  * Returns the key of a table's or index's fence, given any of its keys. A fence is the oldest
  * version of the table's definition for which a group accepts writes. Every group has its own copy.
  */
-export const fenceOf = (key: string): string => fences + tableOfKey(key);
+export const fenceOf = (key: string): string => fencesPrefix + tableOfKey(key);
 
-export const fencesRange = { from: fences, until: `${fences}\u007f` };
+export const fencesRange = { from: fencesPrefix, until: `${fencesPrefix}\u007f` };
 
-export const isFence = (key: string): boolean => key.startsWith(fences);
+export const isFence = (key: string): boolean => key.startsWith(fencesPrefix);
 
 /**
  * The key under which each group of a table stores its range of key hashes. See
@@ -65,34 +65,38 @@ export const rangeKey = itemMark + 'range'.padEnd(tableIdLength, '-');
 /** The key prefix of a group's queued index updates. No table has this id. */
 export const indexMarksPrefix = itemMark + 'marks'.padEnd(tableIdLength, '-');
 
-const idLength = itemMark.length + tableIdLength;
+const tablePrefixLength = itemMark.length + tableIdLength;
 
 /** Returns the prefix that is unique to the keys of one table or index. */
-export const tablePrefixOf = (key: string): string => key.slice(0, idLength);
+export const tablePrefixOf = (key: string): string => key.slice(0, tablePrefixLength);
 
 /**
  * Returns whether a key contains a key hash, as those of items and index entries do. Real table ids
  * are alphanumeric, whereas reserved ids are padded with `-`.
  */
-export const hasPlace = (key: string): boolean =>
-  key.length >= idLength && key.startsWith(itemMark) && key[idLength - 1] !== '-';
+export const hasKeyHash = (key: string): boolean =>
+  key.length >= tablePrefixLength && key.startsWith(itemMark) && key[tablePrefixLength - 1] !== '-';
 
 /** Returns the key hash of such a key, or as much of it as the key contains. */
-export const placeOfKey = (key: string): string => key.slice(idLength, prefixLength);
+export const keyHashOfKey = (key: string): string =>
+  key.slice(tablePrefixLength, partitionPrefixLength);
 
 /**
  * Returns the prefix that the key hashes of all keys between `from` and `until` share, or undefined
  * if there is none.
  */
-export function commonPlace(from: string, until: string): string | undefined {
+export function commonKeyHashPrefix(from: string, until: string): string | undefined {
   let length = 0;
-  while (length < prefixLength && length < from.length && from[length] === until[length])
+  while (length < partitionPrefixLength && length < from.length && from[length] === until[length])
     length += 1;
-  return length > idLength && hasPlace(from) ? from.slice(idLength, length) : undefined;
+  return length > tablePrefixLength && hasKeyHash(from)
+    ? from.slice(tablePrefixLength, length)
+    : undefined;
 }
 
 /** Returns whether a key's hash starts with this prefix, in any table or index. */
-export const isAtPlace = (key: string, place: string): boolean => key.startsWith(place, idLength);
+export const hasKeyHashPrefix = (key: string, prefix: string): boolean =>
+  key.startsWith(prefix, tablePrefixLength);
 
 /** Table ids are hexadecimal, so none starts with one of these letters. */
 const guardLetters = 'GHIJKLMNOPQRSTUV';
@@ -107,75 +111,78 @@ export function guardOf(key: string): string {
 }
 
 export const isGuard = (key: string): boolean =>
-  hasPlace(key) && `${guardLetters}W`.includes(key.charAt(itemMark.length));
+  hasKeyHash(key) && `${guardLetters}W`.includes(key.charAt(itemMark.length));
 
 /**
  * A partition of a table with dedicated groups. It owns the key hashes from `from` up to the next
  * partition's `from`.
  */
-export interface Part {
+export interface TablePartition {
   readonly from: string;
   readonly group: number;
 }
 
 /** The alphabet of key hashes, in sort order. */
-export const placeLetters = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
+export const keyHashAlphabet = '-0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ_abcdefghijklmnopqrstuvwxyz';
 
 /** The number of characters in the boundary of an initial partition. */
-const partLetters = 2;
+const boundaryLength = 2;
 export const partsMax = 1_024;
 
-const shareLetters = 4;
+const fractionLength = 4;
 
 /**
  * Returns the key hash that has the fraction `share / shares` of the hash space before it. Key
  * hashes are uniformly distributed.
  */
-export function placeAfter(share: number, shares: number): string {
-  let at = Math.floor((share * placeLetters.length ** shareLetters) / shares);
-  let place = '';
-  for (let i = 0; i < shareLetters; i += 1) {
-    place = placeLetters[at % placeLetters.length]! + place;
-    at = Math.floor(at / placeLetters.length);
+export function keyHashAtFraction(share: number, shares: number): string {
+  let value = Math.floor((share * keyHashAlphabet.length ** fractionLength) / shares);
+  let keyHash = '';
+  for (let i = 0; i < fractionLength; i += 1) {
+    keyHash = keyHashAlphabet[value % keyHashAlphabet.length]! + keyHash;
+    value = Math.floor(value / keyHashAlphabet.length);
   }
-  return place;
+  return keyHash;
 }
 
 /**
  * The precision of a midpoint. Key hashes are uniformly distributed, so more characters would
  * separate no further items.
  */
-const middleLetters = 8;
+const midpointLength = 8;
 
 /**
  * Returns the key hash halfway between `from` (inclusive) and `until` (exclusive), or undefined if
  * they are too close.
  */
-export function middlePlace(from: string, until: string | null): string | undefined {
-  const base = BigInt(placeLetters.length);
-  const numberOf = (place: string): bigint =>
-    [...place.slice(0, middleLetters).padEnd(middleLetters, placeLetters[0])].reduce(
-      (sum, letter) => sum * base + BigInt(placeLetters.indexOf(letter)),
+export function middleKeyHash(from: string, until: string | null): string | undefined {
+  const base = BigInt(keyHashAlphabet.length);
+  const toBigInt = (keyHash: string): bigint =>
+    [...keyHash.slice(0, midpointLength).padEnd(midpointLength, keyHashAlphabet[0])].reduce(
+      (sum, letter) => sum * base + BigInt(keyHashAlphabet.indexOf(letter)),
       0n,
     );
-  const end = until === null ? base ** BigInt(middleLetters) : numberOf(until);
-  let left = (numberOf(from) + end) / 2n;
-  let place = '';
-  for (let i = 0; i < middleLetters; i += 1) {
-    place = placeLetters[Number(left % base)]! + place;
-    left /= base;
+  const end = until === null ? base ** BigInt(midpointLength) : toBigInt(until);
+  let remainder = (toBigInt(from) + end) / 2n;
+  let keyHash = '';
+  for (let i = 0; i < midpointLength; i += 1) {
+    keyHash = keyHashAlphabet[Number(remainder % base)]! + keyHash;
+    remainder /= base;
   }
-  const short = place.replace(/-+$/, '');
-  return short > from && (until === null || short < until) ? short : undefined;
+  const trimmed = keyHash.replace(/-+$/, '');
+  return trimmed > from && (until === null || trimmed < until) ? trimmed : undefined;
 }
 
 /** Returns the first key hashes of `count` equally sized partitions. */
-export function evenParts(count: number): readonly string[] {
-  const all = placeLetters.length ** partLetters;
+export function evenBoundaries(count: number): readonly string[] {
+  const boundaryCount = keyHashAlphabet.length ** boundaryLength;
   return Array.from({ length: count }, (_, i) => {
-    const at = Math.floor((i * all) / count);
-    const [high, low] = [Math.floor(at / placeLetters.length), at % placeLetters.length];
-    return i === 0 ? '' : `${placeLetters[high]!}${placeLetters[low]!}`;
+    const value = Math.floor((i * boundaryCount) / count);
+    const [high, low] = [
+      Math.floor(value / keyHashAlphabet.length),
+      value % keyHashAlphabet.length,
+    ];
+    return i === 0 ? '' : `${keyHashAlphabet[high]!}${keyHashAlphabet[low]!}`;
   });
 }
 

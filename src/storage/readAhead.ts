@@ -5,18 +5,18 @@
  * Invariant: No read is in flight once the consumer has left the loop, so it can safely delete the
  * underlying files.
  */
-export async function* readAhead<T>(all: AsyncGenerator<T>): AsyncGenerator<T> {
+export async function* readAhead<T>(source: AsyncGenerator<T>): AsyncGenerator<T> {
   try {
-    for (let read = await all.next(); read.done !== true;) {
-      const next = all.next();
+    for (let current = await source.next(); current.done !== true;) {
+      const next = source.next();
       // A failure is thrown when the value is awaited, or ignored if the consumer stops before
       // that.
       next.catch(() => undefined);
-      yield read.value;
-      read = await next;
+      yield current.value;
+      current = await next;
     }
   } finally {
     // A generator queues this call behind the pending `next`, so this also waits for the prefetch.
-    await all.return(undefined);
+    await source.return(undefined);
   }
 }

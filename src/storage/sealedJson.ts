@@ -6,13 +6,13 @@ import { crc32 } from 'node:zlib';
 import { hasPrefix, prefixBytes, writePrefix } from './fileFormat.ts';
 import type { FileKind } from './fileFormat.ts';
 
-const jsonAt = prefixBytes + 4;
+const jsonOffset = prefixBytes + 4;
 
 /** Encodes a value as a checksummed file of the given kind. */
 export function sealJson(kind: FileKind, value: object): Buffer {
-  const bytes = Buffer.concat([Buffer.alloc(jsonAt), Buffer.from(JSON.stringify(value))]);
+  const bytes = Buffer.concat([Buffer.alloc(jsonOffset), Buffer.from(JSON.stringify(value))]);
   writePrefix(bytes, kind);
-  bytes.writeUInt32LE(crc32(bytes.subarray(jsonAt)), prefixBytes);
+  bytes.writeUInt32LE(crc32(bytes.subarray(jsonOffset)), prefixBytes);
   return bytes;
 }
 
@@ -21,7 +21,7 @@ export function sealJson(kind: FileKind, value: object): Buffer {
  * `NewerFormat`.
  */
 export function openJson(kind: FileKind, bytes: Buffer, name: string): unknown {
-  if (!hasPrefix(bytes, kind, name) || bytes.length < jsonAt) return undefined;
-  if (crc32(bytes.subarray(jsonAt)) !== bytes.readUInt32LE(prefixBytes)) return undefined;
-  return JSON.parse(bytes.toString('utf8', jsonAt));
+  if (!hasPrefix(bytes, kind, name) || bytes.length < jsonOffset) return undefined;
+  if (crc32(bytes.subarray(jsonOffset)) !== bytes.readUInt32LE(prefixBytes)) return undefined;
+  return JSON.parse(bytes.toString('utf8', jsonOffset));
 }

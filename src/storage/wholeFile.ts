@@ -4,10 +4,10 @@
  *
  * Invariant: A reader sees either the old contents or the new ones, never a partial file.
  */
-import type { Disk, DiskFile } from '../world/disk.ts';
+import type { Disk, DiskFile } from '../platform/disk.ts';
 
 /** The suffix of temporary files. */
-export const unfinished = '.new';
+export const temporarySuffix = '.new';
 
 /** Writes all the bytes, continuing after short writes. */
 export async function writeFully(
@@ -17,39 +17,39 @@ export async function writeFully(
 ): Promise<void> {
   let written = 0;
   while (written < bytes.length) {
-    const taken = await file.write(bytes.subarray(written), position + written);
-    if (taken <= 0) throw new Error('a disk write made no progress');
-    written += taken;
+    const count = await file.write(bytes.subarray(written), position + written);
+    if (count <= 0) throw new Error('a disk write made no progress');
+    written += count;
   }
 }
 
 /** A file is synced in steps of this size, which bounds the delay for other users of the disk. */
-const syncedBytes = 1 << 20;
+const syncStepBytes = 1 << 20;
 
 /** Creates a file with these bytes and syncs it. On failure, the file is removed. */
 export async function writeWhole(disk: Disk, name: string, bytes: Uint8Array): Promise<void> {
   const file = await disk.open(name, 'create');
-  let complete = false;
+  let isComplete = false;
   try {
-    for (let at = 0; at === 0 || at < bytes.length; at += syncedBytes) {
-      await writeFully(file, bytes.subarray(at, at + syncedBytes), at);
+    for (let offset = 0; offset === 0 || offset < bytes.length; offset += syncStepBytes) {
+      await writeFully(file, bytes.subarray(offset, offset + syncStepBytes), offset);
       await file.sync();
     }
-    complete = true;
+    isComplete = true;
   } finally {
     await file.close();
     // Do not leave a partial file on a full disk.
-    if (!complete) await disk.remove(name);
+    if (!isComplete) await disk.remove(name);
   }
 }
 
 /** Replaces a file atomically. Only one process at a time may replace a given file. */
 export async function replaceFile(disk: Disk, name: string, bytes: Uint8Array): Promise<void> {
-  const other = name + unfinished;
+  const temporaryName = name + temporarySuffix;
   // A crash may have left the temporary file behind.
-  if ((await disk.list()).includes(other)) await disk.remove(other);
-  await writeWhole(disk, other, bytes);
-  await disk.rename(other, name);
+  if ((await disk.list()).includes(temporaryName)) await disk.remove(temporaryName);
+  await writeWhole(disk, temporaryName, bytes);
+  await disk.rename(temporaryName, name);
 }
 
 /** Returns the contents of a file, or undefined if it does not exist. */

@@ -5,10 +5,10 @@ import { Agent } from 'node:https';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { accessOf, clientLine } from '../../src/services/region/endpointAccess.ts';
+import { loadEndpointAccess, clientSetupLine } from '../../src/services/region/endpointAccess.ts';
 import type { AccessFlags } from '../../src/services/region/endpointAccess.ts';
-import { makeKeys } from '../../src/services/region/authority.ts';
-import { realDisk } from '../../src/world/disk.ts';
+import { makeKeys } from '../../src/services/region/certificateAuthority.ts';
+import { realDisk } from '../../src/platform/disk.ts';
 import { threeNodes } from '../services/region/threeNodes.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 
@@ -21,7 +21,7 @@ const write = (name: string, content: string): string => {
 const profile = (name: string, id: string, secret: string): string =>
   `[${name}]\naws_access_key_id = ${id}\naws_secret_access_key = ${secret}\n`;
 
-const open = { host: '0.0.0.0', auth: true };
+const publicHost = { host: '0.0.0.0', auth: true };
 let files: Required<Pick<AccessFlags, 'certificate' | 'certificateKey'>>;
 
 beforeAll(async () => {
@@ -36,30 +36,35 @@ beforeAll(async () => {
 afterAll(() => rmSync(folder, { recursive: true }));
 
 it('refuses to listen publicly without TLS or with the well-known default key', () => {
-  expect(() => accessOf(open)).toThrow(/--certificate and --certificate-key/);
-  expect(() => accessOf({ ...open, certificate: files.certificate })).toThrow(
+  expect(() => loadEndpointAccess(publicHost)).toThrow(/--certificate and --certificate-key/);
+  expect(() => loadEndpointAccess({ ...publicHost, certificate: files.certificate })).toThrow(
     /must be given together/,
   );
-  expect(() => accessOf({ ...open, ...files })).toThrow(/--credentials .* or --no-auth/);
+  expect(() => loadEndpointAccess({ ...publicHost, ...files })).toThrow(
+    /--credentials .* or --no-auth/,
+  );
   const credentials = write('some', profile('a', 'A', 'a'));
-  expect(() => accessOf({ ...open, ...files, auth: false, credentials })).toThrow(
+  expect(() => loadEndpointAccess({ ...publicHost, ...files, auth: false, credentials })).toThrow(
     /omit --credentials/,
   );
-  expect(accessOf({ ...open, ...files, auth: false }).secrets).toBeUndefined();
-  expect(accessOf({ host: '127.0.0.1', auth: true }).secrets?.get('local')).toBe('local');
+  expect(loadEndpointAccess({ ...publicHost, ...files, auth: false }).secrets).toBeUndefined();
+  expect(loadEndpointAccess({ host: '127.0.0.1', auth: true }).secrets?.get('local')).toBe('local');
 });
 
 it('reports which file is unusable, and why', () => {
-  const given = (credentials: string) => () => accessOf({ host: '::1', auth: true, credentials });
-  expect(given(file('none'))).toThrow(/none cannot be used: ENOENT/);
-  expect(given(write('empty', ''))).toThrow(/empty cannot be used: it has no profile/);
-  expect(given(write('half', '[my.app]\naws_access_key_id = A\n'))).toThrow(
+  const loading = (credentials: string) => () =>
+    loadEndpointAccess({ host: '::1', auth: true, credentials });
+  expect(loading(file('none'))).toThrow(/none cannot be used: ENOENT/);
+  expect(loading(write('empty', ''))).toThrow(/empty cannot be used: it has no profile/);
+  expect(loading(write('half', '[my.app]\naws_access_key_id = A\n'))).toThrow(
     /\[my\.app\] needs both/,
   );
-  const slip = `${profile('shop', 'A', 'a')}triad_reads = prices\n`;
-  expect(given(write('slip', slip))).toThrow(/slip cannot be used: unknown setting triad_reads/);
+  const withTypo = `${profile('shop', 'A', 'a')}triad_reads = prices\n`;
+  expect(loading(write('slip', withTypo))).toThrow(
+    /slip cannot be used: unknown setting triad_reads/,
+  );
   const swapped = { certificate: files.certificateKey, certificateKey: files.certificate };
-  expect(() => accessOf({ ...open, ...swapped })).toThrow(
+  expect(() => loadEndpointAccess({ ...publicHost, ...swapped })).toThrow(
     /key\.pem with .*own\.pem cannot be used/,
   );
 });
@@ -73,13 +78,13 @@ it.each([
   ['[shops]\ntriad_read = prices', 'triad_read in [shops] belongs to no key'],
 ])('rejects a line that could leave a key unrestricted: %j', (line, message) => {
   const credentials = write('misspelt', `${profile('shop', 'A', 'a')}region = local\n${line}\n`);
-  expect(() => accessOf({ host: '::1', auth: true, credentials })).toThrow(message);
+  expect(() => loadEndpointAccess({ host: '::1', auth: true, credentials })).toThrow(message);
 });
 
 it('keeps the old keys and warns once if the file is replaced by an unusable one', () => {
   const credentials = write('replaced', profile('a', 'A', 'a'));
   const warn = vi.fn();
-  const { secrets } = accessOf({ host: '::1', auth: true, credentials }, warn);
+  const { secrets } = loadEndpointAccess({ host: '::1', auth: true, credentials }, warn);
   utimesSync(write('replaced', ''), 1, 1);
   const [startedMs, now] = [performance.now(), vi.spyOn(performance, 'now')];
   for (const aheadMs of [10_000, 20_000]) {
@@ -92,7 +97,7 @@ it('keeps the old keys and warns once if the file is replaced by an unusable one
 
 it('serves HTTPS to clients with a valid key, and reloads keys without a restart', async () => {
   const credentials = write('keys.ini', profile('my.app', 'A', 'first'));
-  const access = accessOf({ ...open, ...files, credentials });
+  const access = loadEndpointAccess({ ...publicHost, ...files, credentials });
   const endpoint = await startedEndpoint(access);
   // The certificate is issued to a process of the region, so it does not match the host name.
   const httpsAgent = new Agent({ rejectUnauthorized: false });
@@ -101,11 +106,11 @@ it('serves HTTPS to clients with a valid key, and reloads keys without a restart
       ...{ endpoint: endpoint.url, region: 'local', requestHandler: { httpsAgent } },
       credentials: { accessKeyId: 'A', secretAccessKey },
     });
-    const told = client.send(new ListTablesCommand({})).then(
+    const result = client.send(new ListTablesCommand({})).then(
       ({ TableNames }) => TableNames,
       ({ name }: Error) => name,
     );
-    return told.finally(() => client.destroy());
+    return result.finally(() => client.destroy());
   };
   try {
     expect(await list('first')).toEqual([]);
@@ -117,7 +122,7 @@ it('serves HTTPS to clients with a valid key, and reloads keys without a restart
     expect(access.secrets?.get('A')).toBe('second');
     vi.restoreAllMocks();
     expect(await list('second')).toEqual([]);
-    expect(clientLine({ host: '::1', port: 8000, credentials }, access)).toContain(
+    expect(clientSetupLine({ host: '::1', port: 8000, credentials }, access)).toContain(
       `https://[::1]:8000 AWS_REGION=local AWS_DEFAULT_REGION=local AWS_SHARED_CREDENTIALS_FILE=${credentials} AWS_PROFILE=my.app`,
     );
   } finally {
@@ -128,10 +133,10 @@ it('serves HTTPS to clients with a valid key, and reloads keys without a restart
 
 it('parses secrets that contain comment characters, ignores empty ones, and rejects conflicting key IDs', () => {
   const secretsOf = (text: string) =>
-    accessOf({ host: '::1', auth: true, credentials: write('secrets', text) }).secrets!;
+    loadEndpointAccess({ host: '::1', auth: true, credentials: write('secrets', text) }).secrets!;
   const secrets = ['ab#cd;e # a comment', '"ab#cd"', '', ';none'];
-  const read = secretsOf(secrets.map((secret, i) => profile(`p${i}`, `K${i}`, secret)).join(''));
-  expect(secrets.map((_, i) => read.get(`K${i}`))).toEqual([
+  const parsed = secretsOf(secrets.map((secret, i) => profile(`p${i}`, `K${i}`, secret)).join(''));
+  expect(secrets.map((_, i) => parsed.get(`K${i}`))).toEqual([
     'ab#cd;e',
     'ab#cd',
     undefined,

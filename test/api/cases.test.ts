@@ -9,17 +9,17 @@ import { comparisons } from './cases/comparisons.ts';
 import { conditions } from './cases/conditions.ts';
 import { documents } from './cases/documents.ts';
 import { indexedItems } from './cases/indexedItems.ts';
-import { indexReads, sharedGlobal } from './cases/indexReads.ts';
+import { indexReads, sharedGlobalIndexTables } from './cases/indexReads.ts';
 import { insights } from './cases/insights.ts';
 import { inputs } from './cases/inputs.ts';
 import { indexUpdates } from './cases/indexUpdates.ts';
 import { keyConditions } from './cases/keyConditions.ts';
-import { localIndexes, sharedLocal } from './cases/localIndexes.ts';
+import { localIndexes, sharedLocalIndexTables } from './cases/localIndexes.ts';
 import { numbersAndKeys } from './cases/numbersAndKeys.ts';
 import { olderConditions } from './cases/olderConditions.ts';
 import { olderRequests } from './cases/olderRequests.ts';
 import { paths } from './cases/paths.ts';
-import { policies, sharedPolicies } from './cases/policies.ts';
+import { policies, sharedPolicyTables } from './cases/policies.ts';
 import { reads } from './cases/reads.ts';
 import { selections } from './cases/selections.ts';
 import { statements } from './cases/statements.ts';
@@ -28,92 +28,101 @@ import { refusedPlaceholders } from './cases/refusedPlaceholders.ts';
 import { refusedRequests } from './cases/refusedRequests.ts';
 import { tableDescriptions } from './cases/tableDescriptions.ts';
 import { tableLimits } from './cases/tableLimits.ts';
-import { shared, tables } from './cases/tables.ts';
+import { sharedTables, tables } from './cases/tables.ts';
 import { tableSettings } from './cases/tableSettings.ts';
 import { timeToLive } from './cases/timeToLive.ts';
 import { unusedFeatures } from './cases/unusedFeatures.ts';
 import { updates } from './cases/updates.ts';
 import { values } from './cases/values.ts';
 import { vectorIndexes } from './cases/vectorIndexes.ts';
-import { sharedVectors } from './cases/vectorParts.ts';
+import { sharedVectorTables } from './cases/vectorBuilders.ts';
 import { vectorSearches } from './cases/vectorSearches.ts';
 import { wrongTypes } from './cases/wrongTypes.ts';
-import { ask as sendUnsigned, askSigned, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest as sendUnsigned, sendSigned, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
-const other = process.env['DYNAMODB_URL'];
-const ask = other === undefined ? sendUnsigned : askSigned;
+const externalUrl = process.env['DYNAMODB_URL'];
+const send = externalUrl === undefined ? sendUnsigned : sendSigned;
 
-let endpoint: Pick<StartedEndpoint, 'url' | 'warned' | 'close'>;
+let endpoint: Pick<StartedEndpoint, 'url' | 'warnings' | 'close'>;
 beforeAll(async () => {
   endpoint =
-    other === undefined
+    externalUrl === undefined
       ? await startedEndpoint()
-      : { url: other, warned: [], close: () => Promise.resolve() };
+      : { url: externalUrl, warnings: [], close: () => Promise.resolve() };
   for (const table of [
-    ...shared,
-    ...sharedLocal,
-    ...sharedGlobal,
-    ...sharedVectors,
-    ...sharedPolicies,
+    ...sharedTables,
+    ...sharedLocalIndexTables,
+    ...sharedGlobalIndexTables,
+    ...sharedVectorTables,
+    ...sharedPolicyTables,
   ]) {
-    const { json } = await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
-    const { TableDescription: made } = json as { TableDescription?: { TableName: string } };
-    if (made !== undefined) await isActive(made.TableName);
+    const { json } = await send(endpoint.url, 'CreateTable', JSON.stringify(table));
+    const { TableDescription: created } = json as { TableDescription?: { TableName: string } };
+    if (created !== undefined) await waitUntilActive(created.TableName);
   }
 });
 
 it('runs against dynalite or DynamoDB Local', async ({ skip }) => {
-  skip(other === undefined, 'DYNAMODB_URL is not set: see docs/triad/differences.md');
-  const { json } = await ask(endpoint.url, 'ListTables', '{}');
+  skip(externalUrl === undefined, 'DYNAMODB_URL is not set: see docs/triad/differences.md');
+  const { json } = await send(endpoint.url, 'ListTables', '{}');
   expect(json['TableNames']).toContain('plain');
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
-const patience = { timeout: 20_000, interval: 10 };
+const polling = { timeout: 20_000, interval: 10 };
 
 /** Polls until the table is active, as AWS requires of clients. */
-async function isActive(TableName: string): Promise<void> {
+async function waitUntilActive(TableName: string): Promise<void> {
   const status = async (): Promise<unknown> => {
-    const { json } = await ask(endpoint.url, 'DescribeTable', JSON.stringify({ TableName }));
+    const { json } = await send(endpoint.url, 'DescribeTable', JSON.stringify({ TableName }));
     return (json['Table'] as { readonly TableStatus: string }).TableStatus;
   };
-  const isThere = async (): Promise<void> => expect(await status()).toBe('ACTIVE');
-  await vi.waitFor(isThere, patience);
+  const expectActive = async (): Promise<void> => expect(await status()).toBe('ACTIVE');
+  await vi.waitFor(expectActive, polling);
 }
 
 const prefix = '1 validation error detected: ';
-const prefixing = ['PutItem', 'UpdateItem', 'DeleteItem', 'Query'];
+const prefixingOperations = ['PutItem', 'UpdateItem', 'DeleteItem', 'Query'];
 
-let cases = 0;
+let caseCount = 0;
 
-async function check({ steps, answer, part, refused, isEventual }: Case): Promise<void> {
-  cases += 1;
-  const key = `case${String(cases).padStart(4, '0')}`;
-  const own = (json: object): string => JSON.stringify(json).replaceAll('"KEY"', `"${key}"`);
-  const take = ([operation, request]: Step) => ask(endpoint.url, operation, own(request));
+async function check({
+  steps,
+  response: answer,
+  partialResponse: part,
+  refused,
+  isEventual,
+}: Case): Promise<void> {
+  caseCount += 1;
+  const key = `case${String(caseCount).padStart(4, '0')}`;
+  const withUniqueKey = (json: object): string =>
+    JSON.stringify(json).replaceAll('"KEY"', `"${key}"`);
+  const runStep = ([operation, request]: Step) =>
+    send(endpoint.url, operation, withUniqueKey(request));
   for (const step of steps.slice(0, -1)) {
-    const { json } = await take(step);
+    const { json } = await runStep(step);
     expect(json).not.toHaveProperty('__type');
     const { TableDescription: table } = json as { TableDescription?: { TableName: string } };
-    if (step[0] === 'CreateTable') await isActive(table!.TableName);
+    if (step[0] === 'CreateTable') await waitUntilActive(table!.TableName);
   }
   const checkLast = async (): Promise<void> => {
-    const { status, json } = await take(steps.at(-1)!);
-    if (answer !== undefined) expect(json).toEqual(JSON.parse(own(answer)));
+    const { status, json } = await runStep(steps.at(-1)!);
+    if (answer !== undefined) expect(json).toEqual(JSON.parse(withUniqueKey(answer)));
     if (part !== undefined) expect(json).toMatchObject(part);
     if (refused === undefined) return;
     const [name, message = ''] = refused;
     expect([status, String(json['__type']).split('#')[1]]).toEqual([400, name]);
-    const told = String(json['message'] ?? json['Message']);
+    const actualMessage = String(json['message'] ?? json['Message']);
     // Not every AWS region adds this prefix. requestRules.test.ts checks where triad does.
-    const hasPrefix = told.startsWith(prefix + message) && prefixing.includes(steps.at(-1)![0]);
-    if (!hasPrefix) expect(told.slice(0, message.length)).toBe(message);
+    const hasPrefix =
+      actualMessage.startsWith(prefix + message) && prefixingOperations.includes(steps.at(-1)![0]);
+    if (!hasPrefix) expect(actualMessage.slice(0, message.length)).toBe(message);
   };
-  await (isEventual ? vi.waitFor(checkLast, patience) : checkLast());
+  await (isEventual ? vi.waitFor(checkLast, polling) : checkLast());
 }
 
 const groups: Readonly<Record<string, readonly Case[]>> = {

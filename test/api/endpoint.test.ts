@@ -2,13 +2,13 @@
 import { request } from 'node:http';
 import { crc32 } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { Signatures } from '../../src/api/http/signature.ts';
+import { SignatureVerifier } from '../../src/api/http/signature.ts';
 import { officialClient } from './officialClient.ts';
 import { signerOf } from './signer.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
-const nameOf = (json: Readonly<Record<string, unknown>>): string =>
+const errorNameOf = (json: Readonly<Record<string, unknown>>): string =>
   String(json['__type']).split('#')[1]!;
 
 describe('an endpoint', () => {
@@ -18,11 +18,11 @@ describe('an endpoint', () => {
   });
   afterAll(async () => {
     await endpoint.close();
-    expect(endpoint.warned).toEqual([]);
+    expect(endpoint.warnings).toEqual([]);
   });
 
   it('sends the CRC32 of its response', async () => {
-    const { status, headers, bytes } = await ask(endpoint.url, 'ListTables', '{}');
+    const { status, headers, bytes } = await sendRequest(endpoint.url, 'ListTables', '{}');
     expect([status, headers.get('x-amz-crc32')]).toEqual([200, String(crc32(bytes))]);
     expect(headers.get('content-type')).toBe('application/x-amz-json-1.0');
   });
@@ -34,25 +34,25 @@ describe('an endpoint', () => {
     ]);
   });
 
-  const deep = `{"TableName":"abc","Item":{"k":${'{"L":['.repeat(100_000)}`;
+  const deeplyNested = `{"TableName":"abc","Item":{"k":${'{"L":['.repeat(100_000)}`;
   it.each([
     ['invalid JSON', 'ListTables', '{"a":', 'SerializationException'],
     ['an empty body', 'ListTables', '', 'SerializationException'],
     ['a list', 'ListTables', '[]', 'SerializationException'],
     ['a number instead of a string', 'DescribeTable', '{"TableName":1}', 'SerializationException'],
     ['an unpaired surrogate', 'DescribeTable', '{"TableName":"\\ud800"}', 'SerializationException'],
-    ['unterminated JSON', 'PutItem', deep, 'SerializationException'],
+    ['unterminated JSON', 'PutItem', deeplyNested, 'SerializationException'],
     [
       'excessively nested lists',
       'PutItem',
-      `${deep}${']}'.repeat(100_000)}}}`,
+      `${deeplyNested}${']}'.repeat(100_000)}}}`,
       'ValidationException',
     ],
     ['an unknown operation', 'constructor', '{}', 'UnknownOperationException'],
     ['a missing table name', 'DescribeTable', '{}', 'ValidationException'],
   ])('rejects %s with the right error type', async (_, operation, body, name) => {
-    const { status, json } = await ask(endpoint.url, operation, body);
-    expect([status, nameOf(json)]).toEqual([400, name]);
+    const { status, json } = await sendRequest(endpoint.url, operation, body);
+    expect([status, errorNameOf(json)]).toEqual([400, name]);
   });
 
   const json = { 'content-type': 'application/x-amz-json-1.0' };
@@ -71,7 +71,7 @@ describe('an endpoint', () => {
   it('serves stream operations only under the DynamoDBStreams service name', async () => {
     const status = async (service: string): Promise<number> => {
       const headers = { ...json, 'x-amz-target': `${service}_20120810.ListStreams` };
-      return (await ask(endpoint.url, 'ListStreams', '{}', headers)).status;
+      return (await sendRequest(endpoint.url, 'ListStreams', '{}', headers)).status;
     };
     expect(await Promise.all(['DynamoDB', 'DynamoDBStreams'].map(status))).toEqual([400, 200]);
   });
@@ -81,10 +81,12 @@ describe('an endpoint', () => {
     const AttributeDefinitions = [{ AttributeName: 'k', AttributeType: 'S' }];
     const table = { TableName: 'tagged', BillingMode: 'PAY_PER_REQUEST', KeySchema };
     const createBody = JSON.stringify({ ...table, AttributeDefinitions });
-    const created = (await ask(endpoint.url, 'CreateTable', createBody)).json['TableDescription'];
+    const created = (await sendRequest(endpoint.url, 'CreateTable', createBody)).json[
+      'TableDescription'
+    ];
     const { TableArn: ResourceArn } = created as { readonly TableArn: string };
     const tag = JSON.stringify({ ResourceArn, Tags: [{ Key: 'a', Value: 'b' }] });
-    const { status, bytes, headers } = await ask(endpoint.url, 'TagResource', tag);
+    const { status, bytes, headers } = await sendRequest(endpoint.url, 'TagResource', tag);
     expect([status, bytes.length, headers.get('x-amz-crc32')]).toEqual([200, 0, '0']);
   });
 
@@ -110,7 +112,7 @@ describe('an endpoint', () => {
   });
 
   it('serves metrics and probes, and 404 for other pages', async () => {
-    await ask(endpoint.url, 'DescribeTable', '{"TableName":"secret-name"}');
+    await sendRequest(endpoint.url, 'DescribeTable', '{"TableName":"secret-name"}');
     const metrics = await (await fetch(`${endpoint.url}metrics`)).text();
     expect(metrics.split('\n')).toEqual(
       expect.arrayContaining([
@@ -138,20 +140,20 @@ describe('an endpoint', () => {
       for (let megabytes = 0; megabytes <= 16; megabytes += 1) sent.write(' '.repeat(1 << 20));
     });
     expect(status).toBe(413);
-    expect((await ask(endpoint.url, 'ListTables', '{}')).status).toBe(200);
+    expect((await sendRequest(endpoint.url, 'ListTables', '{}')).status).toBe(200);
   });
 });
 
 describe('the signature check', () => {
   const nowMs = Date.UTC(2026, 0, 2, 3, 4, 5);
   const body = Buffer.from('{"TableName":"music"}');
-  const signatures = new Signatures(new Map([['local', 'secret']]));
+  const signatures = new SignatureVerifier(new Map([['local', 'secret']]));
 
   const getItem: Readonly<Record<string, string>> = {
     'x-amz-target': 'DynamoDB_20120810.GetItem',
   };
 
-  async function signed(
+  async function signRequest(
     accessKeyId: string,
     secretAccessKey: string,
     atMs = nowMs,
@@ -160,7 +162,7 @@ describe('the signature check', () => {
   ) {
     const signer = signerOf(accessKeyId, secretAccessKey);
     const headers = { host: '127.0.0.1:8000', ...operation };
-    const given = {
+    const unsigned = {
       method: 'POST',
       protocol: 'http:',
       hostname: '127.0.0.1',
@@ -168,8 +170,8 @@ describe('the signature check', () => {
       headers,
       body,
     };
-    const made = await signer.sign(given, { signingDate: new Date(atMs) });
-    return { path, body, nowMs, headers: made.headers };
+    const signedRequest = await signer.sign(unsigned, { signingDate: new Date(atMs) });
+    return { path, body, nowMs, headers: signedRequest.headers };
   }
 
   it.each([
@@ -177,16 +179,16 @@ describe('the signature check', () => {
     ['/tables/of%20mine (1)/', getItem],
     ['/', { ...getItem, 'x-amz-meta-note': '  two   spaces ' }],
   ])('accepts a valid signature for path %s with %o', async (path, headers) => {
-    const request = await signed('local', 'secret', nowMs, headers, path);
+    const request = await signRequest('local', 'secret', nowMs, headers, path);
     expect(() => signatures.check(request)).not.toThrow();
   });
 
   it('does not reuse a cached signing key for another secret or another day', async () => {
     const secrets = new Map([['local', 'secret']]);
-    const changing = new Signatures(secrets);
+    const changing = new SignatureVerifier(secrets);
     const [before, yesterday] = [
-      await signed('local', 'secret'),
-      await signed('local', 'secret', nowMs - 86_400_000),
+      await signRequest('local', 'secret'),
+      await signRequest('local', 'secret', nowMs - 86_400_000),
     ];
     changing.check(before);
     const headers = { ...before.headers, authorization: yesterday.headers['authorization']! };
@@ -196,23 +198,31 @@ describe('the signature check', () => {
   });
 
   it.each([
-    ['another secret', () => signed('local', 'other'), 'does not match'],
+    ['another secret', () => signRequest('local', 'other'), 'does not match'],
     [
       'another key',
-      () => signed('other', 'secret'),
+      () => signRequest('other', 'secret'),
       'security token included in the request is invalid',
     ],
-    ['an old signature', () => signed('local', 'secret', nowMs - 400_000), 'Signature expired'],
-    ['a signature from the future', () => signed('local', 'secret', nowMs + 400_000), 'not yet current'],
+    [
+      'an old signature',
+      () => signRequest('local', 'secret', nowMs - 400_000),
+      'Signature expired',
+    ],
+    [
+      'a signature from the future',
+      () => signRequest('local', 'secret', nowMs + 400_000),
+      'not yet current',
+    ],
     [
       'another body',
-      async () => ({ ...(await signed('local', 'secret')), body: Buffer.from('{}') }),
+      async () => ({ ...(await signRequest('local', 'secret')), body: Buffer.from('{}') }),
       'does not match',
     ],
     [
       'another operation',
       async () => {
-        const request = await signed('local', 'secret');
+        const request = await signRequest('local', 'secret');
         const headers = { ...request.headers, 'x-amz-target': 'DynamoDB_20120810.DeleteItem' };
         return { ...request, headers };
       },
@@ -221,7 +231,7 @@ describe('the signature check', () => {
     [
       'a body that was not signed',
       async () => {
-        const request = await signed('local', 'secret');
+        const request = await signRequest('local', 'secret');
         const headers = { ...request.headers, 'x-amz-content-sha256': 'UNSIGNED-PAYLOAD' };
         return { ...request, headers };
       },
@@ -230,25 +240,29 @@ describe('the signature check', () => {
     [
       'an operation that was not signed',
       async () => {
-        const request = await signed('local', 'secret', nowMs, {});
+        const request = await signRequest('local', 'secret', nowMs, {});
         const headers = { ...request.headers, 'x-amz-target': 'DynamoDB_20120810.DeleteItem' };
         return { ...request, headers };
       },
       'does not match',
     ],
-    ['a missing signature', async () => ({ ...(await signed('local', 'secret')), headers: {} }), 'is missing'],
+    [
+      'a missing signature',
+      async () => ({ ...(await signRequest('local', 'secret')), headers: {} }),
+      'is missing',
+    ],
     [
       'an incomplete signature',
       async () => {
-        const request = await signed('local', 'secret');
+        const request = await signRequest('local', 'secret');
         const authorization =
           'AWS4-HMAC-SHA256 Credential=local/20260102/local/dynamodb/aws4_request';
         return { ...request, headers: { ...request.headers, authorization } };
       },
       "requires 'SignedHeaders' parameter",
     ],
-  ])('rejects %s', async (_, makeRequest, why) => {
+  ])('rejects %s', async (_, makeRequest, message) => {
     const request = await makeRequest();
-    expect(() => signatures.check(request)).toThrow(why);
+    expect(() => signatures.check(request)).toThrow(message);
   });
 });

@@ -1,34 +1,35 @@
 /** Tests time-to-live expiry in a region where two endpoints both scan for expired items. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { removalOf } from '../../src/api/maintenance/expiry.ts';
-import { outcomeOf } from '../../src/item/change.ts';
-import { wallMs } from '../../src/world/clock.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { expiryDelete } from '../../src/api/maintenance/expiry.ts';
+import { evaluateChange } from '../../src/item/change.ts';
+import { wallMs } from '../../src/platform/clock.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 let aheadMs = 0;
 const nowMs = (): number => wallMs() + aheadMs;
-const seconds = (later: number): string => String(Math.floor(nowMs() / 1_000) + later);
+const epochSecondsIn = (offsetSeconds: number): string =>
+  String(Math.floor(nowMs() / 1_000) + offsetSeconds);
 const hour = 3_600;
 const year = 365 * 24 * hour;
 
 let endpoint: StartedEndpoint;
 beforeAll(async () => {
   endpoint = await startedEndpoint({ nowMs });
-  await endpoint.another();
+  await endpoint.startSecond();
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 const TableName = 'sessions';
 const send = async (operation: string, request: object) =>
-  (await ask(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
+  (await sendRequest(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
 const put = (k: string, until?: object) =>
   send('PutItem', { Item: { k: { S: k }, ...(until && { until }) } });
 
-async function left(): Promise<readonly string[]> {
+async function remainingKeys(): Promise<readonly string[]> {
   const { Items } = await send('Scan', { ConsistentRead: true });
   return (Items as { k: { S: string } }[]).map(({ k }) => k.S).sort();
 }
@@ -40,23 +41,26 @@ it('deletes expired items and no others', async () => {
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
   });
   await put('for ever');
-  await put('a mistake', { N: seconds(-6 * year) });
-  await put('no number', { S: seconds(-1) });
-  await put('until later', { N: seconds(hour) });
-  await put('much later', { N: seconds(3 * hour) });
-  await put('over', { N: seconds(-1) });
+  await put('a mistake', { N: epochSecondsIn(-6 * year) });
+  await put('no number', { S: epochSecondsIn(-1) });
+  await put('until later', { N: epochSecondsIn(hour) });
+  await put('much later', { N: epochSecondsIn(3 * hour) });
+  await put('over', { N: epochSecondsIn(-1) });
   await send('UpdateTimeToLive', {
     TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' },
   });
-  const staying = ['a mistake', 'for ever', 'much later', 'no number'];
-  await expect.poll(left, { timeout: 100_000 }).toEqual([...staying, 'until later']);
+  const unexpired = ['a mistake', 'for ever', 'much later', 'no number'];
+  await expect.poll(remainingKeys, { timeout: 100_000 }).toEqual([...unexpired, 'until later']);
   aheadMs += 2 * hour * 1_000;
-  await expect.poll(left, { timeout: 100_000 }).toEqual(staying);
+  await expect.poll(remainingKeys, { timeout: 100_000 }).toEqual(unexpired);
 }, 220_000);
 
 it('does not delete an item that was renewed after it was read', () => {
   const item = (until: string) => new Map([['until', { type: 'N', value: until }]] as const);
-  const removal = removalOf('until', nowMs());
-  expect(outcomeOf(removal, item(seconds(-1)))).toEqual({ kind: 'changed', item: undefined });
-  expect(outcomeOf(removal, item(seconds(hour)))).toEqual({ kind: 'conditionFailed' });
+  const removal = expiryDelete('until', nowMs());
+  expect(evaluateChange(removal, item(epochSecondsIn(-1)))).toEqual({
+    kind: 'changed',
+    item: undefined,
+  });
+  expect(evaluateChange(removal, item(epochSecondsIn(hour)))).toEqual({ kind: 'conditionFailed' });
 });

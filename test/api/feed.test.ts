@@ -4,18 +4,18 @@
  */
 import { fc, it } from '@fast-check/vitest';
 import { expect } from 'vitest';
-import { Feed } from '../../src/api/indexes/feed.ts';
+import { IndexFeed } from '../../src/api/indexes/feed.ts';
 import { entryKey, indexingOf } from '../../src/api/indexes/indexing.ts';
 import { keyOfItem } from '../../src/api/table/itemKeys.ts';
 import type { Index, Table } from '../../src/api/table/table.ts';
-import { changeText, orderOf } from '../../src/item/change.ts';
-import { readStored } from '../../src/item/storedText.ts';
+import { encodeChange, prepareChange } from '../../src/item/change.ts';
+import { decodeStoredItem } from '../../src/item/storedText.ts';
 import type { Attributes } from '../../src/item/value.ts';
 import { Unavailable } from '../../src/services/requests/client.ts';
-import type { Changed, ItemsAsk } from '../../src/services/requests/itemClient.ts';
+import type { ChangeResult, RangeRequest } from '../../src/services/requests/itemClient.ts';
 import { itemGroupOf } from '../../src/storage/placement.ts';
-import { realClock } from '../../src/world/clock.ts';
-import { randomName } from '../../src/world/random.ts';
+import { realClock } from '../../src/platform/clock.ts';
+import { randomName } from '../../src/platform/random.ts';
 
 const groups = 2;
 const index: Index = {
@@ -30,26 +30,26 @@ const table: Table = {
 class Crash extends Error {}
 
 /** A fake region with one map per group. The scheduler decides when each request takes effect. */
-class Region {
+class FakeRegion {
   readonly #items = Array.from({ length: groups }, () => new Map<string, string>());
   readonly #slots = Array.from({ length: groups }, () => 0);
-  readonly #turn: () => Promise<unknown>;
+  readonly #yieldToScheduler: () => Promise<unknown>;
   /** Delayed writes, whose feeders have crashed or given up on them. */
-  readonly late: (() => void)[] = [];
+  readonly delayedWrites: (() => void)[] = [];
 
-  constructor(turn: () => Promise<unknown>) {
-    this.#turn = turn;
+  constructor(yieldToScheduler: () => Promise<unknown>) {
+    this.#yieldToScheduler = yieldToScheduler;
   }
 
   groupOf(key: string): number {
     return itemGroupOf(key, groups);
   }
 
-  changeNow(key: string, change: string): Changed {
+  changeNow(key: string, change: string): ChangeResult {
     const group = this.groupOf(key) - 1;
     const items = this.#items[group]!;
     const seen = items.get(key) ?? null;
-    const decided = orderOf(change, key).decision(seen, this.#slots[group]! + 1, () => 0);
+    const decided = prepareChange(change, key).decision(seen, this.#slots[group]! + 1, () => 0);
     if (decided === undefined) return { isDone: false, seen };
     this.#slots[group]! += 1;
     for (const write of [{ key, value: decided.value }, ...(decided.also ?? [])]) {
@@ -63,27 +63,27 @@ class Region {
    * A client for one feeder, which crashes after `requests` requests. A request gets no response if
    * the number of requests remaining after it is in `lost`.
    */
-  for(requests: number, lost: readonly number[] = []) {
-    let left = requests;
-    const ask = async <T>(take: () => T, isWrite = false): Promise<T> => {
-      await this.#turn();
-      left -= 1;
-      if (left < 0 || lost.includes(left)) {
-        if (isWrite) this.late.push(take);
-        throw left < 0 ? new Crash() : new Unavailable('away');
+  clientFor(requests: number, lost: readonly number[] = []) {
+    let remaining = requests;
+    const send = async <T>(execute: () => T, isWrite = false): Promise<T> => {
+      await this.#yieldToScheduler();
+      remaining -= 1;
+      if (remaining < 0 || lost.includes(remaining)) {
+        if (isWrite) this.delayedWrites.push(execute);
+        throw remaining < 0 ? new Crash() : new Unavailable('away');
       }
-      const taken = take();
-      await this.#turn();
-      return taken;
+      const result = execute();
+      await this.#yieldToScheduler();
+      return result;
     };
     return {
       groupOf: (key: string) => this.groupOf(key),
       placeWith: () => undefined,
       rootOf: (group: number) => group,
-      get: (key: string) => ask(() => this.#items[this.groupOf(key) - 1]!.get(key) ?? null),
-      change: (key: string, change: string) => ask(() => this.changeNow(key, change), true),
-      range: ({ group, from, until, itemsMax }: ItemsAsk) =>
-        ask(() => {
+      get: (key: string) => send(() => this.#items[this.groupOf(key) - 1]!.get(key) ?? null),
+      change: (key: string, change: string) => send(() => this.changeNow(key, change), true),
+      range: ({ group, from, until, itemsMax }: RangeRequest) =>
+        send(() => {
           const all = [...this.#items[group! - 1]!].sort(([a], [b]) => (a < b ? -1 : 1));
           const within = all.filter(([key]) => key >= from && key < until);
           const items = within.slice(0, itemsMax).map(([, value]) => value);
@@ -95,16 +95,16 @@ class Region {
   /** Returns the index's actual entries, and the entries that the table's items require. */
   entries(): readonly [readonly string[], readonly string[]] {
     const all = this.#items.flatMap((items) => [...items]);
-    const of = (id: string) => all.filter(([key]) => key.startsWith(`\0${id}`));
-    const right = of(table.id).flatMap(([key, text]) => {
-      const entry = entryKey(index, readStored(text), key);
+    const entriesOf = (id: string) => all.filter(([key]) => key.startsWith(`\0${id}`));
+    const expected = entriesOf(table.id).flatMap(([key, text]) => {
+      const entry = entryKey(index, decodeStoredItem(text), key);
       return entry === undefined ? [] : [`${entry} ${text}`];
     });
     return [
-      of(index.id)
+      entriesOf(index.id)
         .map((entry) => entry.join(' '))
         .sort(),
-      right.sort(),
+      expected.sort(),
     ];
   }
 }
@@ -124,45 +124,48 @@ it.prop(
     fc.array(fc.nat(30), { maxLength: 4 }),
   ],
   { numRuns: 150 },
-)('the index ends up with no missing or stale entries', async (scheduler, writes, crashes, lost) => {
-  const region = new Region(() => scheduler.schedule(Promise.resolve()));
-  const writer = async (): Promise<void> => {
-    for (const { k, g, n, isDeleted } of writes) {
-      await scheduler.schedule(Promise.resolve());
-      const item: Attributes = new Map([
-        ['k', { type: 'S', value: k }],
-        ['n', { type: 'N', value: String(n) }],
-        ...(g === undefined ? [] : [['g', { type: 'S', value: g }] as const]),
-      ]);
-      const key = keyOfItem(table, item);
-      const common = { values: new Map(), indexing: indexingOf(table, key, 0) };
-      const change = isDeleted
-        ? ({ kind: 'delete', ...common } as const)
-        : ({ kind: 'put', item, ...common } as const);
-      region.changeNow(key, changeText(change));
-    }
-  };
-  const feed = async (requests: number): Promise<void> => {
-    const feeder = new Feed(region.for(requests), realClock, randomName);
-    for (let group = 1; group <= groups; group += 1) while (await feeder.step(group));
-  };
-  const crash = async (requests: number): Promise<void> => {
-    const feeder = new Feed(region.for(requests, lost), realClock, randomName);
-    for (let i = 0; ; i += 1) {
-      try {
-        await feeder.step(1 + (i % groups));
-      } catch (error) {
-        if (error instanceof Crash) return;
-        if (!(error instanceof Unavailable)) throw error;
+)(
+  'the index ends up with no missing or stale entries',
+  async (scheduler, writes, crashes, lost) => {
+    const region = new FakeRegion(() => scheduler.schedule(Promise.resolve()));
+    const writer = async (): Promise<void> => {
+      for (const { k, g, n, isDeleted } of writes) {
+        await scheduler.schedule(Promise.resolve());
+        const item: Attributes = new Map([
+          ['k', { type: 'S', value: k }],
+          ['n', { type: 'N', value: String(n) }],
+          ...(g === undefined ? [] : [['g', { type: 'S', value: g }] as const]),
+        ]);
+        const key = keyOfItem(table, item);
+        const common = { values: new Map(), indexing: indexingOf(table, key, 0) };
+        const change = isDeleted
+          ? ({ kind: 'delete', ...common } as const)
+          : ({ kind: 'put', item, ...common } as const);
+        region.changeNow(key, encodeChange(change));
       }
-    }
-  };
-  const feeding = crashes.map(crash);
-  await scheduler.waitFor(Promise.all([writer(), ...feeding]));
-  const half = region.late.splice(0, region.late.length / 2);
-  for (const arrive of half) arrive();
-  await scheduler.waitFor(feed(Infinity));
-  for (const arrive of region.late) arrive();
-  const [entries, right] = region.entries();
-  expect(entries).toEqual(right);
-});
+    };
+    const feed = async (requests: number): Promise<void> => {
+      const feeder = new IndexFeed(region.clientFor(requests), realClock, randomName);
+      for (let group = 1; group <= groups; group += 1) while (await feeder.step(group));
+    };
+    const feedUntilCrash = async (requests: number): Promise<void> => {
+      const feeder = new IndexFeed(region.clientFor(requests, lost), realClock, randomName);
+      for (let i = 0; ; i += 1) {
+        try {
+          await feeder.step(1 + (i % groups));
+        } catch (error) {
+          if (error instanceof Crash) return;
+          if (!(error instanceof Unavailable)) throw error;
+        }
+      }
+    };
+    const feeders = crashes.map(feedUntilCrash);
+    await scheduler.waitFor(Promise.all([writer(), ...feeders]));
+    const half = region.delayedWrites.splice(0, region.delayedWrites.length / 2);
+    for (const deliver of half) deliver();
+    await scheduler.waitFor(feed(Infinity));
+    for (const deliver of region.delayedWrites) deliver();
+    const [entries, expected] = region.entries();
+    expect(entries).toEqual(expected);
+  },
+);

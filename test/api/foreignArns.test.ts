@@ -30,17 +30,22 @@ const requests: Readonly<Record<string, (arn: string) => Promise<unknown>>> = {
   ListTagsOfResource: (ResourceArn) => db.listTagsOfResource({ ResourceArn }),
 };
 
-it.each(Object.entries(requests))('%s rejects the ARN of another region or account', async (operation, send) => {
-  const [far, others] = [arnIn('us-east-2'), arnIn('eu-west-1', '123456789012')];
-  await expect(send(far)).rejects.toMatchObject({
-    name: 'ValidationException',
-    message: `1 validation error detected: Invalid AWS region in '${far}'`,
-  });
-  await expect(send(others)).rejects.toMatchObject({
-    name: 'AccessDeniedException',
-    message: expect.stringContaining(`dynamodb:${operation} on resource: ${others}`) as string,
-  });
-});
+it.each(Object.entries(requests))(
+  '%s rejects the ARN of another region or account',
+  async (operation, send) => {
+    const [otherRegion, otherAccount] = [arnIn('us-east-2'), arnIn('eu-west-1', '123456789012')];
+    await expect(send(otherRegion)).rejects.toMatchObject({
+      name: 'ValidationException',
+      message: `1 validation error detected: Invalid AWS region in '${otherRegion}'`,
+    });
+    await expect(send(otherAccount)).rejects.toMatchObject({
+      name: 'AccessDeniedException',
+      message: expect.stringContaining(
+        `dynamodb:${operation} on resource: ${otherAccount}`,
+      ) as string,
+    });
+  },
+);
 
 it('accepts ARNs with either the configured region or the signing region', async () => {
   // ARNs inside items and tags are data, and must not be checked as table names.

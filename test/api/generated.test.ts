@@ -10,8 +10,8 @@ import { Client } from 'undici';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { inputs } from '../../src/api/input/inputs.ts';
 import type { Shape, Structure } from '../../src/api/input/shape.ts';
-import { shared } from './cases/tables.ts';
-import { ask, headersFor, startedEndpoint } from './startedEndpoint.ts';
+import { sharedTables } from './cases/tables.ts';
+import { sendRequest, headersFor, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -78,7 +78,7 @@ const numberTexts = fc.oneof(
   fc.constantFrom('1', '0', '-0', '007.10', '1e125', '-1e-130', '9'.repeat(38)),
   fc.integer().map(String),
 );
-const wrongNumbers = ['', 'x', '1e126', '1e-131', '1e999999999', '9'.repeat(39), 'NaN'];
+const invalidNumbers = ['', 'x', '1e126', '1e-131', '1e999999999', '9'.repeat(39), 'NaN'];
 const bytes = fc.uint8Array().map((all) => Buffer.from(all).toString('base64'));
 
 const { value } = fc.letrec<{ value: unknown }>((tie) => ({
@@ -95,15 +95,17 @@ const { value } = fc.letrec<{ value: unknown }>((tie) => ({
     fc.record({ M: fc.dictionary(name, tie('value')) }),
   ),
 }));
-const wrongValue = fc.oneof(
-  fc.record({ N: fc.constantFrom(...wrongNumbers) }),
+const invalidValue = fc.oneof(
+  fc.record({ N: fc.constantFrom(...invalidNumbers) }),
   fc.record({ B: fc.string() }),
   fc.constantFrom({}, null, { NULL: false }, { SS: [] }, { S: 'a', N: '1' }, { X: 'a' }),
   fc.constantFrom({ NS: ['1', '1.0'] }, { L: [null] }, { M: null }, { M: { a: {} } }),
 );
 const text = fc.constantFrom('a', 'b', 'c').map((S) => ({ S }));
 const key = fc.record({ k: text });
-const item = fc.tuple(fc.dictionary(name, value), key).map(([more, own]) => ({ ...more, ...own }));
+const item = fc
+  .tuple(fc.dictionary(name, value), key)
+  .map(([attributes, keyAttributes]) => ({ ...attributes, ...keyAttributes }));
 
 const tables = fc.constantFrom(
   'plain',
@@ -116,58 +118,75 @@ const tables = fc.constantFrom(
 );
 
 /** Generates plausible values for a string parameter, based on its name. */
-function textOf(called: string): fc.Arbitrary<string> {
-  if (called.endsWith('Expression')) return expression;
-  if (called === 'Statement') return statement;
-  if (called === 'ExpressionAttributeNames') return fc.constantFrom('#a', '#b');
-  if (called === 'ExpressionAttributeValues') return fc.constantFrom(':a', ':b');
-  return called === 'TableName' || called === 'RequestItems' ? tables : name;
+function arbitraryString(parameterName: string): fc.Arbitrary<string> {
+  if (parameterName.endsWith('Expression')) return expression;
+  if (parameterName === 'Statement') return statement;
+  if (parameterName === 'ExpressionAttributeNames') return fc.constantFrom('#a', '#b');
+  if (parameterName === 'ExpressionAttributeValues') return fc.constantFrom(':a', ':b');
+  return parameterName === 'TableName' || parameterName === 'RequestItems' ? tables : name;
 }
 
-/** Generates values of a shape. If `isWrong` is set, some parts are invalid. */
-function of(shape: Shape, called: string, isWrong: boolean): fc.Arbitrary<unknown> {
-  const right = (): fc.Arbitrary<unknown> => {
-    const inner = (inside: Shape): fc.Arbitrary<unknown> => of(inside, called, isWrong);
+/** Generates values of a shape. If `allowsInvalid` is set, some parts are invalid. */
+function arbitraryOf(
+  shape: Shape,
+  parameterName: string,
+  allowsInvalid: boolean,
+): fc.Arbitrary<unknown> {
+  const wellTyped = (): fc.Arbitrary<unknown> => {
+    const inner = (inside: Shape): fc.Arbitrary<unknown> =>
+      arbitraryOf(inside, parameterName, allowsInvalid);
     switch (shape.is) {
       case 'text':
-        return shape.oneOf === undefined ? textOf(called) : fc.constantFrom(...shape.oneOf);
+        return shape.oneOf === undefined
+          ? arbitraryString(parameterName)
+          : fc.constantFrom(...shape.oneOf);
       case 'number':
         return fc.integer({ min: shape.min ?? 0, max: (shape.min ?? 0) + 200 });
       case 'flag':
         return fc.boolean();
       case 'value':
-        return isWrong ? fc.oneof(value, wrongValue) : value;
+        return allowsInvalid ? fc.oneof(value, invalidValue) : value;
       case 'list':
-        if (called === 'Keys') return fc.array(key, { minLength: 1, maxLength: 3 });
+        if (parameterName === 'Keys') return fc.array(key, { minLength: 1, maxLength: 3 });
         return fc.array(inner(shape.of), { minLength: shape.min ?? 0, maxLength: 3 });
       case 'map':
-        if (called === 'Key') return key;
-        if (called === 'Item') return item;
-        return fc.dictionary(textOf(called), inner(shape.of), { minKeys: 1, maxKeys: 3 });
+        if (parameterName === 'Key') return key;
+        if (parameterName === 'Item') return item;
+        return fc.dictionary(arbitraryString(parameterName), inner(shape.of), {
+          minKeys: 1,
+          maxKeys: 3,
+        });
       case 'structure':
-        return structureOf(shape, isWrong);
+        return arbitraryStructure(shape, allowsInvalid);
     }
   };
-  if (!isWrong) return right();
-  return fc.oneof({ weight: 20, arbitrary: right() }, { weight: 1, arbitrary: fc.jsonValue() });
+  if (!allowsInvalid) return wellTyped();
+  return fc.oneof({ weight: 20, arbitrary: wellTyped() }, { weight: 1, arbitrary: fc.jsonValue() });
 }
 
 /** Includes few optional parameters, because most of them exclude others. */
-function structureOf({ name: called, members }: Structure, isWrong: boolean): fc.Arbitrary<object> {
+function arbitraryStructure(
+  { name: parameterName, members }: Structure,
+  allowsInvalid: boolean,
+): fc.Arbitrary<object> {
   const all = [...members.values()];
-  const needed = all.filter(({ isNeeded }) => isNeeded);
-  const others = all.filter(({ isNeeded }) => !isNeeded);
+  const required = all.filter(({ isRequired: isNeeded }) => isNeeded);
+  const optional = all.filter(({ isRequired: isNeeded }) => !isNeeded);
   // A write request has exactly one of its members.
-  const one = { minLength: 1, maxLength: 1 };
-  const some = ['WriteRequest', 'TransactWriteItem'].includes(called)
-    ? one
-    : { maxLength: Math.min(3, others.length) };
-  const made = new Map(all.map(({ name, shape }) => [name, of(shape, name, isWrong)]));
+  const exactlyOne = { minLength: 1, maxLength: 1 };
+  const countLimits = ['WriteRequest', 'TransactWriteItem'].includes(parameterName)
+    ? exactlyOne
+    : { maxLength: Math.min(3, optional.length) };
+  const arbitraries = new Map(
+    all.map(({ name, shape }) => [name, arbitraryOf(shape, name, allowsInvalid)]),
+  );
   return fc
-    .subarray(others, some)
+    .subarray(optional, countLimits)
     .chain((chosen) =>
       fc.record(
-        Object.fromEntries([...needed, ...chosen].map(({ name }) => [name, made.get(name)!])),
+        Object.fromEntries(
+          [...required, ...chosen].map(({ name }) => [name, arbitraries.get(name)!]),
+        ),
       ),
     );
 }
@@ -178,7 +197,8 @@ describe('an endpoint', () => {
   beforeAll(async () => {
     endpoint = await startedEndpoint();
     connection = new Client(endpoint.url);
-    for (const table of shared) await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
+    for (const table of sharedTables)
+      await sendRequest(endpoint.url, 'CreateTable', JSON.stringify(table));
   });
   afterAll(async () => {
     await connection.close();
@@ -186,7 +206,7 @@ describe('an endpoint', () => {
   });
 
   /** Reuses one connection, because `fetch` would take longer than the endpoint itself. */
-  async function answerTo(operation: string, request: object): Promise<[number, string]> {
+  async function send(operation: string, request: object): Promise<[number, string]> {
     const sent = { headers: headersFor(operation), body: JSON.stringify(request) };
     const { statusCode, body } = await connection.request({ method: 'POST', path: '/', ...sent });
     const json = JSON.parse((await body.text()) || '{}') as { readonly __type?: string };
@@ -196,9 +216,9 @@ describe('an endpoint', () => {
   /**
    * Recreates a deleted table. Otherwise all later requests would only report that it is missing.
    */
-  async function makeAgain({ TableName }: { readonly TableName?: unknown }): Promise<void> {
-    const table = shared.find((each) => 'TableName' in each && each.TableName === TableName);
-    if (table !== undefined) expect(await answerTo('CreateTable', table)).toEqual([200, '']);
+  async function recreateTable({ TableName }: { readonly TableName?: unknown }): Promise<void> {
+    const table = sharedTables.find((each) => 'TableName' in each && each.TableName === TableName);
+    if (table !== undefined) expect(await send('CreateTable', table)).toEqual([200, '']);
   }
 
   // DeleteTable runs last, so that the other operations find the tables and their items.
@@ -208,15 +228,15 @@ describe('an endpoint', () => {
   it.each(operations)(
     'handles any %s request without an internal error',
     async (operation, input) => {
-      const any = fc.oneof(structureOf(input, false), structureOf(input, true));
+      const any = fc.oneof(arbitraryStructure(input, false), arbitraryStructure(input, true));
       const requests = fc.asyncProperty(any, async (request) => {
-        const answer = await answerTo(operation, request);
+        const answer = await send(operation, request);
         expect(answer.join(' ')).toMatch(/^(200 |400 .*#[A-Z][A-Za-z]+Exception)$/);
         if (operation === 'DeleteTable' && answer[1].endsWith('#ResourceNotFoundException'))
-          await makeAgain(request);
+          await recreateTable(request);
       });
       await fc.assert(requests, { seed, numRuns });
-      expect(endpoint.warned).toEqual([]);
+      expect(endpoint.warnings).toEqual([]);
     },
     timeoutMs,
   );

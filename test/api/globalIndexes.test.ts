@@ -1,7 +1,7 @@
 /** Tests that global secondary indexes converge to their tables, whichever endpoint feeds them. */
 import { setTimeout as pause } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -28,7 +28,7 @@ const table = {
 };
 
 const call = async (operation: string, request: object): Promise<Json> =>
-  (await ask(endpoint.url, operation, JSON.stringify(request))).json;
+  (await sendRequest(endpoint.url, operation, JSON.stringify(request))).json;
 const put = (k: string, more: object): Promise<Json> =>
   call('PutItem', { TableName: 'global', Item: { k: { S: k }, ...more } });
 const query = (g: string, more: object = {}): Promise<Json> =>
@@ -39,10 +39,15 @@ const query = (g: string, more: object = {}): Promise<Json> =>
   });
 
 /** Waits until the endpoint reports no index lag three times in a row. */
-async function rest(): Promise<void> {
+async function waitForNoLag(): Promise<void> {
   const lag = async (): Promise<unknown> =>
     ((await (await fetch(`${endpoint.url}health`)).json()) as Json)['indexLagMs'];
-  for (let still = 0; still < 3; still = (await lag()) === 0 ? still + 1 : 0) await pause(50);
+  for (
+    let zeroLagCount = 0;
+    zeroLagCount < 3;
+    zeroLagCount = (await lag()) === 0 ? zeroLagCount + 1 : 0
+  )
+    await pause(50);
 }
 
 beforeAll(async () => {
@@ -51,7 +56,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 it('an index reflects puts, updates and deletes, in sort key order', async () => {
@@ -113,8 +118,8 @@ it('an index consumes its own capacity', async () => {
 });
 
 it('an index rejects a projection of attributes that it does not have', async () => {
-  const asked = { IndexName: 'by-n', ProjectionExpression: 'k, a' };
-  expect(await call('Scan', { TableName: 'global', ...asked })).toMatchObject({
+  const scanOptions = { IndexName: 'by-n', ProjectionExpression: 'k, a' };
+  expect(await call('Scan', { TableName: 'global', ...scanOptions })).toMatchObject({
     message:
       'One or more parameter values were invalid: Global secondary index by-n does not project [a]',
   });
@@ -126,33 +131,30 @@ it('an index rejects consistent reads', async () => {
   });
 });
 
-it(
-  'an index converges to its table while two endpoints feed it',
-  { timeout: 60_000 },
-  async () => {
-    const other = await endpoint.another();
-    const urls = [endpoint.url, other];
-    const write = (i: number): Promise<unknown> => {
-      const Key = { k: { S: `w${i % 5}` } };
-      const n = { N: String(i) };
-      const url = urls[i % 2]!;
-      if (i % 7 === 3) return ask(url, 'DeleteItem', JSON.stringify({ TableName: 'global', Key }));
-      const Item = { ...Key, g: { S: `g${i % 3}` }, n };
-      return ask(url, 'PutItem', JSON.stringify({ TableName: 'global', Item }));
-    };
-    for (let i = 0; i < 120; i += 6) {
-      await Promise.all(Array.from({ length: 6 }, (_, j) => write(i + j)));
-    }
-    await rest();
-    const scan = async (more: object): Promise<Json[]> => {
-      const { Items } = await call('Scan', { TableName: 'global', ...more });
-      return (Items as Json[]).filter(({ g, n }) => g !== undefined && n !== undefined);
-    };
-    const byKey = (items: readonly Json[]): string[] =>
-      items.map((item) => JSON.stringify(item)).sort();
-    const right = byKey(await scan({ ConsistentRead: true }));
-    await expect
-      .poll(async () => byKey(await scan({ IndexName: 'by-g' })), { timeout: 20_000 })
-      .toEqual(right);
-  },
-);
+it('an index converges to its table while two endpoints feed it', { timeout: 60_000 }, async () => {
+  const other = await endpoint.startSecond();
+  const urls = [endpoint.url, other];
+  const write = (i: number): Promise<unknown> => {
+    const Key = { k: { S: `w${i % 5}` } };
+    const n = { N: String(i) };
+    const url = urls[i % 2]!;
+    if (i % 7 === 3)
+      return sendRequest(url, 'DeleteItem', JSON.stringify({ TableName: 'global', Key }));
+    const Item = { ...Key, g: { S: `g${i % 3}` }, n };
+    return sendRequest(url, 'PutItem', JSON.stringify({ TableName: 'global', Item }));
+  };
+  for (let i = 0; i < 120; i += 6) {
+    await Promise.all(Array.from({ length: 6 }, (_, j) => write(i + j)));
+  }
+  await waitForNoLag();
+  const scan = async (more: object): Promise<Json[]> => {
+    const { Items } = await call('Scan', { TableName: 'global', ...more });
+    return (Items as Json[]).filter(({ g, n }) => g !== undefined && n !== undefined);
+  };
+  const byKey = (items: readonly Json[]): string[] =>
+    items.map((item) => JSON.stringify(item)).sort();
+  const expected = byKey(await scan({ ConsistentRead: true }));
+  await expect
+    .poll(async () => byKey(await scan({ IndexName: 'by-g' })), { timeout: 20_000 })
+    .toEqual(expected);
+});

@@ -13,58 +13,58 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Reply } from '../../src/api/global/calls.ts';
 import { keyOfItem } from '../../src/api/table/itemKeys.ts';
 import { Tables } from '../../src/api/table/tables.ts';
-import { changeText } from '../../src/item/change.ts';
-import { attributesOf } from '../../src/item/json.ts';
+import { encodeChange } from '../../src/item/change.ts';
+import { parseAttributeMap } from '../../src/item/json.ts';
 import { HttpRegions } from '../../src/services/global/httpRegions.ts';
 import { TableGroups } from '../../src/services/metadata/tableGroups.ts';
-import { realClock, wallMs } from '../../src/world/clock.ts';
+import { realClock, wallMs } from '../../src/platform/clock.ts';
 import { clientConfig, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const names = ['east', 'west', 'north'];
 const config = { current: { secrets: ['s'.repeat(32)], regions: {} as Record<string, string[]> } };
-const wires = names.map((own) => new HttpRegions({ own, config, nowMs: wallMs }));
-const started: StartedEndpoint[] = [];
+const transports = names.map((own) => new HttpRegions({ own, config, nowMs: wallMs }));
+const endpoints: StartedEndpoint[] = [];
 let east: DynamoDB, west: DynamoDB, north: DynamoDB;
 
 beforeAll(async () => {
-  for (const regions of wires) {
-    started.push(await startedEndpoint({ regions }));
-    config.current.regions[regions.own] = [started.at(-1)!.url];
+  for (const regions of transports) {
+    endpoints.push(await startedEndpoint({ regions }));
+    config.current.regions[regions.own] = [endpoints.at(-1)!.url];
   }
   // The clients retry, because on a slow machine a region can appear to be unavailable.
-  [east, west, north] = started.map(
+  [east, west, north] = endpoints.map(
     ({ url }) => new DynamoDB({ ...clientConfig(url), maxAttempts: 8 }),
   ) as [DynamoDB, DynamoDB, DynamoDB];
 });
 
 afterAll(async () => {
-  for (const each of [...started, ...wires]) await each.close();
-  expect(started.flatMap(({ warned }) => warned)).toEqual([]);
+  for (const each of [...endpoints, ...transports]) await each.close();
+  expect(endpoints.flatMap(({ warnings: warned }) => warned)).toEqual([]);
 });
 
-const soon = <T>(check: () => Promise<T>): Promise<T> =>
+const eventually = <T>(check: () => Promise<T>): Promise<T> =>
   vi.waitFor(check, { timeout: 120_000, interval: 200 });
-const described = async (client: DynamoDB, TableName: string): Promise<TableDescription> =>
+const describeTable = async (client: DynamoDB, TableName: string): Promise<TableDescription> =>
   (await client.describeTable({ TableName })).Table!;
-const errorOf = (asked: Promise<unknown>): Promise<string> =>
-  asked.then(
+const errorOf = (pending: Promise<unknown>): Promise<string> =>
+  pending.then(
     () => 'none',
     ({ name, message }: Error) => `${name}: ${message}`,
   );
 const Key = { k: { S: 'a' } };
 const Item = { ...Key, v: { S: 'b' } };
-const streamed = { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } as const;
-const creating = (...regions: string[]) =>
+const streamSpecification = { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' } as const;
+const createUpdates = (...regions: string[]) =>
   regions.map((RegionName) => ({ Create: { RegionName } }));
-const deleting = (...regions: string[]) =>
+const deleteUpdates = (...regions: string[]) =>
   regions.map((RegionName) => ({ Delete: { RegionName } }));
 
 async function untilActive(TableName: string, ...clients: DynamoDB[]): Promise<void> {
   for (const client of clients)
-    await soon(async () =>
-      expect(await described(client, TableName)).toMatchObject({ TableStatus: 'ACTIVE' }),
+    await eventually(async () =>
+      expect(await describeTable(client, TableName)).toMatchObject({ TableStatus: 'ACTIVE' }),
     );
 }
 
@@ -73,13 +73,13 @@ async function untilActive(TableName: string, ...clients: DynamoDB[]): Promise<v
  * the retry can fail because the first attempt succeeded or has not been rolled back yet. Returns
  * undefined if the first attempt succeeded but its response was lost.
  */
-function doneOnce<T>(
+function sendOnce<T>(
   send: () => Promise<T>,
   isDone: () => Promise<boolean>,
 ): Promise<T | undefined> {
   return send().catch((error: DynamoDBServiceException) => {
     if (error.$metadata.attempts === 1) throw error;
-    return soon(async () => ((await isDone()) ? undefined : send()));
+    return eventually(async () => ((await isDone()) ? undefined : send()));
   });
 }
 
@@ -87,12 +87,12 @@ function doneOnce<T>(
  * Updates the table in the east. `regions` are the other regions that have a replica afterwards.
  */
 const changeReplicas = (request: UpdateTableInput, ...regions: string[]) =>
-  doneOnce(
+  sendOnce(
     () => east.updateTable(request),
     async () => {
-      const { Replicas = [] } = await described(east, request.TableName!);
-      const staying = Replicas.filter(({ ReplicaStatus }) => ReplicaStatus !== 'DELETING');
-      return staying.length === regions.length;
+      const { Replicas = [] } = await describeTable(east, request.TableName!);
+      const remaining = Replicas.filter(({ ReplicaStatus }) => ReplicaStatus !== 'DELETING');
+      return remaining.length === regions.length;
     },
   );
 
@@ -120,31 +120,31 @@ it.concurrent(
       ...plainTable(TableName),
       BillingMode: 'PROVISIONED',
       ProvisionedThroughput,
-      StreamSpecification: streamed,
+      StreamSpecification: streamSpecification,
     });
     await east.putItem({ TableName, Item });
     const override = {
       RegionName: 'west',
       ProvisionedThroughputOverride: { ReadCapacityUnits: 9 },
     };
-    const made = await changeReplicas(
+    const updated = await changeReplicas(
       { TableName, ReplicaUpdates: [{ Create: override }] },
       'west',
     );
-    expect(made?.TableDescription ?? (await described(east, TableName))).toMatchObject({
+    expect(updated?.TableDescription ?? (await describeTable(east, TableName))).toMatchObject({
       GlobalTableVersion: '2019.11.21',
       GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
       Replicas: [
         {
           ...override,
-          ...(made && { ReplicaStatus: 'CREATING' }),
+          ...(updated && { ReplicaStatus: 'CREATING' }),
           GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES',
         },
       ],
     });
     await untilActive(TableName, east, west);
-    const { LatestStreamArn } = await described(west, TableName);
-    expect(await recordsIn(started[1]!.url, LatestStreamArn)).toMatchObject([
+    const { LatestStreamArn } = await describeTable(west, TableName);
+    expect(await recordsIn(endpoints[1]!.url, LatestStreamArn)).toMatchObject([
       { eventName: 'INSERT', dynamodb: { NewImage: Item } },
     ]);
 
@@ -170,7 +170,7 @@ it.concurrent(
       TableName,
       TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
     });
-    await soon(async () =>
+    await eventually(async () =>
       expect(await west.describeTimeToLive({ TableName })).toMatchObject({
         TimeToLiveDescription: { AttributeName: 'ends' },
       }),
@@ -181,15 +181,15 @@ it.concurrent(
         { Update: { RegionName: 'west', TableClassOverride: 'STANDARD_INFREQUENT_ACCESS' } },
       ],
     });
-    await soon(async () =>
-      expect(await described(west, TableName)).toMatchObject({
+    await eventually(async () =>
+      expect(await describeTable(west, TableName)).toMatchObject({
         ProvisionedThroughput: { ReadCapacityUnits: 9, WriteCapacityUnits: 7 },
         GlobalSecondaryIndexes: [{ IndexName: 'byV', IndexStatus: 'ACTIVE' }],
         TableClassSummary: { TableClass: 'STANDARD_INFREQUENT_ACCESS' },
       }),
     );
     await east.putItem({ TableName, Item: { k: { S: 'c' }, v: { S: 'd' } } });
-    await soon(async () =>
+    await eventually(async () =>
       expect(await west.scan({ TableName, IndexName: 'byV' })).toMatchObject({ Count: 2 }),
     );
 
@@ -203,11 +203,13 @@ it.concurrent(
     ).toHaveLength(2);
 
     await west.deleteItem({ TableName, Key });
-    await changeReplicas({ TableName, ReplicaUpdates: deleting('west') });
-    await soon(async () =>
-      expect(await errorOf(described(west, TableName))).toMatch(/^ResourceNotFound/),
+    await changeReplicas({ TableName, ReplicaUpdates: deleteUpdates('west') });
+    await eventually(async () =>
+      expect(await errorOf(describeTable(west, TableName))).toMatch(/^ResourceNotFound/),
     );
-    await soon(async () => expect(await described(east, TableName)).not.toHaveProperty('Replicas'));
+    await eventually(async () =>
+      expect(await describeTable(east, TableName)).not.toHaveProperty('Replicas'),
+    );
     expect(await east.getItem({ TableName, Key, ConsistentRead: true })).not.toHaveProperty('Item');
   },
 );
@@ -215,17 +217,17 @@ it.concurrent(
 it.concurrent('turns a disassociated replica into an independent table', async () => {
   const TableName = 'parted';
   await east.createTable(plainTable(TableName));
-  await changeReplicas({ TableName, ReplicaUpdates: creating('north') }, 'north');
+  await changeReplicas({ TableName, ReplicaUpdates: createUpdates('north') }, 'north');
   await untilActive(TableName, north);
   const Disassociate = { RegionName: 'north', DisassociationMode: 'WAIT_FOR_REPLICATION' } as const;
-  const part = () => north.updateTable({ TableName, ReplicaUpdates: [{ Disassociate }] });
-  expect(await errorOf(part())).toMatch(/protected against disassociation/);
+  const disassociate = () => north.updateTable({ TableName, ReplicaUpdates: [{ Disassociate }] });
+  expect(await errorOf(disassociate())).toMatch(/protected against disassociation/);
   await north.updateTable({ TableName, DisassociationProtectionEnabled: false });
   await north.putItem({ TableName, Item });
-  await part();
+  await disassociate();
   for (const client of [north, east]) {
-    await soon(async () =>
-      expect(await described(client, TableName)).not.toHaveProperty('Replicas'),
+    await eventually(async () =>
+      expect(await describeTable(client, TableName)).not.toHaveProperty('Replicas'),
     );
     expect(await client.scan({ TableName, ConsistentRead: true })).toMatchObject({ Items: [Item] });
   }
@@ -238,13 +240,17 @@ it.concurrent(
     const strong = { TableName, MultiRegionConsistency: 'STRONG' } as const;
     await east.createTable(plainTable(TableName));
     expect(
-      await errorOf(east.updateTable({ ...strong, ReplicaUpdates: creating('west') })),
+      await errorOf(east.updateTable({ ...strong, ReplicaUpdates: createUpdates('west') })),
     ).toMatch(/two more replicas/);
-    await changeReplicas({ ...strong, ReplicaUpdates: creating('west', 'north') }, 'west', 'north');
+    await changeReplicas(
+      { ...strong, ReplicaUpdates: createUpdates('west', 'north') },
+      'west',
+      'north',
+    );
     await untilActive(TableName, east, west, north);
     const large = { ...Key, v: { S: '"\u0001'.repeat(200_000) } };
     const first = { TableName, Item: large, ConditionExpression: 'attribute_not_exists(k)' };
-    await doneOnce(
+    await sendOnce(
       () => west.putItem(first),
       async () => (await west.getItem({ TableName, Key, ConsistentRead: true })).Item !== undefined,
     );
@@ -253,20 +259,22 @@ it.concurrent(
       RequestItems: { strong: { Keys: [Key], ConsistentRead: true } },
     });
     expect(Responses).toEqual({ strong: [large] });
-    for (const refused of [
+    for (const unsupportedCall of [
       () => east.transactWriteItems({ TransactItems: [{ Put: { TableName, Item } }] }),
       () =>
         east.updateTimeToLive({
           TableName,
           TimeToLiveSpecification: { Enabled: true, AttributeName: 'ends' },
         }),
-      () => east.updateTable({ TableName, ReplicaUpdates: deleting('west') }),
+      () => east.updateTable({ TableName, ReplicaUpdates: deleteUpdates('west') }),
       () => east.deleteTable({ TableName }),
     ])
-      expect(await errorOf(refused())).toMatch(/^ValidationException: .*STRONG/);
+      expect(await errorOf(unsupportedCall())).toMatch(/^ValidationException: .*STRONG/);
     await north.putItem({ TableName, Item });
-    await changeReplicas({ TableName, ReplicaUpdates: deleting('west', 'north') });
-    await soon(async () => expect(await described(east, TableName)).not.toHaveProperty('Replicas'));
+    await changeReplicas({ TableName, ReplicaUpdates: deleteUpdates('west', 'north') });
+    await eventually(async () =>
+      expect(await describeTable(east, TableName)).not.toHaveProperty('Replicas'),
+    );
     expect(await east.getItem({ TableName, Key, ConsistentRead: true })).toMatchObject({ Item });
   },
 );
@@ -275,14 +283,14 @@ it.concurrent('joins empty tables with the legacy (2017) operations', async () =
   const [TableName, GlobalTableName] = ['older', 'older'];
   const ReplicationGroup = [{ RegionName: 'east' }, { RegionName: 'west' }];
   const create = () => east.createGlobalTable({ GlobalTableName, ReplicationGroup });
-  const table = { ...plainTable(TableName), StreamSpecification: streamed };
+  const table = { ...plainTable(TableName), StreamSpecification: streamSpecification };
   await east.createTable(table);
   expect(await errorOf(create())).toMatch(/^TableNotFoundException/);
   await Promise.all([west.createTable(table), north.createTable(table)]);
   await untilActive(TableName, west, north);
   const isMember = async (client: DynamoDB): Promise<boolean> =>
     (await errorOf(client.describeGlobalTable({ GlobalTableName }))) === 'none';
-  await doneOnce(create, async () => (await isMember(east)) && isMember(west));
+  await sendOnce(create, async () => (await isMember(east)) && isMember(west));
   expect(await errorOf(create())).toMatch(/^GlobalTableAlreadyExists/);
   expect(await west.listGlobalTables({})).toMatchObject({
     GlobalTables: [{ GlobalTableName, ReplicationGroup }],
@@ -290,14 +298,16 @@ it.concurrent('joins empty tables with the legacy (2017) operations', async () =
   await west.putItem({ TableName, Item });
   const update = (ReplicaUpdates: object[]) =>
     west.updateGlobalTable({ GlobalTableName, ReplicaUpdates });
-  expect(await errorOf(update(creating('east')))).toMatch(/^ReplicaAlreadyExists/);
-  expect(await errorOf(update(deleting('north')))).toMatch(/^ReplicaNotFound/);
-  await doneOnce(
-    () => update([...creating('north'), ...deleting('east')]),
+  expect(await errorOf(update(createUpdates('east')))).toMatch(/^ReplicaAlreadyExists/);
+  expect(await errorOf(update(deleteUpdates('north')))).toMatch(/^ReplicaNotFound/);
+  await sendOnce(
+    () => update([...createUpdates('north'), ...deleteUpdates('east')]),
     async () => !(await isMember(east)),
   );
-  await soon(async () => expect(await north.getItem({ TableName, Key })).toMatchObject({ Item }));
-  await soon(async () =>
+  await eventually(async () =>
+    expect(await north.getItem({ TableName, Key })).toMatchObject({ Item }),
+  );
+  await eventually(async () =>
     expect(await errorOf(east.describeGlobalTable({ GlobalTableName }))).toMatch(
       /^GlobalTableNotFound/,
     ),
@@ -321,58 +331,58 @@ it.concurrent('joins empty tables with the legacy (2017) operations', async () =
 
 it('rejects an inter-region call that is unsigned, wrongly signed, expired or misaddressed', async () => {
   const call = JSON.stringify({ is: 'look', table: 'none', asked: {} });
-  const url = started[0]!.url;
-  expect(await wires[1]!.call('east', call)).toBe('{"is":"answer","answer":null}');
+  const url = endpoints[0]!.url;
+  expect(await transports[1]!.call('east', call)).toBe('{"is":"answer","answer":null}');
   expect((await fetch(`${url}regions`, { method: 'POST', body: Buffer.from(call) })).status).toBe(
     400,
   );
   const current = { ...config.current, regions: { east: [url], north: [url] } };
-  const right = { own: 'west', config: { current }, nowMs: wallMs };
-  for (const [to, wrong] of [
+  const validOptions = { own: 'west', config: { current }, nowMs: wallMs };
+  for (const [to, overrides] of [
     ['east', { config: { current: { ...current, secrets: Array.of('other') } } }],
     ['east', { nowMs: () => wallMs() - 600_000 }],
     ['east', { own: 'south' }],
     ['north', {}],
   ] as const) {
-    const wire = new HttpRegions({ ...right, ...wrong });
-    await expect(wire.call(to, call)).rejects.toThrow('status 400');
-    await wire.close();
+    const transport = new HttpRegions({ ...validOptions, ...overrides });
+    await expect(transport.call(to, call)).rejects.toThrow('status 400');
+    await transport.close();
   }
 });
 
 it('fails over to the next endpoint of a region after one returns a server error', async () => {
   const reply: Reply = { is: 'error', status: 503, body: { message: 'no node answers' } };
-  const troubled = createServer((_, response) => response.end(JSON.stringify(reply)));
-  await once(troubled.listen(0, '127.0.0.1'), 'listening');
-  const { port } = troubled.address() as AddressInfo;
-  const regions = { east: [`http://127.0.0.1:${port}`, started[0]!.url] };
+  const failingServer = createServer((_, response) => response.end(JSON.stringify(reply)));
+  await once(failingServer.listen(0, '127.0.0.1'), 'listening');
+  const { port } = failingServer.address() as AddressInfo;
+  const regions = { east: [`http://127.0.0.1:${port}`, endpoints[0]!.url] };
   const current = { ...config.current, regions };
-  const wire = new HttpRegions({ own: 'west', config: { current }, nowMs: wallMs });
+  const transport = new HttpRegions({ own: 'west', config: { current }, nowMs: wallMs });
   const call = JSON.stringify({ is: 'look', table: 'none', asked: {} });
-  expect(JSON.parse(await wire.call('east', call))).toEqual(reply);
-  expect(JSON.parse(await wire.call('east', call))).toEqual({ is: 'answer', answer: null });
-  await wire.close();
-  troubled.close();
+  expect(JSON.parse(await transport.call('east', call))).toEqual(reply);
+  expect(JSON.parse(await transport.call('east', call))).toEqual({ is: 'answer', answer: null });
+  await transport.close();
+  failingServer.close();
 });
 
 it('replicates an item that a released version nested in 32 maps', async () => {
   const TableName = 'deep';
   const maps = (n: number): object => (n === 0 ? { N: '0' } : { M: { a: maps(n - 1) } });
   const old = { ...Key, doc: maps(32) };
-  await east.createTable({ ...plainTable(TableName), StreamSpecification: streamed });
+  await east.createTable({ ...plainTable(TableName), StreamSpecification: streamSpecification });
   await untilActive(TableName, east);
   // PutItem rejects it now, so it is written to the storage nodes directly.
-  const { items } = started[0]!;
+  const { items } = endpoints[0]!;
   const groups = new TableGroups(items, { onDemand: 1, wake: () => undefined });
   const tables = new Tables({ items, groups, clock: realClock, nowMs: wallMs });
-  const item = attributesOf(old, -1);
+  const item = parseAttributeMap(old, -1);
   const key = keyOfItem(await tables.get(TableName), item);
-  await items.change(key, changeText({ kind: 'put', item, values: new Map() }));
+  await items.change(key, encodeChange({ kind: 'put', item, values: new Map() }));
 
-  await changeReplicas({ TableName, ReplicaUpdates: creating('west') }, 'west');
-  await soon(async () => expect((await west.getItem({ TableName, Key })).Item).toEqual(old));
+  await changeReplicas({ TableName, ReplicaUpdates: createUpdates('west') }, 'west');
+  await eventually(async () => expect((await west.getItem({ TableName, Key })).Item).toEqual(old));
   await west.updateItem({ TableName, Key, UpdateExpression: 'SET b = k' });
-  await soon(async () =>
+  await eventually(async () =>
     expect((await east.getItem({ TableName, Key })).Item).toEqual({ ...old, b: Key.k }),
   );
 }, 240_000);

@@ -10,7 +10,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 const head = (...more: string[]): string =>
@@ -22,7 +22,7 @@ const head = (...more: string[]): string =>
     ...more,
     '\r\n',
   ].join('\r\n');
-const whole = `${head('Content-Length: 2')}{}`;
+const plain = `${head('Content-Length: 2')}{}`;
 const chunked = `${head('Transfer-Encoding: chunked')}2\r\n{}\r\n0\r\n\r\n`;
 const health = 'GET /health HTTP/1.1\r\nHost: here\r\n\r\n';
 const tables = '{"TableNames":[]}';
@@ -33,24 +33,24 @@ function bodiesOf(parts: readonly (readonly [bytes: string, answers: number])[])
   const { hostname, port } = new URL(endpoint.url);
   const socket = connect(Number(port), hostname);
   let text = '';
-  let wanted = 0;
+  let expectedResponses = 0;
   return new Promise((done, failed) => {
-    const left = [...parts];
+    const remaining = [...parts];
     const next = (): void => {
-      const [bytes, answers] = left.shift() ?? [];
+      const [bytes, responseCount] = remaining.shift() ?? [];
       if (bytes === undefined) {
         socket.destroy();
         done(text.replace(/HTTP\/1\.1 (\d+)[^]*?\r\n\r\n/g, '$1 '));
         return;
       }
-      wanted += answers!;
+      expectedResponses += responseCount!;
       socket.write(bytes);
-      if (answers === 0) setImmediate(next);
+      if (responseCount === 0) setImmediate(next);
     };
     socket.on('data', (chunk) => {
       text += chunk.toString();
-      const isThere = text.endsWith('}') || text.endsWith('}\n') || text.endsWith('0\r\n\r\n');
-      if (isThere && text.split('HTTP/1.1 ').length - 1 === wanted) next();
+      const isComplete = text.endsWith('}') || text.endsWith('}\n') || text.endsWith('0\r\n\r\n');
+      if (isComplete && text.split('HTTP/1.1 ').length - 1 === expectedResponses) next();
     });
     socket.on('error', failed).on('close', () => failed(new Error(`closed after ${text}`)));
     next();
@@ -61,44 +61,44 @@ it.each([
   [
     'one after the other',
     [
-      [whole, 1],
-      [whole, 1],
+      [plain, 1],
+      [plain, 1],
     ],
     [tables, tables],
   ],
-  ['in a single write', [[whole + whole, 2]], [tables, tables]],
+  ['in a single write', [[plain + plain, 2]], [tables, tables]],
   [
     'before the previous one is answered',
     [
-      [whole, 0],
-      [whole, 2],
+      [plain, 0],
+      [plain, 2],
     ],
     [tables, tables],
   ],
   [
     'in two parts',
     [
-      [whole, 1],
-      [whole.slice(0, 50), 0],
-      [whole.slice(50), 1],
+      [plain, 1],
+      [plain.slice(0, 50), 0],
+      [plain.slice(50), 1],
     ],
     [tables, tables],
   ],
   [
     'with the body in a separate write',
     [
-      [whole.slice(0, -2), 0],
+      [plain.slice(0, -2), 0],
       ['{}', 1],
-      [whole, 1],
+      [plain, 1],
     ],
     [tables, tables],
   ],
   [
     'chunked, between unchunked ones',
     [
-      [whole, 1],
+      [plain, 1],
       [chunked, 1],
-      [whole, 1],
+      [plain, 1],
     ],
     [tables, tables, tables],
   ],
@@ -107,16 +107,16 @@ it.each([
 });
 
 it('serves a health check between API requests on the same connection', async () => {
-  const told = await bodiesOf([
-    [whole, 1],
+  const responses = await bodiesOf([
+    [plain, 1],
     [health, 1],
-    [whole, 1],
+    [plain, 1],
   ]);
-  expect(told.replace(/\r\n|^[0-9a-f]+$/gm, '')).toContain(healthy);
+  expect(responses.replace(/\r\n|^[0-9a-f]+$/gm, '')).toContain(healthy);
 });
 
 it('sends the same headers whether or not the request is chunked', async () => {
-  const namesOf = async (bytes: string): Promise<string[]> => {
+  const responseHeadOf = async (bytes: string): Promise<string[]> => {
     const { hostname, port } = new URL(endpoint.url);
     const socket = connect(Number(port), hostname);
     socket.write(bytes);
@@ -128,7 +128,9 @@ it('sends the same headers whether or not the request is chunked', async () => {
     const varies = /^(x-amzn-requestid|date): .*/i;
     return [status, ...lines.map((line) => line.replace(varies, '$1')).sort()];
   };
-  expect(await namesOf(whole)).toEqual(await namesOf(chunked));
-  const wrong = whole.replace('ListTables', 'constructor');
-  expect(await namesOf(wrong)).toEqual(await namesOf(chunked.replace('ListTables', 'constructor')));
+  expect(await responseHeadOf(plain)).toEqual(await responseHeadOf(chunked));
+  const unknownOperation = plain.replace('ListTables', 'constructor');
+  expect(await responseHeadOf(unknownOperation)).toEqual(
+    await responseHeadOf(chunked.replace('ListTables', 'constructor')),
+  );
 });

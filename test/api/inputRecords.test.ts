@@ -11,22 +11,23 @@ const table = { partition: { name: 'k', type: 'N' } } as Table;
 const json = { isGzip: false };
 const csv = { isGzip: false, csv: { delimiter: undefined, header: undefined } };
 
-async function recordsOf(pieces: Iterable<Buffer>, format: InputFormat): Promise<unknown[]> {
+async function recordsOf(chunks: Iterable<Buffer>, format: InputFormat): Promise<unknown[]> {
   const records: unknown[] = [];
-  for await (const record of inputRecords(Readable.from(pieces), format, table))
+  for await (const record of inputRecords(Readable.from(chunks), format, table))
     records.push([record.line, 'json' in record ? record.json : record.fault]);
   return records;
 }
 
-const byBytes = (text: string): Buffer[] => [...Buffer.from(text)].map((byte) => Buffer.of(byte));
-const saying = (text: string): unknown => expect.stringContaining(text);
+const oneByteChunks = (text: string): Buffer[] =>
+  [...Buffer.from(text)].map((byte) => Buffer.of(byte));
+const containing = (text: string): unknown => expect.stringContaining(text);
 
-function* endless(piece: Buffer): Generator<Buffer> {
-  for (;;) yield piece;
+function* endless(chunk: Buffer): Generator<Buffer> {
+  for (;;) yield chunk;
 }
 
 it('reads lines regardless of chunk boundaries', async () => {
-  expect(await recordsOf(byBytes('\ufeff{"a":"é"}\r\n\n[\n{"b":1}'), json)).toEqual([
+  expect(await recordsOf(oneByteChunks('\ufeff{"a":"é"}\r\n\n[\n{"b":1}'), json)).toEqual([
     [1, { a: 'é' }],
     [3, 'it is not a JSON object'],
     [4, { b: 1 }],
@@ -35,11 +36,11 @@ it('reads lines regardless of chunk boundaries', async () => {
 
 it('reads quoted CSV, gives key attributes their types, and omits empty values', async () => {
   const text = '\ufeff"k",__proto__\r\n1,"a,""b""\nc"\n2,\n3\n4,"open';
-  expect(await recordsOf(byBytes(text), csv)).toEqual([
+  expect(await recordsOf(oneByteChunks(text), csv)).toEqual([
     [2, { Item: { k: { N: '1' }, ['__proto__']: { S: 'a,"b"\nc' } } }],
     [4, { Item: { k: { N: '2' } } }],
     [5, 'it has 1 columns, but the header has 2'],
-    [6, saying('not closed')],
+    [6, containing('not closed')],
   ]);
 });
 
@@ -56,8 +57,8 @@ it.each([
   ['big-endian UTF-16', utf16('k,v\n1,é\n2,b').swap16()],
 ])('reads CSV saved with %s', async (_, file) => {
   const bytes = Buffer.from(file);
-  for (const pieces of [[bytes], [...bytes].map((byte) => Buffer.of(byte))])
-    expect(await recordsOf(pieces, csv)).toEqual([
+  for (const chunks of [[bytes], [...bytes].map((byte) => Buffer.of(byte))])
+    expect(await recordsOf(chunks, csv)).toEqual([
       [expect.any(Number), row(1, 'é')],
       [expect.any(Number), row(2, 'b')],
     ]);
@@ -65,12 +66,12 @@ it.each([
 
 it.each([
   ['2,27" screen', row(2, '27" screen')],
-  ['2,"27 screen', saying('not closed')],
-  ['2,"27" screen', saying('not closed')],
-  ['2,Caf\xe9', saying('not valid UTF-8')],
+  ['2,"27 screen', containing('not closed')],
+  ['2,"27" screen', containing('not closed')],
+  ['2,Caf\xe9', containing('not valid UTF-8')],
   ['2,a,b', 'it has 3 columns, but the header has 2'],
-])('still reads the other rows around %j', async (odd, result) => {
-  const bytes = Buffer.from(`k,v\n1,"a\r\nb"\n${odd}\n3,c\n4,"d"\n`, 'latin1');
+])('still reads the other rows around %j', async (oddRow, result) => {
+  const bytes = Buffer.from(`k,v\n1,"a\r\nb"\n${oddRow}\n3,c\n4,"d"\n`, 'latin1');
   expect(await recordsOf([bytes], csv)).toEqual([
     [2, row(1, 'a\r\nb')],
     [4, result],
@@ -87,24 +88,24 @@ it.each([
   ['PK\x03\x04', 'ZIP archive'],
 ])('explains what is wrong with the header of %j', async (text, fault) => {
   const format = { ...csv, csv: { delimiter: ',', header: undefined } };
-  expect(await recordsOf([Buffer.from(text)], format)).toEqual([[1, saying(fault)]]);
+  expect(await recordsOf([Buffer.from(text)], format)).toEqual([[1, containing(fault)]]);
 });
 
 it('gives up on a file in which every line opens a quote', async () => {
   const text = `k,v\n${`${'a'.repeat(1_000)}","b\n`.repeat(3_000)}`;
-  expect((await recordsOf([Buffer.from(text)], csv)).at(-1)).toContainEqual(saying('too many'));
+  expect((await recordsOf([Buffer.from(text)], csv)).at(-1)).toContainEqual(containing('too many'));
 });
 
 it('reads back any quoted values, and arbitrary text without throwing', async () => {
   const text = fc.string({ unit: fc.constantFrom(...'ké1,;" \r\n'), minLength: 1 });
   const property = fc.asyncProperty(fc.array(text), async (values) => {
     const lines = values.map((value, k) => `${k},"${value.replaceAll('"', '""')}"`);
-    expect(await recordsOf(byBytes(['k,v', ...lines].join('\r')), csv)).toEqual(
+    expect(await recordsOf(oneByteChunks(['k,v', ...lines].join('\r')), csv)).toEqual(
       values.map((value, k) => [expect.any(Number) as unknown, row(k, value)]),
     );
     const noise = `k,v\n${values.join('')}`;
     const records = await recordsOf([Buffer.from(noise)], csv);
-    expect(await recordsOf(byBytes(noise), csv)).toEqual(records);
+    expect(await recordsOf(oneByteChunks(noise), csv)).toEqual(records);
     expect(JSON.stringify(records)).not.toContain('cannot be read');
   });
   await fc.assert(property, { seed: 1, numRuns: process.env['BISIM_LONG'] === '1' ? 20_000 : 100 });
@@ -115,19 +116,19 @@ it.each([
   [' \n'.padStart(100), json],
   [',', csv],
 ])('gives up on a file that decompresses to an endless run of %j', async (letter, format) => {
-  const packed = gzipSync(Buffer.alloc(1 << 20, letter));
-  expect(await recordsOf(endless(packed), { ...format, isGzip: true })).toEqual([
-    [1, saying('ends within')],
+  const compressed = gzipSync(Buffer.alloc(1 << 20, letter));
+  expect(await recordsOf(endless(compressed), { ...format, isGzip: true })).toEqual([
+    [1, containing('ends within')],
   ]);
 });
 
 it('reports a file that is not gzipped, is truncated, or is unexpectedly gzipped', async () => {
-  const packed = gzipSync('{"a":1}\n');
+  const compressed = gzipSync('{"a":1}\n');
   const last = async (bytes: Buffer, isGzip: boolean) =>
     (await recordsOf([bytes], { isGzip })).flat().at(-1);
   expect(await last(Buffer.from('{"a":1}\n'), true)).toContain('incorrect header check');
-  expect(await last(packed.subarray(0, -4), true)).toContain('unexpected end of file');
-  expect(await last(packed, false)).toContain('set InputCompressionType to GZIP');
+  expect(await last(compressed.subarray(0, -4), true)).toContain('unexpected end of file');
+  expect(await last(compressed, false)).toContain('set InputCompressionType to GZIP');
 });
 
 it('does not mistake a storage failure for a corrupt file', async () => {

@@ -3,15 +3,15 @@ import type { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Contributors, windowMs } from '../../src/api/insights/contributors.ts';
 import { readRankings } from '../../src/api/insights/reports.ts';
-import { highest, TopKeys } from '../../src/api/insights/topKeys.ts';
+import { topContributors, TopKeys } from '../../src/api/insights/topKeys.ts';
 import type { Table } from '../../src/api/table/table.ts';
 import { officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 /** The clock runs ten times slower, so that no counts expire during a test. */
-const beganMs = Date.now();
-const nowMs = (): number => beganMs + Math.floor((Date.now() - beganMs) / 10);
+const startMs = Date.now();
+const nowMs = (): number => startMs + Math.floor((Date.now() - startMs) / 10);
 
 let endpoint: StartedEndpoint;
 let client: DynamoDB;
@@ -22,12 +22,12 @@ beforeAll(async () => {
 afterAll(async () => {
   client.destroy();
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 const ContributorInsightsAction = 'ENABLE';
-const patience = { timeout: 60_000 };
-const counted = async (TableName: string): Promise<unknown> =>
+const polling = { timeout: 60_000 };
+const rankingsOf = async (TableName: string): Promise<unknown> =>
   (await readRankings(endpoint.items, nowMs())).filter(({ table }) => table === TableName);
 
 it('sums the capacity that every kind of request consumes at two endpoints', async () => {
@@ -36,7 +36,7 @@ it('sums the capacity that every kind of request consumes at two endpoints', asy
   const Key = { k: { S: 'hot' } };
   await client.putItem({ TableName, Item: { k: { S: 'before' } } });
   await client.updateContributorInsights({ TableName, ContributorInsightsAction });
-  const other = officialClient(await endpoint.another());
+  const other = officialClient(await endpoint.startSecond());
 
   await client.putItem({ TableName, Item: Key });
   await other.getItem({ TableName, Key, ConsistentRead: true });
@@ -50,7 +50,7 @@ it('sums the capacity that every kind of request consumes at two endpoints', asy
     ['k="cold"', 0.5],
   ];
   await expect
-    .poll(() => counted(TableName), patience)
+    .poll(() => rankingsOf(TableName), polling)
     .toEqual([{ table: TableName, rule: 'PKC', top }]);
   other.destroy();
 }, 120_000);
@@ -104,7 +104,7 @@ it('throttles a table whose index is out of capacity, and reports the throttled 
 
   expect(served).toBeGreaterThanOrEqual(3);
   await expect
-    .poll(() => counted(TableName), patience)
+    .poll(() => rankingsOf(TableName), polling)
     .toEqual([{ table: TableName, index: IndexName, rule: 'PKT', top: [['g="all"', 1]] }]);
 }, 120_000);
 
@@ -125,7 +125,7 @@ it('finds a hot key that appears late among many others, without overcounting', 
   const top = new TopKeys();
   for (let i = 0; i < 20_000; i += 1) top.add(i >= 10_000 && i % 10 === 0 ? 'hot' : `${i}`, 1);
   expect(top.counts()).toHaveLength(100);
-  expect(highest(top.counts(), 2)).toEqual([
+  expect(topContributors(top.counts(), 2)).toEqual([
     ['hot', 1_000],
     [expect.any(String), 1],
   ]);
@@ -138,7 +138,7 @@ it('retains only the counts of the current and the previous minute', () => {
   const table = { name: 't', id: 't', partition: { name: 'k', type: 'N' }, insights } as Table;
   const tops = [1, 1, 0, 0].map((count) => {
     if (count > 0)
-      contributors.throttled({ table, key: new Map([['k', { type: 'N', value: '7' }]]) });
+      contributors.recordThrottled({ table, key: new Map([['k', { type: 'N', value: '7' }]]) });
     const top = contributors.rankings()[0]?.top;
     atMs += windowMs;
     return top;

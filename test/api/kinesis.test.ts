@@ -9,20 +9,20 @@ import type { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { Kinesis } from '@aws-sdk/client-kinesis';
 import { NodeHttpHandler } from '@smithy/node-http-handler';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
-import { kinesisAt } from '../../src/services/kinesis/kinesis.ts';
+import { connectKinesis } from '../../src/services/kinesis/kinesis.ts';
 import { clientConfig, officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const kinesalite = createRequire(import.meta.url)('kinesalite') as (options: object) => Server;
-const patience = { timeout: 60_000, interval: 100 };
+const polling = { timeout: 60_000, interval: 100 };
 const timeout = 240_000;
 const [TableName, StreamName] = ['music', 'changes'];
 const arnOf = (name: string): string => `arn:aws:kinesis:eu-west-1:123456789012:stream/${name}`;
 const destination = { TableName, StreamArn: arnOf(StreamName) };
 
 let server: Server;
-let sender: ReturnType<typeof kinesisAt>;
+let sender: ReturnType<typeof connectKinesis>;
 let endpoint: StartedEndpoint;
 let client: DynamoDB;
 let consumer: Kinesis;
@@ -36,7 +36,7 @@ beforeAll(async () => {
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
   consumer = new Kinesis({ ...clientConfig(url), requestHandler: new NodeHttpHandler() });
   await consumer.createStream({ StreamName, ShardCount: 1 });
-  sender = kinesisAt({ endpoint: url });
+  sender = connectKinesis({ endpoint: url });
   endpoint = await startedEndpoint({ kinesis: sender });
   client = officialClient(endpoint.url);
   await client.createTable({
@@ -57,7 +57,7 @@ const destinations = async () =>
   (await client.describeKinesisStreamingDestination({ TableName })).KinesisDataStreamDestinations;
 
 /** The records in the stream, in order of arrival and without duplicates. */
-async function arrived(): Promise<{ eventID: string; dynamodb: object }[]> {
+async function receivedRecords(): Promise<{ eventID: string; dynamodb: object }[]> {
   const first = {
     StreamName,
     ShardId: 'shardId-000000000000',
@@ -72,21 +72,25 @@ async function arrived(): Promise<{ eventID: string; dynamodb: object }[]> {
   return all.filter(({ eventID }, i) => all.findIndex((each) => each.eventID === eventID) === i);
 }
 
-it('rejects an invalid stream ARN, and reports a stream that does not exist', { timeout }, async () => {
-  const enable = (StreamArn: string) =>
-    client.enableKinesisStreamingDestination({ TableName, StreamArn });
-  await expect(enable(arnOf('a/b'))).rejects.toThrow('is not a Kinesis data stream');
-  await expect(client.disableKinesisStreamingDestination(destination)).rejects.toThrow(
-    'must be ACTIVE',
-  );
-  await enable(arnOf('none'));
-  expect(await destinations()).toMatchObject([
-    {
-      DestinationStatus: 'ENABLE_FAILED',
-      DestinationStatusDescription: expect.stringContaining('ResourceNotFound') as unknown,
-    },
-  ]);
-});
+it(
+  'rejects an invalid stream ARN, and reports a stream that does not exist',
+  { timeout },
+  async () => {
+    const enable = (StreamArn: string) =>
+      client.enableKinesisStreamingDestination({ TableName, StreamArn });
+    await expect(enable(arnOf('a/b'))).rejects.toThrow('is not a Kinesis data stream');
+    await expect(client.disableKinesisStreamingDestination(destination)).rejects.toThrow(
+      'must be ACTIVE',
+    );
+    await enable(arnOf('none'));
+    expect(await destinations()).toMatchObject([
+      {
+        DestinationStatus: 'ENABLE_FAILED',
+        DestinationStatusDescription: expect.stringContaining('ResourceNotFound') as unknown,
+      },
+    ]);
+  },
+);
 
 it(
   'sends the changes made while it is enabled, in the format that AWS uses',
@@ -95,13 +99,13 @@ it(
     const Key = { k: { S: 'a' } };
     await client.putItem({ TableName, Item: Key });
     await client.enableKinesisStreamingDestination(destination);
-    await expect.poll(destinations, patience).toMatchObject([{}, { DestinationStatus: 'ACTIVE' }]);
+    await expect.poll(destinations, polling).toMatchObject([{}, { DestinationStatus: 'ACTIVE' }]);
     await expect(client.enableKinesisStreamingDestination(destination)).rejects.toThrow(
       'not in a valid state',
     );
     const beforeMs = Date.now();
     await client.putItem({ TableName, Item: { ...Key, b: { B: Buffer.from('x') } } });
-    await expect.poll(arrived, patience).toEqual([
+    await expect.poll(receivedRecords, polling).toEqual([
       {
         awsRegion: 'eu-west-1',
         eventID: expect.stringMatching(/^\w{8}(-\w{4}){3}-\w{12}$/) as unknown,
@@ -128,9 +132,9 @@ it(
     await client.putItem({ TableName, Item: { ...Key, long: { S: '\u0001'.repeat(200_000) } } });
     await client.disableKinesisStreamingDestination(destination);
     await expect
-      .poll(destinations, patience)
+      .poll(destinations, polling)
       .toMatchObject([{}, { DestinationStatus: 'DISABLED', ...precise }]);
-    const [, long, ...others] = await arrived();
+    const [, long, ...others] = await receivedRecords();
     expect(others).toEqual([]);
     expect(long!.dynamodb).toMatchObject({ Keys: Key, SizeBytes: 200_012 });
     expect(long!.dynamodb).not.toHaveProperty('NewImage');
@@ -146,8 +150,8 @@ it(
       ApproximateCreationDateTime: expect.closeTo(beforeMs * 1_000, -10) as unknown,
     };
     await expect
-      .poll(arrived, patience)
+      .poll(receivedRecords, polling)
       .toMatchObject([{}, {}, { eventName: 'REMOVE', dynamodb: inMicroseconds }]);
-    expect(endpoint.warned).toEqual([]);
+    expect(endpoint.warnings).toEqual([]);
   },
 );

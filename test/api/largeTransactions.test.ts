@@ -7,17 +7,17 @@ import type { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { Unavailable } from '../../src/services/requests/client.ts';
 import { Coordinator } from '../../src/services/transactions/coordinator.ts';
-import { frameBytesMax } from '../../src/world/frames.ts';
+import { frameBytesMax } from '../../src/platform/frames.ts';
 import { officialClient } from './officialClient.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const fill = { S: 'x'.repeat(409_000) };
-const count = isLong ? 100 : Math.ceil(frameBytesMax / fill.S.length);
+const padding = { S: 'x'.repeat(409_000) };
+const count = isLong ? 100 : Math.ceil(frameBytesMax / padding.S.length);
 const keys = Array.from({ length: count }, (_, i) => ({ k: { N: '1' }, s: { N: `${i}` } }));
 const TableName = 'large';
-const patience = { timeout: 100_000, interval: 1_000 };
+const polling = { timeout: 100_000, interval: 1_000 };
 
 let endpoint: StartedEndpoint;
 let client: DynamoDB;
@@ -36,11 +36,11 @@ beforeAll(async () => {
       StreamSpecification: { StreamEnabled: true, StreamViewType: 'NEW_AND_OLD_IMAGES' },
     }),
   });
-  for (const key of keys) await client.putItem({ TableName, Item: { ...key, fill } });
-}, patience.timeout);
+  for (const key of keys) await client.putItem({ TableName, Item: { ...key, fill: padding } });
+}, polling.timeout);
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 async function counters(): Promise<readonly (string | undefined)[]> {
@@ -69,11 +69,11 @@ it('completes a commit that its coordinator left half done', { timeout: 300_000 
   const TransactItems = keys.map((Key) => ({ Update: { TableName, Key, ...add } }));
   // On a slow machine, recovery may cancel an attempt before it is decided.
   await vi.waitUntil(async () => {
-    await ask(endpoint.url, 'TransactWriteItems', JSON.stringify({ TransactItems }));
+    await sendRequest(endpoint.url, 'TransactWriteItems', JSON.stringify({ TransactItems }));
     return commits > 0;
-  }, patience);
-  await vi.waitUntil(() => commits > count, patience);
-  await expect.poll(counters, patience).toEqual(keys.map(() => '1'));
+  }, polling);
+  await vi.waitUntil(() => commits > count, polling);
+  await expect.poll(counters, polling).toEqual(keys.map(() => '1'));
   // The deletes succeed only if no lock remains.
   for (const Key of keys) await client.deleteItem({ TableName, Key });
 });

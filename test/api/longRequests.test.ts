@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { checkInput } from '../../src/api/input/checkInput.ts';
 
-function told(operation: string, json: Readonly<Record<string, unknown>>): string {
+function validationMessage(operation: string, json: Readonly<Record<string, unknown>>): string {
   try {
     checkInput(operation, json);
   } catch (error) {
@@ -18,11 +18,15 @@ it.each([
   ['null elements', 'BatchWriteItem', { RequestItems: { abc: Array(many).fill(null) } }],
   ['empty elements', 'BatchWriteItem', { RequestItems: { abc: Array(many).fill({}) } }],
   ['many tables', 'BatchWriteItem', { RequestItems: tables }],
-  ['a list that has no length limit', 'CreateTable', { TableName: 'abc', Tags: Array(many).fill(null) }],
+  [
+    'a list that has no length limit',
+    'CreateTable',
+    { TableName: 'abc', Tags: Array(many).fill(null) },
+  ],
   ['a long name', 'BatchWriteItem', { RequestItems: { [long]: Array(25).fill(null) } }],
   ['a long string', 'ListTables', { ExclusiveStartTableName: `${long}*` }],
 ])('reports only the first errors of a request with %s', (_, operation, json) => {
-  const message = told(operation, json);
+  const message = validationMessage(operation, json);
   expect(message).toMatch(/^\d{1,3} validation errors? detected: /);
   expect(message.length).toBeLessThan(250_000);
 });
@@ -30,7 +34,7 @@ it.each([
 it('reports an error in the last element of a batch that is one element too long', () => {
   const DeleteRequest = { Key: { k: { S: 'a' } } };
   const requests = [...Array<object>(25).fill({ DeleteRequest }), { PutRequest: {} }];
-  const message = told('BatchWriteItem', { RequestItems: { abc: requests } });
+  const message = validationMessage('BatchWriteItem', { RequestItems: { abc: requests } });
   expect(message).toMatch(/^2 validation errors detected: /);
   expect(message).toContain("at 'RequestItems.abc.member.26.member.PutRequest.Item'");
 });

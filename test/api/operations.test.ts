@@ -17,21 +17,26 @@ const exported: Readonly<Record<string, unknown>> = { ...tables, ...streams };
 const commands = Object.keys(exported).flatMap((name) => /^\w+(?=Command$)/.exec(name) ?? []);
 
 /** Unwraps a schema, which may be returned by a function or paired with its member's traits. */
-function schemaIn(given: unknown): Schema | undefined {
-  if (typeof given === 'function') return schemaIn((given as () => unknown)());
-  if (!Array.isArray(given)) return undefined;
-  return given.length === 2 ? schemaIn(given[0]) : (given as unknown as Schema);
+function unwrapSchema(wrapped: unknown): Schema | undefined {
+  if (typeof wrapped === 'function') return unwrapSchema((wrapped as () => unknown)());
+  if (!Array.isArray(wrapped)) return undefined;
+  return wrapped.length === 2 ? unwrapSchema(wrapped[0]) : (wrapped as unknown as Schema);
 }
 
 /** The members that the SDK may send but that triad's input shape lacks. */
-function unknownIn(given: unknown, own: Shape | undefined): readonly string[] {
-  const [kind, , name, , first, second] = schemaIn(given) ?? [];
+function unknownMembers(wrapped: unknown, shape: Shape | undefined): readonly string[] {
+  const [kind, , name, , first, second] = unwrapSchema(wrapped) ?? [];
   if (kind === list || kind === map)
-    return unknownIn(kind === list ? first : second, own && 'of' in own ? own.of : undefined);
+    return unknownMembers(
+      kind === list ? first : second,
+      shape && 'of' in shape ? shape.of : undefined,
+    );
   if (kind !== structure) return [];
   return (first as readonly string[]).flatMap((member, i) => {
-    const known = own?.is === 'structure' ? own.members.get(member) : undefined;
-    return known ? unknownIn((second as readonly unknown[])[i], known.shape) : `${name}.${member}`;
+    const known = shape?.is === 'structure' ? shape.members.get(member) : undefined;
+    return known
+      ? unknownMembers((second as readonly unknown[])[i], known.shape)
+      : `${name}.${member}`;
   });
 }
 
@@ -41,7 +46,7 @@ it("implements exactly the operations of AWS's clients", () => {
 
 it('knows every request member, except those that are rejected or have no effect', () => {
   const unknown = commands.flatMap((name) =>
-    unknownIn(schemaIn(exported[`${name}$`])![4], inputs.get(name)),
+    unknownMembers(unwrapSchema(exported[`${name}$`])![4], inputs.get(name)),
   );
   expect([...new Set(unknown)].sort()).toEqual([
     // Rejected with the rest of their structure, unless it turns auto scaling off.

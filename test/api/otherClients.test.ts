@@ -19,7 +19,7 @@ beforeAll(async () => {
 afterAll(async () => {
   documents.destroy();
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 /** Runs a program without this machine's AWS profiles, proxies or roles. */
@@ -69,13 +69,13 @@ it('serves the AWS CLI, with pagination (skipped if it is not installed)', async
   expect(JSON.parse(stdout)).toEqual(keys);
 }, 120_000);
 
-const absent = 77;
+const notInstalledCode = 77;
 const script = `
 import sys
 try:
     import boto3
 except ImportError:
-    sys.exit(${absent})
+    sys.exit(${notInstalledCode})
 from decimal import Decimal
 from boto3.dynamodb.conditions import Attr
 
@@ -89,9 +89,11 @@ except table.meta.client.exceptions.ConditionalCheckFailedException:
     print('refused')
 `;
 
-it('serves boto3, which recognizes its errors (skipped if it is not installed)', async ({ skip }) => {
+it('serves boto3, which recognizes its errors (skipped if it is not installed)', async ({
+  skip,
+}) => {
   const { code, stdout, stderr, exitCode } = await run('python3', ['-c', script, endpoint.url]);
-  skip(code === 'ENOENT' || exitCode === absent, 'python3 with boto3 is not installed');
+  skip(code === 'ENOENT' || exitCode === notInstalledCode, 'python3 with boto3 is not installed');
   expect(exitCode, stderr).toBe(0);
   expect(stdout).toBe('True\nrefused');
 }, 120_000);

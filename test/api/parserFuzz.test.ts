@@ -5,12 +5,12 @@
  */
 import { expect, it } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
-import { statementsIn } from '../../src/api/policy/document.ts';
-import { Signatures } from '../../src/api/http/signature.ts';
+import { parsePolicy } from '../../src/api/policy/document.ts';
+import { SignatureVerifier } from '../../src/api/http/signature.ts';
 import { Expressions } from '../../src/item/expressions/expressions.ts';
-import { attributesOf } from '../../src/item/json.ts';
-import { statementOf } from '../../src/item/partiql/statement.ts';
-import { Refused } from '../../src/item/refused.ts';
+import { parseAttributeMap } from '../../src/item/json.ts';
+import { parseStatement } from '../../src/item/partiql/statement.ts';
+import { ValidationError } from '../../src/item/validationError.ts';
 import { fuzzParser } from '../toolkit/parserFuzz.ts';
 import type { FuzzTarget } from '../toolkit/parserFuzz.ts';
 import { pick } from '../toolkit/parserFuzzInputs.ts';
@@ -26,7 +26,7 @@ const targetOf = (valid: readonly string[], read: (text: string) => unknown): Fu
   isRefusal: (error) => apiErrorOf(error, () => undefined).status === 400,
 });
 
-const values = attributesOf({ ':n': { N: '1' }, ':s': { SS: ['a'] }, ':l': { L: [] } });
+const values = parseAttributeMap({ ':n': { N: '1' }, ':s': { SS: ['a'] }, ':l': { L: [] } });
 const expressions = (): Expressions => new Expressions(new Map([['#a', 'a']]), values);
 
 /** The endpoint rejects invalid JSON before any of these parsers sees it. */
@@ -34,7 +34,7 @@ function jsonOf(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
-    throw new Refused('no JSON');
+    throw new ValidationError('no JSON');
   }
 }
 
@@ -46,7 +46,7 @@ const signed = await signerOf('local', 'local').sign(
   },
   { signingDate: new Date(nowMs) },
 );
-const signatures = new Signatures(new Map([['local', 'local']]));
+const signatures = new SignatureVerifier(new Map([['local', 'local']]));
 
 const targets: Readonly<Record<string, FuzzTarget>> = {
   conditions: targetOf(
@@ -70,18 +70,18 @@ const targets: Readonly<Record<string, FuzzTarget>> = {
       `INSERT INTO t VALUE {'k': ?, 'l': [1.5, true, null, {'s': <<'a', 'b'>>}]}`,
       `UPDATE t SET a = a + 1 SET l = list_append(l, [?]) REMOVE b WHERE k = 'it''s' RETURNING ALL NEW *`,
     ],
-    (text) => statementOf(text, [{ S: 'a' }]),
+    (text) => parseStatement(text, [{ S: 'a' }]),
   ),
   items: targetOf(
     ['{"a":{"N":"-1.5e10"},"b":{"L":[{"B":"YQ=="},{"M":{"c":{"NS":["1","20"]}}},{"NULL":true}]}}'],
-    (text) => attributesOf(jsonOf(text)),
+    (text) => parseAttributeMap(jsonOf(text)),
   ),
   policies: targetOf(
     [
       '{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":{"AWS":["*"]},"Action":"dynamodb:Get*",' +
         '"Resource":"*","Condition":{"Bool":{"aws:SecureTransport":"false"}}}]}',
     ],
-    statementsIn,
+    parsePolicy,
   ),
   signatures: targetOf([signed.headers['authorization']!], (authorization) => {
     const headers = { ...signed.headers, authorization };
@@ -93,7 +93,7 @@ it.each(Object.entries(targets))(
   'corrupted %s are parsed or rejected in time',
   { timeout: 14_400_000 },
   (_, target) => {
-    const { refused, broken } = fuzzParser(target, runs, seed);
+    const { refused, failures: broken } = fuzzParser(target, runs, seed);
     expect(broken).toEqual([]);
     // If a parser rejects almost nothing or everything, the fuzzing is ineffective.
     expect([refused > runs / 10, refused < runs]).toEqual([true, true]);

@@ -5,7 +5,7 @@ import { DynamoDB } from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { fits } from '../../src/api/policy/wildcards.ts';
+import { matchesWildcard } from '../../src/api/policy/wildcards.ts';
 import { arnOf } from '../../src/api/table/tableArn.ts';
 import { clientConfig, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
@@ -51,7 +51,7 @@ beforeAll(async () => {
 afterAll(async () => {
   for (const client of [owner, guest]) client.destroy();
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 const allow = {
@@ -65,12 +65,13 @@ const deny = { ...allow, Effect: 'Deny', Principal: '*' };
 const attach = (Statement: readonly object[], to = ResourceArn) =>
   owner.putResourcePolicy({ ResourceArn: to, Policy: JSON.stringify({ Statement }) });
 
-const isServed = (asking: Promise<unknown>): Promise<boolean> =>
-  asking.then(
+const isAllowed = (pending: Promise<unknown>): Promise<boolean> =>
+  pending.then(
     () => true,
     (error: Error) => (error.name === 'AccessDeniedException' ? false : Promise.reject(error)),
   );
-const reads = (client: DynamoDB): Promise<boolean> => isServed(client.getItem({ TableName, Key }));
+const canRead = (client: DynamoDB): Promise<boolean> =>
+  isAllowed(client.getItem({ TableName, Key }));
 
 const when = (operator: string, key: string, value: unknown): object => ({
   Condition: { [operator]: { [key]: value } },
@@ -79,7 +80,11 @@ const when = (operator: string, key: string, value: unknown): object => ({
 it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
   ['allows a key more than its own rights', [allow], ['owner', 'guest']],
   ['allows nothing to another key', [{ ...allow, Principal: { AWS: user('OTHER') } }], ['owner']],
-  ['allows nothing through an account principal', [{ ...allow, Principal: { AWS: '000000000000' } }], ['owner']],
+  [
+    'allows nothing through an account principal',
+    [{ ...allow, Principal: { AWS: '000000000000' } }],
+    ['owner'],
+  ],
   ['allows no other action', [{ ...allow, Action: 'dynamodb:PutItem' }], ['owner']],
   [
     'allows nothing through a condition that it cannot evaluate',
@@ -148,11 +153,11 @@ it.each<[string, readonly object[], readonly ('owner' | 'guest')[]]>([
     [allow, { ...deny, ...when('StringNotEquals', 'aws:username', 'GUEST') }],
     ['guest'],
   ],
-])('%s', async (_, statements, served) => {
+])('%s', async (_, statements, allowedKeys) => {
   await attach(statements);
-  expect([await reads(owner), await reads(guest)]).toEqual([
-    served.includes('owner'),
-    served.includes('guest'),
+  expect([await canRead(owner), await canRead(guest)]).toEqual([
+    allowedKeys.includes('owner'),
+    allowedKeys.includes('guest'),
   ]);
 });
 
@@ -174,12 +179,18 @@ it.each([
 
 it('does not authorize a PartiQL statement by the name of its operation', async () => {
   const Action = ['dynamodb:PartiQLSelect', 'dynamodb:ExecuteStatement'];
-  const runs = (client: DynamoDB, verb: string): Promise<boolean> =>
-    isServed(client.executeStatement({ Statement: `${verb} FROM prices WHERE k = 'none'` }));
+  const canExecute = (client: DynamoDB, command: string): Promise<boolean> =>
+    isAllowed(client.executeStatement({ Statement: `${command} FROM prices WHERE k = 'none'` }));
   await attach([{ ...allow, Action }]);
-  expect([await runs(guest, 'SELECT *'), await runs(guest, 'DELETE')]).toEqual([true, false]);
+  expect([await canExecute(guest, 'SELECT *'), await canExecute(guest, 'DELETE')]).toEqual([
+    true,
+    false,
+  ]);
   await attach([{ ...deny, Action: undefined, NotAction: [...Action, 'dynamodb:*Policy'] }]);
-  expect([await runs(owner, 'SELECT *'), await runs(owner, 'DELETE')]).toEqual([true, false]);
+  expect([await canExecute(owner, 'SELECT *'), await canExecute(owner, 'DELETE')]).toEqual([
+    true,
+    false,
+  ]);
 });
 
 it.each([
@@ -187,7 +198,7 @@ it.each([
   when('ArnLike', 'aws:PrincipalArn', 'arn:aws:iam::*:user/*'),
   when('StringNotEquals', 'aws:username', 'X'),
 ])('rejects an Allow whose condition matches everybody: %j', async (more) => {
-  expect(await isServed(attach([{ ...allow, Principal: '*', ...more }]))).toBe(false);
+  expect(await isAllowed(attach([{ ...allow, Principal: '*', ...more }]))).toBe(false);
 });
 
 it('denies bulk puts to a key that is denied PutItem', async () => {
@@ -197,13 +208,13 @@ it('denies bulk puts to a key that is denied PutItem', async () => {
     InputS3Configuration: { S3Bucket: 'files', InputFormat: 'DYNAMODB_JSON' },
     OutputS3Configuration: { S3Bucket: 'reports', OutputType: ['ERROR'] },
   });
-  expect(await isServed(starting)).toBe(false);
+  expect(await isAllowed(starting)).toBe(false);
 });
 
 it('distinguishes an index from its table', async () => {
   await attach([{ ...allow, Action: 'dynamodb:Scan', Resource: `${ResourceArn}/index/*` }]);
-  expect(await isServed(guest.scan({ TableName, IndexName: 'again' }))).toBe(true);
-  expect(await isServed(guest.scan({ TableName }))).toBe(false);
+  expect(await isAllowed(guest.scan({ TableName, IndexName: 'again' }))).toBe(true);
+  expect(await isAllowed(guest.scan({ TableName }))).toBe(false);
 });
 
 it('keeps the revision of an unchanged policy, and enforces ExpectedRevisionId', async () => {
@@ -221,23 +232,23 @@ it('keeps the revision of an unchanged policy, and enforces ExpectedRevisionId',
 
 it('gives a stream its own policy', async () => {
   const streams = new DynamoDBStreams(configOf('GUEST'));
-  const describes = (): Promise<boolean> =>
-    isServed(streams.describeStream({ StreamArn: streamArn }));
+  const canDescribe = (): Promise<boolean> =>
+    isAllowed(streams.describeStream({ StreamArn: streamArn }));
   await attach([{ ...allow, Action: 'dynamodb:*', Resource: '*' }]);
-  expect(await describes()).toBe(false);
+  expect(await canDescribe()).toBe(false);
   await attach([{ ...allow, Action: 'dynamodb:DescribeStream', Resource: streamArn }], streamArn);
-  expect(await describes()).toBe(true);
+  expect(await canDescribe()).toBe(true);
   await owner.deleteResourcePolicy({ ResourceArn: streamArn });
-  expect([await describes(), await reads(guest)]).toEqual([false, true]);
+  expect([await canDescribe(), await canRead(guest)]).toEqual([false, true]);
   streams.destroy();
 });
 
 it('is enforced by an endpoint that did not attach it', async () => {
   await attach([allow]);
-  const other = new DynamoDB(configOf('GUEST', await endpoint.another()));
-  expect(await reads(other)).toBe(true);
+  const other = new DynamoDB(configOf('GUEST', await endpoint.startSecond()));
+  expect(await canRead(other)).toBe(true);
   await attach([allow, deny]);
-  await expect.poll(() => reads(other), { timeout: 20_000 }).toBe(false);
+  await expect.poll(() => canRead(other), { timeout: 20_000 }).toBe(false);
   other.destroy();
 });
 
@@ -247,7 +258,7 @@ it('matches a pattern exactly when the equivalent regular expression does', () =
   fc.assert(
     fc.property(textOf('a', 'b', '*'), textOf('a', 'b', '*', '?'), (text, pattern) => {
       const expression = new RegExp(`^${pattern.replaceAll('?', '.').replaceAll('*', '.*')}$`);
-      return fits(text, pattern) === expression.test(text);
+      return matchesWildcard(text, pattern) === expression.test(text);
     }),
     { seed: 1, numRuns: 2_000 },
   );

@@ -2,10 +2,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Json } from '../../src/api/errors.ts';
 import type { Step } from './cases/case.ts';
-import { sharedGlobal } from './cases/indexReads.ts';
-import { listed, N, one, S } from './cases/parts.ts';
-import * as vectors from './cases/vectorParts.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sharedGlobalIndexTables } from './cases/indexReads.ts';
+import { legacyCondition, N, one, S } from './cases/builders.ts';
+import * as vectors from './cases/vectorBuilders.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const prefix = '1 validation error detected: ';
@@ -13,11 +13,11 @@ const malformed = "Statement wasn't well formed, can't be processed: ";
 const TableName = 'rules';
 const Key = { k: S('a'), s: S('b') };
 const byKey = "WHERE k = 'a' AND s = 'b'";
-const patience = { timeout: 30_000 };
+const polling = { timeout: 30_000 };
 
 let endpoint: StartedEndpoint;
 const call = async ([operation, request]: Step): Promise<Json> =>
-  (await ask(endpoint.url, operation, JSON.stringify(request))).json;
+  (await sendRequest(endpoint.url, operation, JSON.stringify(request))).json;
 
 /** Returns 'ok', or the message of a ValidationException. */
 async function verdict(step: Step): Promise<unknown> {
@@ -48,13 +48,16 @@ beforeAll(async () => {
     })),
     Projection: { ProjectionType: 'KEYS_ONLY' },
   };
-  await call(['CreateTable', { ...sharedGlobal[0], TableName, GlobalSecondaryIndexes: [wide] }]);
+  await call([
+    'CreateTable',
+    { ...sharedGlobalIndexTables[0], TableName, GlobalSecondaryIndexes: [wide] },
+  ]);
   const Item = { ...Key, g: S('g'), t: S('t'), n: one, yes: { BOOL: true }, m: { M: {} } };
   expect(await verdict(['PutItem', { TableName, Item }])).toBe('ok');
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 function usesOf(value: object, id: string): readonly Step[] {
@@ -124,7 +127,7 @@ it('neither offers nor accepts a start key for a query of a table without a sort
       AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     },
   ]);
-  await expect.poll(() => call(['PutItem', { ...table, Item }]), patience).toEqual({});
+  await expect.poll(() => call(['PutItem', { ...table, Item }]), polling).toEqual({});
   const query = {
     ...table,
     KeyConditionExpression: 'k = :k',
@@ -151,7 +154,7 @@ const misused =
   'The function is not allowed to be used this way in an expression; function: list_append';
 const needsIndex = 'ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName';
 const half = S('x'.repeat(210_000));
-const equalTo = (text: string): object => listed('EQ', S(text));
+const equalTo = (text: string): object => legacyCondition('EQ', S(text));
 const query = (more: object): Step => [
   'Query',
   { TableName, KeyConditions: { k: equalTo('a') }, ...more },
@@ -215,7 +218,7 @@ it.each<readonly [string, Step]>([
   ],
   [
     'One or more parameter values were invalid: Duplicate element in NonKeyAttributes: a',
-    vectors.make('twice', [
+    vectors.createTable('twice', [
       vectors.index('index', {
         Projection: { ProjectionType: 'INCLUDE', NonKeyAttributes: ['a', 'a'] },
       }),
@@ -237,7 +240,7 @@ it.each(['local', 'wide'])(
   async (IndexName) => {
     const scan = (FilterExpression: string): Promise<Json> =>
       call(['Scan', { TableName, IndexName, FilterExpression }]);
-    await expect.poll(() => scan('attribute_not_exists(n)'), patience).toHaveProperty('Count', 1);
+    await expect.poll(() => scan('attribute_not_exists(n)'), polling).toHaveProperty('Count', 1);
     expect(await scan('attribute_exists(n)')).toMatchObject({ Count: 0, ScannedCount: 1 });
   },
 );
@@ -302,7 +305,9 @@ it('filters a vector search by the order of numbers, but not of strings', async 
     AttributeType: AttributeName === 'n' ? 'N' : 'S',
   }));
   await call(
-    vectors.make('shop', [vectors.index('near', { SearchSchema })], { AttributeDefinitions }),
+    vectors.createTable('shop', [vectors.index('near', { SearchSchema })], {
+      AttributeDefinitions,
+    }),
   );
   for (const n of [5, 10])
     await call(sql(`INSERT INTO shop VALUE {'k': '${n}', 'n': ${n}, 'v': [0, 0]}`));
@@ -319,9 +324,9 @@ it('filters a vector search by the order of numbers, but not of strings', async 
     },
   ];
   await expect
-    .poll(() => call(search('n >= :v', N('5'))), patience)
+    .poll(() => call(search('n >= :v', N('5'))), polling)
     .toHaveProperty('SearchResults.length', 2);
-  expect(await call(search('n < :v', N('10')))).toEqual(vectors.only({ k: S('5') }));
-  expect(await call(search(':v < n', N('5')))).toEqual(vectors.only({ k: S('10') }));
+  expect(await call(search('n < :v', N('10')))).toEqual(vectors.singleResult({ k: S('5') }));
+  expect(await call(search(':v < n', N('5')))).toEqual(vectors.singleResult({ k: S('10') }));
   expect(await verdict(search('t < :v', S('a')))).toContain('only on Number (N) attributes');
 });

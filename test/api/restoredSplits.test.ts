@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { restoreTo } from '../../src/services/backup/restoreTo.ts';
-import { besides } from '../../src/services/local/besides.ts';
+import { withFreePorts } from '../../src/services/local/withFreePorts.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
-import { wallMs } from '../../src/world/clock.ts';
+import { wallMs } from '../../src/platform/clock.ts';
 import { SplitRegion } from './splitRegion.ts';
 
 let folder = '';
@@ -26,39 +26,47 @@ const table = {
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
 };
 
-async function within<T>(at: string, work: (region: SplitRegion) => Promise<T>): Promise<T> {
-  const region = await SplitRegion.start(at, ports);
+async function withRegion<T>(
+  regionFolder: string,
+  work: (region: SplitRegion) => Promise<T>,
+): Promise<T> {
+  const region = await SplitRegion.start(regionFolder, ports);
   return work(region).finally(() => region.close());
 }
 
 it('restores a table that has split, and lets it split again', async () => {
-  const counts = await within(folder, async (region) => {
+  const counts = await withRegion(folder, async (region) => {
     await region.send('CreateTable', table);
-    const counting = region.count('music', 20);
+    const workload = region.startCounters('music', 20);
     for (let i = 0; i < 2; i += 1) {
-      await region.untilCounted(counting, 200);
+      await region.waitForIncrements(workload, 200);
       await region.split('music');
     }
-    await region.untilCounted(counting, 200);
-    const all = (await counting.end()).counts;
+    await region.waitForIncrements(workload, 200);
+    const all = (await workload.stop()).counts;
     // This child receives no writes, so the archive has only its initial snapshot.
     await region.split('music');
-    await region.archived();
+    await region.waitUntilArchived();
     return all;
   });
   const other = join(folder, 'other');
   const [from, data] = [join(folder, 'region'), join(other, 'region')];
   const atMs = wallMs();
-  const points = await restoreTo({ from, data, atMs, placed: besides });
+  const points = await restoreTo({ from, data, atMs, assignAddresses: withFreePorts });
   // The restored region's own archive gives the same result, even before that region has run.
-  const again = await restoreTo({ from: data, data: join(folder, 'again'), atMs, placed: besides });
-  expect([again.atMs, again.groups]).toEqual([points.atMs, points.groups]);
-  await within(other, async (region) => {
+  const secondRestore = await restoreTo({
+    from: data,
+    data: join(folder, 'again'),
+    atMs,
+    assignAddresses: withFreePorts,
+  });
+  expect([secondRestore.atMs, secondRestore.groups]).toEqual([points.atMs, points.groups]);
+  await withRegion(other, async (region) => {
     expect(await region.scan('music')).toEqual(counts);
-    const counting = region.count('music', 20);
+    const workload = region.startCounters('music', 20);
     await region.split('music', 'w');
-    await region.untilCounted(counting, 200);
-    const { counts: more } = await counting.end();
+    await region.waitForIncrements(workload, 200);
+    const { counts: more } = await workload.stop();
     const sum = Object.fromEntries(Object.keys(counts).map((k) => [k, counts[k]! + more[k]!]));
     expect(await region.scan('music')).toEqual(sum);
   });

@@ -6,9 +6,9 @@ import { parseBody } from '../../src/api/input/body.ts';
 import { checkInput } from '../../src/api/input/checkInput.ts';
 import { isCostlyToParse, screenBody, screenedBytesMin } from '../../src/api/input/screenBody.ts';
 import { operations } from '../../src/api/operations.ts';
-import { attributesOf } from '../../src/item/json.ts';
+import { parseAttributeMap } from '../../src/item/json.ts';
 import { attributesBytes, itemBytesMax } from '../../src/item/size.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const numRuns = process.env['BISIM_LONG'] === '1' ? 200_000 : 300;
@@ -26,7 +26,7 @@ function verdict(check: () => unknown): string {
   }
 }
 
-const screened = (operation: string, body: string): string =>
+const screen = (operation: string, body: string): string =>
   verdict(() => screenBody(operation, Buffer.from(body)));
 
 const times = (count: number, text: string): string => `${text},`.repeat(count - 1) + text;
@@ -62,13 +62,13 @@ it.each<[string, () => string, RegExp]>([
     /4 MB/,
   ],
 ])('rejects an oversize %s (%#)', (operation, body, message) => {
-  expect(screened(operation, body())).toMatch(message);
+  expect(screen(operation, body())).toMatch(message);
 });
 
 it('bounds the unknown members of every operation', () => {
   for (const operation of operations.keys())
-    expect(screened(operation, `{"x":${'['.repeat(1_000)}`)).toMatch(/Nesting Levels/);
-  expect(screened('DescribeLimits', `{"x":[${times(70_000, '[]')}]}`)).toMatch(/too many/);
+    expect(screen(operation, `{"x":${'['.repeat(1_000)}`)).toMatch(/Nesting Levels/);
+  expect(screen('DescribeLimits', `{"x":[${times(70_000, '[]')}]}`)).toMatch(/too many/);
 });
 
 describe('on generated items', () => {
@@ -99,9 +99,9 @@ describe('on generated items', () => {
 
   it('accepts every item of exactly the maximum size', () => {
     const property = fc.property(value, fc.boolean(), (v, isEscaped) => {
-      const padding = itemBytesMax - attributesBytes(attributesOf({ v, p: { S: '' } }));
+      const padding = itemBytesMax - attributesBytes(parseAttributeMap({ v, p: { S: '' } }));
       const body = bodyOf({ v, p: { S: 'x'.repeat(padding) } }, isEscaped);
-      expect(screened('PutItem', body)).toBe('ok');
+      expect(screen('PutItem', body)).toBe('ok');
     });
     fc.assert(property, { seed: 1, numRuns: numRuns / 3 });
   });
@@ -115,9 +115,9 @@ describe('on generated items', () => {
       const full = verdict(() => {
         const json = parseBody(body);
         checkInput('PutItem', json);
-        attributesOf(json['Item']);
+        parseAttributeMap(json['Item']);
       });
-      const isPassed = screened('PutItem', body) === 'ok';
+      const isPassed = screen('PutItem', body) === 'ok';
       if (full === 'ok') expect(isPassed).toBe(true);
       if (verdict(() => parseBody(body)) !== 'ok') expect(isPassed).toBe(false);
     });
@@ -135,15 +135,15 @@ describe('an endpoint', () => {
       KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
       AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     };
-    await ask(endpoint.url, 'CreateTable', JSON.stringify(table));
+    await sendRequest(endpoint.url, 'CreateTable', JSON.stringify(table));
   });
   afterAll(() => endpoint.close());
 
   it('does not parse a body that it must reject', async () => {
     const parse = vi.spyOn(JSON, 'parse');
     const answers = [
-      await ask(endpoint.url, 'PutItem', put(numbers(100_000))),
-      await ask(endpoint.url, 'NoSuchOperation', put(numbers(100_000))),
+      await sendRequest(endpoint.url, 'PutItem', put(numbers(100_000))),
+      await sendRequest(endpoint.url, 'NoSuchOperation', put(numbers(100_000))),
     ];
     expect(parse.mock.calls.filter(([json]) => json.length >= screenedBytesMin)).toHaveLength(0);
     parse.mockRestore();
@@ -154,7 +154,7 @@ describe('an endpoint', () => {
   const update = (value: string): string =>
     `${key},"UpdateExpression":"SET v = :v","ExpressionAttributeValues":{":v":${value}}`;
   const errorOf = async (operation: string, members: string): Promise<string> => {
-    const { json } = await ask(endpoint.url, operation, `{"TableName":"large",${members}}`);
+    const { json } = await sendRequest(endpoint.url, operation, `{"TableName":"large",${members}}`);
     return (json as { message: string }).message;
   };
 
@@ -162,9 +162,12 @@ describe('an endpoint', () => {
     ['GetItem', () => `"Key":{"k":${text(2 << 20)}}`, /Size of hashkey/],
     ['Scan', () => `"FilterExpression":"${'a,['.repeat(2 << 20)}"`, /expression size: 6291456$/],
     ['UpdateItem', () => update(text(3 << 20)), /allowed size; size: 3145730$/],
-  ])('leaves a large %s with few values to the full checks', async (operation, members, message) => {
-    expect(await errorOf(operation, members())).toMatch(message);
-  });
+  ])(
+    'leaves a large %s with few values to the full checks',
+    async (operation, members, message) => {
+      expect(await errorOf(operation, members())).toMatch(message);
+    },
+  );
 
   it.each<[string, (value: string) => string]>([
     ['GetItem', (value) => `"Key":{"k":${value}}`],
@@ -172,19 +175,22 @@ describe('an endpoint', () => {
     ['PutItem', (value) => `"Item":{"k":{"S":"a"},"v":${value}}`],
     ['UpdateItem', update],
     ['UpdateItem', (value) => `${key},"AttributeUpdates":{"v":{"Value":${value}}}`],
-  ])('gives %s the same error for many values as for one long value (%#)', async (operation, members) => {
-    const unscreened = await errorOf(operation, members(`{"L":[${text(3 << 20)}]}`));
-    expect(await errorOf(operation, members(numbers(500_000)))).toBe(
-      unscreened.replace(/; size: \d+$/, ''),
-    );
-  });
+  ])(
+    'gives %s the same error for many values as for one long value (%#)',
+    async (operation, members) => {
+      const unscreened = await errorOf(operation, members(`{"L":[${text(3 << 20)}]}`));
+      expect(await errorOf(operation, members(numbers(500_000)))).toBe(
+        unscreened.replace(/; size: \d+$/, ''),
+      );
+    },
+  );
 
   it('stores a valid large batch', async () => {
     const v: unknown = JSON.parse(numbers(30_000));
     const large = [...'abc'].map((S) => ({ PutRequest: { Item: { k: { S }, v } } }));
     const body = JSON.stringify({ RequestItems: { large } });
     expect(isCostlyToParse(Buffer.from(body))).toBe(true);
-    expect((await ask(endpoint.url, 'BatchWriteItem', body)).json).toEqual({
+    expect((await sendRequest(endpoint.url, 'BatchWriteItem', body)).json).toEqual({
       UnprocessedItems: {},
     });
   });

@@ -30,10 +30,10 @@ beforeAll(async () => {
 afterAll(async () => {
   client.destroy();
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
-const at = (last: number): AttributeValue[] =>
+const vectorEndingIn = (last: number): AttributeValue[] =>
   Array.from({ length: Dimensions }, (_, i) => ({ N: i === Dimensions - 1 ? `${last}` : '0' }));
 
 it('finds the nearest vectors of maximum dimension, even in an item of nearly maximum size', async () => {
@@ -41,14 +41,17 @@ it('finds the nearest vectors of maximum dimension, even in an item of nearly ma
   for (let i = 0; i < count; i += 1) {
     // The byte 255 takes the most space in the stored encoding.
     const B = new Uint8Array(i === 7 ? 401_000 : 1).fill(255);
-    await client.putItem({ TableName, Item: { k: { S: `${i}` }, v: { L: at(i) }, b: { B } } });
+    await client.putItem({
+      TableName,
+      Item: { k: { S: `${i}` }, v: { L: vectorEndingIn(i) }, b: { B } },
+    });
   }
   const search = (TopK: number) =>
     client.searchVectors({
       TableName,
       IndexName,
       TopK,
-      SearchVector: at(7.25),
+      SearchVector: vectorEndingIn(7.25),
       ProjectionExpression: 'k',
       ReturnConsumedCapacity: 'TOTAL',
     });

@@ -1,6 +1,6 @@
 /** Tests parallel scans, in which each client reads one segment. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -23,7 +23,7 @@ const names = Array.from({ length: 75 }, (_, i) => `name ${i}`);
 
 let endpoint: StartedEndpoint;
 const call = async (operation: string, request: object): Promise<Json> =>
-  (await ask(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
+  (await sendRequest(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
 
 beforeAll(async () => {
   endpoint = await startedEndpoint();
@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 /** Follows all pages, and returns the partition keys. */

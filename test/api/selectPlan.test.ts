@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Json } from '../../src/api/errors.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -16,7 +16,7 @@ const label = ({ p, s }: Row): number => 10 * p + s;
 
 let endpoint: StartedEndpoint;
 const call = async (operation: string, request: Json): Promise<Json> =>
-  (await ask(endpoint.url, operation, JSON.stringify(request))).json;
+  (await sendRequest(endpoint.url, operation, JSON.stringify(request))).json;
 
 const schema = (...names: readonly string[]): readonly Json[] =>
   names.map((AttributeName, i) => ({ AttributeName, KeyType: i === 0 ? 'HASH' : 'RANGE' }));
@@ -76,7 +76,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 it.each([

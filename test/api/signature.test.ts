@@ -1,21 +1,23 @@
 /** Tests that caching between requests never changes the result of a signature check. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { Signatures } from '../../src/api/http/signature.ts';
+import { SignatureVerifier } from '../../src/api/http/signature.ts';
 import type { SignedRequest } from '../../src/api/http/signature.ts';
 import { signerOf } from './signer.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const nowMs = Date.UTC(2026, 0, 1, 23, 59, 59);
 
-async function signed(secret: string, body: string, atMs = nowMs): Promise<SignedRequest> {
+async function signRequest(secret: string, body: string, atMs = nowMs): Promise<SignedRequest> {
   const headers = { host: 'here', 'x-amz-target': 'DynamoDB_20120810.ListTables' };
   const request = { method: 'POST', protocol: 'http:', hostname: 'here', path: '/', headers, body };
-  const made = await signerOf('app', secret).sign(request, { signingDate: new Date(atMs) });
-  return { path: '/', headers: made.headers, body: Buffer.from(body), nowMs };
+  const signedRequest = await signerOf('app', secret).sign(request, {
+    signingDate: new Date(atMs),
+  });
+  return { path: '/', headers: signedRequest.headers, body: Buffer.from(body), nowMs };
 }
 
-function verdictOf(signatures: Signatures, request: SignedRequest): string {
+function verdictOf(signatures: SignatureVerifier, request: SignedRequest): string {
   try {
     return `signed by ${signatures.check(request).keyId}`;
   } catch (error) {
@@ -30,9 +32,9 @@ const withHeaders = (request: SignedRequest, headers: SignedRequest['headers']):
 
 it('gives each request the same verdict as a checker with an empty cache', async () => {
   const requests = await Promise.all([
-    ...['{}', '{"Limit":1}'].map((body) => signed('old', body)),
-    ...[-1_000, 1_000].map((ms) => signed('old', '{}', nowMs + ms)),
-    signed('new', '{}'),
+    ...['{}', '{"Limit":1}'].map((body) => signRequest('old', body)),
+    ...[-1_000, 1_000].map((ms) => signRequest('old', '{}', nowMs + ms)),
+    signRequest('new', '{}'),
   ]);
   const zeros = '0'.repeat(64);
   const changes: readonly ((request: SignedRequest, header: string) => SignedRequest)[] = [
@@ -53,17 +55,17 @@ it('gives each request the same verdict as a checker with an empty cache', async
     fc.constantFrom('old', 'old', 'old', 'new', undefined),
   );
   const verdicts = new Set<string>();
-  const asFirst = fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
+  const property = fc.property(fc.array(step, { maxLength: 30, size: 'max' }), (steps) => {
     const secrets = new Map<string, string | undefined>();
-    const signatures = new Signatures(secrets);
+    const signatures = new SignatureVerifier(secrets);
     for (const [request, secret] of steps) {
       secrets.set('app', secret);
       const verdict = verdictOf(signatures, request);
-      expect(verdict).toBe(verdictOf(new Signatures(secrets), request));
+      expect(verdict).toBe(verdictOf(new SignatureVerifier(secrets), request));
       verdicts.add(verdict);
     }
   });
-  fc.assert(asFirst, { seed });
+  fc.assert(property, { seed });
   expect(verdicts).toContain('signed by app');
   expect(verdicts.size).toBeGreaterThan(4);
 });

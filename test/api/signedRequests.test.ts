@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { errorInRegion } from '../../src/api/callerRegion.ts';
 import { throttled } from '../../src/api/errors.ts';
 import type { Json } from '../../src/api/errors.ts';
-import { table } from './cases/vectorParts.ts';
+import { table } from './cases/vectorBuilders.ts';
 import { signerOf } from './signer.ts';
 import { headersFor, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -23,7 +23,7 @@ beforeAll(async () => {
 });
 afterAll(async () => {
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 function unsigned(more: Partial<Unsigned> = {}, operation = 'ListTables'): Unsigned {
@@ -138,9 +138,9 @@ describe('ARNs', () => {
     [...JSON.stringify(json).matchAll(new RegExp(`"${name}":"([^"]*)"`, 'g'))].map(
       (match) => match[1]!,
     );
-  const older = (arn: string): string => arn.replace(signingRegion, 'local');
+  const withLocalRegion = (arn: string): string => arn.replace(signingRegion, 'local');
   const arn = `arn:aws:dynamodb:${signingRegion}:000000000000:table/first`;
-  const Item = { k: { S: older(arn) } };
+  const Item = { k: { S: withLocalRegion(arn) } };
 
   beforeAll(async () => {
     const StreamSpecification = { StreamEnabled: true, StreamViewType: 'KEYS_ONLY' };
@@ -150,50 +150,60 @@ describe('ARNs', () => {
     }
   });
 
-  it.each([arn, older(arn)])('name the signing region in responses about %s', async (TableName) => {
-    expect(await call('DescribeTable', { TableName })).toHaveProperty('Table.TableArn', arn);
-    const [backup] = valuesOf(
-      await call('CreateBackup', { TableName, BackupName: 'copy' }),
-      'BackupArn',
-    );
-    const described = await call('DescribeBackup', { BackupArn: backup!.replace(arn, TableName) });
-    expect(valuesOf(described, '\\w+Arn')).toEqual([
-      expect.stringContaining(`${arn}/backup/`),
-      arn,
-    ]);
-
-    const [stream] = valuesOf(await call('ListStreams', { Limit: 1 }), 'LastEvaluatedStreamArn');
-    expect(stream).toContain(`${arn}/stream/`);
-    const StreamArn = stream!.replace(arn, TableName);
-    expect(
-      valuesOf(await call('ListStreams', { ExclusiveStartStreamArn: StreamArn }), 'TableName'),
-    ).toEqual(['second']);
-    const records: unknown[] = [];
-    for (const ShardId of valuesOf(await call('DescribeStream', { StreamArn }), 'ShardId')) {
-      const iterator = await call('GetShardIterator', {
-        StreamArn,
-        ShardId,
-        ShardIteratorType: 'TRIM_HORIZON',
+  it.each([arn, withLocalRegion(arn)])(
+    'name the signing region in responses about %s',
+    async (TableName) => {
+      expect(await call('DescribeTable', { TableName })).toHaveProperty('Table.TableArn', arn);
+      const [backup] = valuesOf(
+        await call('CreateBackup', { TableName, BackupName: 'copy' }),
+        'BackupArn',
+      );
+      const described = await call('DescribeBackup', {
+        BackupArn: backup!.replace(arn, TableName),
       });
-      records.push((await call('GetRecords', iterator))['Records']);
-    }
-    expect(records.flat()).toMatchObject([{ awsRegion: signingRegion, dynamodb: { Keys: Item } }]);
-  });
+      expect(valuesOf(described, '\\w+Arn')).toEqual([
+        expect.stringContaining(`${arn}/backup/`),
+        arn,
+      ]);
+
+      const [stream] = valuesOf(await call('ListStreams', { Limit: 1 }), 'LastEvaluatedStreamArn');
+      expect(stream).toContain(`${arn}/stream/`);
+      const StreamArn = stream!.replace(arn, TableName);
+      expect(
+        valuesOf(await call('ListStreams', { ExclusiveStartStreamArn: StreamArn }), 'TableName'),
+      ).toEqual(['second']);
+      const records: unknown[] = [];
+      for (const ShardId of valuesOf(await call('DescribeStream', { StreamArn }), 'ShardId')) {
+        const iterator = await call('GetShardIterator', {
+          StreamArn,
+          ShardId,
+          ShardIteratorType: 'TRIM_HORIZON',
+        });
+        records.push((await call('GetRecords', iterator))['Records']);
+      }
+      expect(records.flat()).toMatchObject([
+        { awsRegion: signingRegion, dynamodb: { Keys: Item } },
+      ]);
+    },
+  );
 
   it('of exports work with either region, but not with a third', async () => {
     const PointInTimeRecoverySpecification = { PointInTimeRecoveryEnabled: true };
     await call('UpdateContinuousBackups', { TableName: arn, PointInTimeRecoverySpecification });
-    const begun = await call('ExportTableToPointInTime', {
-      TableArn: older(arn),
+    const exportResponse = await call('ExportTableToPointInTime', {
+      TableArn: withLocalRegion(arn),
       S3Bucket: 'files',
     });
-    const [own = ''] = valuesOf(begun, 'ExportArn');
-    expect(own).toContain(`${arn}/export/`);
-    for (const ExportArn of [own, older(own)])
-      expect(valuesOf(await call('DescribeExport', { ExportArn }), '\\w+Arn')).toEqual([arn, own]);
-    for (const TableArn of [arn, older(arn)])
-      expect(valuesOf(await call('ListExports', { TableArn }), 'ExportArn')).toEqual([own]);
-    const ExportArn = own.replace(signingRegion, 'us-west-2');
+    const [exportArn = ''] = valuesOf(exportResponse, 'ExportArn');
+    expect(exportArn).toContain(`${arn}/export/`);
+    for (const ExportArn of [exportArn, withLocalRegion(exportArn)])
+      expect(valuesOf(await call('DescribeExport', { ExportArn }), '\\w+Arn')).toEqual([
+        arn,
+        exportArn,
+      ]);
+    for (const TableArn of [arn, withLocalRegion(arn)])
+      expect(valuesOf(await call('ListExports', { TableArn }), 'ExportArn')).toEqual([exportArn]);
+    const ExportArn = exportArn.replace(signingRegion, 'us-west-2');
     expect((await call('DescribeExport', { ExportArn }))['__type']).toMatch(/#Validation/);
   });
 
@@ -206,7 +216,7 @@ describe('ARNs', () => {
         Statement: [{ Effect: 'Deny', Principal: '*', Action: 'dynamodb:Scan', Resource }],
       };
       const Policy = JSON.stringify(policy);
-      await call('PutResourcePolicy', { ResourceArn: older(arn), Policy });
+      await call('PutResourcePolicy', { ResourceArn: withLocalRegion(arn), Policy });
       expect((await call('GetResourcePolicy', { ResourceArn: arn }))['Policy']).toContain(Resource);
       expect((await call('Scan', { TableName: arn }))['Message']).toContain(
         `${arn} with an explicit deny`,
@@ -215,7 +225,10 @@ describe('ARNs', () => {
   );
 
   it('name the signing region in throttling reasons', () => {
-    const error = errorInRegion(throttled({ reason: 'why', resource: older(arn) }), signingRegion);
+    const error = errorInRegion(
+      throttled({ reason: 'why', resource: withLocalRegion(arn) }),
+      signingRegion,
+    );
     expect(error).toHaveProperty('body', throttled({ reason: 'why', resource: arn }).body);
   });
 });

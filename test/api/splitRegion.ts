@@ -3,36 +3,36 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { expect } from 'vitest';
 import { startEndpoint } from '../../src/api/http/endpoint.ts';
-import { severalText } from '../../src/item/change.ts';
-import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
+import { encodeMultiWrite } from '../../src/item/change.ts';
+import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
 import { Splitter } from '../../src/services/control/splitter.ts';
-import type { SplitDone } from '../../src/services/control/splitter.ts';
-import { Splitting } from '../../src/services/control/splitting.ts';
+import type { SplitResult } from '../../src/services/control/splitter.ts';
+import { AutoSplitter } from '../../src/services/control/autoSplitter.ts';
 import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
-import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
+import { fetchNodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { connect } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import type { Answer } from '../../src/services/requests/nodeLink.ts';
-import type { Change, ScrubAsk } from '../../src/services/requests/requestCodec.ts';
+import type { ControlOp, ScrubOp } from '../../src/services/requests/requestCodec.ts';
 import { rangeKey } from '../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../src/storage/rangeText.ts';
-import { realClock, wallMs } from '../../src/world/clock.ts';
-import { securedWire } from '../../src/world/wire.ts';
-import { heldGroups, placedOf, untilArchived } from './regionSeen.ts';
-import { ask } from './startedEndpoint.ts';
+import { realClock, wallMs } from '../../src/platform/clock.ts';
+import { securedWire } from '../../src/platform/wire.ts';
+import { hostedGroups, dedicatedGroupNumbers, untilArchived } from './inspectRegion.ts';
+import { sendRequest } from './startedEndpoint.ts';
 
 const host = '127.0.0.1';
 const groups = 1;
 
 type Region = Awaited<ReturnType<typeof startInProcessRegion>>;
 
-export interface Counting {
+export interface CounterWorkload {
   readonly counts: Record<string, number>;
-  end(): Promise<{ readonly counts: Record<string, number> }>;
+  stop(): Promise<{ readonly counts: Record<string, number> }>;
 }
 
 export class SplitRegion {
@@ -41,14 +41,14 @@ export class SplitRegion {
   readonly #region: Region;
   readonly #client: Client;
   readonly #endpoint: Awaited<ReturnType<typeof startEndpoint>>;
-  readonly #nodes: NodeAsks;
+  readonly #nodes: NodeControlClient;
   readonly #splitter: Splitter;
   /** If set, intercepts the splitter's requests to group leaders. */
-  asking:
-    | ((op: Change | ScrubAsk, ask: () => Promise<Answer>, group: number) => Promise<Answer>)
+  interceptor:
+    | ((op: ControlOp | ScrubOp, send: () => Promise<Answer>, group: number) => Promise<Answer>)
     | undefined;
   /** Extra unresponsive nodes that are added to the region's statuses. */
-  unanswered: readonly undefined[] = [];
+  unresponsiveNodes: readonly undefined[] = [];
 
   private constructor(
     region: Region,
@@ -61,20 +61,23 @@ export class SplitRegion {
     this.#client = client;
     this.#endpoint = endpoint;
     this.#url = `http://${host}:${port}/`;
-    this.#nodes = new NodeAsks({
+    this.#nodes = new NodeControlClient({
       ...{ region: region.region, wire: securedWire(undefined), clock: realClock },
     });
     this.#splitter = new Splitter({
       items: new ItemClient(client, groups),
       clock: realClock,
-      statuses: async () => [...(await nodeStatuses(region.region, undefined)), ...this.unanswered],
-      nodes: { ask: (node, group, op) => this.#ask(node, group, op) },
+      statuses: async () => [
+        ...(await fetchNodeStatuses(region.region, undefined)),
+        ...this.unresponsiveNodes,
+      ],
+      nodes: { ask: (node, group, op) => this.#sendToNode(node, group, op) },
     });
   }
 
-  #ask(node: string, group: number, op: Change | ScrubAsk): Promise<Answer> {
-    const ask = (): Promise<Answer> => this.#nodes.ask(node, group, op);
-    return this.asking === undefined ? ask() : this.asking(op, ask, group);
+  #sendToNode(node: string, group: number, op: ControlOp | ScrubOp): Promise<Answer> {
+    const send = (): Promise<Answer> => this.#nodes.ask(node, group, op);
+    return this.interceptor === undefined ? send() : this.interceptor(op, send, group);
   }
 
   static async start(folder: string, [controlPort = 0, port = 0]: readonly number[]) {
@@ -91,10 +94,10 @@ export class SplitRegion {
   }
 
   async send(operation: string, request: object): Promise<Readonly<Record<string, unknown>>> {
-    return (await ask(this.#url, operation, JSON.stringify(request))).json;
+    return (await sendRequest(this.#url, operation, JSON.stringify(request))).json;
   }
 
-  split(table: string, at?: string): Promise<SplitDone> {
+  split(table: string, at?: string): Promise<SplitResult> {
     return this.#splitter.split(table, at);
   }
 
@@ -112,7 +115,7 @@ export class SplitRegion {
   }
 
   /** The first key hash of each of the table's groups, according to the table's record. */
-  async ownersFrom(table: string): Promise<readonly string[] | undefined> {
+  async rangeStarts(table: string): Promise<readonly string[] | undefined> {
     const items = new ItemClient(this.#client, groups);
     await new Metadata(items).find();
     return (await new TableRecords(items).find(table))?.owners?.map(({ from }) => from);
@@ -127,56 +130,61 @@ export class SplitRegion {
     const range = readRange(expected);
     if (range.generation !== generation) return false;
     const value = rangeText({ ...range, generation: generation + 1 });
-    return (await items.change(rangeKey, severalText({ expected, value, also: [] }), group)).isDone;
+    return (await items.change(rangeKey, encodeMultiWrite({ expected, value, also: [] }), group))
+      .isDone;
   }
 
   /** Starts splitting groups automatically at the given size. Returns a function that stops it. */
-  splitFrom(enough: number): () => Promise<void> {
-    const splitting = new Splitting({
-      ...{ items: new ItemClient(this.#client, groups), splitter: this.#splitter, enough },
+  startAutoSplit(thresholdBytes: number): () => Promise<void> {
+    const autoSplitter = new AutoSplitter({
+      ...{
+        items: new ItemClient(this.#client, groups),
+        splitter: this.#splitter,
+        splitBytes: thresholdBytes,
+      },
       ...{ clock: realClock, logger: pino({ level: 'silent' }) },
     });
-    return () => splitting.close();
+    return () => autoSplitter.close();
   }
 
   /** The numbers of the dedicated groups that any node hosts. */
-  async placed(): Promise<readonly number[]> {
-    return placedOf(await heldGroups(this.#region.region));
+  async dedicatedGroups(): Promise<readonly number[]> {
+    return dedicatedGroupNumbers(await hostedGroups(this.#region.region));
   }
 
   /** Starts clients that each increment their own item in a loop. */
-  count(table: string, clients: number): Counting {
-    let isOver = false;
-    const counting: Counting = {
+  startCounters(table: string, clients: number): CounterWorkload {
+    let isStopped = false;
+    const workload: CounterWorkload = {
       counts: {},
-      end: async () => {
-        isOver = true;
-        await Promise.all(all);
-        return counting;
+      stop: async () => {
+        isStopped = true;
+        await Promise.all(loops);
+        return workload;
       },
     };
-    const work = async (i: number): Promise<void> => {
-      while (!isOver) {
-        const answer = await this.send('UpdateItem', {
+    const incrementLoop = async (i: number): Promise<void> => {
+      while (!isStopped) {
+        const response = await this.send('UpdateItem', {
           TableName: table,
           Key: { k: { S: `${i}` } },
           UpdateExpression: 'ADD n :one',
           ExpressionAttributeValues: { ':one': { N: '1' } },
         });
-        expect(answer).toEqual({});
-        counting.counts[i] = (counting.counts[i] ?? 0) + 1;
+        expect(response).toEqual({});
+        workload.counts[i] = (workload.counts[i] ?? 0) + 1;
       }
     };
-    const all = Array.from({ length: clients }, (_, i) => work(i));
+    const loops = Array.from({ length: clients }, (_, i) => incrementLoop(i));
     // A failure stops all clients. The caller gets the error when it stops the workload.
-    for (const each of all) each.catch(() => (isOver = true));
-    return counting;
+    for (const each of loops) each.catch(() => (isStopped = true));
+    return workload;
   }
 
-  async untilCounted({ counts }: Counting, more: number): Promise<void> {
+  async waitForIncrements({ counts }: CounterWorkload, increments: number): Promise<void> {
     const sum = (): number => Object.values(counts).reduce((a, b) => a + b, 0);
     const before = sum();
-    await expect.poll(sum, { timeout: 30_000 }).toBeGreaterThanOrEqual(before + more);
+    await expect.poll(sum, { timeout: 30_000 }).toBeGreaterThanOrEqual(before + increments);
   }
 
   async scan(TableName: string): Promise<Record<string, number>> {
@@ -185,7 +193,7 @@ export class SplitRegion {
     return Object.fromEntries(items.map(({ k, n }) => [k.S, Number(n.N)]));
   }
 
-  archived(): Promise<void> {
+  waitUntilArchived(): Promise<void> {
     return untilArchived(this.#folder);
   }
 

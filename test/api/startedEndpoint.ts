@@ -7,14 +7,14 @@ import { startEndpoint } from '../../src/api/http/endpoint.ts';
 import type { Endpoint, EndpointOptions } from '../../src/api/http/endpoint.ts';
 import { streamOperations } from '../../src/api/operations.ts';
 import { reportsPage } from '../../src/services/availability/report.ts';
-import { archiveAccess } from '../../src/services/backup/archiveAccess.ts';
+import { openArchiveAccess } from '../../src/services/backup/archiveAccess.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
 import { fetchPage, postPage } from '../../src/services/region/fetchPage.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import { connect } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
-import { wallMs } from '../../src/world/clock.ts';
+import { wallMs } from '../../src/platform/clock.ts';
 import { signerOf } from './signer.ts';
 
 const host = '127.0.0.1';
@@ -26,13 +26,13 @@ export interface StartedEndpoint {
   /** The region's data directory. */
   readonly folder: string;
   /** Unexpected errors that the endpoint has logged. */
-  readonly warned: readonly unknown[];
+  readonly warnings: readonly unknown[];
   /** Accesses the region's items directly, bypassing the endpoint. */
   readonly items: ItemClient;
   /** Starts a second endpoint for the same region and returns its URL. `close` stops both. */
-  another(): Promise<string>;
+  startSecond(): Promise<string>;
   /** Stops only the first endpoint, permanently. */
-  endFirst(): Promise<void>;
+  stopFirst(): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -41,26 +41,28 @@ type Options = Partial<
     EndpointOptions,
     'secrets' | 'nowMs' | 'certificate' | 'limits' | 'admission' | 'kinesis' | 'regions'
   >
-> & { /** Whether the region stores its data on disk and has an archive. */ readonly hasArchive?: boolean };
+> & {
+  /** Whether the region stores its data on disk and has an archive. */ readonly hasArchive?: boolean;
+};
 
 /** By default, the endpoint behaves like that of `triad dev`. */
-export async function startedEndpoint(o: Options = {}): Promise<StartedEndpoint> {
-  const { certificate } = o;
+export async function startedEndpoint(options: Options = {}): Promise<StartedEndpoint> {
+  const { certificate } = options;
   const folder = await mkdtemp(join(tmpdir(), 'triad-endpoint-'));
   const [controlPort = 0, port = 0, otherPort = 0] = await freePorts(3, host);
   const logger = pino({ level: 'silent' });
   const region = await startInProcessRegion({
     folder,
     groups,
-    inMemory: o.hasArchive !== true,
+    inMemory: options.hasArchive !== true,
     controlPort,
     logger,
   });
   const client = connect(region.region.nodes, groups, { timeoutMs: 60_000 });
-  const archive = await archiveAccess(region.region);
-  const warned: unknown[] = [];
+  const archive = await openArchiveAccess(region.region);
+  const warnings: unknown[] = [];
   const endpoints: Endpoint[] = [];
-  const begin = async (at: number): Promise<string> => {
+  const startOn = async (listenPort: number): Promise<string> => {
     const endpoint = await startEndpoint({
       report: (report) =>
         postPage(region.region.control, reportsPage, report, { timeoutMs: 60_000 }),
@@ -69,16 +71,16 @@ export async function startedEndpoint(o: Options = {}): Promise<StartedEndpoint>
         onDemand: 2,
         wake: () => void fetchPage(region.region.control, '/placing').catch(() => undefined),
       },
-      ...{ host, port: at, client, groups, warn: (error) => warned.push(error) },
+      ...{ host, port: listenPort, client, groups, warn: (error) => warnings.push(error) },
       acceptsSse: true,
-      ...{ nowMs: wallMs, admission: { isHeld: false }, ...o },
+      ...{ nowMs: wallMs, admission: { isHeld: false }, ...options },
     });
     endpoints.push(endpoint);
-    return `${certificate === undefined ? 'http' : 'https'}://${host}:${at}/`;
+    return `${certificate === undefined ? 'http' : 'https'}://${host}:${listenPort}/`;
   };
-  const url = await begin(port);
-  const another = (): Promise<string> => begin(otherPort);
-  const endFirst = async (): Promise<void> => endpoints.shift()?.close();
+  const url = await startOn(port);
+  const startSecond = (): Promise<string> => startOn(otherPort);
+  const stopFirst = async (): Promise<void> => endpoints.shift()?.close();
   const close = async (): Promise<void> => {
     for (const endpoint of endpoints) await endpoint.close();
     client.close();
@@ -90,14 +92,14 @@ export async function startedEndpoint(o: Options = {}): Promise<StartedEndpoint>
     items: new ItemClient(client, groups),
     region: region.region,
     folder,
-    warned,
-    another,
-    endFirst,
+    warnings,
+    startSecond,
+    stopFirst,
     close,
   };
 }
 
-export interface Answered {
+export interface ApiResponse {
   readonly status: number;
   readonly json: Readonly<Record<string, unknown>>;
   readonly headers: Headers;
@@ -110,22 +112,31 @@ export const headersFor = (operation: string): Readonly<Record<string, string>> 
 });
 
 /** Signs the request with the `local` key. Other DynamoDB servers also require a signature. */
-export async function askSigned(url: string, operation: string, body: string): Promise<Answered> {
+export async function sendSigned(
+  url: string,
+  operation: string,
+  body: string,
+): Promise<ApiResponse> {
   const { host, hostname, protocol } = new URL(url);
   const headers = { host, ...headersFor(operation) };
   const request = { method: 'POST', protocol, hostname, path: '/', headers, body };
-  return ask(url, operation, body, (await signerOf('local', 'local').sign(request)).headers);
+  return sendRequest(
+    url,
+    operation,
+    body,
+    (await signerOf('local', 'local').sign(request)).headers,
+  );
 }
 
-export async function ask(
+export async function sendRequest(
   url: string,
   operation: string,
   body: string,
   headers = headersFor(operation),
-): Promise<Answered> {
+): Promise<ApiResponse> {
   const response = await fetch(url, { method: 'POST', headers, body });
   const bytes = Buffer.from(await response.arrayBuffer());
   // Some responses have no body.
-  const json = JSON.parse(bytes.toString() || '{}') as Answered['json'];
+  const json = JSON.parse(bytes.toString() || '{}') as ApiResponse['json'];
   return { status: response.status, headers: response.headers, bytes, json };
 }

@@ -6,7 +6,7 @@ import type { DynamoDB, StreamViewType } from '@aws-sdk/client-dynamodb';
 import { DynamoDBStreams } from '@aws-sdk/client-dynamodb-streams';
 import type { _Record, ShardIteratorType } from '@aws-sdk/client-dynamodb-streams';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { wallMs } from '../../src/world/clock.ts';
+import { wallMs } from '../../src/platform/clock.ts';
 import { clientConfig, officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
@@ -25,27 +25,27 @@ afterAll(async () => {
   db.destroy();
   streams.destroy();
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 const Key = { k: { S: 'a' } };
 const item = (n: number) => ({ ...Key, n: { N: String(n) } });
 const numbersIn = ({ Records = [] }: { Records?: _Record[] | undefined }): number[] =>
   Records.map(({ dynamodb }) => Number(dynamodb?.NewImage?.['n']?.N));
-const on = (StreamViewType: StreamViewType = 'NEW_IMAGE') => ({
+const withStream = (StreamViewType: StreamViewType = 'NEW_IMAGE') => ({
   StreamSpecification: { StreamEnabled: true, StreamViewType },
 });
 
 /** Creates a table with one group, and therefore one shard. Returns the ARN of its stream. */
 async function create(name: string, more: object): Promise<string> {
   const ProvisionedThroughput = { ReadCapacityUnits: 1, WriteCapacityUnits: 1 };
-  const made = await db.createTable({
+  const created = await db.createTable({
     ...plainTable(name),
     BillingMode: 'PROVISIONED',
     ProvisionedThroughput,
     ...more,
   });
-  return made.TableDescription!.LatestStreamArn!;
+  return created.TableDescription!.LatestStreamArn!;
 }
 
 async function iterator(
@@ -73,7 +73,7 @@ it.each([
 ] as const)(
   'a %s stream records changes, and omits writes that change nothing',
   async (TableName, before, after) => {
-    const arn = await create(TableName, on(TableName));
+    const arn = await create(TableName, withStream(TableName));
     for (const n of [1, 1, 2]) await db.putItem({ TableName, Item: item(n) });
     for (let i = 0; i < 2; i += 1) await db.deleteItem({ TableName, Key });
     const { Records = [] } = await streams.getRecords(await iterator(arn));
@@ -85,7 +85,7 @@ it.each([
 
 it('a stream can be read from any record, page by page', async () => {
   const TableName = 'pages';
-  const arn = await create(TableName, on());
+  const arn = await create(TableName, withStream());
   for (const n of [1, 2, 3]) await db.putItem({ TableName, Item: item(n) });
   const latest = await iterator(arn, 'LATEST');
   await db.putItem({ TableName, Item: item(4) });
@@ -103,7 +103,7 @@ it('a stream can be read from any record, page by page', async () => {
 
 it('a stream can be read from a timestamp', async () => {
   const TableName = 'timed';
-  const arn = await create(TableName, on());
+  const arn = await create(TableName, withStream());
   for (const n of [1, 2, 3]) {
     await db.putItem({ TableName, Item: item(n) });
     aheadMs += 2_000;
@@ -112,19 +112,19 @@ it('a stream can be read from a timestamp', async () => {
   const [, second = 0, third = 0] = Records.map(({ dynamodb }) =>
     Number(dynamodb!.ApproximateCreationDateTime),
   );
-  const from = async (atMs: number): Promise<number[]> =>
+  const readFrom = async (atMs: number): Promise<number[]> =>
     numbersIn(
       await streams.getRecords(await iterator(arn, 'AT_TIMESTAMP', undefined, new Date(atMs))),
     );
-  const pages = await Promise.all([0, second, second + 1, third + 1].map(from));
+  const pages = await Promise.all([0, second, second + 1, third + 1].map(readFrom));
   expect(pages).toEqual([[1, 2, 3], [2, 3], [3], []]);
-  await expect(from(third + 86_400_000)).rejects.toThrow('future');
+  await expect(readFrom(third + 86_400_000)).rejects.toThrow('future');
   await expect(iterator(arn, 'AT_TIMESTAMP')).rejects.toThrow('Must specify a Timestamp');
 });
 
 it('a stream has every write of a committed transaction, and none of a cancelled one', async () => {
   const TableName = 'transacted';
-  const arn = await create(TableName, on());
+  const arn = await create(TableName, withStream());
   const put = (S: string, n: number) => ({
     Put: {
       TableName,
@@ -141,7 +141,7 @@ it('a stream has every write of a committed transaction, and none of a cancelled
 
 it('a stream can be enabled, disabled and replaced while another endpoint writes to the table', async () => {
   const TableName = 'later';
-  const other = officialClient(await endpoint.another());
+  const other = officialClient(await endpoint.startSecond());
   const change = async (more: object, n: number): Promise<string> => {
     const { TableDescription } = await db.updateTable({ TableName, ...more });
     await other.putItem({ TableName, Item: item(n) });
@@ -149,13 +149,13 @@ it('a stream can be enabled, disabled and replaced while another endpoint writes
   };
   await create(TableName, {});
   await other.putItem({ TableName, Item: item(1) });
-  const first = await change(on(), 2);
-  await expect(change(on(), 0)).rejects.toThrow('already has an enabled stream');
+  const first = await change(withStream(), 2);
+  await expect(change(withStream(), 0)).rejects.toThrow('already has an enabled stream');
   await change({ StreamSpecification: { StreamEnabled: false } }, 3);
-  const second = await change(on(), 4);
+  const second = await change(withStream(), 4);
   other.destroy();
-  const ended = await streams.getRecords(await iterator(first));
-  expect([numbersIn(ended), ended.NextShardIterator]).toEqual([[2], undefined]);
+  const disabledStream = await streams.getRecords(await iterator(first));
+  expect([numbersIn(disabledStream), disabledStream.NextShardIterator]).toEqual([[2], undefined]);
   expect(numbersIn(await streams.getRecords(await iterator(second)))).toEqual([4]);
   expect(await streams.listStreams({ TableName, Limit: 1 })).toMatchObject({
     LastEvaluatedStreamArn: first,
@@ -166,7 +166,7 @@ it('a stream can be enabled, disabled and replaced while another endpoint writes
 });
 
 it('rejects an invalid stream, shard, sequence number or iterator', async () => {
-  const StreamArn = await create('refusing', on());
+  const StreamArn = await create('refusing', withStream());
   await expect(streams.describeStream({ StreamArn: `${StreamArn}0` })).rejects.toThrow('not found');
   await expect(
     streams.getShardIterator({ StreamArn, ShardId: 'x'.repeat(30), ShardIteratorType: 'LATEST' }),

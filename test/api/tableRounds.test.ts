@@ -1,8 +1,8 @@
 /** Tests `forEachTable`, which runs a background task for every table in repeated rounds. */
 import { expect, it } from 'vitest';
 import { forEachTable } from '../../src/api/jobs/tableRounds.ts';
-import { Events } from '../simulation/events.ts';
-import { ProcessLife } from '../simulation/processLife.ts';
+import { EventQueue } from '../simulation/events.ts';
+import { SimulatedProcess } from '../simulation/simulatedProcess.ts';
 import { SeededRandom } from '../simulation/seededRandom.ts';
 import { stubContext } from './stubContext.ts';
 
@@ -10,36 +10,36 @@ import { stubContext } from './stubContext.ts';
  * Runs for `seconds` of simulated time. Returns the tables whose tasks started, in order, and the
  * number of failed tasks.
  */
-async function turnsOf(
+async function runRounds(
   ids: readonly string[],
   seconds: number,
 ): Promise<readonly [readonly string[], number]> {
-  const events = new Events();
+  const events = new EventQueue();
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
-  const { clock } = new ProcessLife('here', events, new SeededRandom(1), clocks);
-  const [turns, failures]: [string[], unknown[]] = [[], []];
+  const { clock } = new SimulatedProcess('here', events, new SeededRandom(1), clocks);
+  const [visited, failures]: [string[], unknown[]] = [[], []];
   const context = stubContext({
     clock,
     tables: { all: async () => ids.map((id) => ({ id })) },
-    failed: (error: unknown) => failures.push(error),
+    reportError: (error: unknown) => failures.push(error),
   });
   const rounds = { pauseMs: 1_000, signal: new AbortController().signal };
   void forEachTable(context, rounds, async ({ id }) => {
-    turns.push(id);
+    visited.push(id);
     if (id === 'failing') throw new Error('away');
     if (id.startsWith('endless')) await new Promise(() => undefined);
   });
   await events.until(seconds * 1_000_000);
-  return [turns, failures.length];
+  return [visited, failures.length];
 }
 
 it('visits every table even if one task fails and another never finishes', async () => {
   const ids = ['failing', 'endless', 'a', 'b', 'c', 'd'];
-  expect(await turnsOf(ids, 1.5)).toEqual([[...ids, ...ids.filter((id) => id !== 'endless')], 2]);
+  expect(await runRounds(ids, 1.5)).toEqual([[...ids, ...ids.filter((id) => id !== 'endless')], 2]);
 });
 
 it('starts four stuck tasks per second, then reaches the other tables in every round', async () => {
   const endless = Array.from({ length: 9 }, (_, i) => `endless ${i}`);
-  expect(await turnsOf([...endless, 'a'], 1.5)).toEqual([endless.slice(0, 8), 0]);
-  expect(await turnsOf([...endless, 'a'], 3.5)).toEqual([[...endless, 'a', 'a'], 0]);
+  expect(await runRounds([...endless, 'a'], 1.5)).toEqual([endless.slice(0, 8), 0]);
+  expect(await runRounds([...endless, 'a'], 3.5)).toEqual([[...endless, 'a', 'a'], 0]);
 });

@@ -31,7 +31,9 @@ const indexedTable = {
 const version = (n: number): Item => ({ ...Key, o: { S: 'ann' }, n: { N: String(n) } });
 const versionOf = (item: Item | undefined): number => Number(item?.['n']?.N ?? 0);
 
-async function started(options?: TestServerOptions): Promise<{ db: DynamoDB; server: TestServer }> {
+async function startWithTable(
+  options?: TestServerOptions,
+): Promise<{ db: DynamoDB; server: TestServer }> {
   const server = await startTestServer(options);
   onTestFinished(server.close);
   const credentials = { accessKeyId: 'any', secretAccessKey: 'thing' };
@@ -40,7 +42,7 @@ async function started(options?: TestServerOptions): Promise<{ db: DynamoDB; ser
   return { db, server };
 }
 
-const ofAnn = {
+const ownedByAnn = {
   KeyConditionExpression: 'o = :o',
   ExpressionAttributeValues: { ':o': { S: 'ann' } },
 };
@@ -48,7 +50,8 @@ const ofAnn = {
 const reads: Record<string, (db: DynamoDB) => Promise<Item | undefined>> = {
   GetItem: async (db) => (await db.getItem({ TableName, Key })).Item,
   Scan: async (db) => (await db.scan({ TableName })).Items![0],
-  'an index query': async (db) => (await db.query({ TableName, IndexName, ...ofAnn })).Items![0],
+  'an index query': async (db) =>
+    (await db.query({ TableName, IndexName, ...ownedByAnn })).Items![0],
   BatchGetItem: async (db) =>
     (await db.batchGetItem({ RequestItems: { [TableName]: { Keys: [Key] } } })).Responses![
       TableName
@@ -71,7 +74,7 @@ const writes: readonly ((db: DynamoDB, n: number) => Promise<unknown>)[] = [
 
 describe('test mode', () => {
   it('shows every kind of write to every kind of read', async () => {
-    const { db } = await started();
+    const { db } = await startWithTable();
     let n = 0;
     for (const write of writes)
       for (const [name, read] of Object.entries(reads)) {
@@ -81,7 +84,7 @@ describe('test mode', () => {
   });
 
   it('creates, counts and deletes a table before it responds', async () => {
-    const { db } = await started();
+    const { db } = await startWithTable();
     await db.putItem({ TableName, Item: version(1) });
     expect((await db.describeTable({ TableName })).Table).toMatchObject({
       TableStatus: 'ACTIVE',
@@ -95,7 +98,7 @@ describe('test mode', () => {
   });
 
   it('drops and backfills an index before it responds', async () => {
-    const { db } = await started();
+    const { db } = await startWithTable();
     await db.updateTable({ TableName, GlobalSecondaryIndexUpdates: [{ Delete: { IndexName } }] });
     await db.putItem({ TableName, Item: version(1) });
     await db.updateTable({
@@ -107,7 +110,7 @@ describe('test mode', () => {
   });
 
   it('has a stream record as soon as the write is acknowledged', async () => {
-    const { db, server } = await started();
+    const { db, server } = await startWithTable();
     const streams = new DynamoDBStreams(clientConfig(server.endpoint));
     await db.updateTable({
       TableName,
@@ -128,7 +131,7 @@ describe('test mode', () => {
   });
 
   it('runs concurrent transactions and writes on one item without conflicts', async () => {
-    const { db } = await started();
+    const { db } = await startWithTable();
     const Update = {
       TableName,
       Key,
@@ -146,19 +149,19 @@ describe('test mode', () => {
   });
 
   it('keeps regions separate, unless they share a database', async () => {
-    const abroad = ({ endpoint }: TestServer): DynamoDB =>
+    const otherRegionClient = ({ endpoint }: TestServer): DynamoDB =>
       new DynamoDB({ ...clientConfig(endpoint), region: 'eu-west-1' });
-    const { db, server } = await started();
-    await abroad(server).createTable(indexedTable);
-    await abroad(server).putItem({ TableName, Item: version(1) });
-    expect((await abroad(server).scan({ TableName, IndexName })).Count).toBe(1);
+    const { db, server } = await startWithTable();
+    await otherRegionClient(server).createTable(indexedTable);
+    await otherRegionClient(server).putItem({ TableName, Item: version(1) });
+    expect((await otherRegionClient(server).scan({ TableName, IndexName })).Count).toBe(1);
     expect((await db.scan({ TableName })).Count).toBe(0);
-    const shared = await started({ sharedDb: true });
-    expect((await abroad(shared.server).listTables({})).TableNames).toEqual([TableName]);
+    const shared = await startWithTable({ sharedDb: true });
+    expect((await otherRegionClient(shared.server).listTables({})).TableNames).toEqual([TableName]);
   });
 
   it('sorts sets, but not lists', async () => {
-    const { db } = await started();
+    const { db } = await startWithTable();
     const [low, high] = [Uint8Array.of(0), Uint8Array.of(255)];
     const L = [{ SS: ['b', 'a'] }, { NS: ['10', '9'] }, { BS: [high, low] }];
     await db.putItem({ TableName, Item: { ...Key, SS: { L } } });
@@ -168,13 +171,13 @@ describe('test mode', () => {
   });
 
   it('reports its port, holds it until closed, and retains no data afterwards', async () => {
-    const { db, server } = await started();
+    const { db, server } = await startWithTable();
     const { port } = server;
     expect((await db.describeEndpoints({})).Endpoints![0]!.Address).toBe(`127.0.0.1:${port}`);
     await expect(startTestServer({ port })).rejects.toThrow('is in use');
     await server.close();
     // Starting the server creates the same table again, which would fail if the data had survived.
-    expect((await started({ port })).server.port).toBe(port);
+    expect((await startWithTable({ port })).server.port).toBe(port);
   });
 
   it.each([
@@ -191,7 +194,7 @@ describe('stale reads', () => {
   it.each(Object.entries(reads))(
     '%s misses a write up to three times, and never returns an older version afterwards',
     async (_, read) => {
-      const { db } = await started({ stale: 1 });
+      const { db } = await startWithTable({ stale: 1 });
       const lags: string[] = [];
       for (const [i, write] of writes.entries()) {
         await write(db, i + 1);
@@ -205,7 +208,7 @@ describe('stale reads', () => {
   );
 
   it('does not affect consistent reads, conditions or transactions', async () => {
-    const { db } = await started({ stale: 1 });
+    const { db } = await startWithTable({ stale: 1 });
     for (let n = 1; n <= 10; n += 1) {
       const Expected = { n: n === 1 ? { Exists: false } : { Value: { N: String(n - 1) } } };
       await db.putItem({ TableName, Item: version(n), Expected });
@@ -223,19 +226,19 @@ describe('stale reads', () => {
 
   it('staleness depends on the seed, but not on names, keys or other tables', async () => {
     const counts = async (db: DynamoDB): Promise<readonly number[]> => {
-      const own = { TableName: randomUUID() };
-      await db.createTable({ ...indexedTable, ...own });
+      const ownTable = { TableName: randomUUID() };
+      await db.createTable({ ...indexedTable, ...ownTable });
       const seen: number[] = [];
       for (let n = 0; n < 10; n += 1) {
-        await db.putItem({ ...own, Item: { ...version(n), k: { S: randomUUID() } } });
-        seen.push((await db.scan({ ...own, IndexName })).Count!);
+        await db.putItem({ ...ownTable, Item: { ...version(n), k: { S: randomUUID() } } });
+        seen.push((await db.scan({ ...ownTable, IndexName })).Count!);
       }
-      await db.deleteTable(own);
+      await db.deleteTable(ownTable);
       return seen;
     };
-    const first = await counts((await started({ stale: 0 })).db);
-    const { db } = await started({ stale: 0 });
+    const first = await counts((await startWithTable({ stale: 0 })).db);
+    const { db } = await startWithTable({ stale: 0 });
     expect(await Promise.all([counts(db), counts(db)])).toEqual([first, first]);
-    expect(await counts((await started({ stale: 1 })).db)).not.toEqual(first);
+    expect(await counts((await startWithTable({ stale: 1 })).db)).not.toEqual(first);
   });
 });

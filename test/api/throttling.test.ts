@@ -3,18 +3,18 @@
  * items of a batch remain unprocessed.
  */
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { Tolls } from '../../src/services/admission/tolls.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
-import type { Answered, StartedEndpoint } from './startedEndpoint.ts';
+import { AdmissionClient } from '../../src/services/admission/admissionClient.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
+import type { ApiResponse, StartedEndpoint } from './startedEndpoint.ts';
 
 let endpoint: StartedEndpoint;
 beforeAll(async () => {
-  endpoint = await startedEndpoint({ admission: { isHeld: true, serverMs: 60_000 } });
+  endpoint = await startedEndpoint({ admission: { isHeld: true, serverTimeoutMs: 60_000 } });
 });
 afterAll(() => endpoint.close());
 
-const send = (operation: string, request: object): Promise<Answered> =>
-  ask(endpoint.url, operation, JSON.stringify(request));
+const send = (operation: string, request: object): Promise<ApiResponse> =>
+  sendRequest(endpoint.url, operation, JSON.stringify(request));
 
 const keys = {
   AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
@@ -29,21 +29,21 @@ async function create(TableName: string, units: number): Promise<void> {
 const itemOf = (k: string, bytes = 1) => ({ k: { S: k }, text: { S: 'x'.repeat(bytes) } });
 
 /** Writes items one at a time until the table throttles a write. */
-async function exhaust(TableName: string): Promise<{ served: number; refused: Answered }> {
+async function exhaust(TableName: string): Promise<{ served: number; refused: ApiResponse }> {
   // Each write costs 30 units.
   const Item = itemOf('large', 30_000);
   for (let served = 0; ; served += 1) {
-    const answered = await send('PutItem', { TableName, Item });
-    if (answered.status !== 200) return { served, refused: answered };
+    const response = await send('PutItem', { TableName, Item });
+    if (response.status !== 200) return { served, refused: response };
   }
 }
 
 it('gives a new table 300 seconds of burst capacity, then throttles it as AWS does', async () => {
-  const beganAt = performance.now();
+  const startMs = performance.now();
   await create('small', 1);
   const { served, refused } = await exhaust('small');
   // The table gains one unit per second, and the last write may overdraw its capacity.
-  const units = 300 + (performance.now() - beganAt) / 1_000;
+  const units = 300 + (performance.now() - startMs) / 1_000;
   expect(served).toBeGreaterThanOrEqual(10);
   expect(served).toBeLessThanOrEqual(units / 30 + 2);
   expect(refused.status).toBe(400);
@@ -66,11 +66,11 @@ it('returns the throttled items of a batch as unprocessed, and fails a batch tha
   await create('second', 1);
   await exhaust('first');
   const writesOf = (k: string) => [{ PutRequest: { Item: itemOf(k) } }];
-  const both = { RequestItems: { first: writesOf('a'), second: writesOf('a') } };
-  const written = await send('BatchWriteItem', both);
+  const mixedBatch = { RequestItems: { first: writesOf('a'), second: writesOf('a') } };
+  const written = await send('BatchWriteItem', mixedBatch);
   expect(written.json).toEqual({ UnprocessedItems: { first: writesOf('a') } });
-  const alone = await send('BatchWriteItem', { RequestItems: { first: writesOf('a') } });
-  expect(alone.json['__type']).toMatch('ProvisionedThroughputExceededException');
+  const throttledBatch = await send('BatchWriteItem', { RequestItems: { first: writesOf('a') } });
+  expect(throttledBatch.json['__type']).toMatch('ProvisionedThroughputExceededException');
   // Reads have separate capacity.
   const RequestItems = { first: { Keys: [{ k: { S: 'large' } }] } };
   expect((await send('BatchGetItem', { RequestItems })).json['UnprocessedKeys']).toEqual({});
@@ -110,13 +110,13 @@ it('does not throttle an on-demand table under a typical test load', async () =>
   );
   const statuses = (await Promise.all(writes)).map(({ status }) => status);
   expect(new Set(statuses)).toEqual(new Set([200]));
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
 it('treats a maximum throughput of -1 as unlimited', async () => {
   const OnDemandThroughput = { MaxReadRequestUnits: -1, MaxWriteRequestUnits: -1 };
-  const demand = { BillingMode: 'PAY_PER_REQUEST', OnDemandThroughput };
-  await send('CreateTable', { TableName: 'endless', ...keys, ...demand });
+  const onDemand = { BillingMode: 'PAY_PER_REQUEST', OnDemandThroughput };
+  await send('CreateTable', { TableName: 'endless', ...keys, ...onDemand });
   for (let i = 0; i < 5; i += 1)
     expect((await send('PutItem', { TableName: 'endless', Item: itemOf('a') })).json).toEqual({});
 });
@@ -157,7 +157,7 @@ it('requests read capacity once per table for a retried transaction, however man
   }));
   const request = { TransactItems, ClientRequestToken: 'again' };
   await send('TransactWriteItems', request);
-  const take = vi.spyOn(Tolls.prototype, 'take');
+  const take = vi.spyOn(AdmissionClient.prototype, 'take');
   onTestFinished(() => take.mockRestore());
   expect((await send('TransactWriteItems', request)).json).toEqual({});
   expect(take.mock.calls.filter(([{ kind }]) => kind === 'read')).toHaveLength(1);

@@ -11,20 +11,20 @@ import type { CreateTableInput, DynamoDB } from '@aws-sdk/client-dynamodb';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { StepClient } from '../../src/services/transactions/stepClient.ts';
 import type { Step } from '../../src/services/transactions/steps.ts';
-import { Sweep } from '../../src/services/transactions/sweep.ts';
+import { TransactionSweeper } from '../../src/services/transactions/sweeper.ts';
 import { officialClient, plainTable } from './officialClient.ts';
 import { startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 const TableName = 'shared';
-const patiently = { timeout: 60_000 };
+const pollOptions = { timeout: 60_000 };
 
 let endpoint: StartedEndpoint;
 let db: DynamoDB;
 beforeAll(async () => {
   // On a slow machine, the recovery sweep would abort the transactions that these tests pause.
-  vi.spyOn(Sweep.prototype, 'pass').mockResolvedValue();
-  endpoint = await startedEndpoint({ admission: { isHeld: true, serverMs: 60_000 } });
+  vi.spyOn(TransactionSweeper.prototype, 'pass').mockResolvedValue();
+  endpoint = await startedEndpoint({ admission: { isHeld: true, serverTimeoutMs: 60_000 } });
   db = officialClient(endpoint.url);
   await db.createTable(plainTable(TableName));
 });
@@ -32,16 +32,16 @@ afterAll(async () => {
   db.destroy();
   await endpoint.close();
   vi.restoreAllMocks();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
-const at = (k: string, table = TableName) => ({ TableName: table, Key: { k: { S: k } } });
-const put = (k: string, by: string, table = TableName) => ({
+const itemKey = (k: string, table = TableName) => ({ TableName: table, Key: { k: { S: k } } });
+const put = (k: string, writer: string, table = TableName) => ({
   TableName: table,
-  Item: { k: { S: k }, by: { S: by } },
+  Item: { k: { S: k }, by: { S: writer } },
 });
 const writerOf = async (k: string): Promise<string | undefined> =>
-  (await db.getItem({ ...at(k), ConsistentRead: true })).Item?.['by']?.S;
+  (await db.getItem({ ...itemKey(k), ConsistentRead: true })).Item?.['by']?.S;
 
 const errorOf = (call: Promise<unknown>): Promise<unknown> =>
   call.then(
@@ -59,37 +59,37 @@ async function reasonsOf(call: Promise<unknown>): Promise<unknown> {
  * Starts a transaction and pauses its steps of the given kind. Returns a function that resumes
  * them.
  */
-async function heldAt(
+async function pauseAt(
   kind: Step['is'],
   send: () => Promise<unknown>,
 ): Promise<() => Promise<unknown>> {
   const { ask } = StepClient.prototype;
-  const held: (() => void)[] = [];
+  const paused: (() => void)[] = [];
   let stamp: string | undefined;
   const spy = vi.spyOn(StepClient.prototype, 'ask');
-  spy.mockImplementation(async function (this: StepClient, step, ...more) {
+  spy.mockImplementation(async function (this: StepClient, step, ...rest) {
     const isOwn = step.is === kind && 'stamp' in step && step.stamp === (stamp ??= step.stamp);
-    if (isOwn) await new Promise<void>((goOn) => held.push(goOn));
-    return ask.call(this, step, ...more);
+    if (isOwn) await new Promise<void>((resume) => paused.push(resume));
+    return ask.call(this, step, ...rest);
   });
-  const answered = send();
-  const goOn = (): Promise<unknown> => {
+  const response = send();
+  const resume = (): Promise<unknown> => {
     spy.mockRestore();
-    for (const each of held) each();
-    return answered;
+    for (const resumeStep of paused) resumeStep();
+    return response;
   };
-  onTestFinished(async () => void (await goOn()));
-  await vi.waitUntil(() => held.length > 0, patiently);
-  return goOn;
+  onTestFinished(async () => void (await resume()));
+  await vi.waitUntil(() => paused.length > 0, pollOptions);
+  return resume;
 }
 
 describe('during a running transaction', () => {
   const singleWrites = (k: string): readonly (() => Promise<unknown>)[] => [
     () => db.putItem(put(k, 'single')),
     () => db.putItem({ ...put(k, 'single'), ConditionExpression: 'attribute_not_exists(gone)' }),
-    () => db.deleteItem(at(k)),
-    () => db.deleteItem({ ...at(k), ReturnValues: 'ALL_OLD' }),
-    () => db.updateItem({ ...at(k), UpdateExpression: 'REMOVE gone' }),
+    () => db.deleteItem(itemKey(k)),
+    () => db.deleteItem({ ...itemKey(k), ReturnValues: 'ALL_OLD' }),
+    () => db.updateItem({ ...itemKey(k), UpdateExpression: 'REMOVE gone' }),
     () => db.executeStatement({ Statement: `DELETE FROM shared WHERE k = '${k}'` }),
   ];
 
@@ -102,20 +102,20 @@ describe('during a running transaction', () => {
       const TransactItems = [
         { Put: put(fresh, 'transaction') },
         { Put: put(replaced, 'transaction') },
-        { Delete: at(deleted) },
-        { ConditionCheck: { ...at(checked), ConditionExpression: 'attribute_exists(k)' } },
+        { Delete: itemKey(deleted) },
+        { ConditionCheck: { ...itemKey(checked), ConditionExpression: 'attribute_exists(k)' } },
       ];
       const writers = () => Promise.all(keys.map(writerOf));
-      const goOn = await heldAt(kind, () => db.transactWriteItems({ TransactItems }));
+      const resume = await pauseAt(kind, () => db.transactWriteItems({ TransactItems }));
 
       for (const write of keys.flatMap(singleWrites))
         await expect(write()).rejects.toBeInstanceOf(TransactionConflictException);
 
       expect(await writers()).toEqual([undefined, 'earlier', 'earlier', 'earlier']);
-      await goOn();
+      await resume();
       expect(await writers()).toEqual(['transaction', 'transaction', undefined, 'earlier']);
       for (const k of [fresh, deleted]) await db.putItem(put(k, 'single'));
-      for (const k of [replaced, checked]) await db.deleteItem(at(k));
+      for (const k of [replaced, checked]) await db.deleteItem(itemKey(k));
       expect(await writers()).toEqual(['single', undefined, 'single', undefined]);
     },
   );
@@ -123,26 +123,26 @@ describe('during a running transaction', () => {
   it('a put that arrives before the prepare step succeeds, and the condition of the transaction sees it', async () => {
     const Put = { ...put('raced', 'transaction'), ConditionExpression: 'attribute_not_exists(k)' };
     const send = () => reasonsOf(db.transactWriteItems({ TransactItems: [{ Put }] }));
-    const goOn = await heldAt('prepare', send);
+    const resume = await pauseAt('prepare', send);
     await db.putItem(put('raced', 'single'));
-    expect(await goOn()).toMatchObject([{ Code: 'ConditionalCheckFailed' }]);
+    expect(await resume()).toMatchObject([{ Code: 'ConditionalCheckFailed' }]);
     expect(await writerOf('raced')).toBe('single');
   });
 
   it('other transactions are cancelled if they share an item with it', async () => {
-    await heldAt('decide', () =>
+    await pauseAt('decide', () =>
       db.transactWriteItems({ TransactItems: [{ Put: put('met', 'transaction') }] }),
     );
     const keys = ['free', 'met'];
-    const execute = (verb: string) =>
+    const execute = (keyword: string) =>
       db.executeTransaction({
         TransactStatements: keys.map((k) => ({
-          Statement: `${verb} FROM shared WHERE k = '${k}'`,
+          Statement: `${keyword} FROM shared WHERE k = '${k}'`,
         })),
       });
     for (const send of [
       () => db.transactWriteItems({ TransactItems: keys.map((k) => ({ Put: put(k, 'other') })) }),
-      () => db.transactGetItems({ TransactItems: keys.map((k) => ({ Get: at(k) })) }),
+      () => db.transactGetItems({ TransactItems: keys.map((k) => ({ Get: itemKey(k) })) }),
       () => execute('DELETE'),
       () => execute('SELECT *'),
     ])
@@ -158,17 +158,20 @@ describe('during a running transaction', () => {
   it.each([
     ['items', () => db.transactWriteItems({ TransactItems, ClientRequestToken: 'items' })],
     ['statements', () => db.executeTransaction({ TransactStatements, ClientRequestToken: 'ql' })],
-  ])('resending the same %s with its token reports it in progress, and succeeds afterwards', async (_, send) => {
-    const goOn = await heldAt('decide', send);
-    const error = await errorOf(send());
-    expect(error).toBeInstanceOf(TransactionInProgressException);
-    expect(error).toHaveProperty(
-      'message',
-      'The transaction with the given request token is already in progress',
-    );
-    await goOn();
-    expect(await errorOf(send())).toBeUndefined();
-  });
+  ])(
+    'resending the same %s with its token reports it in progress, and succeeds afterwards',
+    async (_, send) => {
+      const resume = await pauseAt('decide', send);
+      const error = await errorOf(send());
+      expect(error).toBeInstanceOf(TransactionInProgressException);
+      expect(error).toHaveProperty(
+        'message',
+        'The transaction with the given request token is already in progress',
+      );
+      await resume();
+      expect(await errorOf(send())).toBeUndefined();
+    },
+  );
 });
 
 describe('a table that has no capacity left', () => {
@@ -185,18 +188,21 @@ describe('a table that has no capacity left', () => {
       'provisioned throughput for the table was exceeded',
     ],
     ['ThrottlingError', onDemand, 'exceeds the current capacity of your table or index'],
-  ])('cancels writes and reads with the reason %s', async (Code, capacity, words) => {
+  ])('cancels writes and reads with the reason %s', async (Code, capacity, message) => {
     await db.createTable({ ...plainTable(Code), ...capacity });
     // This write costs more than the table's burst capacity, and overdraws it for minutes.
     await db.putItem(put('large', 'x'.repeat(400_000), Code));
-    const reasons = [{ Code: 'None' }, { Code, Message: expect.stringContaining(words) as string }];
+    const reasons = [
+      { Code: 'None' },
+      { Code, Message: expect.stringContaining(message) as string },
+    ];
     const writes = [{ Put: put(Code, 'transaction') }, { Put: put('small', 'transaction', Code) }];
-    const reads = [{ Get: at(Code) }, { Get: at('large', Code) }];
+    const reads = [{ Get: itemKey(Code) }, { Get: itemKey('large', Code) }];
 
     expect(await reasonsOf(db.transactWriteItems({ TransactItems: writes }))).toEqual(reasons);
     expect(await writerOf(Code)).toBeUndefined();
     // A read is charged only after it has found its item, so the first reads may succeed.
     const read = () => reasonsOf(db.transactGetItems({ TransactItems: reads }));
-    await expect.poll(read, patiently).toEqual(reasons);
+    await expect.poll(read, pollOptions).toEqual(reasons);
   });
 });

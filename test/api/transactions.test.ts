@@ -25,40 +25,40 @@ beforeAll(async () => {
 afterAll(async () => {
   db.destroy();
   await endpoint.close();
-  expect(endpoint.warned).toEqual([]);
+  expect(endpoint.warnings).toEqual([]);
 });
 
-const item = (k: string, more: Item = {}): Item => ({ k: { S: k }, ...more });
-const at = (k: string, TableName = 'one') => ({ TableName, Key: item(k) });
+const item = (k: string, extra: Item = {}): Item => ({ k: { S: k }, ...extra });
+const itemKey = (k: string, TableName = 'one') => ({ TableName, Key: item(k) });
 const n = (value: number): Item => ({ n: { N: String(value) } });
-const put = (k: string, more?: Item, TableName = 'one'): TransactWriteItem => ({
-  Put: { TableName, Item: item(k, more) },
+const put = (k: string, extra?: Item, TableName = 'one'): TransactWriteItem => ({
+  Put: { TableName, Item: item(k, extra) },
 });
-const count = (k: string): TransactWriteItem => ({
+const increment = (k: string): TransactWriteItem => ({
   Update: {
-    ...at(k),
+    ...itemKey(k),
     UpdateExpression: 'ADD n :one',
     ExpressionAttributeValues: { ':one': { N: '1' } },
   },
 });
-const isThere = (k: string): TransactWriteItem => ({
-  ConditionCheck: { ...at(k), ConditionExpression: 'attribute_exists(k)' },
+const checkExists = (k: string): TransactWriteItem => ({
+  ConditionCheck: { ...itemKey(k), ConditionExpression: 'attribute_exists(k)' },
 });
-const write = (TransactItems: TransactWriteItem[], more: Partial<TransactWriteItemsInput> = {}) =>
-  db.transactWriteItems({ TransactItems, ...more });
+const write = (TransactItems: TransactWriteItem[], extra: Partial<TransactWriteItemsInput> = {}) =>
+  db.transactWriteItems({ TransactItems, ...extra });
 const keys = (name: string, length: number): string[] =>
   Array.from({ length }, (_, i) => `${name}${100 + i}`);
 
 async function read(...all: string[]): Promise<(Item | undefined)[]> {
   const { Responses = [] } = await db.transactGetItems({
-    TransactItems: all.map((k) => ({ Get: at(k) })),
+    TransactItems: all.map((k) => ({ Get: itemKey(k) })),
   });
   return Responses.map(({ Item }) => Item);
 }
 
-const invalid = (part: string): object => ({
+const invalid = (messagePart: string): object => ({
   name: 'ValidationException',
-  message: expect.stringContaining(part) as string,
+  message: expect.stringContaining(messagePart) as string,
 });
 const cancelled = (...codes: string[]): object => ({
   name: 'TransactionCanceledException',
@@ -71,7 +71,7 @@ describe('TransactWriteItems', () => {
     await write([put('gone'), put('checked')]);
     const large = put('a', { text: { S: 'x'.repeat(1_500) } }, 'two');
     const { ConsumedCapacity } = await write(
-      [count('counted'), { Delete: at('gone') }, isThere('checked'), large],
+      [increment('counted'), { Delete: itemKey('gone') }, checkExists('checked'), large],
       { ReturnConsumedCapacity: 'TOTAL' },
     );
     expect(await read('counted', 'gone', 'checked')).toEqual([
@@ -79,7 +79,7 @@ describe('TransactWriteItems', () => {
       undefined,
       item('checked'),
     ]);
-    expect((await db.getItem({ ...at('a', 'two'), ConsistentRead: true })).Item).toEqual(
+    expect((await db.getItem({ ...itemKey('a', 'two'), ConsistentRead: true })).Item).toEqual(
       large.Put!.Item,
     );
     expect(ConsumedCapacity).toEqual([
@@ -91,13 +91,13 @@ describe('TransactWriteItems', () => {
   it('writes nothing if one item fails, and returns all reasons in order', async () => {
     await write([put('taken', n(7)), put('text', { n: { S: 'seven' } })]);
     const Delete = {
-      ...at('taken'),
+      ...itemKey('taken'),
       ConditionExpression: 'attribute_not_exists(n)',
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
     } as const;
     const failed = { Code: 'ConditionalCheckFailed', Message: 'The conditional request failed' };
     await expect(
-      write([put('never'), { Delete }, isThere('nobody'), count('text')]),
+      write([put('never'), { Delete }, checkExists('nobody'), increment('text')]),
     ).rejects.toHaveProperty('CancellationReasons', [
       { Code: 'None' },
       { ...failed, Item: item('taken', n(7)) },
@@ -115,12 +115,12 @@ describe('TransactWriteItems', () => {
     ['ADD n :v', { ':v': { N: '9e125' } }, 'Number overflow'],
     ['SET a.b = :v', { ':v': { N: '1' } }, 'document path provided in the update expression'],
     ['SET n = a + :v', { ':v': { N: '1' } }, 'refers to an attribute that does not exist'],
-  ])('is cancelled if `%s` fails on its item', async (UpdateExpression, values, part) => {
+  ])('is cancelled if `%s` fails on its item', async (UpdateExpression, values, messagePart) => {
     await write([put('full', { t: { S: 'x'.repeat(200_000) }, n: { N: '9e125' } })]);
-    const Update = { ...at('full'), UpdateExpression, ExpressionAttributeValues: values };
+    const Update = { ...itemKey('full'), UpdateExpression, ExpressionAttributeValues: values };
     await expect(write([put('no'), { Update }])).rejects.toHaveProperty('CancellationReasons', [
       { Code: 'None' },
-      { Code: 'ValidationError', Message: expect.stringContaining(part) as string },
+      { Code: 'ValidationError', Message: expect.stringContaining(messagePart) as string },
     ]);
     expect(await read('no')).toEqual([undefined]);
   });
@@ -147,18 +147,26 @@ describe('TransactWriteItems', () => {
   });
 
   it.each<[string, TransactWriteItem[], object]>([
-    ['an item named twice', [isThere('no')], invalid('multiple operations on one item')],
+    ['an item named twice', [checkExists('no')], invalid('multiple operations on one item')],
     [
       'an item named twice, once by table ARN',
       [put('no', {}, 'arn:aws:dynamodb:local:000000000000:table/one')],
       invalid('multiple operations'),
     ],
     ['a nonexistent table', [put('a', {}, 'none')], { name: 'ResourceNotFoundException' }],
-    ['101 items', keys('many', 100).map(count), invalid('length less than or equal to 100')],
-    ['two actions in one element', [{ ...put('a'), ...count('b') }], invalid('only contain one of')],
+    ['101 items', keys('many', 100).map(increment), invalid('length less than or equal to 100')],
+    [
+      'two actions in one element',
+      [{ ...put('a'), ...increment('b') }],
+      invalid('only contain one of'),
+    ],
     ['an element without an action', [{}], invalid('only contain one of')],
     ['an empty key', [put('')], invalid('cannot contain an empty string')],
-    ['a key of the wrong type', [put('a', { k: { N: '1' } })], cancelled('None', 'ValidationError')],
+    [
+      'a key of the wrong type',
+      [put('a', { k: { N: '1' } })],
+      cancelled('None', 'ValidationError'),
+    ],
     [
       'two keys of the wrong type',
       [put('a', { k: { N: '1' } }), put('b', { k: { N: '2' } })],
@@ -171,7 +179,7 @@ describe('TransactWriteItems', () => {
     ],
     [
       'an invalid expression',
-      [{ Update: { ...at('a'), UpdateExpression: 'SET' } }],
+      [{ Update: { ...itemKey('a'), UpdateExpression: 'SET' } }],
       invalid('Invalid UpdateExpression'),
     ],
   ])('rejects %s', async (_, others, error) => {
@@ -180,7 +188,7 @@ describe('TransactWriteItems', () => {
   });
 
   it('reports each item collection that it writes once, if requested', async () => {
-    const keyed = (AttributeName: string) => [
+    const keySchema = (AttributeName: string) => [
       { AttributeName: 'k', KeyType: 'HASH' } as const,
       { AttributeName, KeyType: 'RANGE' } as const,
     ];
@@ -191,18 +199,23 @@ describe('TransactWriteItems', () => {
         AttributeName,
         AttributeType: 'S',
       })),
-      KeySchema: keyed('s'),
+      KeySchema: keySchema('s'),
       LocalSecondaryIndexes: [
-        { IndexName: 'by-l', KeySchema: keyed('l'), Projection: { ProjectionType: 'ALL' } },
+        { IndexName: 'by-l', KeySchema: keySchema('l'), Projection: { ProjectionType: 'ALL' } },
       ],
     });
-    const of = (k: string, s = '1') => ({ TableName, Key: item(k, { s: { S: s } }) });
+    const collectionKey = (k: string, s = '1') => ({ TableName, Key: item(k, { s: { S: s } }) });
     const all = [
-      { Put: { TableName, Item: of('put').Key } },
-      { Put: { TableName, Item: of('put', '2').Key } },
-      { Update: { ...count('updated').Update!, ...of('updated') } },
-      { Delete: of('deleted') },
-      { ConditionCheck: { ...of('checked'), ConditionExpression: 'attribute_not_exists(k)' } },
+      { Put: { TableName, Item: collectionKey('put').Key } },
+      { Put: { TableName, Item: collectionKey('put', '2').Key } },
+      { Update: { ...increment('updated').Update!, ...collectionKey('updated') } },
+      { Delete: collectionKey('deleted') },
+      {
+        ConditionCheck: {
+          ...collectionKey('checked'),
+          ConditionExpression: 'attribute_not_exists(k)',
+        },
+      },
       put('without a local index'),
     ];
     const { ItemCollectionMetrics } = await write(all, { ReturnItemCollectionMetrics: 'SIZE' });
@@ -217,42 +230,42 @@ describe('TransactWriteItems', () => {
 
   it('accepts 100 items', async () => {
     const all = keys('hundred', 100);
-    await write(all.map(count));
+    await write(all.map(increment));
     expect(await read(...all)).toEqual(all.map((k) => item(k, n(1))));
   });
 
   it('accepts exactly 4 MB in a request or a response, and no more', async () => {
     const all = keys('L', 16);
-    const sized = (k: string, more = 0): TransactWriteItem =>
-      put(k, { t: { S: 'x'.repeat((256 << 10) - 'kL100t'.length + more) } });
-    await expect(write(all.map((k, i) => sized(k, i === 0 ? 1 : 0)))).rejects.toMatchObject(
+    const putOfSize = (k: string, extra = 0): TransactWriteItem =>
+      put(k, { t: { S: 'x'.repeat((256 << 10) - 'kL100t'.length + extra) } });
+    await expect(write(all.map((k, i) => putOfSize(k, i === 0 ? 1 : 0)))).rejects.toMatchObject(
       invalid('4 MB'),
     );
-    await write(all.map((k) => sized(k)));
+    await write(all.map((k) => putOfSize(k)));
     expect((await read(...all)).map((each) => Object.keys(each!).join())).toEqual(
       all.map(() => 'k,t'),
     );
     await write([put('more')]);
     await expect(read(...all, 'more')).rejects.toMatchObject(invalid('4 MB'));
-    await write([...all, 'more'].map(count));
+    await write([...all, 'more'].map(increment));
     expect(await read('more')).toEqual([item('more', n(1))]);
   });
 
   it('applies a request repeated with the same token once, and rejects different content', async () => {
     const token = { ClientRequestToken: 'token', ReturnConsumedCapacity: 'TOTAL' } as const;
     const [a, b] = [{ S: 'a' }, { S: 'b' }];
-    await write([count('once'), put('order', { a, b })], token);
-    const again = await write([count('once'), put('order', { b, a })], token);
-    expect(again.ConsumedCapacity).toEqual([
+    await write([increment('once'), put('order', { a, b })], token);
+    const retry = await write([increment('once'), put('order', { b, a })], token);
+    expect(retry.ConsumedCapacity).toEqual([
       { TableName: 'one', CapacityUnits: 4, ReadCapacityUnits: 4 },
     ]);
-    const same = [count('once'), put('order', { a, b })];
-    for (const [items, more] of [
-      [[count('once')], {}],
+    const same = [increment('once'), put('order', { a, b })];
+    for (const [items, extra] of [
+      [[increment('once')], {}],
       [same, { ReturnConsumedCapacity: 'NONE' }],
       [same, { ReturnItemCollectionMetrics: 'SIZE' }],
     ] as const)
-      await expect(write([...items], { ...token, ...more })).rejects.toHaveProperty(
+      await expect(write([...items], { ...token, ...extra })).rejects.toHaveProperty(
         'name',
         'IdempotentParameterMismatchException',
       );
@@ -260,7 +273,8 @@ describe('TransactWriteItems', () => {
   });
 
   it('runs a cancelled transaction again when its token is reused', async () => {
-    const send = () => write([isThere('later'), count('anew')], { ClientRequestToken: 'anew' });
+    const send = () =>
+      write([checkExists('later'), increment('anew')], { ClientRequestToken: 'anew' });
     await expect(send()).rejects.toMatchObject(cancelled('ConditionalCheckFailed', 'None'));
     await write([put('later')]);
     await send();
@@ -272,8 +286,8 @@ describe('TransactGetItems', () => {
   it('projects each item separately, for twice the capacity', async () => {
     await write([put('shown', n(1))]);
     const TransactItems = [
-      { Get: { ...at('shown'), ProjectionExpression: 'n' } },
-      { Get: at('absent') },
+      { Get: { ...itemKey('shown'), ProjectionExpression: 'n' } },
+      { Get: itemKey('absent') },
     ];
     const { Responses, ConsumedCapacity } = await db.transactGetItems({
       TransactItems,
@@ -287,22 +301,22 @@ describe('TransactGetItems', () => {
   it('reports the capacity of a table once, whether it is identified by name or by ARN', async () => {
     const arn = 'arn:aws:dynamodb:local:000000000000:table/one';
     const { ConsumedCapacity } = await db.transactGetItems({
-      TransactItems: [{ Get: at('a') }, { Get: at('b', arn) }],
+      TransactItems: [{ Get: itemKey('a') }, { Get: itemKey('b', arn) }],
       ReturnConsumedCapacity: 'TOTAL',
     });
     expect(ConsumedCapacity).toMatchObject([{ TableName: 'one', CapacityUnits: 4 }]);
   });
 
   it('rejects a nonexistent table, and is cancelled by a key of the wrong type', async () => {
-    const beside = (Get: ReturnType<typeof at>) =>
-      db.transactGetItems({ TransactItems: [{ Get: at('a') }, { Get }] });
-    await expect(beside(at('a', 'none'))).rejects.toHaveProperty(
+    const getWithValidItem = (Get: ReturnType<typeof itemKey>) =>
+      db.transactGetItems({ TransactItems: [{ Get: itemKey('a') }, { Get }] });
+    await expect(getWithValidItem(itemKey('a', 'none'))).rejects.toHaveProperty(
       'name',
       'ResourceNotFoundException',
     );
-    await expect(beside({ TableName: 'one', Key: { k: { N: '1' } } })).rejects.toMatchObject(
-      cancelled('None', 'ValidationError'),
-    );
+    await expect(
+      getWithValidItem({ TableName: 'one', Key: { k: { N: '1' } } }),
+    ).rejects.toMatchObject(cancelled('None', 'ValidationError'));
   });
 
   it('rejects an empty list, 101 items and a duplicate item', async () => {
@@ -316,7 +330,7 @@ describe('ExecuteTransaction', () => {
   const execute = (...all: string[]) =>
     db.executeTransaction({ TransactStatements: all.map((Statement) => ({ Statement })) });
   const insert = (k: string): string => `INSERT INTO one VALUE {'k': '${k}', 'n': 1}`;
-  const select = (k: string, more = ''): string => `SELECT n FROM one WHERE k = '${k}' ${more}`;
+  const select = (k: string, extra = ''): string => `SELECT n FROM one WHERE k = '${k}' ${extra}`;
 
   it('writes, checks and reads', async () => {
     await execute(insert('p'), insert('q'), insert('r'));

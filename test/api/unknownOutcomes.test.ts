@@ -1,13 +1,13 @@
 /** An SDK treats a 4xx error as "not applied", so a write that may be applied must return 500. */
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
-import { Refused } from '../../src/item/refused.ts';
-import { Throttled } from '../../src/services/admission/tolls.ts';
+import { ValidationError } from '../../src/item/validationError.ts';
+import { Throttled } from '../../src/services/admission/admissionClient.ts';
 import { GroupGone, OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
-import type { Changed } from '../../src/services/requests/itemClient.ts';
+import type { ChangeResult } from '../../src/services/requests/itemClient.ts';
 import { Coordinator } from '../../src/services/transactions/coordinator.ts';
-import { ask, startedEndpoint } from './startedEndpoint.ts';
+import { sendRequest, startedEndpoint } from './startedEndpoint.ts';
 import type { StartedEndpoint } from './startedEndpoint.ts';
 
 let endpoint: StartedEndpoint;
@@ -15,12 +15,12 @@ const TableName = 'outcomes';
 const put = (k: string) => ({ TableName, Item: { k: { S: k } } });
 
 async function errorOf(operation: string, request: object): Promise<string | undefined> {
-  const { json } = await ask(endpoint.url, operation, JSON.stringify(request));
+  const { json } = await sendRequest(endpoint.url, operation, JSON.stringify(request));
   return (json['__type'] as string | undefined)?.split('#')[1];
 }
 
 /** Replaces the results of writes to the named items. The endpoint's own writes pass through. */
-function replaceWrites(results: Readonly<Record<string, () => Promise<Changed>>>): void {
+function replaceWrites(results: Readonly<Record<string, () => Promise<ChangeResult>>>): void {
   const change = Reflect.get(ItemClient.prototype, 'change');
   vi.spyOn(ItemClient.prototype, 'change').mockImplementation(function (this: ItemClient, ...args) {
     const name = Object.keys(results).find((each) => args[1].includes(each));
@@ -29,7 +29,7 @@ function replaceWrites(results: Readonly<Record<string, () => Promise<Changed>>>
 }
 
 beforeAll(async () => {
-  endpoint = await startedEndpoint({ admission: { isHeld: true, serverMs: 60_000 } });
+  endpoint = await startedEndpoint({ admission: { isHeld: true, serverTimeoutMs: 60_000 } });
   await errorOf('CreateTable', {
     TableName,
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
@@ -83,7 +83,9 @@ it('does not acknowledge a write that no group accepted', async () => {
 });
 
 it('does not report a committed transaction as invalid', { timeout: 60_000 }, async () => {
-  vi.spyOn(Coordinator.prototype, 'release').mockRejectedValueOnce(new Refused('too large'));
+  vi.spyOn(Coordinator.prototype, 'release').mockRejectedValueOnce(
+    new ValidationError('too large'),
+  );
   const TransactItems = [{ Put: put('d') }];
   expect(await errorOf('TransactWriteItems', { TransactItems })).toBe('InternalServerError');
 });
@@ -91,7 +93,7 @@ it('does not report a committed transaction as invalid', { timeout: 60_000 }, as
 it('returns 500 for any cause of an unknown outcome, and logs an unexpected cause', () => {
   const bug = new TypeError('a bug');
   const warned: unknown[] = [];
-  for (const cause of [new GroupGone('deleted'), new Refused('invalid'), bug]) {
+  for (const cause of [new GroupGone('deleted'), new ValidationError('invalid'), bug]) {
     const error = apiErrorOf(new OutcomeUnknown('', { cause }), (each) => warned.push(each));
     expect(error.status).toBe(500);
   }

@@ -5,21 +5,21 @@
 import type { Socket } from 'node:net';
 import { Writable } from 'node:stream';
 import { expect, it } from 'vitest';
-import { UnreadAnswers } from '../../src/api/http/unreadAnswers.ts';
-import { realClock } from '../../src/world/clock.ts';
+import { PendingResponses } from '../../src/api/http/pendingResponses.ts';
+import { realClock } from '../../src/platform/clock.ts';
 
 const megabyte = 1 << 20;
 
-function watched() {
+function setUp() {
   const time = { nowMs: 0, look: (): void => undefined };
   const every = (_: number, look: () => void) => {
     time.look = look;
     return { cancel: () => undefined };
   };
   const clock = { ...realClock, nowMs: () => time.nowMs, every };
-  const limits = { answerMs: 60_000, bytesMax: 2 * megabyte, patienceMs: 1_000 };
-  const unread = new UnreadAnswers({ clock, ...limits });
-  unread.begin();
+  const limits = { stallTimeoutMs: 60_000, bytesMax: 2 * megabyte, gracePeriodMs: 1_000 };
+  const unread = new PendingResponses({ clock, ...limits });
+  unread.start();
   const sockets = [0, 1, 2].map(() => {
     const socket = Object.assign(new Writable({ write: () => undefined }), { bytesWritten: 1 });
     unread.watch(socket as unknown as Socket);
@@ -29,7 +29,7 @@ function watched() {
 }
 
 it('closes a stalled connection, but not one that is idle or making progress', () => {
-  const { time, sockets, ended } = watched();
+  const { time, sockets, ended } = setUp();
   for (const socket of sockets.slice(1)) socket.write('a');
   time.look();
   Object.assign(sockets[1]!, { bytesWritten: 2 });
@@ -38,12 +38,12 @@ it('closes a stalled connection, but not one that is idle or making progress', (
 });
 
 it('evicts the oldest unread response after its grace period, and ignores responses that were read', () => {
-  const { time, unread, sockets, ended } = watched();
-  unread.hold(sockets[0]!, megabyte)!();
-  unread.hold(sockets[1]!, 2 * megabyte);
-  unread.hold(sockets[2]!, megabyte);
+  const { time, unread, sockets, ended } = setUp();
+  unread.track(sockets[0]!, megabyte)!();
+  unread.track(sockets[1]!, 2 * megabyte);
+  unread.track(sockets[2]!, megabyte);
   expect(ended()).toEqual([false, false, false]);
   time.nowMs += 1_000;
-  unread.hold(sockets[0]!, megabyte);
+  unread.track(sockets[0]!, megabyte);
   expect(ended()).toEqual([false, true, false]);
 });

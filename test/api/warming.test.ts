@@ -4,44 +4,51 @@ import { SimulatedClock } from '../../bench/lessons/simulatedClock.ts';
 import { Meter } from '../../src/api/capacity/metering.ts';
 import { runWarming } from '../../src/api/capacity/warming.ts';
 import type { Table } from '../../src/api/table/table.ts';
-import { warmOf } from '../../src/api/table/throughputLimits.ts';
+import { warmThroughput } from '../../src/api/table/throughputLimits.ts';
 import { TableBuckets } from '../../src/services/admission/tableBuckets.ts';
-import { Tolls } from '../../src/services/admission/tolls.ts';
-import type { TollsOptions } from '../../src/services/admission/tolls.ts';
+import { AdmissionClient } from '../../src/services/admission/admissionClient.ts';
+import type { AdmissionClientOptions } from '../../src/services/admission/admissionClient.ts';
 import { stubContext } from './stubContext.ts';
 
-function endpointWith(isHeld: boolean, settings: Partial<Table> = {}) {
+function endpointWith(isThrottled: boolean, settings: Partial<Table> = {}) {
   const clock = new SimulatedClock();
   const server = new TableBuckets({ run: 'first', nowMs: clock.nowMs });
-  const ask: TollsOptions['ask'] = (_, asked) => Promise.resolve(server.answer(asked));
+  const ask: AdmissionClientOptions['requestFromServer'] = (_, request) =>
+    Promise.resolve(server.answer(request));
   let table = { id: 't', name: 't', status: 'ACTIVE', global: [{ id: 'i' }], ...settings } as Table;
   const context = stubContext({
     clock,
-    tolls: new Tolls({ clock, ask, router: 'r', isHeld, servers: ['n1'] }),
+    admission: new AdmissionClient({
+      clock,
+      requestFromServer: ask,
+      router: 'r',
+      isEnforced: isThrottled,
+      servers: ['n1'],
+    }),
     items: { groupsOf: () => [1] },
     tables: {
       all: async () => [table],
       update: async (_: string, change: (before: Table) => Table) => (table = change(table)),
     },
   });
-  const ending = new AbortController();
-  void runWarming(context, ending.signal);
-  onTestFinished(() => ending.abort());
+  const abortController = new AbortController();
+  void runWarming(context, abortController.signal);
+  onTestFinished(() => abortController.abort());
   /**
    * Requests `units` write units per second from the table, and 1.5 times as many from the index.
    */
   const write = async (units: number, seconds: number): Promise<void> => {
     for (let second = 0; second < seconds; second += 1) {
       const meter = new Meter(context, { table, kind: 'write' });
-      meter.toll({ group: 1, units }).catch(() => undefined);
+      meter.prepay({ group: 1, units }).catch(() => undefined);
       new Meter(context, { table, index: table.global![0]!, kind: 'write' }).charge(1.5 * units);
-      await clock.pass(1_000);
+      await clock.advance(1_000);
     }
   };
   const warm = () => ({
-    read: warmOf(table, 'read'),
-    write: warmOf(table, 'write'),
-    index: warmOf(table.global![0]!, 'write'),
+    read: warmThroughput(table, 'read'),
+    write: warmThroughput(table, 'write'),
+    index: warmThroughput(table.global![0]!, 'write'),
   });
   return { write, warm };
 }

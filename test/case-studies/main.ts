@@ -12,7 +12,7 @@ Replays third-party libraries against their specs with seeds 1 to N (default: 1)
 scripts that show their bugs without Bisim. A NAME, such as opossum or p-queue@9.3.5, selects the
 checks whose names contain it. Exits with 1 if an outcome is not the expected one.`;
 
-function refuse(reason: string): never {
+function exitWithUsage(reason: string): never {
   console.error(`${reason}\n\n${usage}`);
   process.exit(2);
 }
@@ -52,23 +52,23 @@ async function report(check: Check, seeds: number): Promise<'passed' | 'failed' 
     return 'skipped';
   }
   const runs = check.isSeeded ? seeds : 1;
-  const surprises: string[] = [];
+  const failures: string[] = [];
   for (let seed = 1; seed <= runs; seed += 1) {
-    const surprise = await check.run(seed).catch((error: Error) => error.message);
-    if (surprise !== undefined) surprises.push(surprise);
+    const failure = await check.run(seed).catch((error: Error) => error.message);
+    if (failure !== undefined) failures.push(failure);
   }
-  const tally = check.isSeeded ? ` (${runs - surprises.length} of ${runs} seeds)` : '';
-  const label = surprises.length === 0 ? 'ok  ' : 'FAIL';
+  const tally = check.isSeeded ? ` (${runs - failures.length} of ${runs} seeds)` : '';
+  const label = failures.length === 0 ? 'ok  ' : 'FAIL';
   console.log(`${label}  ${check.name} ${check.expectation}${tally}`);
-  for (const surprise of surprises) console.log(surprise.replace(/^/gm, '        '));
-  return surprises.length === 0 ? 'passed' : 'failed';
+  for (const failure of failures) console.log(failure.replace(/^/gm, '        '));
+  return failures.length === 0 ? 'passed' : 'failed';
 }
 
 let request: ReturnType<typeof parse>;
 try {
   request = parse();
 } catch (error) {
-  refuse((error as Error).message);
+  exitWithUsage((error as Error).message);
 }
 await prepare().catch((error: Error) => {
   console.error(error.message);

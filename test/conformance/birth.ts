@@ -6,7 +6,7 @@ import { begin, crash, init, lead, persist, propose, slot } from './birth/enviro
 import type { Member, World } from './birth/environment.ts';
 import { contentKey } from './contentKey.ts';
 
-type OfMember = { readonly r: string };
+type MemberArgs = { readonly r: string };
 
 function leadsView({ begun, state }: Member): string {
   if (state === undefined) return begun === 'no' ? 'no' : 'may';
@@ -25,11 +25,12 @@ export const birthBinding = defineBinding<World>({
     crashes,
   }),
   actions: {
-    Begin: (world, { r }: OfMember) => begin(world, r),
-    Persist: (world, { r }: OfMember) => persist(world, r),
+    Begin: (world, { r }: MemberArgs) => begin(world, r),
+    Persist: (world, { r }: MemberArgs) => persist(world, r),
     Lead: (world) => lead(world),
     Propose: (world, { v }: { readonly v: string }) =>
       world.members.map((r) => propose(world, r, v)),
-    Crash: (world, { r }: OfMember, _, constants) => crash(world, r, constants.CrashMax as number),
+    Crash: (world, { r }: MemberArgs, _, constants) =>
+      crash(world, r, constants.CrashMax as number),
   },
 });

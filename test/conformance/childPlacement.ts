@@ -8,7 +8,7 @@ import type { Disk, State } from '../../src/protocol/placement.ts';
 import { isQuorum } from '../../src/protocol/replication/operators.ts';
 import { init, split } from '../../src/protocol/split.ts';
 import type { Range } from '../../src/protocol/split.ts';
-import * as children from '../../src/services/metadata/children.ts';
+import * as children from '../../src/services/metadata/childGroups.ts';
 import { contentKey } from './contentKey.ts';
 
 interface World {
@@ -27,18 +27,18 @@ interface World {
   readonly asked: ReadonlySet<number>;
 }
 
-type OfSplitter = { readonly s: string };
-type OfDisk = { readonly d: string };
+type SplitterArgs = { readonly s: string };
+type DiskArgs = { readonly d: string };
 
-const [parent, child, at] = [1, 2, 'm'];
+const [parent, child, splitKey] = [1, 2, 'm'];
 const childViews = { making: 'listed', made: 'born', ending: 'listed', ended: 'ended' };
 
 const membersOf = ({ disks }: World): string[] => Object.keys(disks);
 const disksWhere = (world: World, test: (disk: Disk) => boolean): string[] =>
   Object.values(world.disks).flatMap((disk) => (test(disk) ? disk.id : []));
-const holding = (world: World, number: number): string[] =>
+const disksHolding = (world: World, number: number): string[] =>
   disksWhere(world, ({ held }) => held.has(number));
-const without = (world: World, number: number): string[] =>
+const disksThatDropped = (world: World, number: number): string[] =>
   disksWhere(world, ({ known, held }) => known.has(number) && !held.has(number));
 
 const withRecord = (world: World, record: State | undefined): World | undefined =>
@@ -54,8 +54,8 @@ function outcomeFor({ range, working }: World, s: string): children.SplitOutcome
   return working[s] === 0 ? undefined : children.splitOutcome(range, child, working[s]!);
 }
 
-const ended = (world: World, number: number): State | undefined =>
-  placement.end(world.record, { number, without: without(world, number) });
+const endGroup = (world: World, number: number): State | undefined =>
+  placement.end(world.record, { number, without: disksThatDropped(world, number) });
 
 /** The control plane drops a replica only once the record marks its group as ending or ended. */
 function drop(world: World, d: string, number: number): World | undefined {
@@ -85,36 +85,36 @@ export const childPlacementBinding = defineBinding<World>({
   },
   view: (world) => {
     const { record, range, reserved, working, givenUp, asked } = world;
-    const listed = record.groups.find(({ number }) => number === child);
+    const childRecord = record.groups.find(({ number }) => number === child);
     return {
       table: record.table,
-      child: listed ? childViews[listed.phase] : reserved === 0 ? 'none' : 'refused',
+      child: childRecord ? childViews[childRecord.phase] : reserved === 0 ? 'none' : 'refused',
       reserved: Math.max(1, reserved),
       // In the code, the split itself starts a new generation, which the spec does not count.
       generation: range.generation - (range.child === null ? 0 : 1),
       split: range.child !== null,
-      parents: new Set(holding(world, parent)),
-      children: new Set(holding(world, child)),
-      dropped: new Set(without(world, child)),
+      parents: new Set(disksHolding(world, parent)),
+      children: new Set(disksHolding(world, child)),
+      dropped: new Set(disksThatDropped(world, child)),
       ...{ working, givenUp, asked },
     };
   },
   actions: {
     Reserve: (world) => {
       const { generation } = world.range;
-      const reserving = { number: child, from: at, members: membersOf(world), generation };
+      const reservation = { number: child, from: splitKey, members: membersOf(world), generation };
       // A group number is allocated only once.
       if (world.reserved > 0) return undefined;
-      const record = children.reserveChild(world.record, reserving);
+      const record = children.reserveChild(world.record, reservation);
       return withRecord({ ...world, reserved: generation }, record);
     },
-    GoOn: (world, { s }: OfSplitter) => {
-      const [open] = children.openChildren(world.record);
+    GoOn: (world, { s }: SplitterArgs) => {
+      const [open] = children.pendingChildren(world.record);
       if (open === undefined || world.working[s] !== 0) return undefined;
-      const generation = children.generationToAsk(open, world.range);
+      const generation = children.generationForSplit(open, world.range);
       return { ...world, working: { ...world.working, [s]: generation } };
     },
-    Ask: (world, { s }: OfSplitter) =>
+    Ask: (world, { s }: SplitterArgs) =>
       outcomeFor(world, s) === 'open'
         ? { ...world, asked: new Set([...world.asked, world.working[s]!]) }
         : undefined,
@@ -123,35 +123,36 @@ export const childPlacementBinding = defineBinding<World>({
       if (range.child !== null || range.generation === world.generationsMax) return undefined;
       return { ...world, range: { ...range, generation: range.generation + 1 } };
     },
-    GiveUp: (world, { s }: OfSplitter) =>
+    GiveUp: (world, { s }: SplitterArgs) =>
       outcomeFor(world, s) === 'over'
         ? { ...world, givenUp: new Set([...world.givenUp, s]) }
         : undefined,
-    RefuseChild: (world, { s }: OfSplitter) =>
+    RefuseChild: (world, { s }: SplitterArgs) =>
       world.givenUp.has(s)
-        ? withRecord(world, children.childIsRefused(world.record, child))
+        ? withRecord(world, children.refuseChild(world.record, child))
         : undefined,
-    Confirm: (world, { s }: OfSplitter) =>
+    Confirm: (world, { s }: SplitterArgs) =>
       outcomeFor(world, s) === 'born'
-        ? withRecord(world, children.childIsBorn(world.record, child))
+        ? withRecord(world, children.confirmChild(world.record, child))
         : undefined,
     Split: (world) => {
       const members = membersOf(world);
-      if (!isQuorum(holding(world, parent).length, members.length)) return undefined;
+      if (!isQuorum(disksHolding(world, parent).length, members.length)) return undefined;
       const [halves] = [...world.asked].flatMap(
-        (generation) => split(world.range, { generation, at, group: child, members }) ?? [],
+        (generation) =>
+          split(world.range, { generation, at: splitKey, group: child, members }) ?? [],
       );
       return halves && { ...world, range: halves.parent };
     },
-    Fork: (world, { d }: OfDisk) => {
-      const [disk, born] = [world.disks[d]!, world.range.child];
-      if (born === null || !disk.held.has(parent)) return undefined;
-      return withDisk(world, placement.bear(disk, { number: child, members: born.members }));
+    Fork: (world, { d }: DiskArgs) => {
+      const [disk, childRange] = [world.disks[d]!, world.range.child];
+      if (childRange === null || !disk.held.has(parent)) return undefined;
+      return withDisk(world, placement.bear(disk, { number: child, members: childRange.members }));
     },
     Delete: (world) => withRecord(world, placement.deleteTable(world.record)),
-    DropParent: (world, { d }: OfDisk) => drop(world, d, parent),
-    DropChild: (world, { d }: OfDisk) => drop(world, d, child),
-    EndChild: (world) => withRecord(world, ended(world, child)),
-    Strike: (world) => withRecord(world, placement.strike(ended(world, parent) ?? world.record)),
+    DropParent: (world, { d }: DiskArgs) => drop(world, d, parent),
+    DropChild: (world, { d }: DiskArgs) => drop(world, d, child),
+    EndChild: (world) => withRecord(world, endGroup(world, child)),
+    Strike: (world) => withRecord(world, placement.strike(endGroup(world, parent) ?? world.record)),
   },
 });

@@ -3,7 +3,7 @@
  * default key distinguishes equal states that share objects differently, and would therefore expand
  * one state several times.
  */
-const listed = (_: string, value: unknown): unknown =>
+const collectionsToArrays = (_: string, value: unknown): unknown =>
   value instanceof Set || value instanceof Map ? [...value] : value;
 
-export const contentKey = (state: unknown): string => JSON.stringify(state, listed);
+export const contentKey = (state: unknown): string => JSON.stringify(state, collectionsToArrays);

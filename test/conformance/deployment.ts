@@ -14,17 +14,22 @@ interface World {
   readonly written: number;
 }
 
-type Of = { readonly n: string };
-type Format = Of & { readonly f: number };
+type NodeArgs = { readonly n: string };
+type FormatArgs = NodeArgs & { readonly f: number };
 
 const othersOf = (ids: readonly string[], n: string): string[] => ids.filter((id) => id !== n);
 
-const each = <T>({ nodes }: World, of: (node: Node) => T): Record<string, T> =>
-  Object.fromEntries(Object.entries(nodes).map(([id, node]) => [id, of(node)]));
+const mapNodes = <T>({ nodes }: World, select: (node: Node) => T): Record<string, T> =>
+  Object.fromEntries(Object.entries(nodes).map(([id, node]) => [id, select(node)]));
 
-function changed(world: World, n: string, state: State | undefined, more: Partial<Node> = {}) {
+function withNodeState(
+  world: World,
+  n: string,
+  state: State | undefined,
+  changes: Partial<Node> = {},
+) {
   return (
-    state && { ...world, nodes: { ...world.nodes, [n]: { ...world.nodes[n]!, ...more, state } } }
+    state && { ...world, nodes: { ...world.nodes, [n]: { ...world.nodes[n]!, ...changes, state } } }
   );
 }
 
@@ -33,43 +38,45 @@ export const deploymentBinding = defineBinding<World>({
   spec: 'specs/deployment/Deployment.tla',
   init: ({ Nodes }) => {
     const ids = [...(Nodes as ReadonlySet<string>)];
-    const begun = (n: string): Node => {
+    const initialNode = (n: string): Node => {
       return { isUp: true, ran: 0, state: start(init, { reads: 0, others: othersOf(ids, n) })! };
     };
-    return { nodes: Object.fromEntries(ids.map((n) => [n, begun(n)])), written: 0 };
+    return { nodes: Object.fromEntries(ids.map((n) => [n, initialNode(n)])), written: 0 };
   },
   view: (world) => ({
     up: new Set(Object.keys(world.nodes).filter((n) => world.nodes[n]!.isUp)),
-    reads: each(world, ({ state }) => state.reads),
-    pinned: each(world, ({ state }) => state.pinned),
-    inUse: each(world, ({ state }) => state.inUse),
-    heard: each(world, ({ state }) => state.heard),
+    reads: mapNodes(world, ({ state }) => state.reads),
+    pinned: mapNodes(world, ({ state }) => state.pinned),
+    inUse: mapNodes(world, ({ state }) => state.inUse),
+    heard: mapNodes(world, ({ state }) => state.heard),
     written: world.written,
-    ran: each(world, ({ ran }) => ran),
+    ran: mapNodes(world, ({ ran }) => ran),
   }),
   actions: {
-    Stop(world, { n }: Of) {
+    Stop(world, { n }: NodeArgs) {
       const { isUp, state } = world.nodes[n]!;
       const others = Object.keys(state.heard);
       if (!isUp || !stop(others.map((m) => world.nodes[m]!.isUp))) return undefined;
       // Only the node's persisted state survives, so reset the rest as a restart would.
-      return changed(world, n, start(state, { reads: state.reads, others }), { isUp: false });
+      return withNodeState(world, n, start(state, { reads: state.reads, others }), { isUp: false });
     },
-    Start(world, { n, f }: Format) {
+    Start(world, { n, f }: FormatArgs) {
       const { isUp, ran, state } = world.nodes[n]!;
       const started = start(state, { reads: f, others: Object.keys(state.heard) });
-      return isUp ? undefined : changed(world, n, started, { isUp: true, ran: Math.max(ran, f) });
+      return isUp
+        ? undefined
+        : withNodeState(world, n, started, { isUp: true, ran: Math.max(ran, f) });
     },
-    Hear(world, { n, m }: Of & { readonly m: string }) {
+    Hear(world, { n, m }: NodeArgs & { readonly m: string }) {
       const [own, other] = [world.nodes[n]!, world.nodes[m]!];
       if (n === m || !own.isUp || !other.isUp) return undefined;
-      return changed(world, n, hear(own.state, m, other.state));
+      return withNodeState(world, n, hear(own.state, m, other.state));
     },
-    Pin(world, { n, f }: Format) {
+    Pin(world, { n, f }: FormatArgs) {
       const { isUp, state } = world.nodes[n]!;
-      return isUp ? changed(world, n, pin(state, f)) : undefined;
+      return isUp ? withNodeState(world, n, pin(state, f)) : undefined;
     },
-    Write(world, { n, f }: Format) {
+    Write(world, { n, f }: FormatArgs) {
       const { isUp, state } = world.nodes[n]!;
       return isUp && write(state, f)
         ? { ...world, written: Math.max(world.written, f) }

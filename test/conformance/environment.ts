@@ -9,17 +9,17 @@ import { told } from '../../src/protocol/replication/outcome.ts';
 import { restart } from '../../src/protocol/replication/recovery.ts';
 import { init as initReplica } from '../../src/protocol/replication/state.ts';
 import type { State } from '../../src/protocol/replication/state.ts';
-import { answered, perform, settle } from './replication/actions.ts';
-import { leftOf } from './replication/network.ts';
+import { withAnswer, perform, pruneMessages } from './replication/actions.ts';
+import { remainingLease } from './replication/network.ts';
 import type { CallState, World } from './replication/world.ts';
-import { callOf, each, none, nowOf, replicaOf } from './replication/world.ts';
+import { callOf, mapByName, none, nowOf, replicaOf } from './replication/world.ts';
 
 export function invoke(world: World, c: string): World | undefined {
   if (callOf(world, c).status !== 'idle') return undefined;
-  const dated = world.model.ops[c]?.kind === 'cas' || world.model.again.has(c);
-  const since = dated ? world.lin.length : 0;
+  const recordsStart = world.model.ops[c]?.kind === 'cas' || world.model.again.has(c);
+  const since = recordsStart ? world.lin.length : 0;
   const call: CallState = { status: 'invoked', since, value: none, late: false };
-  return settle({ ...world, calls: { ...world.calls, [c]: call } });
+  return pruneMessages({ ...world, calls: { ...world.calls, [c]: call } });
 }
 
 /** Whether the leader that received the call has stepped down and told the client so. */
@@ -32,7 +32,7 @@ function isAbandoned(world: World, c: string): boolean {
 
 export function giveUp(world: World, c: string): World | undefined {
   if (!isAbandoned(world, c)) return undefined;
-  return settle(withCall(world, c, answered(callOf(world, c), 'unknown', none)));
+  return pruneMessages(withCall(world, c, withAnswer(callOf(world, c), 'unknown', none)));
 }
 
 function withCall(world: World, c: string, call: CallState): World {
@@ -40,15 +40,15 @@ function withCall(world: World, c: string, call: CallState): World {
 }
 
 /** The production client's rule decides whether the failed attempt leaves the write in doubt. */
-function retried(world: World, c: string, result: 'unknown' | 'unanswered'): World {
+function retry(world: World, c: string, result: 'unknown' | 'unanswered'): World {
   const call = callOf(world, c);
   const late = told(result, call.late) === 'unknown';
-  return settle(withCall(world, c, { ...call, status: 'invoked', late }));
+  return pruneMessages(withCall(world, c, { ...call, status: 'invoked', late }));
 }
 
 export function askAgain(world: World, c: string): World | undefined {
   if (!world.model.again.has(c) || !isAbandoned(world, c)) return undefined;
-  return retried(world, c, 'unknown');
+  return retry(world, c, 'unknown');
 }
 
 /**
@@ -59,32 +59,32 @@ export function overdue(world: World, c: string): World | undefined {
   const call = callOf(world, c);
   if (!world.model.again.has(c) || call.late) return undefined;
   if (call.status !== 'invoked' && call.status !== 'taken') return undefined;
-  return retried(world, c, 'unanswered');
+  return retry(world, c, 'unanswered');
 }
 
 /** The commit indexes that replica `r` may have persisted, one of which survives a crash. */
-export function keptBy(world: World, r: ReplicaId): readonly number[] {
-  const most = world.model.keeping.has(r) ? keepable(replicaOf(world, r)) : 0;
-  return Array.from({ length: most + 1 }, (_, kept) => kept);
+export function persistableCommits(world: World, r: ReplicaId): readonly number[] {
+  const highest = world.model.keeping.has(r) ? keepable(replicaOf(world, r)) : 0;
+  return Array.from({ length: highest + 1 }, (_, persistedCommit) => persistedCommit);
 }
 
 /** A crash loses the replica's unsynced writes and all of its in-memory state. */
-export function crash(world: World, r: ReplicaId, kept: number): World | undefined {
+export function crash(world: World, r: ReplicaId, persistedCommit: number): World | undefined {
   const { model } = world;
   if (world.alive[r] !== true || !model.crashable.has(r)) return undefined;
   if (world.crashes >= model.crashLimit) return undefined;
   const { promised, logBallot, log } = durable(replicaOf(world, r));
   const fresh = initReplica(model.groups[r]!);
-  const lost: State = { ...fresh, promised, logBallot, log, commit: kept };
-  return settle({
+  const crashed: State = { ...fresh, promised, logBallot, log, commit: persistedCommit };
+  return pruneMessages({
     ...world,
     crashes: world.crashes + 1,
     alive: { ...world.alive, [r]: false },
-    replicas: { ...world.replicas, [r]: lost },
+    replicas: { ...world.replicas, [r]: crashed },
   });
 }
 
-export function restarted(world: World, r: ReplicaId): World | undefined {
+export function restartReplica(world: World, r: ReplicaId): World | undefined {
   if (world.alive[r] === true) return undefined;
   const { promised, logBallot, log, commit } = replicaOf(world, r);
   const step = restart({
@@ -93,7 +93,7 @@ export function restarted(world: World, r: ReplicaId): World | undefined {
     kept: commit,
     nowMs: nowOf(world, r),
   });
-  return settle({
+  return pruneMessages({
     ...world,
     alive: { ...world.alive, [r]: true },
     replicas: { ...world.replicas, [r]: step.state },
@@ -103,13 +103,13 @@ export function restarted(world: World, r: ReplicaId): World | undefined {
 /** Advances every clock by one tick, except that of the replica `slow`. */
 export function advance(world: World, slow: string): World | undefined {
   const { model } = world;
-  if (model.lease === 0 || !timed(world)) return undefined;
+  if (model.lease === 0 || !hasRunningTimers(world)) return undefined;
   const missed = (world.missed[slow] ?? 0) + 1;
   if (slow !== none && missed > model.drift) return undefined;
-  return settle({
+  return pruneMessages({
     ...world,
     missed: slow === none ? world.missed : { ...world.missed, [slow]: missed },
-    now: each(model.replicas, (r) => nowOf(world, r) + (r === slow ? 0 : 1)),
+    now: mapByName(model.replicas, (r) => nowOf(world, r) + (r === slow ? 0 : 1)),
   });
 }
 
@@ -120,24 +120,24 @@ export function advance(world: World, slow: string): World | undefined {
 export function suspend(world: World, r: ReplicaId): World | undefined {
   const { model } = world;
   if (model.lease === 0 || world.alive[r] !== true || !model.suspendable.has(r)) return undefined;
-  const now = each(model.replicas, (q) => nowOf(world, q) + (q === r ? 0 : 1));
+  const now = mapByName(model.replicas, (q) => nowOf(world, q) + (q === r ? 0 : 1));
   const awake = { ...world, now };
-  return settle(perform(awake, r, relinquish) ?? awake);
+  return pruneMessages(perform(awake, r, relinquish) ?? awake);
 }
 
 /** Whether any lease or lease message has yet to expire, so that a tick has an effect. */
-function timed(world: World): boolean {
-  const about = world.msgs.some(
-    (m) => (m.type === 'renew' || m.type === 'grant') && leftOf(world, m) > 0,
+function hasRunningTimers(world: World): boolean {
+  const hasLeaseMessage = world.msgs.some(
+    (m) => (m.type === 'renew' || m.type === 'grant') && remainingLease(world, m) > 0,
   );
   return (
-    about ||
+    hasLeaseMessage ||
     world.model.replicas.some((r) => {
       const state = replicaOf(world, r);
       const now = nowOf(world, r);
-      const given = [...state.grants, ...state.waits];
+      const leases = [...state.grants, ...state.waits];
       return (
-        given.some((grant) => grant.untilMs > now) ||
+        leases.some((grant) => grant.untilMs > now) ||
         Object.values(state.held).some((untilMs) => untilMs > now)
       );
     })

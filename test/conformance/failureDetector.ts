@@ -16,16 +16,16 @@ import {
 } from '../../src/protocol/failureDetector.ts';
 import type { Follower, Message, Output, Setup, Step } from '../../src/protocol/failureDetector.ts';
 import { crash, cutLink, heal } from './failureDetector/environment.ts';
-import { of, without, withSent } from './failureDetector/group.ts';
+import { lookUp, withoutMessage, withSent } from './failureDetector/group.ts';
 import type { Bounds, ByName, Link, World } from './failureDetector/group.ts';
 import { fireTimer, startLeader } from './failureDetector/leader.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
-type OfFollower = { readonly r: string };
-type OfLink = { readonly l: Link };
+type FollowerArgs = { readonly r: string };
+type LinkArgs = { readonly l: Link };
 
-function mapOf<T>(names: readonly string[], make: (r: string) => T): Record<string, T> {
-  return Object.fromEntries(names.map((r) => [r, make(r)]));
+function mapOf<T>(names: readonly string[], valueFor: (r: string) => T): Record<string, T> {
+  return Object.fromEntries(names.map((r) => [r, valueFor(r)]));
 }
 
 function boundsOf(constants: Constants): Bounds {
@@ -46,26 +46,26 @@ function boundsOf(constants: Constants): Bounds {
 const sentBy = (outputs: readonly Output[]): Message[] =>
   outputs.flatMap((output) => (output.kind === 'send' ? [output.message] : []));
 
-function took(world: World, r: string, step: Step<Follower> | undefined): World | undefined {
+function applyStep(world: World, r: string, step: Step<Follower> | undefined): World | undefined {
   if (step === undefined) return undefined;
   const followers = { ...world.followers, [r]: step.state };
   return withSent({ ...world, followers }, sentBy(step.outputs));
 }
 
 /** Lists the messages of one type that are addressed to the action's replica, `r` or `p`. */
-const arrived = (type: Message['type']) => (world: World, args: Record<string, unknown>) =>
+const messagesOfType = (type: Message['type']) => (world: World, args: Record<string, unknown>) =>
   world.messages.filter((m) => m.type === type && m.to === (args['r'] ?? args['p']));
 
-function beat(world: World): World | undefined {
+function sendHeartbeat(world: World): World | undefined {
   if (!world.alive) return undefined;
-  const step = fireTimer(world.leader, of(world.bounds.setups, world.bounds.leader));
+  const step = fireTimer(world.leader, lookUp(world.bounds.setups, world.bounds.leader));
   return step && withSent({ ...world, leader: step.leader }, step.sent);
 }
 
 function question(world: World, r: string): World | undefined {
-  const next = took(world, r, ask(of(world.followers, r), of(world.bounds.setups, r)));
-  const hears = (p: string): boolean => of(world.followers, p).heard > 0;
-  const steady = world.bounds.followers.filter((p) => p !== r && hears(p));
+  const next = applyStep(world, r, ask(lookUp(world.followers, r), lookUp(world.bounds.setups, r)));
+  const hearsLeader = (p: string): boolean => lookUp(world.followers, p).heard > 0;
+  const steady = world.bounds.followers.filter((p) => p !== r && hearsLeader(p));
   return next && { ...next, steady: { ...world.steady, [r]: steady } };
 }
 
@@ -76,15 +76,17 @@ function question(world: World, r: string): World | undefined {
 function passTime(world: World): World | undefined {
   const { bounds, messages, leader, followers, steady } = world;
   if (world.alive && leader.due === 0) return undefined;
-  const waits = ({ type, to }: Message): boolean =>
-    type === 'Heartbeat' && of(followers, to).phase !== 'electing';
-  if (messages.some(waits)) return undefined;
-  const later = mapOf(bounds.followers, (r) => advance(of(followers, r), { elapsed: 1 }));
+  const mustDeliverFirst = ({ type, to }: Message): boolean =>
+    type === 'Heartbeat' && lookUp(followers, to).phase !== 'electing';
+  if (messages.some(mustDeliverFirst)) return undefined;
+  const later = mapOf(bounds.followers, (r) => advance(lookUp(followers, r), { elapsed: 1 }));
   return {
     ...world,
     leader: advance(leader, { elapsed: 1 }),
     followers: later,
-    steady: mapOf(bounds.followers, (r) => of(steady, r).filter((p) => of(later, p).heard > 0)),
+    steady: mapOf(bounds.followers, (r) =>
+      lookUp(steady, r).filter((p) => lookUp(later, p).heard > 0),
+    ),
   };
 }
 
@@ -106,11 +108,11 @@ function decode(values: Readonly<Record<string, TlaValue>>, constants: Constants
   const bounds = boundsOf(constants);
   const followers = mapOf(bounds.followers, (r): Follower => ({
     role: 'follower',
-    left: of(model.left, r),
-    heard: of(model.heard, r),
-    phase: of(model.phase, r),
-    question: of(model.question, r),
-    silent: [...of(model.silent, r)].sort(),
+    left: lookUp(model.left, r),
+    heard: lookUp(model.heard, r),
+    phase: lookUp(model.phase, r),
+    question: lookUp(model.question, r),
+    silent: [...lookUp(model.silent, r)].sort(),
   }));
   return {
     bounds,
@@ -119,24 +121,24 @@ function decode(values: Readonly<Record<string, TlaValue>>, constants: Constants
     followers,
     messages: [...model.messages],
     cut: [...model.cut],
-    steady: mapOf(bounds.followers, (r) => [...of(model.steady, r)]),
+    steady: mapOf(bounds.followers, (r) => [...lookUp(model.steady, r)]),
   };
 }
 
 function view({ bounds, alive, leader, followers, messages, cut, steady }: World) {
-  const each = (make: (follower: Follower) => unknown) =>
-    mapOf(bounds.followers, (r) => make(of(followers, r)));
+  const mapFollowers = (valueFor: (follower: Follower) => unknown) =>
+    mapOf(bounds.followers, (r) => valueFor(lookUp(followers, r)));
   return {
     alive,
     due: leader.due,
-    left: each(({ left }) => left),
-    heard: each(({ heard }) => heard),
-    phase: each(({ phase }) => phase),
-    question: each((follower) => follower.question),
-    silent: each(({ silent }) => new Set(silent)),
+    left: mapFollowers(({ left }) => left),
+    heard: mapFollowers(({ heard }) => heard),
+    phase: mapFollowers(({ phase }) => phase),
+    question: mapFollowers((follower) => follower.question),
+    silent: mapFollowers(({ silent }) => new Set(silent)),
     messages: new Set(messages),
     cut: new Set(cut),
-    steady: mapOf(bounds.followers, (r) => new Set(of(steady, r))),
+    steady: mapOf(bounds.followers, (r) => new Set(lookUp(steady, r))),
   } as unknown as Record<string, TlaValue>;
 }
 
@@ -149,8 +151,8 @@ export const failureDetector = defineBinding<World>({
     return {
       bounds,
       alive: true,
-      leader: startLeader(of(setups, bounds.leader)),
-      followers: mapOf(followers, (r) => init('follower', of(setups, r))),
+      leader: startLeader(lookUp(setups, bounds.leader)),
+      followers: mapOf(followers, (r) => init('follower', lookUp(setups, r))),
       messages: [],
       cut: [],
       steady: mapOf(followers, () => []),
@@ -159,37 +161,41 @@ export const failureDetector = defineBinding<World>({
   decode,
   view,
   choices: {
-    ReceiveHeartbeat: arrived('Heartbeat'),
-    Answer: arrived('Question'),
-    ReceiveAnswer: arrived('Answer'),
+    ReceiveHeartbeat: messagesOfType('Heartbeat'),
+    Answer: messagesOfType('Question'),
+    ReceiveAnswer: messagesOfType('Answer'),
   },
   actions: {
-    SendHeartbeat: beat,
-    ReceiveHeartbeat: (world, { r }: OfFollower, message: Message) =>
-      took(
-        without(world, message),
+    SendHeartbeat: sendHeartbeat,
+    ReceiveHeartbeat: (world, { r }: FollowerArgs, message: Message) =>
+      applyStep(
+        withoutMessage(world, message),
         r,
-        receiveHeartbeat(of(world.followers, r), of(world.bounds.setups, r)),
+        receiveHeartbeat(lookUp(world.followers, r), lookUp(world.bounds.setups, r)),
       ),
-    Ask: (world, { r }: OfFollower) => question(world, r),
+    Ask: (world, { r }: FollowerArgs) => question(world, r),
     Answer: (world, { p }: { readonly p: string }, message: Message) =>
       message.type === 'Question'
-        ? took(without(world, message), p, answer(of(world.followers, p), { message }))
+        ? applyStep(
+            withoutMessage(world, message),
+            p,
+            answer(lookUp(world.followers, p), { message }),
+          )
         : undefined,
-    ReceiveAnswer: (world, { r }: OfFollower, message: Message) => {
+    ReceiveAnswer: (world, { r }: FollowerArgs, message: Message) => {
       if (message.type !== 'Answer') return undefined;
-      const setup = of(world.bounds.setups, r);
-      return took(
-        without(world, message),
+      const setup = lookUp(world.bounds.setups, r);
+      return applyStep(
+        withoutMessage(world, message),
         r,
-        receiveAnswer(of(world.followers, r), { message }, setup),
+        receiveAnswer(lookUp(world.followers, r), { message }, setup),
       );
     },
-    Elect: (world, { r }: OfFollower) =>
-      took(world, r, elect(of(world.followers, r), of(world.bounds.setups, r))),
+    Elect: (world, { r }: FollowerArgs) =>
+      applyStep(world, r, elect(lookUp(world.followers, r), lookUp(world.bounds.setups, r))),
     Advance: passTime,
     Crash: crash,
-    CutLink: (world, { l }: OfLink) => cutLink(world, l),
-    Heal: (world, { l }: OfLink) => heal(world, l),
+    CutLink: (world, { l }: LinkArgs) => cutLink(world, l),
+    Heal: (world, { l }: LinkArgs) => heal(world, l),
   },
 });

@@ -31,7 +31,7 @@ import type {
 type Constants = Record<string, TlaValue>;
 
 /** A message in flight and its remaining lifetime. The code sees only the message. */
-interface Travelling {
+interface InFlight {
   readonly message: RequestMessage | GrantMessage;
   readonly life: number;
 }
@@ -39,14 +39,14 @@ interface System {
   readonly setup: Setup;
   readonly server: Server;
   readonly routers: Readonly<Record<string, Router>>;
-  readonly network: readonly Travelling[];
+  readonly network: readonly InFlight[];
   readonly spent: number;
 }
 
-const known = new WeakMap<Constants, { setup: Setup; names: readonly string[] }>();
-function fixedOf(constants: Constants) {
-  const old = known.get(constants);
-  if (old) return old;
+const configCache = new WeakMap<Constants, { setup: Setup; names: readonly string[] }>();
+function configOf(constants: Constants) {
+  const cached = configCache.get(constants);
+  if (cached) return cached;
   const number = (name: string): number => constants[name] as number;
   const setup: Setup = {
     rate: number('Rate'),
@@ -58,9 +58,9 @@ function fixedOf(constants: Constants) {
     restartBudget: number('RestartBudget'),
     lastNumber: 0,
   };
-  const made = { setup, names: [...(constants.Routers as ReadonlySet<string>)].sort() };
-  known.set(constants, made);
-  return made;
+  const config = { setup, names: [...(constants.Routers as ReadonlySet<string>)].sort() };
+  configCache.set(constants, config);
+  return config;
 }
 
 function routerOf(system: System, r: TlaValue | undefined): Router {
@@ -73,7 +73,7 @@ function routerOf(system: System, r: TlaValue | undefined): Router {
  * Applies a step of router `r`. Any message that it sends starts with the full lifetime of a
  * request.
  */
-function routerTook(system: System, r: TlaValue | undefined, step: Step<Router> | undefined) {
+function applyRouterStep(system: System, r: TlaValue | undefined, step: Step<Router> | undefined) {
   if (!step) return undefined;
   const sent = step.outputs.flatMap((output) =>
     output.kind === 'send' ? [{ message: output.message, life: system.setup.lifetime }] : [],
@@ -82,10 +82,12 @@ function routerTook(system: System, r: TlaValue | undefined, step: Step<Router> 
   return { ...system, routers, network: [...system.network, ...sent] };
 }
 
-function meter(system: System, r: TlaValue | undefined, cost: number): System | undefined {
+function spendAndMeter(system: System, r: TlaValue | undefined, cost: number): System | undefined {
   const step = spend(routerOf(system, r), { cost }, system.setup);
-  const next = routerTook(system, r, step);
-  const admitted = step?.outputs.some((o) => o.kind === 'reply' && o.outcome === 'admitted');
+  const next = applyRouterStep(system, r, step);
+  const admitted = step?.outputs.some(
+    (output) => output.kind === 'reply' && output.outcome === 'admitted',
+  );
   return next && { ...next, spent: system.spent + (admitted ? cost : 0) };
 }
 
@@ -93,7 +95,7 @@ function meter(system: System, r: TlaValue | undefined, cost: number): System | 
  * The server takes a request from `r` off the network. The grant inherits the request's remaining
  * lifetime.
  */
-function serve(system: System, r: TlaValue | undefined, choice: Travelling): System | undefined {
+function serve(system: System, r: TlaValue | undefined, choice: InFlight): System | undefined {
   const { message, life } = choice;
   if (message.type !== 'Request' || message.router !== r) return undefined;
   const step = grant(system.server, { message }, system.setup);
@@ -101,14 +103,14 @@ function serve(system: System, r: TlaValue | undefined, choice: Travelling): Sys
   const sent = step.outputs.flatMap((output) =>
     output.kind === 'send' ? [{ message: output.message, life }] : [],
   );
-  const kept = system.network.filter((travelling) => travelling !== choice);
-  return { ...system, server: step.state, network: [...kept, ...sent] };
+  const remaining = system.network.filter((inFlight) => inFlight !== choice);
+  return { ...system, server: step.state, network: [...remaining, ...sent] };
 }
 
 /** A grant stays on the network after it is received, so it may be delivered again. */
-function deliver(system: System, r: TlaValue | undefined, { message }: Travelling) {
+function deliver(system: System, r: TlaValue | undefined, { message }: InFlight) {
   if (message.type !== 'Grant' || message.router !== r) return undefined;
-  return routerTook(system, r, receiveGrant(routerOf(system, r), { message }));
+  return applyRouterStep(system, r, receiveGrant(routerOf(system, r), { message }));
 }
 
 function passTime(system: System): System {
@@ -153,7 +155,7 @@ interface Model {
  */
 function decode(values: Record<string, TlaValue>, constants: Constants): System {
   const model = values as unknown as Model;
-  const { setup, names } = fixedOf(constants);
+  const { setup, names } = configOf(constants);
   const router = (r: string): Router => ({
     role: 'router',
     tokens: model.tokens[r] ?? 0,
@@ -162,7 +164,7 @@ function decode(values: Record<string, TlaValue>, constants: Constants): System 
     waiting: model.waiting[r] ?? false,
     number: setup.lifetime,
   });
-  const travelling = (m: ModelMessage): Travelling => {
+  const decodeMessage = (m: ModelMessage): InFlight => {
     const number = setup.lifetime - ((model.asked[m.router] ?? 0) - m.life);
     const message: RequestMessage | GrantMessage =
       m.type === 'Request'
@@ -174,16 +176,16 @@ function decode(values: Record<string, TlaValue>, constants: Constants): System 
     setup,
     server: { role: 'server', bucket: model.bucket, restartsLeft: model.restartsLeft },
     routers: Object.fromEntries(names.map((r) => [r, router(r)])),
-    network: [...model.messages].map(travelling),
+    network: [...model.messages].map(decodeMessage),
     spent: model.spent,
   };
 }
 
 function view(system: System): Record<string, TlaValue> {
   const routers = Object.entries(system.routers);
-  const each = (f: (router: Router) => TlaValue) =>
+  const mapRouters = (f: (router: Router) => TlaValue) =>
     Object.fromEntries(routers.map(([r, router]) => [r, f(router)]));
-  const seen = ({ message, life }: Travelling): TlaValue => {
+  const messageView = ({ message, life }: InFlight): TlaValue => {
     const { type, router } = message;
     return message.type === 'Grant'
       ? { type, router, life, tokens: message.tokens }
@@ -192,11 +194,11 @@ function view(system: System): Record<string, TlaValue> {
   return {
     bucket: system.server.bucket,
     restartsLeft: system.server.restartsLeft,
-    tokens: each((router) => router.tokens),
-    life: each((router) => router.life),
-    asked: each((router) => router.asked),
-    waiting: each((router) => router.waiting),
-    messages: new Set(system.network.map(seen)),
+    tokens: mapRouters((router) => router.tokens),
+    life: mapRouters((router) => router.life),
+    asked: mapRouters((router) => router.asked),
+    waiting: mapRouters((router) => router.waiting),
+    messages: new Set(system.network.map(messageView)),
     spent: system.spent,
   };
 }
@@ -205,7 +207,7 @@ export const globalAdmission = defineBinding<System>({
   name: 'globalAdmission',
   spec: 'specs/admission/GlobalAdmission.tla',
   init: (constants) => {
-    const { setup, names } = fixedOf(constants);
+    const { setup, names } = configOf(constants);
     return {
       setup,
       server: init('server', setup),
@@ -222,12 +224,16 @@ export const globalAdmission = defineBinding<System>({
   },
   actions: {
     Ask: (system, { r }) =>
-      routerTook(system, r, ask(routerOf(system, r), { router: r as string }, system.setup)),
-    Grant: (system, { r }, choice) => serve(system, r, choice as Travelling),
-    ReceiveGrant: (system, { r }, choice) => deliver(system, r, choice as Travelling),
-    Spend: (system, { r, c }) => meter(system, r, c as number),
+      applyRouterStep(system, r, ask(routerOf(system, r), { router: r as string }, system.setup)),
+    Grant: (system, { r }, choice) => serve(system, r, choice as InFlight),
+    ReceiveGrant: (system, { r }, choice) => deliver(system, r, choice as InFlight),
+    Spend: (system, { r, c }) => spendAndMeter(system, r, c as number),
     Throttle: (system, { r, c }) =>
-      routerTook(system, r, throttle(routerOf(system, r), { cost: c as number }, system.setup)),
+      applyRouterStep(
+        system,
+        r,
+        throttle(routerOf(system, r), { cost: c as number }, system.setup),
+      ),
     Restart: (system) => ({ ...system, server: restart(system.server, system.setup).state }),
     Advance: passTime,
   },

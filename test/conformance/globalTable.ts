@@ -6,7 +6,7 @@ import { defineBinding } from '../../conformance/binding/binding.ts';
 import { expire, init, merge, unmark, write } from '../../src/protocol/globalTable.ts';
 import type { Copy } from '../../src/protocol/globalTable.ts';
 import { contentKey } from './contentKey.ts';
-import { including, send } from './globalTable/environment.ts';
+import { addToSet, send } from './globalTable/environment.ts';
 import type { Message, World } from './globalTable/environment.ts';
 
 const none = 'none';
@@ -16,23 +16,23 @@ const copyView = ({ time, region, value }: Copy) => ({
   region: 2 * Number(region.replace('!', '')) + Number(region.endsWith('!')),
   value: value ?? none,
 });
-const messagesView = (all: readonly Message[]) =>
-  new Set(all.map((m) => ({ ...m, copy: copyView(m.copy) })));
+const messagesView = (messages: readonly Message[]) =>
+  new Set(messages.map((m) => ({ ...m, copy: copyView(m.copy) })));
 
-function written(
+function writeItem(
   world: World,
   { r, now, v }: { readonly r: number; readonly now: number; readonly v: string },
 ): World | undefined {
   const value = v === none ? null : v;
-  return replaced(world, r, write(world.copies[r - 1]!, { region: String(r), now, value }));
+  return replaceCopy(world, r, write(world.copies[r - 1]!, { region: String(r), now, value }));
 }
 
-function expired(world: World, { r }: { readonly r: number }): World | undefined {
+function expireItem(world: World, { r }: { readonly r: number }): World | undefined {
   const own = world.copies[r - 1]!;
-  return own.value === null ? undefined : replaced(world, r, expire(own));
+  return own.value === null ? undefined : replaceCopy(world, r, expire(own));
 }
 
-function replaced(world: World, r: number, copy: Copy): World | undefined {
+function replaceCopy(world: World, r: number, copy: Copy): World | undefined {
   const { copies, marks, writes, writesMax } = world;
   if (writes >= writesMax) return undefined;
   const others = copies.flatMap((_, i) => (i + 1 === r ? [] : i + 1));
@@ -44,7 +44,7 @@ function replaced(world: World, r: number, copy: Copy): World | undefined {
   };
 }
 
-function merged(
+function mergeMessage(
   world: World,
   { r, from }: { readonly r: number; readonly from: number },
 ): readonly World[] {
@@ -54,19 +54,19 @@ function merged(
     .map((m) => ({
       ...world,
       copies: copies.with(r - 1, merge(copies[r - 1]!, m.copy)),
-      taken: including(taken, m),
+      taken: addToSet(taken, m),
     }));
 }
 
-function unmarked(
+function clearMark(
   world: World,
   { r, to }: { readonly r: number; readonly to: number },
 ): World | undefined {
   const marks = world.marks[r - 1]!;
-  const isCarried = world.taken.some(
+  const isReplicated = world.taken.some(
     (m) => m.from === r && m.to === to && unmark(world.copies[r - 1]!, m.copy),
   );
-  if (!isCarried || !marks.includes(to)) return undefined;
+  if (!isReplicated || !marks.includes(to)) return undefined;
   return {
     ...world,
     marks: world.marks.with(
@@ -92,5 +92,11 @@ export const globalTableBinding = defineBinding<World>({
     taken: messagesView(taken),
     writes,
   }),
-  actions: { Write: written, Expire: expired, Send: send, Merge: merged, Unmark: unmarked },
+  actions: {
+    Write: writeItem,
+    Expire: expireItem,
+    Send: send,
+    Merge: mergeMessage,
+    Unmark: clearMark,
+  },
 });

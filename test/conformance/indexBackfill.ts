@@ -4,47 +4,47 @@
  * resumes from the table's record.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
-import { beginning } from '../../src/api/indexes/indexWork.ts';
+import { newIndexWork } from '../../src/api/indexes/indexWork.ts';
 import type { IndexWork, Table } from '../../src/api/table/table.ts';
 import { tableOfKey } from '../../src/storage/placement.ts';
 import { Endpoint } from './indexes/endpoint.ts';
-import { Feeding } from './indexes/feeding.ts';
-import type { OfFeeder, OfKey } from './indexes/feeding.ts';
+import { IndexFeedSystem } from './indexes/feedSystem.ts';
+import type { FeederArgs, KeyArgs } from './indexes/feedSystem.ts';
 import { entryKeyOf, index, itemKey, itemView, none, plainTable } from './indexes/groups.ts';
 
 /** The table's record as `UpdateTable` leaves it. */
 const tableWith = (phase: IndexWork['phase']): Table => ({
   ...plainTable,
   version: 1,
-  global: [{ ...index, since: 1, work: beginning(phase, 0) }],
+  global: [{ ...index, since: 1, work: newIndexWork(phase, 0) }],
 });
-const made = tableWith('made');
+const backfillingTable = tableWith('made');
 const entry = entryKeyOf('any');
 
-const isFenced = ({ groups }: Feeding): boolean => groups.fence(itemKey) > 0;
+const isFenced = ({ groups }: IndexFeedSystem): boolean => groups.fence(itemKey) > 0;
 
-function lifeOf({ table, groups }: Feeding): string {
+function indexLifecycle({ table, groups }: IndexFeedSystem): string {
   if (table.global === undefined) return 'emptied';
   if (groups.fence(entry) === Infinity) return 'gone';
   return table.global[0]!.work === undefined ? 'filled' : 'made';
 }
 
-async function building(world: Feeding, stale?: Table): Promise<Endpoint> {
+async function startIndexWork(world: IndexFeedSystem, stale?: Table): Promise<Endpoint> {
   const endpoint = new Endpoint(world);
   await endpoint.build(stale);
   return endpoint;
 }
 
 /** The endpoint may be working from a stale record, read before the index was dropped. */
-async function fence(world: Feeding): Promise<boolean> {
-  const endpoint = await building(world, made);
+async function fence(world: IndexFeedSystem): Promise<boolean> {
+  const endpoint = await startIndexWork(world, backfillingTable);
   if (!endpoint.waitsFor('fence')) return false;
   while (endpoint.waitsFor('fence')) await endpoint.answer('fence');
   await endpoint.answer('record');
   return true;
 }
 
-async function find(world: Feeding, { f }: OfFeeder): Promise<boolean> {
+async function find(world: IndexFeedSystem, { f }: FeederArgs): Promise<boolean> {
   if (world.phaseOf(f) !== 'idle') return false;
   const feeder = world.restart(f);
   const { endpoint } = feeder;
@@ -61,7 +61,7 @@ async function find(world: Feeding, { f }: OfFeeder): Promise<boolean> {
   return true;
 }
 
-async function end(world: Feeding, { f }: OfFeeder): Promise<boolean> {
+async function end(world: IndexFeedSystem, { f }: FeederArgs): Promise<boolean> {
   const { endpoint } = world.feeders.get(f)!;
   if (!endpoint.waitsFor('record')) return world.clear(f);
   await endpoint.answer('record');
@@ -69,42 +69,42 @@ async function end(world: Feeding, { f }: OfFeeder): Promise<boolean> {
   return true;
 }
 
-async function drop(world: Feeding): Promise<boolean> {
-  const [only] = world.table.global ?? [];
-  if (only === undefined || only.work?.phase === 'gone') return false;
+async function drop(world: IndexFeedSystem): Promise<boolean> {
+  const [indexRecord] = world.table.global ?? [];
+  if (indexRecord === undefined || indexRecord.work?.phase === 'gone') return false;
   world.table = tableWith('gone');
-  const endpoint = await building(world);
+  const endpoint = await startIndexWork(world);
   while (endpoint.waitsFor('fence')) await endpoint.answer('fence');
   return true;
 }
 
-async function empty(world: Feeding): Promise<boolean> {
-  const endpoint = await building(world);
+async function empty(world: IndexFeedSystem): Promise<boolean> {
+  const endpoint = await startIndexWork(world);
   if (!endpoint.waitsFor('page') || tableOfKey(endpoint.waiting[0]!.key) !== index.id) return false;
   while (endpoint.waiting.length > 0) await endpoint.answer(endpoint.waiting[0]!.kind);
   return true;
 }
 
-export const indexBackfillBinding = defineRunningBinding<Feeding>({
+export const indexBackfillBinding = defineRunningBinding<IndexFeedSystem>({
   name: 'indexBackfill',
   spec: 'specs/indexes/IndexBackfill.tla',
   // The binding schedules every request, so the model's interleavings are all that exist.
   overlap: false,
-  start: (constants) => new Feeding(constants, made),
+  start: (constants) => new IndexFeedSystem(constants, backfillingTable),
   choices: {
     WriteUnmarked: () => ['without the index', 'with the index'],
     Feed: (world) => ['step', 'crash', ...world.subsets()],
     DeliverEntries: (world) => world.inFlight(),
   },
   actions: {
-    WriteUnmarked: (world, { k }: OfKey, writer) =>
+    WriteUnmarked: (world, { k }: KeyArgs, writer) =>
       writer === 'with the index'
-        ? !isFenced(world) && world.write(k, made)
+        ? !isFenced(world) && world.write(k, backfillingTable)
         : world.write(k, plainTable),
-    WriteMarked: (world, { k }: OfKey) => isFenced(world) && world.write(k, made),
+    WriteMarked: (world, { k }: KeyArgs) => isFenced(world) && world.write(k, backfillingTable),
     Fence: fence,
     Find: find,
-    Feed: async (world, { f }: OfFeeder, choice) => {
+    Feed: async (world, { f }: FeederArgs, choice) => {
       if (typeof choice === 'number') return world.take(f, choice);
       return choice === 'crash' ? world.crash(f) : (await world.locate(f)) || world.read(f);
     },
@@ -113,6 +113,6 @@ export const indexBackfillBinding = defineRunningBinding<Feeding>({
     Drop: drop,
     Empty: empty,
   },
-  observe: (world) => ({ ...world.view(), fenced: isFenced(world), life: lifeOf(world) }),
+  observe: (world) => ({ ...world.view(), fenced: isFenced(world), life: indexLifecycle(world) }),
   stop: () => undefined,
 });

@@ -4,13 +4,13 @@
  * `NoticeSplit`.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
-import { Feeding } from './indexes/feeding.ts';
-import type { OfFeeder, OfKey } from './indexes/feeding.ts';
+import { IndexFeedSystem } from './indexes/feedSystem.ts';
+import type { FeederArgs, KeyArgs } from './indexes/feedSystem.ts';
 import { entryKeyOf, Groups, itemKey } from './indexes/groups.ts';
 
 const parent = new Groups().ownerOf(itemKey);
 
-class Splitting extends Feeding {
+class SplittingFeedSystem extends IndexFeedSystem {
   /** The item's last write whose mark is stored in the parent group. */
   cut = this.writesMax;
   /** The counter's value when the index group split, or 0 if it has not split. */
@@ -18,25 +18,25 @@ class Splitting extends Feeding {
   child: number | undefined;
 }
 
-export const indexSplitBinding = defineRunningBinding<Splitting>({
+export const indexSplitBinding = defineRunningBinding<SplittingFeedSystem>({
   name: 'indexSplit',
   spec: 'specs/indexes/IndexSplit.tla',
   hidden: ['writers'],
   // The binding schedules every request, so the model's interleavings are all that exist.
   overlap: false,
-  start: (constants) => new Splitting(constants),
+  start: (constants) => new SplittingFeedSystem(constants),
   choices: { DeliverWrite: (world) => world.inFlight(), Follow: () => ['step', 'crash'] },
   actions: {
-    WriteItem: (world, { k }: OfKey) => world.write(k),
-    TakeMine: (world, { f }: OfFeeder, _, { Late }) => {
+    WriteItem: (world, { k }: KeyArgs) => world.write(k),
+    TakeMine: (world, { f }: FeederArgs, _, { Late }) => {
       const group = (Late as ReadonlySet<string>).has(f) ? world.child : parent;
       return group !== undefined && world.take(f, ~0, group);
     },
-    Follow: async (world, { f }: OfFeeder, choice) => {
+    Follow: async (world, { f }: FeederArgs, choice) => {
       if (choice === 'crash') return world.crash(f);
       return (await world.locate(f)) || (await world.read(f)) || world.clear(f);
     },
-    NoticeSplit: (world, { f }: OfFeeder) => {
+    NoticeSplit: (world, { f }: FeederArgs) => {
       const { endpoint, count } = world.feeders.get(f)!;
       if (world.phaseOf(f) !== 'located' || count >= world.apart) return false;
       endpoint.learnSplits();

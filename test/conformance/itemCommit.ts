@@ -4,7 +4,7 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
-import { decodeFacts, groupKey, itemKey } from '../../src/storage/items/itemCodec.ts';
+import { decodeGroupMetadata, groupKey, itemKey } from '../../src/storage/items/itemCodec.ts';
 import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../src/storage/items/itemStore.ts';
@@ -60,7 +60,7 @@ async function open(engine: Engine): Promise<Pick<World, 'store' | 'memory'>> {
   const store = await ItemStore.open(withHeldWrites(engine, memory), {
     pendingBytesMax: Infinity,
     failed: () => (memory.isStopped = true),
-    logged: (slots) => {
+    waitForLog: (slots) => {
       memory.batch = slots;
       return hold(memory, 'log');
     },
@@ -99,21 +99,21 @@ function apply({ store, slots }: World, group: number): boolean {
 }
 
 function observe({ groups, slots, engine, logged, store, memory }: World) {
-  const byGroup = <T>(of: (group: number) => T): Map<number, T> =>
-    new Map(groups.map((group) => [group, of(group)]));
-  const found = (get: (group: number, key: string) => unknown) =>
+  const byGroup = <T>(valueFor: (group: number) => T): Map<number, T> =>
+    new Map(groups.map((group) => [group, valueFor(group)]));
+  const slotsPresent = (get: (group: number, key: string) => unknown) =>
     byGroup((group) => new Set(slots.filter((slot) => get(group, `${slot}`) !== undefined)));
   return {
     phase: memory.held?.phase ?? (memory.isStopped ? 'stopped' : 'idle'),
     applied: byGroup((group) => store.applied(group)),
-    visible: found((group, key) => store.value(group, key)),
+    visible: slotsPresent((group, key) => store.value(group, key)),
     batch: byGroup((group) => (memory.held && memory.batch?.get(group)) ?? 0),
     logged: byGroup((group) => logged.get(group) ?? 0),
     stored: byGroup((group) => {
       const facts = engine.getSync(groupKey(group));
-      return facts === undefined ? 0 : decodeFacts(groupKey(group), facts).applied;
+      return facts === undefined ? 0 : decodeGroupMetadata(groupKey(group), facts).applied;
     }),
-    items: found((group, key) => engine.getSync(itemKey(group, key))),
+    items: slotsPresent((group, key) => engine.getSync(itemKey(group, key))),
     snapshot: byGroup((group) => store.durable(group)),
   };
 }

@@ -10,7 +10,7 @@ import { init, patch, receive, retire } from '../../src/protocol/logRepair.ts';
 import type { Copy, State } from '../../src/protocol/logRepair.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
-type OfRecord = { readonly r: string; readonly s: number };
+type RecordArgs = { readonly r: string; readonly s: number };
 type ByReplica<T> = Readonly<Record<string, T>>;
 
 interface Member {
@@ -30,7 +30,7 @@ const [none, garbage] = ['none', 'garbage'];
 const copyOf = (body: string): Copy<string> => ({ body, sum: crc32(body) });
 
 /** Returns the repair state that a replica derives from its log at startup. */
-function started({ written, stored }: Pick<Member, 'written' | 'stored'>): State<string> {
+function scanLog({ written, stored }: Pick<Member, 'written' | 'stored'>): State<string> {
   const damaged = written.flatMap((value, i) =>
     stored[i] === garbage ? [[i + 1, [crc32(value)]] as const] : [],
   );
@@ -54,18 +54,18 @@ function worldOf(
   return { members: Object.fromEntries(members), damages, damageMax };
 }
 
-function changed(world: World, r: string, change: Partial<Member>): World {
+function withMember(world: World, r: string, change: Partial<Member>): World {
   return { ...world, members: { ...world.members, [r]: { ...world.members[r]!, ...change } } };
 }
 
-const each = <T>({ members }: World, of: (member: Member) => T): ByReplica<T> =>
-  Object.fromEntries(Object.entries(members).map(([r, member]) => [r, of(member)]));
+const mapMembers = <T>({ members }: World, select: (member: Member) => T): ByReplica<T> =>
+  Object.fromEntries(Object.entries(members).map(([r, member]) => [r, select(member)]));
 
 /**
  * The view takes the set of damaged records from the code's state, so that replay compares that set
  * too.
  */
-const storedIn = ({ stored, repair }: Member): readonly string[] =>
+const storedView = ({ stored, repair }: Member): readonly string[] =>
   stored.map((value, i) => {
     if (repair.damaged.has(i + 1)) return garbage;
     return value === garbage ? 'overlooked' : value;
@@ -84,52 +84,52 @@ export const logRepair = defineBinding<World>({
       const found = (values.found as ByReplica<readonly string[]>)[r]!.flatMap((body, i) =>
         body === none ? [] : [[i + 1, copyOf(body)] as const],
       );
-      const repair = { ...started({ written, stored }), found: new Map(found) };
+      const repair = { ...scanLog({ written, stored }), found: new Map(found) };
       return { written, stored, repair, mode: (values.mode as ByReplica<string>)[r]! };
     }),
   view: (world) => ({
-    stored: each(world, storedIn),
-    found: each(world, ({ written, repair }) =>
+    stored: mapMembers(world, storedView),
+    found: mapMembers(world, ({ written, repair }) =>
       written.map((_, i) => repair.found.get(i + 1)?.body ?? none),
     ),
-    mode: each(world, ({ mode }) => mode),
+    mode: mapMembers(world, ({ mode }) => mode),
     damages: world.damages,
   }),
   actions: {
-    Damage: (world, { r, s }: OfRecord) => {
+    Damage: (world, { r, s }: RecordArgs) => {
       const { written, stored: before } = world.members[r]!;
       if (world.damages >= world.damageMax || [none, garbage].includes(before[s - 1]!))
         return undefined;
       const stored = before.with(s - 1, garbage);
-      const change = { stored, repair: started({ written, stored }), mode: 'quarantined' };
-      return { ...changed(world, r, change), damages: world.damages + 1 };
+      const change = { stored, repair: scanLog({ written, stored }), mode: 'quarantined' };
+      return { ...withMember(world, r, change), damages: world.damages + 1 };
     },
-    Receive: (world, { r, s, p }: OfRecord & { readonly p: string }) => {
+    Receive: (world, { r, s, p }: RecordArgs & { readonly p: string }) => {
       const copy = copyOf(world.members[p]!.stored[s - 1]!);
       const step = receive(world.members[r]!.repair, { position: s, copy });
-      return step && changed(world, r, { repair: step.state });
+      return step && withMember(world, r, { repair: step.state });
     },
-    Patch: (world, { r, s }: OfRecord) => {
+    Patch: (world, { r, s }: RecordArgs) => {
       const member = world.members[r]!;
       const step = patch(member.repair, { position: s });
       if (step === undefined) return undefined;
       const stored = [...member.stored];
       for (const { position, copy } of step.outputs) stored[position - 1] = copy.body;
-      return changed(world, r, { stored, repair: step.state });
+      return withMember(world, r, { stored, repair: step.state });
     },
-    Restart: (world, { r }: Pick<OfRecord, 'r'>) => {
+    Restart: (world, { r }: Pick<RecordArgs, 'r'>) => {
       const member = world.members[r]!;
       if (member.mode !== 'quarantined') return undefined;
-      const repair = started(member);
+      const repair = scanLog(member);
       const mode = repair.damaged.size === 0 ? 'serving' : member.mode;
-      return changed(world, r, { repair, mode });
+      return withMember(world, r, { repair, mode });
     },
-    Retire: (world, { r }: Pick<OfRecord, 'r'>) => {
+    Retire: (world, { r }: Pick<RecordArgs, 'r'>) => {
       const { mode, stored, repair } = world.members[r]!;
-      const isAnyRetired = Object.values(world.members).some((one) => one.mode === 'retired');
+      const isAnyRetired = Object.values(world.members).some((member) => member.mode === 'retired');
       if (mode !== 'quarantined' || isAnyRetired) return undefined;
       const change = { stored: stored.map(() => none), repair: retire(repair).state };
-      return changed(world, r, { ...change, mode: 'retired' });
+      return withMember(world, r, { ...change, mode: 'retired' });
     },
   },
 });

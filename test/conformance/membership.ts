@@ -24,38 +24,41 @@ const replica = (args: Args): string => args['r'] as string;
  * Adapts a message handler to an action. Replay passes the message to deliver as the action's
  * choice.
  */
-function receives<T extends Message['type']>(
-  act: (state: State, args: { message: Message & { type: T }; nowMs: number }) => Step | undefined,
+function onMessage<T extends Message['type']>(
+  handler: (
+    state: State,
+    args: { message: Message & { type: T }; nowMs: number },
+  ) => Step | undefined,
 ) {
   return (world: World, args: Args, message: unknown) =>
     actions.perform(world, replica(args), (state, nowMs) =>
-      act(state, { message: message as Message & { type: T }, nowMs }),
+      handler(state, { message: message as Message & { type: T }, nowMs }),
     );
 }
 
-function messages(type: Message['type']) {
+function deliverableOfType(type: Message['type']) {
   return (world: World, args: Args) => deliverable(world, replica(args), type);
 }
 
 function reconfigure(world: World, args: Args): World | undefined {
   const plan = world.model.plans[args['p'] as string];
   if (plan === undefined) throw new Error(`no plan ${String(args['p'])}`);
-  const { epoch: made, members } = plan;
+  const { epoch: newEpoch, members } = plan;
   const storage = storageOf(world.model, members);
   const zoneOf = (member: string): string => at(world.model.zones, member);
   return actions.perform(world, replica(args), (state, nowMs) =>
-    change.reconfigure(state, { epoch: made, members, storage, nowMs, zoneOf }),
+    change.reconfigure(state, { epoch: newEpoch, members, storage, nowMs, zoneOf }),
   );
 }
 
 /** Each call is submitted only once in this spec, so the deduplication table is empty. */
-const known = { slotOf: () => undefined, forgotten: 0 };
+const noKnownCalls = { slotOf: () => undefined, forgotten: 0 };
 
 function put(world: World, args: Args): World | undefined {
   const call = args['c'] as string;
   if (world.made.includes(call)) return undefined;
   const next = actions.perform(world, replica(args), (state) =>
-    epoch.put(state, { call, key: 'k', value: call, applied: () => null, known }),
+    epoch.put(state, { call, key: 'k', value: call, applied: () => null, known: noKnownCalls }),
   );
   return next && { ...next, made: [...next.made, call] };
 }
@@ -63,7 +66,7 @@ function put(world: World, args: Args): World | undefined {
 function commit(world: World, args: Args): World | undefined {
   const r = replica(args);
   const next = actions.perform(world, r, (state, nowMs) => epoch.commit(state, { nowMs }));
-  return actions.seen(world, next, r);
+  return actions.recordCommits(world, next, r);
 }
 
 function renew(world: World, args: Args): World | undefined {
@@ -78,20 +81,20 @@ function strongRead(world: World, args: Args): World | undefined {
   return step && world.alive[replica(args)] === true ? world : undefined;
 }
 
-function withStored(world: World, r: string, kept: number): World {
-  return { ...world, stored: { ...world.stored, [r]: kept } };
+function withStored(world: World, r: string, slot: number): World {
+  return { ...world, stored: { ...world.stored, [r]: slot } };
 }
 
 /**
  * In production, the replica service tracks each member's durable commit index, and the item store
  * covers the slots that are dropped. The binding models both.
  */
-function truncated(world: World, args: Args, through: unknown): World | undefined {
+function truncateLog(world: World, args: Args, through: unknown): World | undefined {
   const r = replica(args);
   const n = through as number;
   const { members } = at(world.replicas, r).group;
-  const kept = [r, ...members].every((q) => keptOf(world, q) >= n);
-  if (!world.model.keeping.has(r) || !kept) return undefined;
+  const isDurableEverywhere = [r, ...members].every((q) => keptOf(world, q) >= n);
+  if (!world.model.keeping.has(r) || !isDurableEverywhere) return undefined;
   const next = actions.perform(world, r, (state) => truncate(state, { through: n }));
   return next && withStored(next, r, Math.max(n, at(world.stored, r)));
 }
@@ -100,7 +103,7 @@ function truncated(world: World, args: Args, through: unknown): World | undefine
  * Replica `r` copies the log of `q` up to slot `last`, along with its items, which the storage of
  * `r` makes durable.
  */
-function copied(world: World, args: Args, last: unknown): World | undefined {
+function copyReplica(world: World, args: Args, last: unknown): World | undefined {
   const [r, q, n] = [replica(args), args['q'] as string, last as number];
   if (world.alive[q] !== true || !world.model.keeping.has(q)) return undefined;
   const { log, epoch: number, opened, group } = at(world.replicas, q);
@@ -115,7 +118,7 @@ function copied(world: World, args: Args, last: unknown): World | undefined {
   return next && withStored(next, r, n);
 }
 
-function slots(world: World, r: string): readonly number[] {
+function committedSlots(world: World, r: string): readonly number[] {
   const { log, commit } = at(world.replicas, r);
   return Array.from({ length: commit - log.base + 1 }, (_, i) => log.base + i);
 }
@@ -127,17 +130,17 @@ export const binding = defineBinding<World>({
   decode: (values, constants) => decode(modelOf(constants), values),
   view,
   choices: {
-    Install: messages('epoch'),
-    Truncate: (world, args) => slots(world, replica(args)),
-    Copy: (world, args) => slots(world, args['q'] as string),
-    Promise: messages('prepare'),
-    ReceivePromise: messages('promise'),
-    Join: messages('join'),
-    Accept: messages('accept'),
-    ReceiveAccepted: messages('accepted'),
-    LearnCommit: messages('commit'),
-    Grant: messages('renew'),
-    ReceiveGrant: messages('grant'),
+    Install: deliverableOfType('epoch'),
+    Truncate: (world, args) => committedSlots(world, replica(args)),
+    Copy: (world, args) => committedSlots(world, args['q'] as string),
+    Promise: deliverableOfType('prepare'),
+    ReceivePromise: deliverableOfType('promise'),
+    Join: deliverableOfType('join'),
+    Accept: deliverableOfType('accept'),
+    ReceiveAccepted: deliverableOfType('accepted'),
+    LearnCommit: deliverableOfType('commit'),
+    Grant: deliverableOfType('renew'),
+    ReceiveGrant: deliverableOfType('grant'),
   },
   actions: {
     Reconfigure: reconfigure,
@@ -150,26 +153,26 @@ export const binding = defineBinding<World>({
         change.install(state, { message: message as EpochMessage }),
       ),
     Keep: (world, args) => environment.keep(world, replica(args)),
-    Truncate: truncated,
-    Copy: copied,
+    Truncate: truncateLog,
+    Copy: copyReplica,
     StartElection: (world, args) =>
       actions.perform(world, replica(args), (state) =>
         epoch.startElection(state, { ballot: ballotOf(world.model, args['b'] as number) }),
       ),
-    Promise: receives<'prepare'>(epoch.promise),
-    ReceivePromise: receives<'promise'>(epoch.receivePromise),
-    Join: receives<'join'>(epoch.join),
+    Promise: onMessage<'prepare'>(epoch.promise),
+    ReceivePromise: onMessage<'promise'>(epoch.receivePromise),
+    Join: onMessage<'join'>(epoch.join),
     Put: put,
-    Accept: receives<'accept'>(epoch.accept),
-    ReceiveAccepted: receives<'accepted'>(epoch.receiveAccepted),
+    Accept: onMessage<'accept'>(epoch.accept),
+    ReceiveAccepted: onMessage<'accepted'>(epoch.receiveAccepted),
     Commit: commit,
-    LearnCommit: receives<'commit'>(epoch.learnCommit),
+    LearnCommit: onMessage<'commit'>(epoch.learnCommit),
     Renew: renew,
-    Grant: receives<'renew'>(epoch.grant),
-    ReceiveGrant: receives<'grant'>(epoch.receiveGrant),
+    Grant: onMessage<'renew'>(epoch.grant),
+    ReceiveGrant: onMessage<'grant'>(epoch.receiveGrant),
     StrongRead: strongRead,
     Advance: (world) => environment.advance(world),
     Crash: (world, args) => environment.crash(world, replica(args)),
-    Restart: (world, args) => environment.restarted(world, replica(args)),
+    Restart: (world, args) => environment.restartReplica(world, replica(args)),
   },
 });

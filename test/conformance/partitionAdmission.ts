@@ -22,7 +22,7 @@ import {
 import type {
   ChargeMessage,
   Kind,
-  Led,
+  LedPartition,
   Request,
   Setup,
   State,
@@ -35,7 +35,7 @@ type Args = Record<string, TlaValue>;
 type ByName<T> = Readonly<Record<string, T>>;
 
 /** The configuration derived from the spec's constants, which is fixed for a whole run. */
-interface Fixed {
+interface Config {
   readonly nodes: readonly string[];
   readonly partitions: readonly string[];
   readonly kinds: readonly Kind[];
@@ -45,7 +45,7 @@ interface Fixed {
   readonly ceilingRate: number;
 }
 interface System {
-  readonly fixed: Fixed;
+  readonly fixed: Config;
   readonly nodes: ByName<State>;
   readonly charges: ByName<ByName<ChargeMessage>>;
   readonly sharedLoad: ByName<Partial<Tokens>>;
@@ -53,7 +53,7 @@ interface System {
 }
 
 const term = 1;
-const both = (tokens: number): Tokens => ({ read: tokens, write: tokens });
+const readAndWrite = (tokens: number): Tokens => ({ read: tokens, write: tokens });
 
 function mapOf<T>(names: readonly string[], f: (name: string) => T): Record<string, T> {
   return Object.fromEntries(names.map((name) => [name, f(name)]));
@@ -78,23 +78,27 @@ const partners = (pairs: TlaValue | undefined, name: string): string[] =>
     .map((pair) => [...pair].find((other) => other !== name) ?? name)
     .sort();
 
-function fix(constants: Constants): Fixed {
+function buildConfig(constants: Constants): Config {
   const number = (name: string): number => constants[name] as number;
   const nodes = namesOf(constants.Nodes);
   const partitions = namesOf(constants.Partitions);
   const limits = {
-    allocatedCap: both(number('AllocatedCap')),
-    allocatedRate: both(number('AllocatedRate')),
-    burstCap: both(number('BurstCap')),
-    ceilingCap: both(number('CeilingCap')),
-    ceilingRate: both(number('CeilingRate')),
+    allocatedCap: readAndWrite(number('AllocatedCap')),
+    allocatedRate: readAndWrite(number('AllocatedRate')),
+    burstCap: readAndWrite(number('BurstCap')),
+    ceilingCap: readAndWrite(number('CeilingCap')),
+    ceilingRate: readAndWrite(number('CeilingRate')),
   };
   const leader = mapOf(partitions, (p) => partners(constants.Led, p)[0] ?? '');
-  const led = (p: string): Led => ({ limits, followers: partners(constants.Followed, p), term });
+  const led = (p: string): LedPartition => ({
+    limits,
+    followers: partners(constants.Followed, p),
+    term,
+  });
   const setup = (n: string): Setup => ({
     self: n,
-    nodeCap: both(number('NodeCap')),
-    nodeRate: both(number('NodeRate')),
+    nodeCap: readAndWrite(number('NodeCap')),
+    nodeRate: readAndWrite(number('NodeRate')),
     lagMax: number('LagMax'),
     firstReport: 0,
     led: mapOf(
@@ -113,13 +117,13 @@ function fix(constants: Constants): Fixed {
   };
 }
 
-const known = new WeakMap<Constants, Fixed>();
-function fixedOf(constants: Constants): Fixed {
-  const old = known.get(constants);
-  if (old) return old;
-  const made = fix(constants);
-  known.set(constants, made);
-  return made;
+const configCache = new WeakMap<Constants, Config>();
+function configOf(constants: Constants): Config {
+  const cached = configCache.get(constants);
+  if (cached) return cached;
+  const config = buildConfig(constants);
+  configCache.set(constants, config);
+  return config;
 }
 
 const leaderOf = ({ fixed }: System, p: string): string => get(fixed.leader, p);
@@ -129,7 +133,7 @@ const setupOf = ({ fixed }: System, n: string): Setup => get(fixed.setups, n);
  * Applies a step of node `n`. The network keeps the newest charge, and the meters count an admitted
  * request.
  */
-function took(system: System, n: string, step: Step | undefined, request?: Request) {
+function applyStep(system: System, n: string, step: Step | undefined, request?: Request) {
   if (!step) return undefined;
   let { charges, sharedLoad, cappedLoad } = system;
   for (const output of step.outputs) {
@@ -159,13 +163,13 @@ const admission =
   (system: System, { p, k, c }: Args): System | undefined => {
     const request = { partition: p as string, kind: k as Kind, cost: c as number };
     const n = leaderOf(system, request.partition);
-    return took(system, n, action(get(system.nodes, n), request, setupOf(system, n)), request);
+    return applyStep(system, n, action(get(system.nodes, n), request, setupOf(system, n)), request);
   };
 
 function chargeFollower(system: System, p: string, m: string): System | undefined {
   const { [m]: message, ...others } = get(system.charges, p);
   if (!message) return undefined;
-  const next = took(system, m, charge(get(system.nodes, m), message));
+  const next = applyStep(system, m, charge(get(system.nodes, m), message));
   return next && { ...next, charges: { ...next.charges, [p]: others } };
 }
 
@@ -175,7 +179,7 @@ function collectReport(system: System, p: string, m: string): System | undefined
   if (!sent) return undefined;
   const reporting = { ...system, nodes: { ...system.nodes, [m]: sent.state } };
   const n = leaderOf(system, p);
-  return took(reporting, n, collect(get(reporting.nodes, n), sent.message));
+  return applyStep(reporting, n, collect(get(reporting.nodes, n), sent.message));
 }
 
 function passTime(system: System): System | undefined {
@@ -206,20 +210,20 @@ const tokensOf = (model: ByName<number> | undefined, full: Tokens): Tokens => ({
   ...model,
 });
 
-function decodeNode(model: Record<string, Buckets>, fixed: Fixed, n: string): State {
+function decodeNode(model: Record<string, Buckets>, fixed: Config, n: string): State {
   const setup = get(fixed.setups, n);
-  const blank = init(setup);
+  const initial = init(setup);
   const led = Object.keys(setup.led);
   const owed = model.owed ?? {};
   const total = (p: string) => Math.max(0, ...Object.values(owed[p] ?? {}));
   const buckets = (variable: string, full: ByName<Tokens>) =>
     mapOf(led, (p) => tokensOf(model[variable]?.[p], get(full, p)));
   return {
-    ...blank,
-    allocated: buckets('allocated', blank.allocated),
-    burst: buckets('burst', blank.burst),
-    ceiling: buckets('ceiling', blank.ceiling),
-    node: tokensOf(model.node?.[n], blank.node),
+    ...initial,
+    allocated: buckets('allocated', initial.allocated),
+    burst: buckets('burst', initial.burst),
+    ceiling: buckets('ceiling', initial.ceiling),
+    node: tokensOf(model.node?.[n], initial.node),
     unrefilled: (model.unrefilled as unknown as ByName<number>)[n] ?? 0,
     reported: mapOf(led, (p) =>
       mapOf(get(setup.led, p).followers, (m) => model.reported?.[p]?.[m] ?? 0),
@@ -233,7 +237,7 @@ function decodeNode(model: Record<string, Buckets>, fixed: Fixed, n: string): St
 }
 
 function decode(values: Record<string, TlaValue>, constants: Constants): System {
-  const fixed = fixedOf(constants);
+  const fixed = configOf(constants);
   const model = values as unknown as Record<string, Buckets>;
   const nodes = mapOf(fixed.nodes, (n) => decodeNode(model, fixed, n));
   const charges = mapOf(fixed.partitions, (partition) => {
@@ -277,7 +281,7 @@ export const partitionAdmission = defineBinding<System>({
   name: 'partitionAdmission',
   spec: 'specs/admission/PartitionAdmission.tla',
   init: (constants) => {
-    const fixed = fixedOf(constants);
+    const fixed = configOf(constants);
     const idle = mapOf(fixed.partitions, () => mapOf(fixed.kinds, () => 0));
     return {
       fixed,
@@ -297,7 +301,7 @@ export const partitionAdmission = defineBinding<System>({
     Collect: (system, { p, m }) => collectReport(system, p as string, m as string),
     Refill: (system, { n }) => {
       const name = n as string;
-      return took(system, name, refill(get(system.nodes, name), setupOf(system, name)));
+      return applyStep(system, name, refill(get(system.nodes, name), setupOf(system, name)));
     },
     Advance: passTime,
   },

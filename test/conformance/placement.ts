@@ -7,15 +7,16 @@ import { defineBinding } from '../../conformance/binding/binding.ts';
 import type { TlaValue } from '../../conformance/value/value.ts';
 import * as placement from '../../src/protocol/placement.ts';
 import type { Disk, State } from '../../src/protocol/placement.ts';
-import { groupOf, lose, standing, write } from './placement/environment.ts';
+import { groupOf, lose, disksWithReplica, write } from './placement/environment.ts';
 import type { World } from './placement/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
-type OfNumber = { readonly n: number };
-type OfDisk = OfNumber & { readonly d: string };
+type GroupArgs = { readonly n: number };
+type DiskArgs = GroupArgs & { readonly d: string };
 
 const part = '';
-const sorted = (all: TlaValue | undefined): string[] => [...(all as ReadonlySet<string>)].sort();
+const sortedNames = (set: TlaValue | undefined): string[] =>
+  [...(set as ReadonlySet<string>)].sort();
 
 interface GroupValue {
   readonly phase: 'free' | State['groups'][number]['phase'];
@@ -33,7 +34,7 @@ function disksOf(
   replicas: World['replicas'],
 ): World['disks'] {
   const diskOf = (id: string): Disk => {
-    const held = replicas.flatMap((each) => (each.disk === id ? each.number : []));
+    const held = replicas.flatMap((replica) => (replica.disk === id ? replica.number : []));
     return { id, known: known[id]!, held: new Set(held) };
   };
   return Object.fromEntries(Object.keys(known).map((id) => [id, diskOf(id)]));
@@ -50,7 +51,7 @@ function reserve(world: World, n: number, members: readonly string[]): World | u
   return withRecord(world, placement.reserve(world.record, group));
 }
 
-function bear(world: World, { d, n }: OfDisk): World | undefined {
+function bear(world: World, { d, n }: DiskArgs): World | undefined {
   const { members = [] } = groupOf(world, n) ?? {};
   const disk = placement.bear(world.disks[d]!, { number: n, members });
   if (disk === undefined || world.lost.includes(d)) return undefined;
@@ -60,12 +61,12 @@ function bear(world: World, { d, n }: OfDisk): World | undefined {
 }
 
 /** The process that deletes a group asks each of its remaining members to drop its replica. */
-function drop(world: World, { d, n }: OfDisk): World | undefined {
+function drop(world: World, { d, n }: DiskArgs): World | undefined {
   const { phase = '', members = [] } = groupOf(world, n) ?? {};
   const disk = placement.drop(world.disks[d]!, { number: n });
-  const isAsked = phase.startsWith('end') && members.includes(d) && !world.lost.includes(d);
-  if (disk === undefined || !isAsked) return undefined;
-  const replicas = world.replicas.filter((each) => each.disk !== d || each.number !== n);
+  const isRequested = phase.startsWith('end') && members.includes(d) && !world.lost.includes(d);
+  if (disk === undefined || !isRequested) return undefined;
+  const replicas = world.replicas.filter((replica) => replica.disk !== d || replica.number !== n);
   return { ...world, disks: { ...world.disks, [d]: disk }, replicas };
 }
 
@@ -86,24 +87,26 @@ export const placementBinding = defineBinding<World>({
   name: 'placement',
   spec: 'specs/placement/Placement.tla',
   init: (constants) => {
-    const known = Object.fromEntries(sorted(constants.Disks).map((id) => [id, new Set<number>()]));
+    const known = Object.fromEntries(
+      sortedNames(constants.Disks).map((id) => [id, new Set<number>()]),
+    );
     const record = placement.init([part]);
-    const nothing = { replicas: [], lost: [], acked: [] };
-    return { record, disks: disksOf(known, []), ...nothing, ...boundsOf(constants) };
+    const emptyLists = { replicas: [], lost: [], acked: [] };
+    return { record, disks: disksOf(known, []), ...emptyLists, ...boundsOf(constants) };
   },
   decode: (values, constants) => {
     const replicas = [...(values.replicas as ReadonlySet<TlaValue>)].map((value) => {
       const { members, ...replica } = value as unknown as ReplicaValue;
-      return { ...replica, members: sorted(members) };
+      return { ...replica, members: sortedNames(members) };
     });
     const groups = (values.groups as unknown as readonly GroupValue[]).flatMap(
       ({ phase, members }, i) =>
-        phase === 'free' ? [] : { number: i + 1, from: part, phase, members: sorted(members) },
+        phase === 'free' ? [] : { number: i + 1, from: part, phase, members: sortedNames(members) },
     );
     const known = values.known as unknown as Readonly<Record<string, ReadonlySet<number>>>;
     return {
       record: { table: values.table as State['table'], parts: [part], groups },
-      ...{ disks: disksOf(known, replicas), replicas, lost: sorted(values.lost) },
+      ...{ disks: disksOf(known, replicas), replicas, lost: sortedNames(values.lost) },
       acked: [...(values.acked as ReadonlySet<number>)],
       ...boundsOf(constants),
     };
@@ -121,29 +124,31 @@ export const placementBinding = defineBinding<World>({
     return {
       ...{ table: record.table, groups, starts: new Set(starts) },
       known: Object.fromEntries(Object.values(disks).map(({ id, known }) => [id, new Set(known)])),
-      replicas: new Set(replicas.map((each) => ({ ...each, members: new Set(each.members) }))),
+      replicas: new Set(
+        replicas.map((replica) => ({ ...replica, members: new Set(replica.members) })),
+      ),
       ...{ lost: new Set(lost), acked: new Set(acked) },
     };
   },
   actions: {
-    Reserve: (world, { n, members }: OfNumber & { readonly members: TlaValue }) =>
-      reserve(world, n, sorted(members)),
-    GiveUp: (world, { n }: OfNumber) =>
+    Reserve: (world, { n, members }: GroupArgs & { readonly members: TlaValue }) =>
+      reserve(world, n, sortedNames(members)),
+    GiveUp: (world, { n }: GroupArgs) =>
       n < world.numbersMax
         ? withRecord(world, placement.giveUp(world.record, { number: n }))
         : undefined,
-    Confirm: (world, { n }: OfNumber) =>
+    Confirm: (world, { n }: GroupArgs) =>
       withRecord(
         world,
-        placement.confirm(world.record, { number: n, standing: standing(world, n) }),
+        placement.confirm(world.record, { number: n, standing: disksWithReplica(world, n) }),
       ),
     Bear: bear,
     Drop: drop,
-    End: (world, { n }: OfNumber) => end(world, n),
+    End: (world, { n }: GroupArgs) => end(world, n),
     DeleteTable: (world) => withRecord(world, placement.deleteTable(world.record)),
     Strike: (world) => withRecord(world, placement.strike(world.record)),
-    Write: (world, { n, some }: OfNumber & { readonly some: TlaValue }) =>
-      write(world, n, sorted(some)),
+    Write: (world, { n, some }: GroupArgs & { readonly some: TlaValue }) =>
+      write(world, n, sortedNames(some)),
     Lose: (world, { d }: { readonly d: string }) => lose(world, d),
   },
 });

@@ -3,14 +3,14 @@
  * real archive of segments, manifests and snapshots. The binding simulates the other actions.
  */
 import { defineRunningBinding } from '../../conformance/binding/runningBinding.ts';
-import { isLost, TableHistory } from '../../src/services/backup/tableHistory.ts';
-import type { Point } from '../../src/services/backup/tableHistory.ts';
+import { isArchiveLoss, TableHistory } from '../../src/services/backup/tableHistory.ts';
+import type { TableRestorePoint } from '../../src/services/backup/tableHistory.ts';
 import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
 import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
-import { archiveOf, placeOf, tableId, timeMs, writesAt } from './pointInTime/archivedTable.ts';
+import { buildArchive, keyHashOf, tableId, timeMs, writesAt } from './pointInTime/archivedTable.ts';
 import type { Entry, Upload } from './pointInTime/archivedTable.ts';
 
-interface Asked {
+interface RestoreRequest {
   status: 'asked' | 'restored' | 'refused';
   readonly time: number;
   readonly groups: ReadonlySet<number>;
@@ -28,7 +28,7 @@ interface World {
    */
   readonly logs: Map<number, readonly Entry[]>;
   readonly uploads: Upload[];
-  point: Asked | undefined;
+  point: RestoreRequest | undefined;
   restored: readonly ReadonlySet<{ readonly group: number; readonly item: number }>[];
 }
 
@@ -43,40 +43,47 @@ function append(world: World, kind: Entry['kind'], place: number): readonly Entr
 }
 
 function archivedOf({ uploads }: World, g: number): { first: number; last: number; at: number } {
-  const own = uploads.filter(({ group }) => group === g);
-  const birth = g > 1 ? own[0] : undefined;
-  return { first: birth?.log.length ?? 0, last: own.at(-1)?.log.length ?? 0, at: birth?.now ?? 0 };
+  const groupUploads = uploads.filter(({ group }) => group === g);
+  const birth = g > 1 ? groupUploads[0] : undefined;
+  return {
+    first: birth?.log.length ?? 0,
+    last: groupUploads.at(-1)?.log.length ?? 0,
+    at: birth?.now ?? 0,
+  };
 }
 
-async function scratch(): Promise<Scratch> {
+async function createScratch(): Promise<Scratch> {
   const engine = await memoryEngine();
   return { engine, close: () => engine.close() };
 }
 
 async function restore(world: World): Promise<boolean> {
-  const { point: asked, places } = world;
-  if (asked?.status !== 'asked' || asked.slots.size < asked.groups.size) return false;
-  const history = new TableHistory({ store: await archiveOf(world.uploads, places), scratch });
-  const point: Point = {
+  const { point: request, places } = world;
+  if (request?.status !== 'asked' || request.slots.size < request.groups.size) return false;
+  const history = new TableHistory({
+    store: await buildArchive(world.uploads, places),
+    scratch: createScratch,
+  });
+  const point: TableRestorePoint = {
     table: tableId,
     roots: [1],
-    slots: Object.fromEntries([...asked.slots].map(([group, slot]) => [group, slot + 1])),
-    ...(asked.time !== world.latest && { atMs: timeMs(asked.time) }),
+    slots: Object.fromEntries([...request.slots].map(([group, slot]) => [group, slot + 1])),
+    ...(request.time !== world.latest && { atMs: timeMs(request.time) }),
   };
-  if (!(await history.reaches(point))) return false;
+  if (!(await history.hasArchived(point))) return false;
   const restored = places.map(() => new Set<{ group: number; item: number }>());
   try {
-    for await (const { key, text } of history.held(point, new AbortController().signal)) {
+    for await (const { key, text } of history.keyedItems(point, new AbortController().signal)) {
       const [group = 0, item = 0] = text.split(' ').map(Number);
-      restored[placeOf(key) - 1]!.add({ group, item });
+      restored[keyHashOf(key) - 1]!.add({ group, item });
     }
   } catch (error) {
     // A restore job retries after any error except data loss.
-    if (!isLost(error)) return false;
-    asked.status = 'refused';
+    if (!isArchiveLoss(error)) return false;
+    request.status = 'refused';
     return true;
   }
-  [asked.status, world.restored] = ['restored', restored];
+  [request.status, world.restored] = ['restored', restored];
   return true;
 }
 

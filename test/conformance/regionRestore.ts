@@ -17,15 +17,15 @@ function passesOf({ observed, marker: { previous } }: World): readonly Slots[] {
  * The order in which a pass read its groups does not matter, and would multiply the states if it
  * were part of the key.
  */
-const sorted = (slots: Slots): Slots => new Map([...slots].sort(([a], [b]) => a - b));
+const sortByGroup = (slots: Slots): Slots => new Map([...slots].sort(([a], [b]) => a - b));
 
 export const regionRestoreBinding = defineBinding<World>({
   name: 'regionRestore',
   spec: 'specs/backup/RegionRestore.tla',
   key: (world) =>
-    contentKey({ ...world, marker: world.marker.pass, observed: passesOf(world).map(sorted) }),
+    contentKey({ ...world, marker: world.marker.pass, observed: passesOf(world).map(sortByGroup) }),
   init: ({ Workload, PassesMax, Lags, LossesMax }) =>
-    environment.begin({
+    environment.initialWorld({
       isTransfer: Workload === 'transfer',
       passesMax: PassesMax as number,
       lags: Lags as boolean,
@@ -42,7 +42,8 @@ export const regionRestoreBinding = defineBinding<World>({
     Lose: environment.lose,
     Seed: environment.seed,
     Observe: (world, { g }: { readonly g: number }) => {
-      const isDone = environment.isOver(world) || passesOf(world).length >= world.model.passesMax;
+      const isDone =
+        environment.hasResult(world) || passesOf(world).length >= world.model.passesMax;
       if (isDone || world.marker.pass.has(g)) return undefined;
       const serving = new Map([[g, world.chosen[g - 1]!]]);
       const { state, mark } = observe(world.marker, { serving, groups });

@@ -10,30 +10,31 @@ import { build, damage, find, mistake, restart, wipe } from './repair/environmen
 import type { World } from './repair/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
-type OfReplica = { readonly r: string };
+type ReplicaArgs = { readonly r: string };
 
-const sorted = (all: TlaValue | undefined): string[] => [...(all as ReadonlySet<string>)].sort();
+const sortedNames = (set: TlaValue | undefined): string[] =>
+  [...(set as ReadonlySet<string>)].sort();
 
-function worldOf(constants: Constants, about: Omit<World, 'damageMax' | 'mistakeMax'>): World {
+function worldOf(constants: Constants, state: Omit<World, 'damageMax' | 'mistakeMax'>): World {
   const damageMax = constants.DamageMax as number;
-  return { ...about, damageMax, mistakeMax: constants.MistakeMax as number };
+  return { ...state, damageMax, mistakeMax: constants.MistakeMax as number };
 }
 
 export const repair = defineBinding<World>({
   name: 'repair',
   spec: 'specs/repair/Repair.tla',
   init: (constants) => {
-    const group = init(sorted(constants.Replicas));
+    const group = init(sortedNames(constants.Replicas));
     return worldOf(constants, { group, damaged: [], damages: 0, mistakes: 0 });
   },
   decode: (values, constants) =>
     worldOf(constants, {
       group: {
-        members: sorted(constants.Replicas),
-        holding: sorted(values.holding),
-        accused: sorted(values.accused),
+        members: sortedNames(constants.Replicas),
+        holding: sortedNames(values.holding),
+        accused: sortedNames(values.accused),
       },
-      damaged: sorted(values.damaged),
+      damaged: sortedNames(values.damaged),
       damages: values.damages as number,
       mistakes: values.mistakes as number,
     }),
@@ -45,15 +46,15 @@ export const repair = defineBinding<World>({
     mistakes,
   }),
   actions: {
-    Damage: (world, { r }: OfReplica) => damage(world, r),
-    Find: (world, { r }: OfReplica) => find(world, r),
-    Mistake: (world, { r }: OfReplica) => mistake(world, r),
-    GiveUp: (world, { r }: OfReplica) => {
+    Damage: (world, { r }: ReplicaArgs) => damage(world, r),
+    Find: (world, { r }: ReplicaArgs) => find(world, r),
+    Mistake: (world, { r }: ReplicaArgs) => mistake(world, r),
+    GiveUp: (world, { r }: ReplicaArgs) => {
       const step = giveUp(world.group, { replica: r });
       return step && { ...world, group: step.state, damaged: world.damaged.filter((q) => q !== r) };
     },
-    Build: (world, { r }: OfReplica) => build(world, r),
-    Restart: (world, { r }: OfReplica) => restart(world, r),
-    Wipe: (world, { r }: OfReplica) => wipe(world, r),
+    Build: (world, { r }: ReplicaArgs) => build(world, r),
+    Restart: (world, { r }: ReplicaArgs) => restart(world, r),
+    Wipe: (world, { r }: ReplicaArgs) => wipe(world, r),
   },
 });

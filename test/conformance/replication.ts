@@ -32,16 +32,19 @@ function call(args: Args): string {
  * Adapts a message handler to an action. Replay passes the message to deliver as the action's
  * choice.
  */
-function receives<T extends Message['type']>(
-  act: (state: State, args: { message: Message & { type: T }; nowMs: number }) => Step | undefined,
+function onMessage<T extends Message['type']>(
+  handler: (
+    state: State,
+    args: { message: Message & { type: T }; nowMs: number },
+  ) => Step | undefined,
 ) {
   return (world: World, args: Args, message: unknown) =>
     actions.perform(world, replica(args), (state, nowMs) =>
-      act(state, { message: message as Message & { type: T }, nowMs }),
+      handler(state, { message: message as Message & { type: T }, nowMs }),
     );
 }
 
-function messages(type: Message['type']) {
+function deliverableOfType(type: Message['type']) {
   return (world: World, args: Args) => deliverable(world, replica(args), type);
 }
 
@@ -49,7 +52,7 @@ function messages(type: Message['type']) {
  * Whether call `c` is of one of these kinds and can reach a replica, because it was just invoked or
  * a delayed copy is in flight.
  */
-function asked(world: World, c: string, kinds: readonly string[]): boolean {
+function isInFlight(world: World, c: string, kinds: readonly string[]): boolean {
   const { status, late } = callOf(world, c);
   return (status === 'invoked' || late) && kinds.includes(world.model.ops[c]?.kind ?? '');
 }
@@ -58,25 +61,25 @@ function asked(world: World, c: string, kinds: readonly string[]): boolean {
  * Whether a write reaches the protocol code. A duplicate of a request that is already waiting at
  * the replica does not, because src/services attaches it to the original.
  */
-function arrives(world: World, args: Args): boolean {
+function canReceiveWrite(world: World, args: Args): boolean {
   const c = call(args);
-  if (!asked(world, c, ['put', 'cas', 'delete'])) return false;
+  if (!isInFlight(world, c, ['put', 'cas', 'delete'])) return false;
   if (!world.model.again.has(c)) return true;
   return !replicaOf(world, replica(args)).waiting.some((waiting) => waiting.call === c);
 }
 
 function recognize(world: World, args: Args): World | undefined {
   const c = call(args);
-  if (!arrives(world, args)) return undefined;
+  if (!canReceiveWrite(world, args)) return undefined;
   const next = actions.perform(world, replica(args), (state) =>
-    callsOf.recognize(state, { call: c, known: actions.knownBy(state, world.model) }),
+    callsOf.recognize(state, { call: c, known: actions.knownCallsOf(state, world.model) }),
   );
-  return actions.taken(next, c);
+  return actions.markTaken(next, c);
 }
 
 function put(world: World, args: Args): World | undefined {
   const c = call(args);
-  if (!arrives(world, args)) return undefined;
+  if (!canReceiveWrite(world, args)) return undefined;
   const op = world.model.ops[c]!;
   const { kind, key, expected } = op;
   const condition = { expected: expected === none ? null : expected };
@@ -86,29 +89,29 @@ function put(world: World, args: Args): World | undefined {
       key,
       value: valueWrittenBy(op, c),
       ...(kind === 'cas' && { condition }),
-      applied: actions.appliedOf(state),
-      known: actions.knownBy(state, world.model),
+      applied: actions.storeReaderOf(state),
+      known: actions.knownCallsOf(state, world.model),
       ...(world.model.again.has(c) && { since: callOf(world, c).since }),
     }),
   );
-  return actions.taken(next, c);
+  return actions.markTaken(next, c);
 }
 
 function strongRead(world: World, args: Args): World | undefined {
   const c = call(args);
-  if (!asked(world, c, ['read'])) return undefined;
+  if (!isInFlight(world, c, ['read'])) return undefined;
   const { key } = world.model.ops[c]!;
   return actions.perform(world, replica(args), (state, nowMs) =>
-    callsOf.strongRead(state, { call: c, key, applied: actions.appliedOf(state), nowMs }),
+    callsOf.strongRead(state, { call: c, key, applied: actions.storeReaderOf(state), nowMs }),
   );
 }
 
 function eventualRead(world: World, args: Args): World | undefined {
   const c = call(args);
-  if (!asked(world, c, ['eventual'])) return undefined;
+  if (!isInFlight(world, c, ['eventual'])) return undefined;
   const { key } = world.model.ops[c]!;
   return actions.perform(world, replica(args), (state) =>
-    callsOf.eventualRead(state, { call: c, key, applied: actions.appliedOf(state) }),
+    callsOf.eventualRead(state, { call: c, key, applied: actions.storeReaderOf(state) }),
   );
 }
 
@@ -124,16 +127,16 @@ export const binding = defineBinding<World>({
   decode: (model, constants) => decode(modelOf(constants), model),
   view,
   choices: {
-    Promise: messages('prepare'),
-    ReceivePromise: messages('promise'),
-    Join: messages('join'),
-    Accept: messages('accept'),
-    ReceiveAccepted: messages('accepted'),
-    LearnCommit: messages('commit'),
-    Grant: messages('renew'),
-    ReceiveGrant: messages('grant'),
-    ReceiveRelinquish: messages('relinquish'),
-    Crash: (world, args) => environment.keptBy(world, replica(args)),
+    Promise: deliverableOfType('prepare'),
+    ReceivePromise: deliverableOfType('promise'),
+    Join: deliverableOfType('join'),
+    Accept: deliverableOfType('accept'),
+    ReceiveAccepted: deliverableOfType('accepted'),
+    LearnCommit: deliverableOfType('commit'),
+    Grant: deliverableOfType('renew'),
+    ReceiveGrant: deliverableOfType('grant'),
+    ReceiveRelinquish: deliverableOfType('relinquish'),
+    Crash: (world, args) => environment.persistableCommits(world, replica(args)),
     Persisted: (world, args) =>
       [...replicaOf(world, replica(args)).unsynced.keys(), -1].map((index) => index + 1),
   },
@@ -142,14 +145,14 @@ export const binding = defineBinding<World>({
       actions.perform(world, replica(args), (state) =>
         election.startElection(state, { ballot: ballotOf(world.model, args['b'] as number) }),
       ),
-    Promise: receives<'prepare'>(election.promise),
-    ReceivePromise: receives<'promise'>(election.receivePromise),
-    Join: receives<'join'>(election.join),
-    Accept: receives<'accept'>(append.accept),
-    ReceiveAccepted: receives<'accepted'>(append.receiveAccepted),
+    Promise: onMessage<'prepare'>(election.promise),
+    ReceivePromise: onMessage<'promise'>(election.receivePromise),
+    Join: onMessage<'join'>(election.join),
+    Accept: onMessage<'accept'>(append.accept),
+    ReceiveAccepted: onMessage<'accepted'>(append.receiveAccepted),
     Commit: (world, args) =>
       actions.perform(world, replica(args), (state, nowMs) => append.commit(state, { nowMs })),
-    LearnCommit: receives<'commit'>(append.learnCommit),
+    LearnCommit: onMessage<'commit'>(append.learnCommit),
     Resend: (world, args) => actions.perform(world, replica(args), (state) => append.resend(state)),
     Persisted: (world, args, writes) =>
       actions.perform(world, replica(args), (state) =>
@@ -157,10 +160,10 @@ export const binding = defineBinding<World>({
       ),
     Renew: (world, args) =>
       actions.perform(world, replica(args), (state, nowMs) => lease.renew(state, { nowMs })),
-    Grant: receives<'renew'>(lease.grant),
-    ReceiveGrant: receives<'grant'>(lease.receiveGrant),
+    Grant: onMessage<'renew'>(lease.grant),
+    ReceiveGrant: onMessage<'grant'>(lease.receiveGrant),
     Relinquish: relinquish,
-    ReceiveRelinquish: receives<'relinquish'>(lease.receiveRelinquish),
+    ReceiveRelinquish: onMessage<'relinquish'>(lease.receiveRelinquish),
     Advance: (world, args) => environment.advance(world, args['slow'] as string),
     Suspend: (world, args) => environment.suspend(world, replica(args)),
     Invoke: (world, args) => environment.invoke(world, call(args)),
@@ -175,8 +178,9 @@ export const binding = defineBinding<World>({
     StrongRead: strongRead,
     EventualRead: eventualRead,
     GiveUp: (world, args) => environment.giveUp(world, call(args)),
-    Crash: (world, args, kept) => environment.crash(world, replica(args), kept as number),
-    Restart: (world, args) => environment.restarted(world, replica(args)),
+    Crash: (world, args, persistedCommit) =>
+      environment.crash(world, replica(args), persistedCommit as number),
+    Restart: (world, args) => environment.restartReplica(world, replica(args)),
   },
   history: (_action, _args, before, after) => historyEvent(before, after),
 });

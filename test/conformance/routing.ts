@@ -11,7 +11,7 @@ import { ownerOf } from '../../src/protocol/split.ts';
 import type { Owner, Owners } from '../../src/protocol/split.ts';
 import {
   firstRange,
-  ownerIn,
+  toOwner,
   readPage,
   redirectPage,
   split,
@@ -20,8 +20,8 @@ import {
 import type { Router, World } from './routing/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
-type OfRouter = { readonly r: string };
-type OfPlace = OfRouter & { readonly p: number };
+type RouterArgs = { readonly r: string };
+type KeyHashArgs = RouterArgs & { readonly p: number };
 
 interface OwnerValue {
   readonly group: number;
@@ -31,15 +31,15 @@ interface OwnerValue {
 }
 type RouteValue = Pick<OwnerValue, 'group' | 'generation'>;
 
-const unknown: RouteValue = { group: 0, generation: 0 };
-const placeOf = (p: number): string => `${p}`;
+const noRoute: RouteValue = { group: 0, generation: 0 };
+const keyHashOf = (p: number): string => `${p}`;
 const namesIn = (value: TlaValue | undefined): string[] =>
   [...(value as ReadonlySet<string>)].sort();
 
 function boundsOf(constants: Constants): World['bounds'] {
   const count = constants.PlacesMax as number;
   return {
-    places: Array.from({ length: count }, (_, i) => placeOf(i + 1)),
+    places: Array.from({ length: count }, (_, i) => keyHashOf(i + 1)),
     groupsMax: constants.GroupsMax as number,
     callsMax: constants.CallsMax as number,
     readers: new Set(namesIn(constants.Readers)),
@@ -48,11 +48,11 @@ function boundsOf(constants: Constants): World['bounds'] {
 
 const endOf = ({ places }: World['bounds']): number => places.length + 1;
 
-function readOwner({ from, until, ...route }: OwnerValue, bounds: World['bounds']): Owner {
+function decodeOwner({ from, until, ...route }: OwnerValue, bounds: World['bounds']): Owner {
   return {
     ...route,
-    from: placeOf(from),
-    until: until === endOf(bounds) ? null : placeOf(until),
+    from: keyHashOf(from),
+    until: until === endOf(bounds) ? null : keyHashOf(until),
   };
 }
 
@@ -62,7 +62,7 @@ const ownerValue = ({ from, until, group, generation }: Owner, bounds: World['bo
 });
 
 /** Merges adjacent key hashes with the same group and generation into one range. */
-function readOwners(routes: readonly RouteValue[], bounds: World['bounds']): Owners {
+function decodeOwners(routes: readonly RouteValue[], bounds: World['bounds']): Owners {
   const owners: OwnerValue[] = [];
   for (const [i, { group, generation }] of routes.entries()) {
     const last = owners.at(-1);
@@ -70,45 +70,52 @@ function readOwners(routes: readonly RouteValue[], bounds: World['bounds']): Own
     if (isSame) owners[owners.length - 1] = { ...last, until: i + 2 };
     else if (group !== 0) owners.push({ group, generation, from: i + 1, until: i + 2 });
   }
-  return owners.map((owner) => readOwner(owner, bounds));
+  return owners.map((owner) => decodeOwner(owner, bounds));
 }
 
 const routesOf = (owners: Owners, { places }: World['bounds']): RouteValue[] =>
   places.map((place) => {
-    const { group, generation } = ownerOf(owners, place) ?? unknown;
+    const { group, generation } = ownerOf(owners, place) ?? noRoute;
     return { group, generation };
   });
 
 function hear(world: World, { m, g, n }: { m: string; g: number; n: number }): World | undefined {
   const { news, memds } = world;
-  const one = news.find(({ to, owner }) => to === m && owner.group === g && owner.generation === n);
-  if (one === undefined) return undefined;
+  const announcement = news.find(
+    ({ to, owner }) => to === m && owner.group === g && owner.generation === n,
+  );
+  if (announcement === undefined) return undefined;
   return {
     ...world,
-    news: news.filter((each) => each !== one),
-    memds: { ...memds, [m]: routing.hear(memds[m]!, one.owner) },
+    news: news.filter((each) => each !== announcement),
+    memds: { ...memds, [m]: routing.hear(memds[m]!, announcement.owner) },
   };
 }
 
-function call(world: World, { r, p }: OfPlace): World | undefined {
+function call(world: World, { r, p }: KeyHashArgs): World | undefined {
   const { state, call: current } = world.routers[r]!;
   if (current !== undefined || state.called >= world.bounds.callsMax) return undefined;
-  const next = routing.call(state, placeOf(p));
-  const isAsked = (place: string): boolean =>
+  const next = routing.call(state, keyHashOf(p));
+  const isLookupPending = (place: string): boolean =>
     world.asks.some((ask) => ask.router === r && ask.place === place);
-  const asks = next.outputs.flatMap(({ place }) => (isAsked(place) ? [] : { router: r, place }));
+  const asks = next.outputs.flatMap(({ place }) =>
+    isLookupPending(place) ? [] : { router: r, place },
+  );
   const called = withRouter(world, r, { state: next.state, call: next.call });
   return { ...called, asks: [...world.asks, ...asks] };
 }
 
-function answer(world: World, { m, r, p }: OfPlace & { readonly m: string }): World | undefined {
-  const place = placeOf(p);
+function answer(
+  world: World,
+  { m, r, p }: KeyHashArgs & { readonly m: string },
+): World | undefined {
+  const place = keyHashOf(p);
   const asks = world.asks.filter((ask) => ask.router !== r || ask.place !== place);
   if (asks.length === world.asks.length) return undefined;
   const router = world.routers[r]!;
   const state = routing.answer(router.state, ownerOf(world.memds[m]!, place));
-  const waits = router.call?.group === 0 && router.call.place === place;
-  const sent = waits ? { place, group: ownerOf(state.cache, place)?.group ?? 0 } : router.call;
+  const isWaiting = router.call?.group === 0 && router.call.place === place;
+  const sent = isWaiting ? { place, group: ownerOf(state.cache, place)?.group ?? 0 } : router.call;
   return { ...withRouter(world, r, { state, call: sent }), asks };
 }
 
@@ -141,21 +148,22 @@ interface ReadValue {
   readonly seen: ReadonlySet<number>;
 }
 
-function readRouter(
+function decodeRouter(
   values: Readonly<Record<string, TlaValue>>,
   r: string,
   bounds: World['bounds'],
 ) {
-  const of = <T>(name: string): T => (values[name] as unknown as Readonly<Record<string, T>>)[r]!;
-  const { place, group } = of<{ readonly place: number; readonly group: number }>('calls');
-  const read = of<ReadValue>('reads');
-  const from = read.from === endOf(bounds) ? null : placeOf(read.from);
-  const cache = readOwners(of('caches'), bounds);
+  const variable = <T>(name: string): T =>
+    (values[name] as unknown as Readonly<Record<string, T>>)[r]!;
+  const { place, group } = variable<{ readonly place: number; readonly group: number }>('calls');
+  const read = variable<ReadValue>('reads');
+  const from = read.from === endOf(bounds) ? null : keyHashOf(read.from);
+  const cache = decodeOwners(variable('caches'), bounds);
   return {
-    state: { cache, called: of<number>('called'), asked: of<number>('asked') },
-    call: place === 0 ? undefined : { place: placeOf(place), group },
+    state: { cache, called: variable<number>('called'), asked: variable<number>('asked') },
+    call: place === 0 ? undefined : { place: keyHashOf(place), group },
     read: { from, group: read.group },
-    seen: [...read.seen].map(placeOf),
+    seen: [...read.seen].map(keyHashOf),
   };
 }
 
@@ -172,7 +180,7 @@ export const routingBinding = defineBinding<World>({
     };
     return {
       ranges: new Map([[first.group, first]]),
-      news: instances.map((to) => ({ to, owner: ownerIn(first) })),
+      news: instances.map((to) => ({ to, owner: toOwner(first) })),
       memds: Object.fromEntries(instances.map((m) => [m, []])),
       routers: Object.fromEntries(namesIn(constants.Routers).map((r) => [r, router])),
       ...{ asks: [], acked: Object.fromEntries(bounds.places.map((p) => [p, 0])), bounds },
@@ -183,8 +191,8 @@ export const routingBinding = defineBinding<World>({
     const siblings = values.siblings as unknown as readonly OwnerValue[];
     const ranges = (values.owners as unknown as readonly OwnerValue[]).flatMap((owner, i) => {
       const { [i]: next = owner } = siblings;
-      const child = next.group === 0 ? null : { ...readOwner(next, bounds), members: [] };
-      return owner.group === 0 ? [] : { ...readOwner(owner, bounds), table: '', child };
+      const child = next.group === 0 ? null : { ...decodeOwner(next, bounds), members: [] };
+      return owner.group === 0 ? [] : { ...decodeOwner(owner, bounds), table: '', child };
     });
     const news = values.news as unknown as ReadonlySet<{ to: string; owner: OwnerValue }>;
     const asks = values.asks as unknown as ReadonlySet<{ router: string; place: number }>;
@@ -192,38 +200,38 @@ export const routingBinding = defineBinding<World>({
     const acked = values.acked as unknown as readonly number[];
     return {
       ranges: new Map(ranges.map((range) => [range.group, range])),
-      news: [...news].map(({ to, owner }) => ({ to, owner: readOwner(owner, bounds) })),
+      news: [...news].map(({ to, owner }) => ({ to, owner: decodeOwner(owner, bounds) })),
       memds: Object.fromEntries(
-        Object.entries(memds).map(([m, routes]) => [m, readOwners(routes, bounds)]),
+        Object.entries(memds).map(([m, routes]) => [m, decodeOwners(routes, bounds)]),
       ),
       routers: Object.fromEntries(
-        namesIn(constants.Routers).map((r) => [r, readRouter(values, r, bounds)]),
+        namesIn(constants.Routers).map((r) => [r, decodeRouter(values, r, bounds)]),
       ),
-      asks: [...asks].map(({ router, place }) => ({ router, place: placeOf(place) })),
-      acked: Object.fromEntries(acked.map((group, i) => [placeOf(i + 1), group])),
+      asks: [...asks].map(({ router, place }) => ({ router, place: keyHashOf(place) })),
+      acked: Object.fromEntries(acked.map((group, i) => [keyHashOf(i + 1), group])),
       bounds,
     };
   },
   view: ({ ranges, news, memds, routers, asks, acked, bounds }) => {
     const groups = Array.from({ length: bounds.groupsMax }, (_, i) => ranges.get(i + 1));
-    const ofRouters = <T>(of: (router: Router) => T): Record<string, T> =>
-      Object.fromEntries(Object.entries(routers).map(([r, router]) => [r, of(router)]));
+    const mapRouters = <T>(select: (router: Router) => T): Record<string, T> =>
+      Object.fromEntries(Object.entries(routers).map(([r, router]) => [r, select(router)]));
     return {
-      owners: groups.map((range) => (range ? ownerValue(range, bounds) : unknown)),
-      siblings: groups.map((range) => (range?.child ? ownerValue(range.child, bounds) : unknown)),
+      owners: groups.map((range) => (range ? ownerValue(range, bounds) : noRoute)),
+      siblings: groups.map((range) => (range?.child ? ownerValue(range.child, bounds) : noRoute)),
       news: new Set(news.map(({ to, owner }) => ({ to, owner: ownerValue(owner, bounds) }))),
       memds: Object.fromEntries(
         Object.entries(memds).map(([m, owners]) => [m, routesOf(owners, bounds)]),
       ),
-      caches: ofRouters(({ state }) => routesOf(state.cache, bounds)),
-      calls: ofRouters(({ call: sent }) => {
+      caches: mapRouters(({ state }) => routesOf(state.cache, bounds)),
+      calls: mapRouters(({ call: sent }) => {
         return { place: Number(sent?.place ?? 0), group: sent?.group ?? 0 };
       }),
-      called: ofRouters(({ state }) => state.called),
-      asked: ofRouters(({ state }) => state.asked),
+      called: mapRouters(({ state }) => state.called),
+      asked: mapRouters(({ state }) => state.asked),
       asks: new Set(asks.map(({ router, place }) => ({ router, place: Number(place) }))),
       acked: bounds.places.map((place) => acked[place]!),
-      reads: ofRouters(({ read: { from, group }, seen }) => {
+      reads: mapRouters(({ read: { from, group }, seen }) => {
         const next = from === null ? endOf(bounds) : Number(from);
         return { from: next, group, seen: new Set(seen.map(Number)) };
       }),
@@ -231,14 +239,14 @@ export const routingBinding = defineBinding<World>({
   },
   actions: {
     Split: (world, { g, at, c }: { g: number; at: number; c: number }) =>
-      split(world, { g, at: placeOf(at), c }),
+      split(world, { g, at: keyHashOf(at), c }),
     Hear: hear,
     Call: call,
     Answer: answer,
-    LookUp: (world, { r }: OfRouter) => lookUp(world, r),
-    Serve: (world, { r }: OfRouter) => serve(world, r),
-    Redirect: (world, { r }: OfRouter) => redirect(world, r),
-    ReadPage: (world, { r }: OfRouter) => readPage(world, r),
-    RedirectPage: (world, { r }: OfRouter) => redirectPage(world, r),
+    LookUp: (world, { r }: RouterArgs) => lookUp(world, r),
+    Serve: (world, { r }: RouterArgs) => serve(world, r),
+    Redirect: (world, { r }: RouterArgs) => redirect(world, r),
+    ReadPage: (world, { r }: RouterArgs) => readPage(world, r),
+    RedirectPage: (world, { r }: RouterArgs) => redirectPage(world, r),
   },
 });

@@ -8,11 +8,11 @@ import type { TlaValue } from '../../conformance/value/value.ts';
 import { apply, compare, init, mark, rebuild, report } from '../../src/protocol/scrub.ts';
 import type { CopyReport, Replica, Scrubber, Step } from '../../src/protocol/scrub.ts';
 import { archive, choose, flipCopy } from './scrub/environment.ts';
-import { copyOf, replicaOf } from './scrub/group.ts';
+import { checksumOf, replicaOf } from './scrub/group.ts';
 import type { Bounds, World } from './scrub/group.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
-type OfReplica = { readonly r: string };
+type ReplicaArgs = { readonly r: string };
 
 const noMark = -1;
 const noReport: CopyReport = { at: noMark, copy: 'none' };
@@ -26,27 +26,31 @@ function boundsOf(constants: Constants): Bounds {
   };
 }
 
-function perReplica<T>(bounds: Bounds, of: (r: string) => T): Record<string, T> {
-  return Object.fromEntries(bounds.replicas.map((r) => [r, of(r)]));
+function perReplica<T>(bounds: Bounds, valueFor: (r: string) => T): Record<string, T> {
+  return Object.fromEntries(bounds.replicas.map((r) => [r, valueFor(r)]));
 }
 
 /** Applies a step of replica `r`, and delivers any report to the scrubber. */
-function replicaTook(world: World, r: string, step: Step<Replica> | undefined): World | undefined {
+function applyReplicaStep(
+  world: World,
+  r: string,
+  step: Step<Replica> | undefined,
+): World | undefined {
   if (step === undefined) return undefined;
   const replicas = { ...world.replicas, [r]: step.state };
   const sent = step.outputs.flatMap((output) => (output.kind === 'send' ? [output.report] : []));
-  const [heard] = sent;
-  if (heard === undefined) return { ...world, replicas };
-  const reports = { ...world.scrubber.reports, [r]: heard };
+  const [sentReport] = sent;
+  if (sentReport === undefined) return { ...world, replicas };
+  const reports = { ...world.scrubber.reports, [r]: sentReport };
   return { ...world, replicas, scrubber: { ...world.scrubber, reports } };
 }
 
 /** Applies a step of the scrubber, and delivers any marker to every replica. */
-function scrubberTook(world: World, step: Step<Scrubber> | undefined): World | undefined {
+function applyScrubberStep(world: World, step: Step<Scrubber> | undefined): World | undefined {
   if (step === undefined) return undefined;
-  const marked = step.outputs.find((output) => output.kind === 'mark');
-  const replicas = marked
-    ? perReplica(world.bounds, (r) => ({ ...replicaOf(world, r), marker: marked.at }))
+  const markOutput = step.outputs.find((output) => output.kind === 'mark');
+  const replicas = markOutput
+    ? perReplica(world.bounds, (r) => ({ ...replicaOf(world, r), marker: markOutput.at }))
     : world.replicas;
   return { ...world, replicas, scrubber: step.state };
 }
@@ -68,8 +72,8 @@ function decode(values: Readonly<Record<string, TlaValue>>, constants: Constants
   const { length, archived, flipped, flips } = model;
   const bounds = boundsOf(constants);
   const marker = model.marker === noMark ? undefined : model.marker;
-  const given = Object.entries(model.reports).filter(([, { at }]) => at !== noMark);
-  const reported = Object.fromEntries(given);
+  const sentReports = Object.entries(model.reports).filter(([, { at }]) => at !== noMark);
+  const reported = Object.fromEntries(sentReports);
   const scrubber: Scrubber = {
     role: 'scrubber',
     marker,
@@ -78,8 +82,8 @@ function decode(values: Readonly<Record<string, TlaValue>>, constants: Constants
     alarm: [...model.alarm].sort(),
   };
   const replicas = perReplica(bounds, (r): Replica => {
-    const owed = reported[r] === undefined ? marker : undefined;
-    return { role: 'replica', applied: model.applied[r] ?? 0, marker: owed };
+    const pendingMarker = reported[r] === undefined ? marker : undefined;
+    return { role: 'replica', applied: model.applied[r] ?? 0, marker: pendingMarker };
   });
   return { bounds, length, archived, replicas, flipped, scrubber, flips };
 }
@@ -119,17 +123,17 @@ export const scrub = defineBinding<World>({
   actions: {
     Choose: choose,
     Archive: archive,
-    Apply: (world, { r }: OfReplica) =>
-      replicaTook(world, r, apply(replicaOf(world, r), { length: world.length })),
-    Mark: (world) => scrubberTook(world, mark(world.scrubber, { length: world.length })),
-    Report: (world, { r }: OfReplica) =>
-      replicaTook(world, r, report(replicaOf(world, r), { copy: copyOf(world, r) })),
+    Apply: (world, { r }: ReplicaArgs) =>
+      applyReplicaStep(world, r, apply(replicaOf(world, r), { length: world.length })),
+    Mark: (world) => applyScrubberStep(world, mark(world.scrubber, { length: world.length })),
+    Report: (world, { r }: ReplicaArgs) =>
+      applyReplicaStep(world, r, report(replicaOf(world, r), { copy: checksumOf(world, r) })),
     Rebuild: (world) => {
-      const given = { archived: world.archived, copy: 'right' };
-      return scrubberTook(world, rebuild(world.scrubber, given));
+      const rebuildArgs = { archived: world.archived, copy: 'right' };
+      return applyScrubberStep(world, rebuild(world.scrubber, rebuildArgs));
     },
     Compare: (world) =>
-      scrubberTook(world, compare(world.scrubber, { replicas: world.bounds.replicas })),
-    FlipCopy: (world, { r }: OfReplica) => flipCopy(world, r),
+      applyScrubberStep(world, compare(world.scrubber, { replicas: world.bounds.replicas })),
+    FlipCopy: (world, { r }: ReplicaArgs) => flipCopy(world, r),
   },
 });

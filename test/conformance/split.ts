@@ -9,18 +9,19 @@ import { init, learn, ownerOf, split } from '../../src/protocol/split.ts';
 import type { Child, Range } from '../../src/protocol/split.ts';
 import { contentKey } from './contentKey.ts';
 import * as environment from './split/environment.ts';
-import { nothing, rangeSeen } from './split/environment.ts';
+import { emptyItems, rangeAtLeader } from './split/environment.ts';
 import type { ChildState, Entry, Items, World } from './split/environment.ts';
 
 type Constants = Readonly<Record<string, TlaValue>>;
 type Members = readonly string[];
-type OfChild = { readonly c: string };
-type OfReplica = { readonly r: string };
-type OfWrite = { readonly w: string };
-type OfPlace = { readonly p: number };
+type ChildArgs = { readonly c: string };
+type ReplicaArgs = { readonly r: string };
+type WriteArgs = { readonly w: string };
+type KeyHashArgs = { readonly p: number };
 
 const parent = 'parent';
-const textsOf = (all: TlaValue | undefined): string[] => [...(all as ReadonlySet<string>)].sort();
+const sortedNames = (set: TlaValue | undefined): string[] =>
+  [...(set as ReadonlySet<string>)].sort();
 
 /**
  * The spec numbers key hashes ("places") from 1, whereas the code uses strings. The first is the
@@ -37,20 +38,27 @@ const nameOf = (group: number): string =>
 
 function worldOf(constants: Constants): World {
   const places = Array.from({ length: constants.LastPlace as number }, (_, i) => placeOf(i + 1));
-  const replicas = textsOf(constants.Replicas);
-  const children = textsOf(constants.Children).map(groupOf);
+  const replicas = sortedNames(constants.Replicas);
+  const children = sortedNames(constants.Children).map(groupOf);
   const whole = init({ table: 't', group: 0, from: '', until: null });
   const written = constants.PlaceOf as Readonly<Record<string, number>>;
-  const unborn = { serves: false, slot: 0, tokens: [], items: nothing({ places }) };
+  const initialChild = { serves: false, slot: 0, tokens: [], items: emptyItems({ places }) };
   return {
     ...{ whole, places, leaders: constants.Leaders as readonly string[] },
     placeOf: Object.fromEntries(Object.entries(written).map(([w, p]) => [w, placeOf(p)])),
-    telling: textsOf(constants.Telling),
-    ...{ log: [], commit: 0, term: 1, leased: false, limit: 0, members: textsOf(constants.First) },
+    telling: sortedNames(constants.Telling),
+    ...{
+      log: [],
+      commit: 0,
+      term: 1,
+      leased: false,
+      limit: 0,
+      members: sortedNames(constants.First),
+    },
     applied: Object.fromEntries(replicas.map((replica) => [replica, 0])),
     forked: Object.fromEntries(children.map((child) => [child, []])),
-    child: Object.fromEntries(children.map((child) => [child, unborn])),
-    ...{ known: learn([], whole), shown: nothing({ places }) },
+    child: Object.fromEntries(children.map((child) => [child, initialChild])),
+    ...{ known: learn([], whole), shown: emptyItems({ places }) },
   };
 }
 
@@ -82,17 +90,24 @@ function logView({ log, places }: World): TlaValue {
   });
 }
 
-function byName<T>(all: Readonly<Record<number, T>>, view: (one: T) => TlaValue): TlaValue {
-  return Object.fromEntries(Object.entries(all).map(([c, one]) => [nameOf(Number(c)), view(one)]));
+function byName<T>(byGroup: Readonly<Record<number, T>>, view: (value: T) => TlaValue): TlaValue {
+  return Object.fromEntries(
+    Object.entries(byGroup).map(([c, value]) => [nameOf(Number(c)), view(value)]),
+  );
 }
 
 /** `requestedMembers` are the parent's members at the time when the split was requested. */
-function splitBy(world: World, c: string, asked: Members, constants: Constants): World | undefined {
+function appendSplit(
+  world: World,
+  c: string,
+  requestedMembers: Members,
+  constants: Constants,
+): World | undefined {
   const { log, members } = world;
   const at = placeOf((constants.SplitAt as Readonly<Record<string, number>>)[c]!);
   const generation = (constants.AskedFor as Readonly<Record<string, number>>)[c]!;
-  const ask = { generation, at, group: groupOf(c), members: asked };
-  const halves = split(rangeSeen(world), ask, { members, storage: members });
+  const request = { generation, at, group: groupOf(c), members: requestedMembers };
+  const halves = split(rangeAtLeader(world), request, { members, storage: members });
   return halves && { ...world, log: [...log, { type: 'split', range: halves.parent }] };
 }
 
@@ -110,27 +125,28 @@ export const splitBinding = defineBinding<World>({
     return {
       ...{ log: logView(world), commit, term, leased, limit, applied },
       members: new Set(members),
-      forked: byName(forked, (some) => new Set(some)),
+      forked: byName(forked, (replicas) => new Set(replicas)),
       child: byName(child, (state) => childView(world, state)),
       ...{ known: owners, shown: itemsView(world, shown) },
     };
   },
-  choices: { Split: ({ members }, _, constants) => [members, textsOf(constants.First)] },
+  choices: { Split: ({ members }, _, constants) => [members, sortedNames(constants.First)] },
   actions: {
-    Put: (world, { w }: OfWrite) => environment.put(world, w),
-    Split: (world, { c }: OfChild, asked, constants) =>
-      splitBy(world, c, asked as Members, constants),
+    Put: (world, { w }: WriteArgs) => environment.put(world, w),
+    Split: (world, { c }: ChildArgs, requestedMembers, constants) =>
+      appendSplit(world, c, requestedMembers as Members, constants),
     Commit: (world) => environment.commit(world),
-    Apply: (world, { r }: OfReplica) => environment.apply(world, r),
+    Apply: (world, { r }: ReplicaArgs) => environment.apply(world, r),
     Elect: (world, { n }: { readonly n: number }) => environment.elect(world, n),
     EndLease: (world) => environment.endLease(world),
-    Read: (world, { r, p }: OfReplica & OfPlace) => environment.read(world, r, placeOf(p)),
-    Swap: (world, o: { readonly old: string; readonly new: string }) =>
-      environment.swap(world, o.old, o.new),
-    Serve: (world, { c }: OfChild) => environment.serve(world, groupOf(c)),
-    PutThere: (world, { c, w }: OfChild & OfWrite) => environment.putThere(world, groupOf(c), w),
-    ReadThere: (world, { c, p }: OfChild & OfPlace) =>
+    Read: (world, { r, p }: ReplicaArgs & KeyHashArgs) => environment.read(world, r, placeOf(p)),
+    Swap: (world, args: { readonly old: string; readonly new: string }) =>
+      environment.swap(world, args.old, args.new),
+    Serve: (world, { c }: ChildArgs) => environment.serve(world, groupOf(c)),
+    PutThere: (world, { c, w }: ChildArgs & WriteArgs) =>
+      environment.putThere(world, groupOf(c), w),
+    ReadThere: (world, { c, p }: ChildArgs & KeyHashArgs) =>
       environment.readThere(world, groupOf(c), placeOf(p)),
-    Tell: (world, { r }: OfReplica) => environment.tell(world, r),
+    Tell: (world, { r }: ReplicaArgs) => environment.tell(world, r),
   },
 });

@@ -3,9 +3,9 @@ import { defineBinding } from '../../conformance/binding/binding.ts';
 import { accept, init, latest, learn, promise, propose } from '../../src/protocol/strongTable.ts';
 import type { State, Vote } from '../../src/protocol/strongTable.ts';
 import { contentKey } from './contentKey.ts';
-import { including } from './globalTable/environment.ts';
+import { addToSet } from './globalTable/environment.ts';
 
-interface Answer {
+interface Reply {
   readonly from: number;
   readonly ballot: number;
 }
@@ -13,43 +13,43 @@ interface Answer {
 interface World {
   /** The state of each region. Index 0 is region 1. */
   readonly regions: readonly State<number>[];
-  readonly promises: readonly (Answer & { readonly vote: Vote<number> })[];
+  readonly promises: readonly (Reply & { readonly vote: Vote<number> })[];
   readonly proposals: readonly Vote<number>[];
-  readonly accepts: readonly Answer[];
+  readonly accepts: readonly Reply[];
 }
 
-type At = { readonly r: number; readonly b: number };
+type BallotArgs = { readonly r: number; readonly b: number };
 
 const quorum = 2;
 const proposalOf = ({ proposals }: World, b: number): Vote<number> | undefined =>
   proposals.find(({ ballot }) => ballot === b);
 
-function promised(world: World, { r, b }: At): World | undefined {
+function promiseAction(world: World, { r, b }: BallotArgs): World | undefined {
   const state = promise(world.regions[r - 1]!, b);
   if (state === undefined || proposalOf(world, b) !== undefined) return undefined;
-  const promises = including(world.promises, { from: r, ballot: b, vote: state.vote });
+  const promises = addToSet(world.promises, { from: r, ballot: b, vote: state.vote });
   return { ...world, regions: world.regions.with(r - 1, state), promises };
 }
 
-function proposed(world: World, { b }: Pick<At, 'b'>): readonly World[] {
+function proposeAction(world: World, { b }: Pick<BallotArgs, 'b'>): readonly World[] {
   const votes = world.promises.flatMap(({ ballot, vote }) => (ballot === b ? vote : []));
   const promises = world.promises.filter(({ ballot }) => ballot !== b);
   const pairs = votes.flatMap((first, i) => votes.slice(i + 1).map((second) => [first, second]));
   return pairs.map((pair) => ({
     ...world,
     promises,
-    proposals: including(world.proposals, propose(latest(pair), b, b)),
+    proposals: addToSet(world.proposals, propose(latest(pair), b, b)),
   }));
 }
 
-function accepted(world: World, { r, b }: At): World | undefined {
+function acceptAction(world: World, { r, b }: BallotArgs): World | undefined {
   const proposal = proposalOf(world, b);
   const state = proposal && accept(world.regions[r - 1]!, proposal);
-  const accepts = including(world.accepts, { from: r, ballot: b });
+  const accepts = addToSet(world.accepts, { from: r, ballot: b });
   return state && { ...world, regions: world.regions.with(r - 1, state), accepts };
 }
 
-function learnedBy(world: World, { r, b }: At): World | undefined {
+function learnAction(world: World, { r, b }: BallotArgs): World | undefined {
   if (world.accepts.filter(({ ballot }) => ballot === b).length < quorum) return undefined;
   const state = learn(world.regions[r - 1]!, proposalOf(world, b)!);
   return state && { ...world, regions: world.regions.with(r - 1, state) };
@@ -66,11 +66,16 @@ export const strongTableBinding = defineBinding<World>({
     accepts: [],
   }),
   view: ({ regions, promises, proposals, accepts }) => ({
-    promised: regions.map((each) => each.promised),
-    vote: regions.map((each) => each.vote),
+    promised: regions.map((region) => region.promised),
+    vote: regions.map((region) => region.vote),
     promises: new Set(promises),
     proposals: new Set(proposals),
     accepts: new Set(accepts),
   }),
-  actions: { Promise: promised, Propose: proposed, Accept: accepted, Learn: learnedBy },
+  actions: {
+    Promise: promiseAction,
+    Propose: proposeAction,
+    Accept: acceptAction,
+    Learn: learnAction,
+  },
 });

@@ -4,13 +4,19 @@
  */
 import { defineBinding } from '../../conformance/binding/binding.ts';
 import * as transaction from '../../src/protocol/transaction.ts';
-import type { Decided, Decision, Entry, Stamp, State } from '../../src/protocol/transaction.ts';
+import type {
+  DecidedEntry,
+  Decision,
+  Entry,
+  Stamp,
+  State,
+} from '../../src/protocol/transaction.ts';
 import { contentKey } from './contentKey.ts';
-import { advance, answersFor, split } from './transaction/environment.ts';
-import type { Bounds, Progress, Reading, World } from './transaction/environment.ts';
+import { advance, ownsItem, split } from './transaction/environment.ts';
+import type { Bounds, Progress, KeyRead, World } from './transaction/environment.ts';
 
-type OfTx = { readonly t: number };
-type OfKey = { readonly k: number };
+type TxArgs = { readonly t: number };
+type KeyArgs = { readonly k: number };
 
 const stampFor = (t: number): Stamp => transaction.stamp(1, String(t));
 const txOf = (stamp = ''): number => Number(stamp.split('-')[1] ?? 0);
@@ -22,7 +28,7 @@ function itemAt({ items, floors, owner }: World, k: number): State {
   return { ...items[k - 1]!, floor: floors[owner[k - 1]! - 1]! };
 }
 
-function withRead(world: World, k: number, change: Partial<Reading>): World {
+function withRead(world: World, k: number, change: Partial<KeyRead>): World {
   return { ...world, reads: world.reads.with(k - 1, { ...world.reads[k - 1]!, ...change }) };
 }
 
@@ -44,43 +50,43 @@ function withTx(world: World, t: number, change: Partial<Progress>): World {
   return { ...world, txs: world.txs.with(t - 1, { ...world.txs[t - 1]!, ...change }) };
 }
 
-function begin(world: World, { t }: OfTx): World | undefined {
+function begin(world: World, { t }: TxArgs): World | undefined {
   if (world.txs[t - 1]!.phase !== 'new') return undefined;
   const entry = transaction.begin(entryOf(world, t), stampFor(t), world.now);
   return entry && withTx(withEntry(world, t, entry), t, { phase: 'preparing' });
 }
 
-function stagedBy(op: string, t: number, value: string | null): string | null | undefined {
+function stagedValue(op: string, t: number, value: string | null): string | null | undefined {
   if (op === 'check') return value ?? undefined;
   if (op === 'insert' && value !== null) return undefined;
   return op === 'delete' ? null : String(t);
 }
 
-function prepare(world: World, { t, k }: OfTx & OfKey): World | undefined {
+function prepare(world: World, { t, k }: TxArgs & KeyArgs): World | undefined {
   const { phase, votes } = world.txs[t - 1]!;
   if (phase === 'new' || !keysOf(world, t).includes(k)) return undefined;
   const item = itemAt(world, k);
-  const staged = stagedBy(world.bounds.Ops[t - 1]![k - 1]!, t, item.value);
+  const staged = stagedValue(world.bounds.Ops[t - 1]![k - 1]!, t, item.value);
   const { state, vote } = transaction.prepare(item, stampFor(t), staged);
-  const heard = phase === 'preparing' ? votes.with(k - 1, vote === 'yes' ? vote : 'no') : votes;
-  return withTx(withItem(world, k, state), t, { votes: heard });
+  const newVotes = phase === 'preparing' ? votes.with(k - 1, vote === 'yes' ? vote : 'no') : votes;
+  return withTx(withItem(world, k, state), t, { votes: newVotes });
 }
 
-function withDecision(world: World, t: number, entry: Decided): World {
+function withDecision(world: World, t: number, entry: DecidedEntry): World {
   const sent = new Set([...world.txs[t - 1]!.sent, entry.state]);
   return withTx(withEntry(world, t, entry), t, { sent });
 }
 
-function decide(world: World, { t }: OfTx): World | undefined {
+function decide(world: World, { t }: TxArgs): World | undefined {
   const { phase, votes } = world.txs[t - 1]!;
-  const heard = keysOf(world, t).map((k) => votes[k - 1]);
-  if (phase !== 'preparing' || heard.includes('none')) return undefined;
-  const entry = transaction.decide(entryOf(world, t), stampFor(t), !heard.includes('no'));
+  const itemVotes = keysOf(world, t).map((k) => votes[k - 1]);
+  if (phase !== 'preparing' || itemVotes.includes('none')) return undefined;
+  const entry = transaction.decide(entryOf(world, t), stampFor(t), !itemVotes.includes('no'));
   const decided = { phase: 'decided', votes: votes.map(() => 'none') } as const;
   return entry && withTx(withDecision(world, t, entry), t, decided);
 }
 
-function recover(world: World, { t }: OfTx): World | undefined {
+function recover(world: World, { t }: TxArgs): World | undefined {
   if (!world.bounds.Recovered.has(t)) return undefined;
   const entry = transaction.recover(entryOf(world, t), stampFor(t));
   return entry && withDecision(world, t, entry);
@@ -88,15 +94,15 @@ function recover(world: World, { t }: OfTx): World | undefined {
 
 function release(
   world: World,
-  { t, k, d, g }: OfTx & OfKey & { readonly d: Decision; readonly g: number },
+  { t, k, d, g }: TxArgs & KeyArgs & { readonly d: Decision; readonly g: number },
 ): World | undefined {
   const { sent, released } = world.txs[t - 1]!;
-  if (!sent.has(d) || !keysOf(world, t).includes(k) || !answersFor(world, g, k)) return undefined;
+  if (!sent.has(d) || !keysOf(world, t).includes(k) || !ownsItem(world, g, k)) return undefined;
   const item = transaction.release(itemAt(world, k), stampFor(t), d);
   return withTx(withItem(world, k, item), t, { released: new Set([...released, k].sort()) });
 }
 
-function finish(world: World, { t }: OfTx): World | undefined {
+function finish(world: World, { t }: TxArgs): World | undefined {
   if (world.txs[t - 1]!.released.size < keysOf(world, t).length) return undefined;
   const entry = transaction.finish(entryOf(world, t), stampFor(t), world.now);
   return entry === undefined ? undefined : withEntry(world, t, entry ?? undefined);
@@ -108,23 +114,26 @@ function forget(world: World, { token }: { readonly token: number }): World | un
   return { ...world, ledger: world.ledger.with(token - 1, undefined) };
 }
 
-function write(world: World, { k, v }: OfKey & { readonly v: number }): World | undefined {
+function write(world: World, { k, v }: KeyArgs & { readonly v: number }): World | undefined {
   if (world.writes >= world.bounds.WritesMax) return undefined;
   const item = transaction.write(itemAt(world, k), v === 0 ? null : String(v));
   return item && { ...withItem(world, k, item), writes: world.writes + 1 };
 }
 
-function read(world: World, { k }: OfKey): World | undefined {
+function read(world: World, { k }: KeyArgs): World | undefined {
   if (!world.bounds.ReadKeys.has(k) || world.reads[k - 1]!.round !== 0) return undefined;
   const value = transaction.read(itemAt(world, k));
   return value === undefined ? undefined : withRead(world, k, { round: 1, value: Number(value) });
 }
 
-function confirm(world: World, { k }: OfKey): World | undefined {
+function confirm(world: World, { k }: KeyArgs): World | undefined {
   const { round, isWritten } = world.reads[k - 1]!;
-  const areRead = [...world.bounds.ReadKeys].every((other) => world.reads[other - 1]!.round > 0);
-  const isSame = round === 1 && areRead && transaction.confirm(itemAt(world, k), isWritten);
-  return isSame ? withRead(world, k, { round: 2 }) : undefined;
+  const isFirstRoundDone = [...world.bounds.ReadKeys].every(
+    (other) => world.reads[other - 1]!.round > 0,
+  );
+  const isUnchanged =
+    round === 1 && isFirstRoundDone && transaction.confirm(itemAt(world, k), isWritten);
+  return isUnchanged ? withRead(world, k, { round: 2 }) : undefined;
 }
 
 export const transactionBinding = defineBinding<World>({
@@ -134,24 +143,24 @@ export const transactionBinding = defineBinding<World>({
   hidden: ['commits', 'moments'],
   init: (constants) => {
     const bounds = constants as unknown as Bounds;
-    const ofKeys = <T>(value: T): readonly T[] => bounds.Ops[0]!.map(() => value);
+    const perKey = <T>(value: T): readonly T[] => bounds.Ops[0]!.map(() => value);
     const { floor, ...item } = transaction.init;
     const tx: Progress = {
       phase: 'new',
-      votes: ofKeys('none'),
+      votes: perKey('none'),
       sent: new Set(),
       released: new Set(),
     };
     return {
       bounds,
-      items: ofKeys(item),
-      owner: ofKeys(1),
+      items: perKey(item),
+      owner: perKey(1),
       floors: [floor, floor],
       ledger: bounds.Ops.map(() => undefined),
       now: 0,
       txs: bounds.Ops.map(() => tx),
       writes: 0,
-      reads: ofKeys({ round: 0, value: 0, isWritten: false }),
+      reads: perKey({ round: 0, value: 0, isWritten: false }),
     };
   },
   view: ({ items, owner, floors, ledger, now, txs, writes, reads }) => ({

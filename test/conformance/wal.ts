@@ -18,7 +18,7 @@ import {
 } from '../../src/protocol/wal.ts';
 import type { State, Step } from '../../src/protocol/wal.ts';
 import { uploadSegment } from './wal/archiving.ts';
-import { lastOf, perform, rangeOf, readBack } from './wal/disk.ts';
+import { lastPosition, perform, rangeOf, readBack } from './wal/disk.ts';
 import type { Bounds, DiskRecord, Flag, World } from './wal/disk.ts';
 import {
   crash,
@@ -45,16 +45,16 @@ function boundsOf(constants: Constants): Bounds {
 const segmentsOf = ({ positionMax, segmentSize }: Bounds): number[] =>
   Array.from({ length: Math.floor(positionMax / segmentSize) }, (_, i) => i + 1);
 
-const good = { body: 'right', sum: 'right' } as const;
+const intactEntry = { body: 'right', sum: 'right' } as const;
 
 /** Applies a step of the log, and performs its outputs on the disk and the archive. */
-function took(world: World, step: Step | undefined): World | undefined {
+function applyStep(world: World, step: Step | undefined): World | undefined {
   if (step === undefined) return undefined;
   return step.outputs.reduce(perform, { ...world, log: step.state });
 }
 
 /** Recomputes the checksum of the first pending entry. */
-const sumNow = ({ log }: World): unknown => log.pending[0]?.body;
+const currentChecksum = ({ log }: World): unknown => log.pending[0]?.body;
 
 interface ModelState {
   readonly mode: State['mode'];
@@ -122,35 +122,37 @@ export const wal = defineBinding<World>({
   init: (constants) => {
     const bounds = boundsOf(constants);
     const archive = Object.fromEntries(segmentsOf(bounds).map((s) => [s, 'none'] as const));
-    const still = { synced: 0, acked: 0, crashes: 0, flips: 0 };
-    return { bounds, log: init(), file: [], start: 1, archive, listed: [], ...still };
+    const counters = { synced: 0, acked: 0, crashes: 0, flips: 0 };
+    return { bounds, log: init(), file: [], start: 1, archive, listed: [], ...counters };
   },
   decode,
   view,
   actions: {
-    Submit: (world) => took(world, submit(world.log, { entry: good }, world.bounds)),
-    Write: (world) => took(world, write(world.log, { sum: sumNow(world) })),
-    Refuse: (world) => took(world, refuse(world.log, { sum: sumNow(world) })),
+    Submit: (world) => applyStep(world, submit(world.log, { entry: intactEntry }, world.bounds)),
+    Write: (world) => applyStep(world, write(world.log, { sum: currentChecksum(world) })),
+    Refuse: (world) => applyStep(world, refuse(world.log, { sum: currentChecksum(world) })),
     Sync: (world) => {
-      const upTo = lastOf(world);
-      const next = took(world, sync(world.log, { upTo }));
+      const upTo = lastPosition(world);
+      const next = applyStep(world, sync(world.log, { upTo }));
       return next && { ...next, synced: upTo };
     },
-    Acknowledge: (world) => took(world, acknowledge(world.log, { acked: world.acked })),
+    Acknowledge: (world) => applyStep(world, acknowledge(world.log, { acked: world.acked })),
     Crash: crash,
-    Recover: (world) => took(world, recover(world.log, { records: readBack(world) })),
+    Recover: (world) => applyStep(world, recover(world.log, { records: readBack(world) })),
     Repair: (world) => {
       const repaired = repair(world);
-      return repaired && took(repaired, recover(repaired.log, { records: readBack(repaired) }));
+      return (
+        repaired && applyStep(repaired, recover(repaired.log, { records: readBack(repaired) }))
+      );
     },
     TakeSnapshot: takeSnapshot,
     Upload: (world, { s }: { s: number }) => uploadSegment(world, s),
     List: (world, { s }: { s: number }) => {
       const intact = world.archive[s] === 'right';
-      return took(world, list(world.log, { range: rangeOf(world.bounds, s), intact }));
+      return applyStep(world, list(world.log, { range: rangeOf(world.bounds, s), intact }));
     },
     Truncate: (world, { s }: { s: number }) =>
-      took(world, truncate(world.log, { range: rangeOf(world.bounds, s) })),
+      applyStep(world, truncate(world.log, { range: rangeOf(world.bounds, s) })),
     FlipMemory: flipMemory,
     FlipDisk: (world, { p }: { p: number }) => flipDisk(world, p),
     FlipArchive: (world, { s }: { s: number }) => flipArchive(world, s),

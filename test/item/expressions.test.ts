@@ -1,26 +1,26 @@
 /** Checks condition and update expressions against a simple reference model. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { changeText, orderOf, outcomeOf } from '../../src/item/change.ts';
-import { holds } from '../../src/item/expressions/evaluate.ts';
+import { encodeChange, prepareChange, evaluateChange } from '../../src/item/change.ts';
+import { evaluateCondition } from '../../src/item/expressions/evaluate.ts';
 import { Expressions } from '../../src/item/expressions/expressions.ts';
-import { attributesJson, attributesOf } from '../../src/item/json.ts';
-import { readStored, storedText } from '../../src/item/storedText.ts';
+import { attributesToJson, parseAttributeMap } from '../../src/item/json.ts';
+import { decodeStoredItem, encodeStoredItem } from '../../src/item/storedText.ts';
 import type { Attributes } from '../../src/item/value.ts';
 
 const noNames = new Map<string, string>();
 
 /** An item whose attributes are integers, as a plain object. */
-const plain = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 0, max: 3 }));
+const plainItem = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.integer({ min: 0, max: 3 }));
 const itemOf = (numbers: Readonly<Record<string, number>>): Attributes =>
-  attributesOf(
+  parseAttributeMap(
     Object.fromEntries(Object.entries(numbers).map(([name, n]) => [name, { N: String(n) }])),
   );
 type Numbers = Readonly<Record<string, number>>;
 
-interface Said {
+interface GeneratedCondition {
   readonly text: string;
-  readonly means: (item: Numbers) => boolean;
+  readonly evaluate: (item: Numbers) => boolean;
 }
 const operators = {
   '=': (a: number | undefined, b: number) => a === b,
@@ -29,7 +29,7 @@ const operators = {
   '>=': (a: number | undefined, b: number) => a !== undefined && a >= b,
 };
 const names = fc.constantFrom('a', 'b', 'c');
-const { condition } = fc.letrec<{ condition: Said }>((tie) => ({
+const { condition } = fc.letrec<{ condition: GeneratedCondition }>((tie) => ({
   condition: fc.oneof(
     { depthSize: 'small' },
     fc
@@ -38,65 +38,85 @@ const { condition } = fc.letrec<{ condition: Said }>((tie) => ({
         fc.constantFrom(...(Object.keys(operators) as (keyof typeof operators)[])),
         fc.nat(3),
       )
-      .map(([name, op, n]): Said => {
-        return { text: `${name} ${op} :n${n}`, means: (item) => operators[op](item[name], n) };
+      .map(([name, op, n]): GeneratedCondition => {
+        return { text: `${name} ${op} :n${n}`, evaluate: (item) => operators[op](item[name], n) };
       }),
-    names.map((name): Said => {
-      return { text: `attribute_exists(${name})`, means: (item) => item[name] !== undefined };
+    names.map((name): GeneratedCondition => {
+      return { text: `attribute_exists(${name})`, evaluate: (item) => item[name] !== undefined };
     }),
-    tie('condition').map(({ text, means }): Said => {
-      return { text: `NOT (${text})`, means: (item) => !means(item) };
+    tie('condition').map(({ text, evaluate }): GeneratedCondition => {
+      return { text: `NOT (${text})`, evaluate: (item) => !evaluate(item) };
     }),
-    fc.tuple(tie('condition'), tie('condition')).map(([a, b]): Said => {
-      return { text: `(${a.text}) OR ${b.text}`, means: (item) => a.means(item) || b.means(item) };
+    fc.tuple(tie('condition'), tie('condition')).map(([a, b]): GeneratedCondition => {
+      return {
+        text: `(${a.text}) OR ${b.text}`,
+        evaluate: (item) => a.evaluate(item) || b.evaluate(item),
+      };
     }),
   ),
 }));
-const four = attributesOf({
+const numberValues = parseAttributeMap({
   ':n0': { N: '0' },
   ':n1': { N: '1' },
   ':n2': { N: '2' },
   ':n3': { N: '3' },
 });
 
-it.prop([condition, plain])('a condition evaluates as the reference model does', (said, numbers) => {
-  const read = new Expressions(noNames, four).condition('ConditionExpression', said.text);
-  expect(holds(read, { item: itemOf(numbers), values: four })).toBe(said.means(numbers));
-});
+it.prop([condition, plainItem])(
+  'a condition evaluates as the reference model does',
+  (generated, numbers) => {
+    const read = new Expressions(noNames, numberValues).condition(
+      'ConditionExpression',
+      generated.text,
+    );
+    expect(evaluateCondition(read, { item: itemOf(numbers), values: numberValues })).toBe(
+      generated.evaluate(numbers),
+    );
+  },
+);
 
 describe('an update', () => {
   const clauses = fc.uniqueArray(
     fc.tuple(names, fc.constantFrom('set', 'plus', 'add', 'remove'), fc.nat(3)),
     { selector: ([name]) => name, minLength: 1 },
   );
-  it.prop([clauses, plain])('changes an item as the reference model does', (all, numbers) => {
-    const model: Record<string, number> = { ...numbers };
-    const [set, add, remove]: [string[], string[], string[]] = [[], [], []];
-    for (const [name, kind, n] of all) {
-      if (kind === 'remove') remove.push(name);
-      else if (kind === 'add') add.push(`${name} :n${n}`);
-      else if (kind === 'set') set.push(`${name} = :n${n}`);
-      else set.push(`${name} = if_not_exists(${name}, :n0) + :n${n}`);
-      if (kind === 'remove') delete model[name];
-      else model[name] = n + (kind === 'set' ? 0 : (numbers[name] ?? 0));
-    }
-    const sections = Object.entries({ set, add, remove }).filter(([, each]) => each.length > 0);
-    const text = sections.map(([name, each]) => `${name} ${each.join(', ')}`).join(' ');
-    const update = new Expressions(noNames, four).update(text);
-    const change = { kind: 'update', key: new Map(), update, values: four } as const;
-    const outcome = outcomeOf(change, itemOf(numbers));
-    expect(outcome.kind === 'changed' && attributesJson(outcome.item!)).toEqual(
-      attributesJson(itemOf(model)),
-    );
-    const decided = orderOf(changeText(change), '').decision(
-      storedText(itemOf(numbers)),
-      1,
-      () => 0,
-    );
-    expect(attributesJson(readStored(decided!.value!))).toEqual(attributesJson(itemOf(model)));
-  });
+  it.prop([clauses, plainItem])(
+    'changes an item as the reference model does',
+    (actions, numbers) => {
+      const model: Record<string, number> = { ...numbers };
+      const [set, add, remove]: [string[], string[], string[]] = [[], [], []];
+      for (const [name, kind, n] of actions) {
+        if (kind === 'remove') remove.push(name);
+        else if (kind === 'add') add.push(`${name} :n${n}`);
+        else if (kind === 'set') set.push(`${name} = :n${n}`);
+        else set.push(`${name} = if_not_exists(${name}, :n0) + :n${n}`);
+        if (kind === 'remove') delete model[name];
+        else model[name] = n + (kind === 'set' ? 0 : (numbers[name] ?? 0));
+      }
+      const sections = Object.entries({ set, add, remove }).filter(([, each]) => each.length > 0);
+      const text = sections.map(([name, each]) => `${name} ${each.join(', ')}`).join(' ');
+      const update = new Expressions(noNames, numberValues).update(text);
+      const change = { kind: 'update', key: new Map(), update, values: numberValues } as const;
+      const outcome = evaluateChange(change, itemOf(numbers));
+      expect(outcome.kind === 'changed' && attributesToJson(outcome.item!)).toEqual(
+        attributesToJson(itemOf(model)),
+      );
+      const decided = prepareChange(encodeChange(change), '').decision(
+        encodeStoredItem(itemOf(numbers)),
+        1,
+        () => 0,
+      );
+      expect(attributesToJson(decodeStoredItem(decided!.value!))).toEqual(
+        attributesToJson(itemOf(model)),
+      );
+    },
+  );
 
-  const values = attributesOf({ ':v': { S: 'v' }, ':l': { L: [{ S: 'x' }] }, ':s': { SS: ['q'] } });
+  const values = parseAttributeMap({
+    ':v': { S: 'v' },
+    ':l': { L: [{ S: 'x' }] },
+    ':s': { SS: ['q'] },
+  });
   const before = {
     l: { L: [{ S: '0' }, { S: '1' }, { S: '2' }] },
     m: { M: { __proto__x: { S: 'p' }, s: { SS: ['q', 'r'] } } },
@@ -108,13 +128,13 @@ describe('an update', () => {
     ['REMOVE nowhere', {}],
   ])('%s', (text, changed) => {
     const update = new Expressions(noNames, values).update(text);
-    const item = attributesOf(before);
-    const outcome = outcomeOf({ kind: 'update', key: new Map(), update, values }, item);
-    expect(outcome.kind === 'changed' && attributesJson(outcome.item!)).toEqual({
+    const item = parseAttributeMap(before);
+    const outcome = evaluateChange({ kind: 'update', key: new Map(), update, values }, item);
+    expect(outcome.kind === 'changed' && attributesToJson(outcome.item!)).toEqual({
       ...before,
       ...changed,
     });
-    expect(attributesJson(item)).toEqual(before);
+    expect(attributesToJson(item)).toEqual(before);
   });
 
   it('tolerates a missing path if an earlier leader has already applied the update', () => {
@@ -123,13 +143,14 @@ describe('an update', () => {
       { kind: 'update', key: new Map(), update, values } as const,
       itemOf({}),
     ];
-    expect(() => outcomeOf(change, item)).toThrow('invalid for update');
-    expect(outcomeOf(change, item, { isDone: true })).toEqual({ kind: 'changed', item });
+    expect(() => evaluateChange(change, item)).toThrow('invalid for update');
+    expect(evaluateChange(change, item, { isDone: true })).toEqual({ kind: 'changed', item });
   });
 });
 
 describe('an invalid expression', () => {
-  const deep = (depth: number): string => `${'NOT ('.repeat(depth)}a = :n1${')'.repeat(depth)}`;
+  const nestedCondition = (depth: number): string =>
+    `${'NOT ('.repeat(depth)}a = :n1${')'.repeat(depth)}`;
   it.each([
     ['a = ', 'Syntax error; token: "<EOF>", near: "="'],
     ['a', 'Syntax error; token: "<EOF>", near: "a"'],
@@ -143,20 +164,27 @@ describe('an invalid expression', () => {
     ['a BETWEEN :n2 AND :n1', 'upper bound to be greater than or equal to lower bound'],
     ['begins_with(a, :n1)', 'operator or function: begins_with, operand type: N'],
     ['other(a)', 'Invalid function name; function: other'],
-    [deep(400), 'too many operators; operator count: 301'],
-    [deep(4_000), 'Expression size has exceeded the maximum allowed size'],
-  ])('%s', (text, why) => {
-    const read = (): unknown => new Expressions(noNames, four).condition('FilterExpression', text);
+    [nestedCondition(400), 'too many operators; operator count: 301'],
+    [nestedCondition(4_000), 'Expression size has exceeded the maximum allowed size'],
+  ])('%s', (text, message) => {
+    const read = (): unknown =>
+      new Expressions(noNames, numberValues).condition('FilterExpression', text);
     expect(read).toThrow(`Invalid FilterExpression: `);
-    expect(read).toThrow(why);
+    expect(read).toThrow(message);
   });
 
   it('is accepted if it is nested just within the limit', () => {
-    const read = new Expressions(noNames, four).condition('FilterExpression', deep(298));
-    expect(holds(read, { item: itemOf({ a: 1 }), values: four })).toBe(true);
+    const read = new Expressions(noNames, numberValues).condition(
+      'FilterExpression',
+      nestedCondition(298),
+    );
+    expect(evaluateCondition(read, { item: itemOf({ a: 1 }), values: numberValues })).toBe(true);
   });
 });
 
-it.each(['{"put":5}', '{"put":{}}', '{"values":1}', 'null'])('rejects %s as an encoded change', (text) => {
-  expect(() => orderOf(text, '')).toThrow();
-});
+it.each(['{"put":5}', '{"put":{}}', '{"values":1}', 'null'])(
+  'rejects %s as an encoded change',
+  (text) => {
+    expect(() => prepareChange(text, '')).toThrow();
+  },
+);

@@ -12,7 +12,10 @@ describe('the size of a number', () => {
     ['12.34', 3],
     ['0.05', 2],
     ['1000000', 2],
-  ])('of %s is %i: one byte per pair of digits, aligned at the decimal point, plus one', (value, bytes) => {
-    expect(valueBytes({ type: 'N', value })).toBe(bytes);
-  });
+  ])(
+    'of %s is %i: one byte per pair of digits, aligned at the decimal point, plus one',
+    (value, bytes) => {
+      expect(valueBytes({ type: 'N', value })).toBe(bytes);
+    },
+  );
 });

@@ -2,21 +2,21 @@
 import { Buffer } from 'node:buffer';
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { fromBase64, toBase64 } from '../../src/item/bytesText.ts';
-import { attributesJson, attributesOf } from '../../src/item/json.ts';
-import { keyText } from '../../src/item/keyText.ts';
+import { fromBase64, toBase64 } from '../../src/item/base64.ts';
+import { attributesToJson, parseAttributeMap } from '../../src/item/json.ts';
+import { encodeKeyValue } from '../../src/item/keyText.ts';
 import type { KeyValue } from '../../src/item/keyText.ts';
-import { numberOf } from '../../src/item/number.ts';
+import { normalizeNumber } from '../../src/item/number.ts';
 import { attributesBytes, itemBytesMax, textBytes } from '../../src/item/size.ts';
-import { readStored, storedText } from '../../src/item/storedText.ts';
+import { decodeStoredItem, encodeStoredItem } from '../../src/item/storedText.ts';
 import { compareValues, equalAttributes } from '../../src/item/value.ts';
 import type { Value } from '../../src/item/value.ts';
-import { valueBytesMax } from '../../src/services/requests/texts.ts';
+import { valueBytesMax } from '../../src/services/requests/requestLimits.ts';
 import { bytes, items, keysOf, texts } from './values.ts';
 
 describe('an item', () => {
   it.prop([items])('is read back as it was stored', (item) => {
-    expect(equalAttributes(readStored(storedText(item)), item)).toBe(true);
+    expect(equalAttributes(decodeStoredItem(encodeStoredItem(item)), item)).toBe(true);
   });
 
   it('round-trips with a set of 130,000 elements', () => {
@@ -24,12 +24,12 @@ describe('an item', () => {
       String.fromCodePoint(0x4e00 + (i % 20_000), 48 + Math.floor(i / 20_000)),
     );
     const item = new Map<string, Value>([['s', { type: 'SS', value }]]);
-    expect(equalAttributes(readStored(storedText(item)), item)).toBe(true);
+    expect(equalAttributes(decodeStoredItem(encodeStoredItem(item)), item)).toBe(true);
   });
 
   it.prop([items])('round-trips through JSON with any attribute names', (item) => {
-    const json = JSON.parse(JSON.stringify(attributesJson(item))) as unknown;
-    expect(equalAttributes(attributesOf(json), item)).toBe(true);
+    const json = JSON.parse(JSON.stringify(attributesToJson(item))) as unknown;
+    expect(equalAttributes(parseAttributeMap(json), item)).toBe(true);
   });
 
   const smallest: readonly Value[] = [
@@ -37,17 +37,17 @@ describe('an item', () => {
     { type: 'S', value: '' },
     { type: 'S', value: '\u0001' },
     { type: 'B', value: '\u00ff' },
-    { type: 'N', value: numberOf('-1e-130') },
-    { type: 'N', value: numberOf('1e125') },
+    { type: 'N', value: normalizeNumber('-1e-130') },
+    { type: 'N', value: normalizeNumber('1e125') },
     { type: 'L', value: [] },
     { type: 'M', value: new Map() },
   ];
   it.each(smallest)('of the maximum size fits in the store when made of %j', (value) => {
-    const each = attributesBytes(new Map([['', { type: 'L', value: [value] }]])) - 3;
-    const list = Array.from({ length: Math.floor((itemBytesMax - 4) / each) }, () => value);
+    const elementBytes = attributesBytes(new Map([['', { type: 'L', value: [value] }]])) - 3;
+    const list = Array.from({ length: Math.floor((itemBytesMax - 4) / elementBytes) }, () => value);
     const item = new Map<string, Value>([['l', { type: 'L', value: list }]]);
     expect(attributesBytes(item)).toBeLessThanOrEqual(itemBytesMax);
-    expect(Buffer.byteLength(storedText(item))).toBeLessThanOrEqual(valueBytesMax);
+    expect(Buffer.byteLength(encodeStoredItem(item))).toBeLessThanOrEqual(valueBytesMax);
   });
 });
 
@@ -62,8 +62,8 @@ describe('the stored format', () => {
     '2:nsN2:1e5k;1e5n;2:bsB1:1:\u00001:ll1:s1:x1:mm0:';
 
   it('decodes and encodes a fixed example unchanged', () => {
-    expect(attributesJson(readStored(text))).toEqual(json);
-    expect(storedText(attributesOf(json))).toBe(text);
+    expect(attributesToJson(decodeStoredItem(text))).toEqual(json);
+    expect(encodeStoredItem(parseAttributeMap(json))).toBe(text);
   });
 
   it.each<[KeyValue['type'], string, string]>([
@@ -73,7 +73,7 @@ describe('the stored format', () => {
     ['N', '-12.5', '0498874~'],
     ['B', '\u0000\u00ff', '-Ew'],
   ])('encodes the key %s %j as before', (type, value, key) => {
-    expect(keyText({ type, value })).toBe(key);
+    expect(encodeKeyValue({ type, value })).toBe(key);
   });
 });
 
@@ -83,15 +83,15 @@ describe('a key', () => {
       .constantFrom('S' as const, 'N' as const, 'B' as const)
       .chain((type) => fc.tuple(keysOf(type), keysOf(type))),
   ])('sorts in the same order as text and as a value', ([a, b]) => {
-    const stored = Buffer.compare(Buffer.from(keyText(a)), Buffer.from(keyText(b)));
+    const stored = Buffer.compare(Buffer.from(encodeKeyValue(a)), Buffer.from(encodeKeyValue(b)));
     expect(stored).toBe(Math.sign(compareValues(a, b)!));
   });
 });
 
-it.prop([bytes])('base64 encoding and decoding agree with Node', (all) => {
-  const text = Buffer.from(all, 'latin1').toString('base64');
-  expect(toBase64(all)).toBe(text);
-  expect(fromBase64(text)).toBe(all);
+it.prop([bytes])('base64 encoding and decoding agree with Node', (binary) => {
+  const text = Buffer.from(binary, 'latin1').toString('base64');
+  expect(toBase64(binary)).toBe(text);
+  expect(fromBase64(text)).toBe(binary);
 });
 
 it.prop([texts])('the size of a string is its UTF-8 length', (text) => {
@@ -105,8 +105,8 @@ describe('a number', () => {
     ['1e3', '1000'],
     ['0.1e-2', '0.001'],
     ['12345678901234567890123456789012345678', '12345678901234567890123456789012345678'],
-  ])('%s is normalized to %s', (text, kept) => {
-    expect(numberOf(text)).toBe(kept);
+  ])('%s is normalized to %s', (text, normalized) => {
+    expect(normalizeNumber(text)).toBe(normalized);
   });
 
   it.each([
@@ -119,7 +119,7 @@ describe('a number', () => {
     ['1e999999999', 'Number overflow'],
     ['1e-131', 'Number underflow'],
     ['123456789012345678901234567890123456789', 'more than 38 significant digits'],
-  ])('%s is rejected', (text, why) => {
-    expect(() => numberOf(text)).toThrow(why);
+  ])('%s is rejected', (text, message) => {
+    expect(() => normalizeNumber(text)).toThrow(message);
   });
 });

@@ -1,6 +1,6 @@
 /** Generators of attribute values for property tests. */
 import fc from 'fast-check';
-import { numberFrom, numberOf } from '../../src/item/number.ts';
+import { composeNumber, normalizeNumber } from '../../src/item/number.ts';
 import type { KeyValue } from '../../src/item/keyText.ts';
 import type { Attributes, Value } from '../../src/item/value.ts';
 
@@ -15,7 +15,7 @@ export const numbers: fc.Arbitrary<string> = fc.oneof(
   fc.integer({ min: -20, max: 20 }).map(String),
   fc
     .tuple(fc.constantFrom('', '-'), digits, fc.integer({ min: -130, max: 125 }))
-    .map(([sign, all, exponent]) => numberOf(numberFrom(sign, all, exponent))),
+    .map(([sign, all, exponent]) => normalizeNumber(composeNumber(sign, all, exponent))),
 );
 
 /** Includes control characters and surrogate pairs. */
@@ -56,4 +56,4 @@ export const items: fc.Arbitrary<Attributes> = fc
   .map((all) => new Map(all));
 
 export const keysOf = (type: KeyValue['type']): fc.Arbitrary<KeyValue> =>
-  ({ S: texts, N: numbers, B: bytes })[type].map((of) => ({ type, value: of }));
+  ({ S: texts, N: numbers, B: bytes })[type].map((key) => ({ type, value: key }));

@@ -3,8 +3,8 @@
  * does not.
  */
 import type { Rule } from '../../src/services/availability/alarms.ts';
-import { RequestTimes } from '../../src/services/node/serving/requestTimes.ts';
-import type { CallKind } from '../../src/services/node/serving/requestTimes.ts';
+import { RequestMetrics } from '../../src/services/node/serving/requestMetrics.ts';
+import type { CallKind } from '../../src/services/node/serving/requestMetrics.ts';
 import type { Response } from '../../src/services/requests/requestCodec.ts';
 
 /** Time series by name and labels, with one value per minute in promtool's notation. */
@@ -13,23 +13,29 @@ export type Series = Readonly<Record<string, string>>;
 export interface AlertCase {
   /** The alert fires after exactly this many minutes of the fault. */
   readonly minutes: number;
-  readonly trouble: Series;
+  readonly faulty: Series;
   readonly harmless: Series;
 }
 
 /** The longest `for` duration of any rule. */
 const minutesMax = 120;
-const stays = (value: number): string => `${value}x${minutesMax}`;
-const never = `_x${minutesMax}`;
+const constant = (value: number): string => `${value}x${minutesMax}`;
+const absent = `_x${minutesMax}`;
 const daySeconds = 86_400;
 const canary = 'triad_canary_silent_seconds{zone="z1"}';
 
-type Answers = readonly [count: number, kind: CallKind, status: Response['status'], tookMs: number];
+type Responses = readonly [
+  count: number,
+  kind: CallKind,
+  status: Response['status'],
+  tookMs: number,
+];
 
 /** Returns the series that a node exports if it sends these responses every minute. */
-function answering(...all: readonly Answers[]): Series {
-  const times = new RequestTimes();
-  for (const [count, ...answer] of all) for (let i = 0; i < count; i += 1) times.note(...answer);
+function requestSeries(...responses: readonly Responses[]): Series {
+  const times = new RequestMetrics();
+  for (const [count, ...response] of responses)
+    for (let i = 0; i < count; i += 1) times.record(...response);
   const samples = [...times.text.matchAll(/^(triad_\S+) (\S+)$/gm)];
   const counted = samples.filter(
     ([, name = '', value]) => value !== '0' || name.includes('change'),
@@ -38,26 +44,26 @@ function answering(...all: readonly Answers[]): Series {
 }
 
 /** The metrics of a healthy region. Each case overrides some of them. */
-export const wellRegion: Series = {
-  triad_nodes: stays(4),
-  triad_nodes_up: stays(4),
-  triad_region_groups: stays(8),
-  triad_groups_serving: stays(8),
-  triad_table_partitions: stays(3),
-  [canary]: stays(1),
-  triad_disk_size_bytes: stays(1_000),
+export const healthyRegion: Series = {
+  triad_nodes: constant(4),
+  triad_nodes_up: constant(4),
+  triad_region_groups: constant(8),
+  triad_groups_serving: constant(8),
+  triad_table_partitions: constant(3),
+  [canary]: constant(1),
+  triad_disk_size_bytes: constant(1_000),
 };
 
 const gauge = (name: string, bad: number, good: number, minutes = 0): AlertCase => ({
   minutes,
-  trouble: { [name]: stays(bad) },
-  harmless: { [name]: stays(good) },
+  faulty: { [name]: constant(bad) },
+  harmless: { [name]: constant(good) },
 });
 
 /** An alarm that has cleared is no longer exported, so its series goes stale. */
 function alarm(rule: Rule): AlertCase {
   const name = `triad_alarm{rule="${rule}",subject="orders",op="read"}`;
-  return { minutes: 0, trouble: { [name]: stays(1) }, harmless: { [name]: '1 stale' } };
+  return { minutes: 0, faulty: { [name]: constant(1) }, harmless: { [name]: '1 stale' } };
 }
 
 export const alertCases: Readonly<Record<string, AlertCase>> = {
@@ -70,14 +76,14 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
   TriadReplicationLag: gauge('triad_endpoint_replication_lag_seconds', 31, 29, 10),
   TriadNoCanary: {
     minutes: 15,
-    trouble: { [canary]: never },
-    harmless: { [canary]: never, triad_table_partitions: stays(0) },
+    faulty: { [canary]: absent },
+    harmless: { [canary]: absent, triad_table_partitions: constant(0) },
   },
   TriadGroupsWithoutLeader: gauge('triad_groups_serving', 7, 8, 1),
   TriadControlPlaneAway: {
     minutes: 5,
-    trouble: { triad_nodes_up: never },
-    harmless: { triad_nodes_up: `_x4 ${stays(4)}` },
+    faulty: { triad_nodes_up: absent },
+    harmless: { triad_nodes_up: `_x4 ${constant(4)}` },
   },
   TriadNodeDown: gauge('triad_nodes_up', 3, 4, 5),
   TriadMetadataDown: gauge('triad_metadata_up{node="m1"}', 0, 1, 5),
@@ -92,20 +98,20 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
   TriadLogDamaged: gauge('triad_log_files_damaged', 1, 0, 5),
   TriadDiskRots: {
     minutes: 1,
-    trouble: { triad_log_damage_found_total: `0 ${stays(1)}` },
-    harmless: { triad_log_damage_found_total: stays(1) },
+    faulty: { triad_log_damage_found_total: `0 ${constant(1)}` },
+    harmless: { triad_log_damage_found_total: constant(1) },
   },
   TriadLogScrubLate: gauge('triad_log_scrub_age_seconds', 1.1 * daySeconds, daySeconds),
   TriadArchiveFailing: gauge('triad_archive_failing', 1, 0, 10),
   // A rate needs two samples, so the next two alerts fire a minute later than their rules specify.
   TriadRequestsFail: {
     minutes: 6,
-    trouble: answering(
+    faulty: requestSeries(
       [988, 'change', 'ok', 1],
       [6, 'change', 'busy', 1],
       [6, 'change', 'unknown', 1],
     ),
-    harmless: answering(
+    harmless: requestSeries(
       [691, 'change', 'ok', 1],
       [9, 'change', 'busy', 1],
       [100, 'change', 'failed', 1],
@@ -115,8 +121,8 @@ export const alertCases: Readonly<Record<string, AlertCase>> = {
   },
   TriadWritesSlow: {
     minutes: 11,
-    trouble: answering([989, 'change', 'ok', 1], [11, 'change', 'ok', 490]),
-    harmless: answering(
+    faulty: requestSeries([989, 'change', 'ok', 1], [11, 'change', 'ok', 490]),
+    harmless: requestSeries(
       [991, 'change', 'ok', 190],
       [9, 'change', 'ok', 900],
       [100, 'range', 'ok', 900],

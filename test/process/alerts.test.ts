@@ -13,19 +13,19 @@ import { freePorts } from '../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../src/services/local/inProcessRegion.ts';
 import { connect } from '../../src/services/requests/client.ts';
 import { startedEndpoint } from '../api/startedEndpoint.ts';
-import { alertCases, wellRegion } from './alertCases.ts';
+import { alertCases, healthyRegion } from './alertCases.ts';
 import type { AlertCase, Series } from './alertCases.ts';
 import { main } from './endpointProcess.ts';
 
-const shipped = join(import.meta.dirname, '../../docs/triad/operating');
-const rulesFile = join(shipped, 'alerts.yml');
+const operatingDirectory = join(import.meta.dirname, '../../docs/triad/operating');
+const rulesFile = join(operatingDirectory, 'alerts.yml');
 const rules = readFileSync(rulesFile, 'utf8')
   .split(/^ {6}- alert: /m)
   .slice(1);
-const { panels } = JSON.parse(readFileSync(join(shipped, 'dashboard.json'), 'utf8')) as {
+const { panels } = JSON.parse(readFileSync(join(operatingDirectory, 'dashboard.json'), 'utf8')) as {
   readonly panels: readonly { readonly targets: readonly { readonly expr: string }[] }[];
 };
-const drawn = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
+const dashboardQueries = panels.flatMap(({ targets }) => targets.map(({ expr }) => expr));
 const hasPromtool = spawnSync('promtool', ['--version']).status === 0;
 
 const data = mkdtempSync(join(tmpdir(), 'triad-alerts-'));
@@ -41,9 +41,12 @@ beforeAll(async () => {
   const client = connect(region.nodes, 1, { timeoutMs: 30_000 });
   await client.put('k', 'v');
   client.close();
-  const doors = [region.control, ...[...region.metadata!, ...region.nodes].map(({ http }) => http)];
+  const addresses = [
+    region.control,
+    ...[...region.metadata!, ...region.nodes].map(({ http }) => http),
+  ];
   pages = await Promise.all(
-    doors.map(async ({ host, port }) => (await fetch(`http://${host}:${port}/metrics`)).text()),
+    addresses.map(async ({ host, port }) => (await fetch(`http://${host}:${port}/metrics`)).text()),
   );
   status = (await execa(process.execPath, [main, 'status'], { env: { TRIAD_DATA: data } })).stdout;
   await close();
@@ -57,13 +60,13 @@ describe('the alert rules and the dashboard', () => {
   it('use only metrics that a running region exports, and status finds that region by its folder', () => {
     expect(status).toMatch(/^region local\n/);
     const known = new Set(pages.join('\n').match(/(?<=^|^# TYPE )triad_\w+/gm));
-    const named = rules.flatMap(
+    const usedMetrics = rules.flatMap(
       (rule) => /expr:[^]*?(?=\n {8}\w)/.exec(rule)?.[0].match(/triad_\w+/g) ?? [],
     );
-    expect(named.length).toBeGreaterThanOrEqual(rules.length);
-    expect(drawn.every((expr) => expr.includes('triad_'))).toBe(true);
-    named.push(...drawn.flatMap((expr) => expr.match(/triad_\w+/g) ?? []));
-    expect(named.filter((name) => !known.has(name))).toEqual([]);
+    expect(usedMetrics.length).toBeGreaterThanOrEqual(rules.length);
+    expect(dashboardQueries.every((expr) => expr.includes('triad_'))).toBe(true);
+    usedMetrics.push(...dashboardQueries.flatMap((expr) => expr.match(/triad_\w+/g) ?? []));
+    expect(usedMetrics.filter((name) => !known.has(name))).toEqual([]);
     expect(pages[0]).toMatch(/^triad_metadata_up\{node="m1"\} 1$/m);
     expect(pages.join('\n')).toMatch(/^triad_requests_total\{op="put",status="ok"\} [1-9]/m);
   });
@@ -82,31 +85,34 @@ describe('the alert rules and the dashboard', () => {
 });
 
 /** A promtool check that exactly these alerts are firing at `minute`. */
-const firing = (minute: number, ...alerts: readonly string[]): object => ({
+const expectFiring = (minute: number, ...alerts: readonly string[]): object => ({
   expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
   eval_time: `${minute}m`,
   exp_samples: alerts.map((alert) => ({ labels: `{alertname="${alert}"}`, value: 1 })),
 });
 
-const group = (name: string, changed: Series, checks: readonly object[]): object => ({
+const testGroup = (name: string, changed: Series, checks: readonly object[]): object => ({
   name,
   interval: '1m',
-  input_series: Object.entries({ ...wellRegion, ...changed }).map(([series, values]) => {
+  input_series: Object.entries({ ...healthyRegion, ...changed }).map(([series, values]) => {
     return { series, values };
   }),
   promql_expr_test: checks,
 });
 
-function groupsOf([alert, { minutes, trouble, harmless }]: [string, AlertCase]): readonly object[] {
-  const before = minutes > 0 ? [firing(minutes - 1)] : [];
+function testGroupsOf([alert, { minutes, faulty: trouble, harmless }]: [
+  string,
+  AlertCase,
+]): readonly object[] {
+  const before = minutes > 0 ? [expectFiring(minutes - 1)] : [];
   return [
-    group(`${alert} fires`, trouble, [...before, firing(minutes, alert)]),
-    group(`${alert} does not fire`, harmless, [firing(Math.max(minutes, 1))]),
+    testGroup(`${alert} fires`, trouble, [...before, expectFiring(minutes, alert)]),
+    testGroup(`${alert} does not fire`, harmless, [expectFiring(Math.max(minutes, 1))]),
   ];
 }
 
 /** Writes a YAML file. JSON is valid YAML. */
-function written(name: string, content: object): string {
+function writeYaml(name: string, content: object): string {
   writeFileSync(join(data, name), JSON.stringify(content));
   return join(data, name);
 }
@@ -114,32 +120,37 @@ function written(name: string, content: object): string {
 const promtool = (args: readonly string[], input = '') =>
   execa('promtool', args, { input, reject: false, all: true });
 
-describe.skipIf(!hasPromtool)('promtool (skipped if not installed; Debian package: prometheus)', () => {
-  it("accepts the rules and the dashboard's queries", async () => {
-    const recorded = drawn.map((expr, i) => ({ record: `panel_${i}`, expr }));
-    const dashboard = written('drawn.yml', { groups: [{ name: 'drawn', rules: recorded }] });
-    const { exitCode, all } = await promtool(['check', 'rules', rulesFile, dashboard]);
-    expect(exitCode, all).toBe(0);
-  });
-
-  it('accepts the metrics page of each kind of process', async () => {
-    const told = await Promise.all(
-      pages.slice(0, 3).map((page) => promtool(['check', 'metrics'], page)),
-    );
-    // prom-client gives three gauges this suffix, and Node dashboards rely on those names.
-    const known = /^nodejs_active_\w+_total non-counter metrics should not have "_total" suffix$/;
-    const faults = told.flatMap(({ all }) => all.split('\n')).filter((line) => line !== '');
-    expect(faults.filter((line) => !known.test(line))).toEqual([]);
-  });
-
-  it('fires each rule only for its own fault, and not early', async () => {
-    const tests = Object.entries(alertCases).flatMap(groupsOf);
-    const file = written('cases.yml', {
-      rule_files: [rulesFile],
-      evaluation_interval: '1m',
-      tests,
+describe.skipIf(!hasPromtool)(
+  'promtool (skipped if not installed; Debian package: prometheus)',
+  () => {
+    it("accepts the rules and the dashboard's queries", async () => {
+      const recorded = dashboardQueries.map((expr, i) => ({ record: `panel_${i}`, expr }));
+      const dashboard = writeYaml('drawn.yml', { groups: [{ name: 'drawn', rules: recorded }] });
+      const { exitCode, all } = await promtool(['check', 'rules', rulesFile, dashboard]);
+      expect(exitCode, all).toBe(0);
     });
-    const { exitCode, all } = await promtool(['test', 'rules', file]);
-    expect(exitCode, all).toBe(0);
-  });
-});
+
+    it('accepts the metrics page of each kind of process', async () => {
+      const results = await Promise.all(
+        pages.slice(0, 3).map((page) => promtool(['check', 'metrics'], page)),
+      );
+      // prom-client gives three gauges this suffix, and Node dashboards rely on those names.
+      const known = /^nodejs_active_\w+_total non-counter metrics should not have "_total" suffix$/;
+      const complaints = results
+        .flatMap(({ all }) => all.split('\n'))
+        .filter((line) => line !== '');
+      expect(complaints.filter((line) => !known.test(line))).toEqual([]);
+    });
+
+    it('fires each rule only for its own fault, and not early', async () => {
+      const tests = Object.entries(alertCases).flatMap(testGroupsOf);
+      const file = writeYaml('cases.yml', {
+        rule_files: [rulesFile],
+        evaluation_interval: '1m',
+        tests,
+      });
+      const { exitCode, all } = await promtool(['test', 'rules', file]);
+      expect(exitCode, all).toBe(0);
+    });
+  },
+);

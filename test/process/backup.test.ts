@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { backUp } from '../../src/services/backup/backup.ts';
-import { filesBelow } from '../../src/services/backup/parts.ts';
+import { listFilesRecursively } from '../../src/services/backup/parts.ts';
 import { restore } from '../../src/services/backup/restore.ts';
 import { startDevRegion } from '../../src/services/local/devRegion.ts';
 import type { DevRegion } from '../../src/services/local/devRegion.ts';
@@ -33,7 +33,7 @@ beforeAll(async () => {
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
-async function running(folder: string, work: (client: Client, dev: DevRegion) => Promise<void>) {
+async function withRegion(folder: string, work: (client: Client, dev: DevRegion) => Promise<void>) {
   const dev = await startDevRegion({
     ...{ folder, groups, controlPort, inMemory: false, leaseMs: 1_000 },
     logger: pino({ level: 'silent' }),
@@ -59,33 +59,37 @@ describe('a backup', () => {
     'is refused while the region runs, and succeeds once it is stopped',
     { timeout: limitMs },
     async () => {
-      await running(data, async (client) => {
+      await withRegion(data, async (client) => {
         await putAll(client, 'before');
         await expect(backUp({ data, backup })).rejects.toThrow(
           /the region is running\. Stop all its nodes/,
         );
         expect(existsSync(backup)).toBe(false);
       });
-      const made = await backUp({ data, backup });
-      expect(made).toEqual({ nodes: ['n1', 'n2', 'n3', 'l1'], missing: [] });
-      await running(data, (client) => putAll(client, 'after').then(() => undefined));
+      const result = await backUp({ data, backup });
+      expect(result).toEqual({ nodes: ['n1', 'n2', 'n3', 'l1'], missing: [] });
+      await withRegion(data, (client) => putAll(client, 'after').then(() => undefined));
       await expect(backUp({ data, backup })).rejects.toThrow(/is not empty/);
     },
   );
 
-  it('restores the data from the time of the backup, without later writes', { timeout: limitMs }, async () => {
-    const restored = join(root, 'restored');
-    await restore({ data: restored, backup });
-    await running(restored, async (client) => {
-      expect(await getAll(client)).toEqual(keys.map(() => 'before'));
-      await putAll(client, 'on');
-      expect(await getAll(client)).toEqual(keys.map(() => 'on'));
-    });
-  });
+  it(
+    'restores the data from the time of the backup, without later writes',
+    { timeout: limitMs },
+    async () => {
+      const restored = join(root, 'restored');
+      await restore({ data: restored, backup });
+      await withRegion(restored, async (client) => {
+        expect(await getAll(client)).toEqual(keys.map(() => 'before'));
+        await putAll(client, 'on');
+        expect(await getAll(client)).toEqual(keys.map(() => 'on'));
+      });
+    },
+  );
 
   it('with a corrupted or missing file cannot be restored', { timeout: limitMs }, async () => {
     const damaged = join(root, 'none');
-    const files = await filesBelow(join(backup, 'n2'));
+    const files = await listFilesRecursively(join(backup, 'n2'));
     for (const name of files) {
       const path = join(backup, 'n2', name);
       const bytes = readFileSync(path);
@@ -106,8 +110,8 @@ describe('a backup', () => {
     const data = join(root, 'two');
     expect((await restore({ data, backup })).missing).toEqual(['n1']);
     rmSync(join(backup, 'n3.manifest'));
-    const none = join(root, 'one');
-    await expect(restore({ data: none, backup })).rejects.toThrow(/lacks n1, n3/);
-    expect(existsSync(none)).toBe(false);
+    const target = join(root, 'one');
+    await expect(restore({ data: target, backup })).rejects.toThrow(/lacks n1, n3/);
+    expect(existsSync(target)).toBe(false);
   });
 });

@@ -27,7 +27,7 @@ export function mountSmall(folder: string, megabytes: number): (() => void) | un
 }
 
 /** Uses up all free space in a folder. Returns a function that frees it again. */
-export function fill(folder: string): () => void {
+export function fillDisk(folder: string): () => void {
   const path = join(folder, 'filler');
   for (let size = megabyte; size >= 1; size = Math.floor(size / 2)) {
     try {
@@ -60,20 +60,20 @@ export const canTrace = ((): boolean => {
  * Injects a fault into a process's fsyncs, with `inject` in strace's syntax. Returns a function
  * that stops the injection, which also stops when the process exits.
  */
-export async function onFsync(pid: number, inject: string): Promise<() => Promise<void>> {
+export async function injectFsyncFault(pid: number, inject: string): Promise<() => Promise<void>> {
   // The log uses synchronous writes, so they count as fsyncs too.
   const calls = 'fsync,fdatasync,pwrite64';
   const args = ['-f', '-o', '/dev/null', '-e', `trace=${calls}`, '-e', `inject=${calls}:${inject}`];
   const tracer = spawn('strace', [...args, '-p', String(pid)], {
     stdio: ['ignore', 'ignore', 'pipe'],
   });
-  const ended = once(tracer, 'exit');
+  const exited = once(tracer, 'exit');
   // strace prints a line once it has attached.
-  await Promise.race([once(tracer.stderr, 'data'), ended]);
+  await Promise.race([once(tracer.stderr, 'data'), exited]);
   tracer.stderr.resume();
   return async () => {
     tracer.kill('SIGINT');
-    await ended;
+    await exited;
   };
 }
 
@@ -83,17 +83,17 @@ export function damageLog(folder: string, group: number): void {
   const path = join(folder, names.sort()[0]!);
   const bytes = readFileSync(path);
   const salt = bytes.readUInt32LE(40);
-  const found: number[] = [];
+  const recordEnds: number[] = [];
   for (const { header, end } of scanSegment(
     { bytes, salt },
     { position: 1, previous: undefined },
   )) {
-    if (header?.group === group && header.kind === recordKinds.append) found.push(end);
+    if (header?.group === group && header.kind === recordKinds.append) recordEnds.push(end);
   }
-  if (found.length < 10)
-    throw new Error(`${path} holds ${found.length} commands of group ${group}`);
+  if (recordEnds.length < 10)
+    throw new Error(`${path} holds ${recordEnds.length} commands of group ${group}`);
   // The last bytes of a record may be padding, so step back into its body.
-  const at = found[Math.floor(found.length / 2)]! - 12;
+  const at = recordEnds[Math.floor(recordEnds.length / 2)]! - 12;
   bytes.writeUInt8(bytes.readUInt8(at) ^ 4, at);
   writeFileSync(path, bytes);
 }

@@ -7,17 +7,17 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { regionFile } from '../../src/services/local/devLayout.ts';
-import { apart, canBeApart } from './apart.ts';
+import { isolationPrefix, canIsolate } from './namespaces.ts';
 import { contentOf } from './contentOf.ts';
-import { processRegion } from './processRegion.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 const limitMs = 180_000;
 
-async function triadApart(...args: string[]): Promise<{ code: number | null; stderr: string }> {
-  const [program = '', ...before] = apart;
-  const child = spawn(program, [...before, process.execPath, main, ...args], {
+async function runIsolated(...args: string[]): Promise<{ code: number | null; stderr: string }> {
+  const [program = '', ...prefixArgs] = isolationPrefix;
+  const child = spawn(program, [...prefixArgs, process.execPath, main, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],
     env: { ...process.env, TRIAD_LOG: 'silent' },
   });
@@ -27,10 +27,10 @@ async function triadApart(...args: string[]): Promise<{ code: number | null; std
   return { code, stderr };
 }
 
-describe.skipIf(!canBeApart)('from another container (skipped without root)', () => {
+describe.skipIf(!canIsolate)('from another container (skipped without root)', () => {
   let region: ProcessRegion;
   beforeAll(async () => {
-    region = await processRegion({ groups: 2 });
+    region = await startProcessRegion({ groups: 2 });
   });
   afterAll(() => region.close());
 
@@ -46,13 +46,13 @@ describe.skipIf(!canBeApart)('from another container (skipped without root)', ()
       const before = contentOf(region.folder);
       const config = regionFile(region.folder);
       for (const id of ids) {
-        const { code, stderr } = await triadApart('node', '--config', config, '--node', id);
+        const { code, stderr } = await runIsolated('node', '--config', config, '--node', id);
         expect([code, stderr]).toEqual([
           1,
           expect.stringMatching(/is in use by another process\W+stop that process/i),
         ]);
       }
-      const dev = await triadApart('dev', '--data', region.folder);
+      const dev = await runIsolated('dev', '--data', region.folder);
       expect([dev.code, dev.stderr]).toEqual([
         1,
         expect.stringContaining('a region is already running in this folder'),

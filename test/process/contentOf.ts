@@ -9,10 +9,10 @@ export function contentOf(folder: string): Record<string, string> {
   return Object.fromEntries(
     names.map((name) => {
       const path = join(folder, name);
-      const found = statSync(path);
-      if (!found.isFile()) return [name, 'folder'];
+      const stats = statSync(path);
+      if (!stats.isFile()) return [name, 'folder'];
       // Do not open lock files: closing one would release any lock that this process holds on it.
-      if (/lock$/i.test(name)) return [name, `${found.ino} ${found.mtimeMs}`];
+      if (/lock$/i.test(name)) return [name, `${stats.ino} ${stats.mtimeMs}`];
       return [name, createHash('sha256').update(readFileSync(path)).digest('hex')];
     }),
   );

@@ -12,8 +12,8 @@ const command = new URL('../../dist/src/main/command.js', import.meta.url);
  * as npx would.
  */
 const script = `
-  import { asked } from '${command.href}';
-  asked().then(() => {
+  import { waitForShutdown } from '${command.href}';
+  waitForShutdown().then(() => {
     process.kill(process.pid, 'SIGINT');
     setImmediate(() => console.log('asked'));
   });
@@ -21,7 +21,7 @@ const script = `
   console.log('up');
 `;
 
-async function started(environment: Readonly<Record<string, string>>): Promise<ChildProcess> {
+async function startProcess(environment: Readonly<Record<string, string>>): Promise<ChildProcess> {
   const child = spawn(process.execPath, ['--input-type=module', '-e', script], {
     stdio: ['ignore', 'pipe', 'inherit', 'ipc'],
     env: { ...process.env, ...environment },
@@ -31,17 +31,17 @@ async function started(environment: Readonly<Record<string, string>>): Promise<C
 }
 
 /** Sends SIGINT until the process dies, and returns what it printed meanwhile. */
-async function pressedUntilEnd(child: ChildProcess): Promise<string> {
+async function interruptUntilExit(child: ChildProcess): Promise<string> {
   const printed = child.stdout!.toArray();
-  const pressed = (): unknown => child.signalCode ?? void child.kill('SIGINT');
-  await expect.poll(pressed, { timeout: 30_000 }).toBe('SIGINT');
+  const interrupt = (): unknown => child.signalCode ?? void child.kill('SIGINT');
+  await expect.poll(interrupt, { timeout: 30_000 }).toBe('SIGINT');
   return (await printed).join('');
 }
 
 it('Ctrl-C requests a shutdown, even if delivered twice at once, and a later one kills the process', async () => {
-  expect(await pressedUntilEnd(await started({}))).toBe('asked\n');
+  expect(await interruptUntilExit(await startProcess({}))).toBe('asked\n');
 });
 
 it('a role of a local region leaves Ctrl-C to its supervisor, but a later one kills it', async () => {
-  expect(await pressedUntilEnd(await started({ [roleVariable]: 'n1' }))).toBe('');
+  expect(await interruptUntilExit(await startProcess({ [roleVariable]: 'n1' }))).toBe('');
 });

@@ -17,21 +17,21 @@ import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 
 const host = '127.0.0.1';
 
-function answerAs(role: string, port: number): void {
-  const server = createServer((_, answer) => answer.end(JSON.stringify({ node: role })));
+function serveAs(role: string, port: number): void {
+  const server = createServer((_, response) => response.end(JSON.stringify({ node: role })));
   server.listen(port, host);
   onTestFinished(() => void server.close());
 }
 
-async function started() {
+async function startFakeRegion() {
   const folder = mkdtempSync(join(tmpdir(), 'triad-dev-region-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const [controlPort = 0, port = 0] = await freePorts(2, host);
   const signals: string[] = [];
   const launch = vi.fn((role: string): ChildProcess => {
     const { nodes } = JSON.parse(readFileSync(regionFile(folder), 'utf8')) as RegionConfig;
-    const own = nodes.find(({ id }) => id === role)?.http.port;
-    answerAs(role, own ?? (role === 'control' ? controlPort : port));
+    const nodePort = nodes.find(({ id }) => id === role)?.http.port;
+    serveAs(role, nodePort ?? (role === 'control' ? controlPort : port));
     const kill = (signal: string): number => signals.push(`${signal} ${role}`);
     return Object.assign(new EventEmitter(), { kill }) as unknown as ChildProcess;
   });
@@ -45,41 +45,41 @@ async function started() {
   launch.mockClear();
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
   onTestFinished(() => void vi.useRealTimers());
-  const end = (...roles: readonly string[]): void => {
+  const emitExit = (...roles: readonly string[]): void => {
     for (const role of roles) dev.process(role)!.emit('exit', 0, null);
   };
-  return { dev, signals, launch, warn, end };
+  return { dev, signals, launch, warn, end: emitExit };
 }
 
 const others = ['n1', 'n2', 'n3', 'l1', 'control'];
 
 it('stops the endpoint first, killing it after five seconds, then the control plane, then the nodes', async () => {
-  const { dev, signals, end } = await started();
+  const { dev, signals, end: emitExit } = await startFakeRegion();
   const closed = dev.close();
   await vi.advanceTimersByTimeAsync(4_999);
   expect(signals.splice(0)).toEqual(['SIGTERM endpoint']);
   await vi.advanceTimersByTimeAsync(1);
   expect(signals.splice(0)).toEqual(['SIGKILL endpoint']);
-  end('endpoint');
+  emitExit('endpoint');
   await vi.advanceTimersByTimeAsync(0);
   expect(signals.splice(0)).toEqual(['SIGTERM control']);
-  end('control');
+  emitExit('control');
   await vi.advanceTimersByTimeAsync(0);
   const nodes = others.filter((role) => role !== 'control');
   expect(signals).toEqual(nodes.map((role) => `SIGTERM ${role}`));
-  end(...nodes);
+  emitExit(...nodes);
   await closed;
 });
 
 it('does not restart a role that exits just before or while the endpoint drains', async () => {
-  const { dev, launch, warn, end } = await started();
-  end('n1');
+  const { dev, launch, warn, end: emitExit } = await startFakeRegion();
+  emitExit('n1');
   const closed = dev.close();
-  end(...others.slice(1));
+  emitExit(...others.slice(1));
   await vi.advanceTimersByTimeAsync(4_000);
   expect(launch).not.toHaveBeenCalled();
   expect(warn.mock.calls).toMatchObject([[{ role: 'n1' }, 'process exited; restarting it']]);
-  end('endpoint');
+  emitExit('endpoint');
   await closed;
 });
 

@@ -14,29 +14,36 @@ import { program } from '../../src/services/region/formats.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { diskFailedCode } from '../../src/services/node/disk/diskFailed.ts';
 import type { NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
-import { canMount, canTrace, damageLog, fill, mountSmall, onFsync } from './badDisk.ts';
-import { allStorage, allUp, membersAre, on } from './members.ts';
+import {
+  canMount,
+  canTrace,
+  damageLog,
+  fillDisk,
+  mountSmall,
+  injectFsyncFault,
+} from './badDisk.ts';
+import { allStorage, allUp, waitForMembers, memberOn } from './members.ts';
 import type { Members } from './members.ts';
-import { pollMs, processRegion } from './processRegion.ts';
+import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import type { Workload } from './workload.ts';
 
-const long = process.env['BISIM_LONG'] === '1';
-const limitMs = long ? 7_200_000 : 180_000;
+const isLong = process.env['BISIM_LONG'] === '1';
+const limitMs = isLong ? 7_200_000 : 180_000;
 const groups = [1, 2];
-const whole = (members: Members): boolean => allUp(members) && allStorage(members);
+const isFullyHealed = (members: Members): boolean => allUp(members) && allStorage(members);
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 
 let region: ProcessRegion;
 let unmount: (() => void) | undefined;
 beforeAll(async () => {
   let config = '';
-  region = await processRegion({
+  region = await startProcessRegion({
     groups: groups.length,
     prepare(folder) {
       config = join(folder, 'unarchived.json');
-      unmount = mountSmall(join(folder, 'n1'), long ? 128 : 24);
+      unmount = mountSmall(join(folder, 'n1'), isLong ? 128 : 24);
     },
     // Disable the archive: a failed fsync there is retried, and does not stop the node.
     configOf(_, { archive: _archive, ...rest }) {
@@ -55,10 +62,10 @@ afterAll(async () => {
   await region.close();
 });
 
-const use = (name: string): Workload =>
+const startLoad = (name: string): Workload =>
   startWorkload({ client: region.client, name, clients: 4, restMs: 60 });
 
-async function isLinearizable(workload: Workload): Promise<void> {
+async function expectLinearizable(workload: Workload): Promise<void> {
   await workload.nextWrite();
   const { verdict, reason } = await workload.end();
   expect([verdict, reason]).toEqual(['ok', undefined]);
@@ -70,50 +77,57 @@ const statusOf = async (node: string): Promise<NodeStatus> =>
   )) as NodeStatus;
 
 /** Returns the groups that a node reports in its status, and retries until it responds. */
-async function heldBy(node: string): Promise<NodeStatus['groups']> {
+async function groupsOn(node: string): Promise<NodeStatus['groups']> {
   for (;;) {
-    const { groups: held } = await statusOf(node);
-    if (held.length > 0) return held;
+    const { groups: hostedGroups } = await statusOf(node);
+    if (hostedGroups.length > 0) return hostedGroups;
     await region.client.get('a');
   }
 }
 
-const allAre = async (right: (members: Members) => boolean): Promise<unknown> =>
-  Promise.all(groups.map((group) => membersAre(region, right, group)));
+const waitForAllGroups = async (predicate: (members: Members) => boolean): Promise<unknown> =>
+  Promise.all(groups.map((group) => waitForMembers(region, predicate, group)));
 
 /** Returns the name of the node's replica in each group. */
 async function replicasOn(node: string): Promise<(string | undefined)[]> {
   const names: (string | undefined)[] = [];
   for (const group of groups) {
-    await membersAre(region, (all) => on(all, node) !== undefined, group);
-    const { groups: held } = await statusOf(node);
-    names.push(held.find((each) => each.group === group)?.replica);
+    await waitForMembers(region, (all) => memberOn(all, node) !== undefined, group);
+    const { groups: hostedGroups } = await statusOf(node);
+    names.push(hostedGroups.find((each) => each.group === group)?.replica);
   }
   return names;
 }
 
 describe.skipIf(!canMount)('a node whose disk is full (skipped if tmpfs cannot be mounted)', () => {
   it('becomes read-only, stops leading, and is replaced', { timeout: limitMs }, async () => {
-    const workload = use('full');
+    const workload = startLoad('full');
     await workload.nextWrite();
     const before = await replicasOn('n1');
-    const free = fill(join(region.folder, 'n1'));
-    await allAre((members) => on(members, 'n1') === undefined && on(members, 'l1') !== undefined);
+    const free = fillDisk(join(region.folder, 'n1'));
+    await waitForAllGroups(
+      (members) => memberOn(members, 'n1') === undefined && memberOn(members, 'l1') !== undefined,
+    );
     await workload.nextWrite();
 
-    const shown = execFileSync(process.execPath, [main, 'status', '--data', region.folder]);
-    expect(shown.toString()).toMatch(/^ {2}n1 +z1 +readOnly/m);
-    const { mode, groups: held } = await statusOf('n1');
-    expect([mode, held.filter(({ phase }) => phase !== 'follower')]).toEqual(['readOnly', []]);
-    await tellsOfFullDisk(shown.toString());
+    const statusOutput = execFileSync(process.execPath, [main, 'status', '--data', region.folder]);
+    expect(statusOutput.toString()).toMatch(/^ {2}n1 +z1 +readOnly/m);
+    const { mode, groups: hostedGroups } = await statusOf('n1');
+    expect([mode, hostedGroups.filter(({ phase }) => phase !== 'follower')]).toEqual([
+      'readOnly',
+      [],
+    ]);
+    await expectFullDiskReported(statusOutput.toString());
 
     // After space is freed and the node is restarted, it works normally again.
     free();
     region.kill('n1', 'SIGTERM');
-    await allAre((members) => on(members, 'n1') !== undefined && whole(members));
+    await waitForAllGroups(
+      (members) => memberOn(members, 'n1') !== undefined && isFullyHealed(members),
+    );
     const after = await replicasOn('n1');
     expect(after.filter((name) => before.includes(name))).toEqual([]);
-    await isLinearizable(workload);
+    await expectLinearizable(workload);
   });
 });
 
@@ -121,11 +135,11 @@ describe.skipIf(!canMount)('a node whose disk is full (skipped if tmpfs cannot b
  * The node passes its liveness check, because a restart would not help, but is not ready. Every
  * status page gives the reason.
  */
-async function tellsOfFullDisk(shown: string): Promise<void> {
+async function expectFullDiskReported(statusOutput: string): Promise<void> {
   const { http } = region.dev.region.nodes.find(({ id }) => id === 'n1')!;
   const pageOf = async (path: string): Promise<[number, string]> => {
-    const answer = await fetch(`http://${http.host}:${http.port}${path}`);
-    return [answer.status, await answer.text()];
+    const response = await fetch(`http://${http.host}:${http.port}${path}`);
+    return [response.status, await response.text()];
   };
   // On a busy machine, the node may report a slow disk as well.
   const full = expect.stringContaining('its disk is full') as string;
@@ -135,81 +149,85 @@ async function tellsOfFullDisk(shown: string): Promise<void> {
     200,
     { healthy: false, reasons, node: 'n1', run: expect.any(String) as string, program },
   ]);
-  const [ready, why] = await pageOf('/ready');
-  expect([ready, JSON.parse(why)]).toEqual([503, { ready: false, reasons, node: 'n1' }]);
+  const [ready, readiness] = await pageOf('/ready');
+  expect([ready, JSON.parse(readiness)]).toEqual([503, { ready: false, reasons, node: 'n1' }]);
   const [, metrics] = await pageOf('/metrics');
   expect(metrics).toMatch(/^triad_replicas_read_only [1-9]/m);
-  expect(shown).toMatch(/^ {2}n1: its disk is full/m);
+  expect(statusOutput).toMatch(/^ {2}n1: its disk is full/m);
   const { control } = region.dev.region;
-  const seen = async (): Promise<string> =>
+  const controlMetrics = async (): Promise<string> =>
     (await fetch(`http://${control.host}:${control.port}/metrics`)).text();
   // The log replica that replaces it also counts as degraded until it has caught up.
-  await expect.poll(seen, { timeout: 30_000 }).toMatch(/^triad_nodes_degraded 1$/m);
+  await expect.poll(controlMetrics, { timeout: 30_000 }).toMatch(/^triad_nodes_degraded 1$/m);
 }
 
 describe.skipIf(!canTrace)('a node whose fsync fails (skipped without strace)', () => {
   // Each slice records its own history, which is checked when the slice ends.
-  const callsOfSlice = long ? 10 : 1;
-  const slices = long ? Array.from({ length: 20 }, (_, i) => 1 + i * callsOfSlice) : [3];
+  const fsyncsPerSlice = isLong ? 10 : 1;
+  const slices = isLong ? Array.from({ length: 20 }, (_, i) => 1 + i * fsyncsPerSlice) : [3];
   it.each(slices)(
     'stops, stays down, and is replaced (starting at fsync %s)',
     { timeout: limitMs },
     async (first) => {
-      const workload = use(`failed-${first}`);
-      for (let call = first; call < first + callsOfSlice; call += 1) {
+      const workload = startLoad(`failed-${first}`);
+      for (let call = first; call < first + fsyncsPerSlice; call += 1) {
         await workload.nextWrite();
         const leader = await region.leaderOf(1);
         const failed = region.dev.process(leader)!;
-        const ended = once(failed, 'exit');
-        await onFsync(failed.pid!, `error=EIO:when=${call}`);
-        expect(await ended).toEqual([diskFailedCode, null]);
-        await allAre((members) => on(members, leader) === undefined);
+        const exited = once(failed, 'exit');
+        await injectFsyncFault(failed.pid!, `error=EIO:when=${call}`);
+        expect(await exited).toEqual([diskFailedCode, null]);
+        await waitForAllGroups((members) => memberOn(members, leader) === undefined);
         await workload.nextWrite();
         // By now, the supervisor would have had time to restart it.
         expect(region.dev.process(leader)).toBeUndefined();
         if (leader === 'n1') region.dev.resume(leader);
         else await region.wipe(leader);
-        await allAre((members) => on(members, leader) !== undefined && whole(members));
+        await waitForAllGroups(
+          (members) => memberOn(members, leader) !== undefined && isFullyHealed(members),
+        );
       }
-      await isLinearizable(workload);
+      await expectLinearizable(workload);
     },
   );
 });
 
 describe.skipIf(!canTrace)('slow disks (skipped without strace)', () => {
-  const slowly = 'delay_enter=900000';
+  const delayFault = 'delay_enter=900000';
   const pidOf = (node: string): number => region.dev.process(node)!.pid!;
-  const rounds = async (): Promise<number> =>
-    (await heldBy('n1')).reduce((sum, { round }) => sum + round, 0);
+  const totalRounds = async (): Promise<number> =>
+    (await groupsOn('n1')).reduce((sum, { round }) => sum + round, 0);
 
   it('on a leader cause another node to take over', { timeout: limitMs }, async () => {
-    const workload = use('slow');
+    const workload = startLoad('slow');
     const leader = await region.leaderOf(1);
-    const end = await onFsync(pidOf(leader), slowly);
-    const led = async (): Promise<unknown[]> =>
-      (await heldBy(leader)).filter(({ phase }) => phase === 'leader');
-    while ((await led()).length > 0) await workload.nextWrite();
+    const stopFault = await injectFsyncFault(pidOf(leader), delayFault);
+    const groupsLed = async (): Promise<unknown[]> =>
+      (await groupsOn(leader)).filter(({ phase }) => phase === 'leader');
+    while ((await groupsLed()).length > 0) await workload.nextWrite();
     // The other nodes no longer wait for it, and it does not lead again while its disk is slow.
     for (let writes = 0; writes < 40; writes += 1) await workload.nextWrite();
-    expect([await led(), (await region.leaderOf(1)) === leader]).toEqual([[], false]);
-    await end();
-    await isLinearizable(workload);
+    expect([await groupsLed(), (await region.leaderOf(1)) === leader]).toEqual([[], false]);
+    await stopFault();
+    await expectLinearizable(workload);
   });
 
   it('on all nodes still leave a stable leader', { timeout: limitMs }, async () => {
-    const workload = use('all-slow');
+    const workload = startLoad('all-slow');
     await workload.nextWrite();
     const nodes = ['n1', 'n2', 'n3'];
-    const ends = await Promise.all(nodes.map((node) => onFsync(pidOf(node), slowly)));
-    const before = await rounds();
+    const stopFaults = await Promise.all(
+      nodes.map((node) => injectFsyncFault(pidOf(node), delayFault)),
+    );
+    const before = await totalRounds();
     for (let writes = 0; writes < 8; writes += 1) await workload.nextWrite();
     // Each node hands over at most once, but an election may fail.
-    expect((await rounds()) - before).toBeLessThanOrEqual(4 * nodes.length);
-    const settled = await rounds();
+    expect((await totalRounds()) - before).toBeLessThanOrEqual(4 * nodes.length);
+    const settled = await totalRounds();
     for (let writes = 0; writes < 3; writes += 1) await workload.nextWrite();
-    expect((await rounds()) - settled).toBeLessThanOrEqual(1);
-    await Promise.all(ends.map((end) => end()));
-    await isLinearizable(workload);
+    expect((await totalRounds()) - settled).toBeLessThanOrEqual(1);
+    await Promise.all(stopFaults.map((stopFault) => stopFault()));
+    await expectLinearizable(workload);
   });
 });
 
@@ -218,9 +236,9 @@ describe('corruption of acknowledged log entries', () => {
     'on two nodes, in a different group on each, is repaired from peers',
     { timeout: limitMs },
     async () => {
-      const workload = use('damaged');
+      const workload = startLoad('damaged');
       for (let writes = 0; writes < 40; writes += 1) await workload.nextWrite();
-      await allAre(whole);
+      await waitForAllGroups(isFullyHealed);
       const damaged = [
         { node: 'n1', group: 1, other: 2 },
         { node: 'n2', group: 2, other: 1 },
@@ -241,12 +259,14 @@ describe('corruption of acknowledged log entries', () => {
           seen.groups.find((each) => each.group === number)?.replica;
         expect(nameOf(other)).toBe(before[other - 1]);
         expect(nameOf(group)).not.toBe(before[group - 1]);
-        await allAre((members) => on(members, node) !== undefined && whole(members));
+        await waitForAllGroups(
+          (members) => memberOn(members, node) !== undefined && isFullyHealed(members),
+        );
         const after = await replicasOn(node);
         expect(after[group - 1]).toMatch(new RegExp(`^${node}-[0-9a-f]{12}$`));
         expect(after[group - 1]).not.toBe(before[group - 1]);
       }
-      await isLinearizable(workload);
+      await expectLinearizable(workload);
     },
   );
 });

@@ -31,11 +31,11 @@ const main = join(import.meta.dirname, '../../dist/src/main.js');
 let region: ChildProcess;
 let client: DynamoDBClient;
 let port: number;
-let ended: Promise<unknown>;
+let exited: Promise<unknown>;
 let logged = '';
 
 /** Returns a process's output once it contains `wanted` or the process has exited. */
-async function printed(child: ChildProcess, wanted: string): Promise<string> {
+async function readOutputUntil(child: ChildProcess, wanted: string): Promise<string> {
   let text = '';
   for await (const chunk of child.stdout!) {
     text += String(chunk);
@@ -50,17 +50,17 @@ beforeAll(async () => {
   const args = ['dev', '--groups', '3', '--control', `${control}`, '--port', `${port}`];
   region = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'pipe', 'pipe'] });
   region.stderr!.on('data', (chunk: Buffer) => (logged += chunk.toString())).pipe(process.stderr);
-  ended = once(region, 'exit');
-  const text = await printed(region, 'AWS_SECRET_ACCESS_KEY=local\n');
-  const set = new Map(
+  exited = once(region, 'exit');
+  const text = await readOutputUntil(region, 'AWS_SECRET_ACCESS_KEY=local\n');
+  const variables = new Map(
     [...text.matchAll(/(AWS_\w+)=(\S+)/g)].map(([, name, value]) => [name, value!]),
   );
   client = new DynamoDBClient({
-    endpoint: set.get('AWS_ENDPOINT_URL_DYNAMODB')!,
-    region: set.get('AWS_REGION')!,
+    endpoint: variables.get('AWS_ENDPOINT_URL_DYNAMODB')!,
+    region: variables.get('AWS_REGION')!,
     credentials: {
-      accessKeyId: set.get('AWS_ACCESS_KEY_ID')!,
-      secretAccessKey: set.get('AWS_SECRET_ACCESS_KEY')!,
+      accessKeyId: variables.get('AWS_ACCESS_KEY_ID')!,
+      secretAccessKey: variables.get('AWS_SECRET_ACCESS_KEY')!,
     },
   });
 });
@@ -68,16 +68,19 @@ beforeAll(async () => {
 afterAll(async () => {
   client.destroy();
   region.kill('SIGINT');
-  expect(await ended).toEqual([0, null]);
+  expect(await exited).toEqual([0, null]);
 });
 
 it('logs the first rejected access key once, with a hint about --no-auth', async () => {
   const credentials = { accessKeyId: 'dummy', secretAccessKey: 'dummy' };
-  const stranger = new DynamoDBClient({ ...clientConfig(`http://127.0.0.1:${port}`), credentials });
+  const unknownClient = new DynamoDBClient({
+    ...clientConfig(`http://127.0.0.1:${port}`),
+    credentials,
+  });
   for (let i = 0; i < 3; i += 1)
-    await expect(stranger.send(new DescribeTableCommand({ TableName: 'music' }))).rejects.toThrow(
-      'security token',
-    );
+    await expect(
+      unknownClient.send(new DescribeTableCommand({ TableName: 'music' })),
+    ).rejects.toThrow('security token');
   await expect.poll(() => logged, { timeout: 20_000 }).toContain('--no-auth');
   expect(logged.match(/--no-auth/g)).toHaveLength(1);
 });
@@ -141,18 +144,19 @@ it('creates a table, writes and queries its items, and deletes it', async () => 
 
 it('restores a table from a backup, with a different capacity', async () => {
   const db = officialClient(`http://127.0.0.1:${port}`);
-  const patiently = { timeout: 60_000, interval: 200 };
+  const pollOptions = { timeout: 60_000, interval: 200 };
   const Item = { k: { S: 'a' }, cover: { B: new Uint8Array([0, 127, 255]) } };
   await db.createTable(plainTable('source'));
   await db.putItem({ TableName: 'source', Item });
   const { BackupArn } = (await db.createBackup({ TableName: 'source', BackupName: 'first' }))
     .BackupDetails!;
   await db.deleteItem({ TableName: 'source', Key: { k: Item.k } });
-  const listed = async (TableName: string) => (await db.listBackups({ TableName })).BackupSummaries;
+  const listBackups = async (TableName: string) =>
+    (await db.listBackups({ TableName })).BackupSummaries;
   await expect
-    .poll(() => listed('source'), patiently)
+    .poll(() => listBackups('source'), pollOptions)
     .toMatchObject([{ BackupArn, BackupStatus: 'AVAILABLE', BackupSizeBytes: 10 }]);
-  expect(await listed('other')).toEqual([]);
+  expect(await listBackups('other')).toEqual([]);
   const units = { ReadCapacityUnits: 5, WriteCapacityUnits: 7 };
   await db.restoreTableFromBackup({
     BackupArn,
@@ -161,7 +165,7 @@ it('restores a table from a backup, with a different capacity', async () => {
     ProvisionedThroughputOverride: units,
   });
   await expect
-    .poll(async () => (await db.describeTable({ TableName: 'target' })).Table, patiently)
+    .poll(async () => (await db.describeTable({ TableName: 'target' })).Table, pollOptions)
     .toMatchObject({
       TableStatus: 'ACTIVE',
       ProvisionedThroughput: units,
@@ -177,27 +181,27 @@ it('restores a table from a backup, with a different capacity', async () => {
 });
 
 it("deletes an expired item, using the region's real clocks", async () => {
-  const own = officialClient(`http://127.0.0.1:${port}`);
+  const db = officialClient(`http://127.0.0.1:${port}`);
   const [TableName, Key] = ['sessions', { k: { S: 'over' } }];
-  await own.createTable(plainTable(TableName));
+  await db.createTable(plainTable(TableName));
   const until = { N: String(Math.floor(Date.now() / 1_000) - 60) };
-  await own.putItem({ TableName, Item: { ...Key, until } });
+  await db.putItem({ TableName, Item: { ...Key, until } });
   const TimeToLiveSpecification = { Enabled: true, AttributeName: 'until' };
-  await own.updateTimeToLive({ TableName, TimeToLiveSpecification });
-  const item = async () => (await own.getItem({ TableName, Key })).Item;
+  await db.updateTimeToLive({ TableName, TimeToLiveSpecification });
+  const item = async () => (await db.getItem({ TableName, Key })).Item;
   await expect.poll(item, { timeout: 100_000, interval: 250 }).toBeUndefined();
-  own.destroy();
+  db.destroy();
 }, 120_000);
 
 it('refuses a port that is in use, and starts nothing', async () => {
   const [control = 0] = await freePorts(1, '127.0.0.1');
   const args = ['dev', '--in-memory', '--control', `${control}`, '--port', `${port}`];
   const second = spawn(process.execPath, [main, ...args], { stdio: ['ignore', 'ignore', 'pipe'] });
-  let told = '';
-  second.stderr.on('data', (chunk) => (told += String(chunk)));
+  let stderr = '';
+  second.stderr.on('data', (chunk) => (stderr += String(chunk)));
   expect(await once(second, 'exit')).toEqual([1, null]);
-  expect(told).toContain(`127.0.0.1:${port}, needed by the endpoint, is in use.`);
-  expect(told).toContain('choose another with --port');
+  expect(stderr).toContain(`127.0.0.1:${port}, needed by the endpoint, is in use.`);
+  expect(stderr).toContain('choose another with --port');
 });
 
 const proc = (pid: number, file: string): string => readFileSync(`/proc/${pid}/${file}`, 'utf8');
@@ -208,6 +212,6 @@ it('stops its roles on Ctrl-C, which the terminal sends to them too and which th
   const roles = proc(pid, `task/${pid}/children`).trim().split(' ').map(Number);
   for (const role of roles) expect(proc(role, 'environ')).toContain(`${roleVariable}=`);
   for (const each of [...roles, pid]) process.kill(each, 'SIGINT');
-  expect(await ended).toEqual([0, null]);
+  expect(await exited).toEqual([0, null]);
   expect(roles.filter((role) => existsSync(`/proc/${role}`))).toEqual([]);
 });

@@ -12,13 +12,15 @@ export interface EndpointProcess {
   readonly kill: () => Promise<unknown>;
 }
 
-export async function endpointProcess(
+export async function startEndpointProcess(
   { folder }: ProcessRegion,
-  more: readonly string[] = [],
+  extraFlags: readonly string[] = [],
 ): Promise<EndpointProcess> {
   const [port] = await freePorts(1, '127.0.0.1');
   const flags = ['--config', join(folder, 'region.json'), '--port', `${port}`, '--no-auth'];
-  const child = execa(process.execPath, [main, 'endpoint', ...flags, ...more], { reject: false });
+  const child = execa(process.execPath, [main, 'endpoint', ...flags, ...extraFlags], {
+    reject: false,
+  });
   const url = `http://127.0.0.1:${port}/`;
   await vi.waitFor(() => fetch(`${url}health`), { timeout: 60_000 });
   return { url, kill: () => (child.kill('SIGKILL'), child) };

@@ -17,29 +17,29 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { tableRules } from '../../src/api/validItems.ts';
-import { readStored, storedText } from '../../src/item/storedText.ts';
+import { tableRules } from '../../src/api/verifyStoredTables.ts';
+import { decodeStoredItem, encodeStoredItem } from '../../src/item/storedText.ts';
 import { Findings } from '../../src/services/gameday/findings.ts';
 import { whyNoDisks } from '../../src/services/gameday/ownDisks.ts';
 import type { Report } from '../../src/services/gameday/report.ts';
 import { reportPage } from '../../src/services/gameday/reportPage.ts';
 import { StoredRegion } from '../../src/services/gameday/storedRegion.ts';
-import type { Stored } from '../../src/services/gameday/storedRegion.ts';
+import type { StoredRecord } from '../../src/services/gameday/storedRegion.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { diskFailedCode } from '../../src/services/node/disk/diskFailed.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { diskEngine } from '../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';
-import { realDisk } from '../../src/world/disk.ts';
+import { realDisk } from '../../src/platform/disk.ts';
 import { plainTable } from '../api/officialClient.ts';
 import { SplitRegion } from '../api/splitRegion.ts';
 import { main } from './endpointProcess.ts';
-import { planted } from './planted.ts';
+import { buildMutant } from './mutantBuild.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const nodes = ['n1', 'n2', 'n3'];
 const root = mkdtempSync(join(tmpdir(), 'triad-gameday-test-'));
-const played = join(root, 'played');
+const gamedayFolder = join(root, 'played');
 afterAll(() => rmSync(root, { recursive: true }));
 
 const gameday = (flags: string, program = main) =>
@@ -47,9 +47,11 @@ const gameday = (flags: string, program = main) =>
 
 let report: Report;
 beforeAll(async () => {
-  const ran = await gameday('--data played --nodes 3 --rounds 1 --seed 1 --json --html day.html');
-  expect(ran.exitCode, ran.stderr + ran.stdout).toBe(0);
-  report = JSON.parse(ran.stdout) as Report;
+  const result = await gameday(
+    '--data played --nodes 3 --rounds 1 --seed 1 --json --html day.html',
+  );
+  expect(result.exitCode, result.stderr + result.stdout).toBe(0);
+  report = JSON.parse(result.stdout) as Report;
 }, 600_000);
 
 describe('a game day', () => {
@@ -65,7 +67,7 @@ describe('a game day', () => {
   });
 
   it('resumes in a stopped region, and leaves no process behind after SIGINT', async () => {
-    cpSync(played, join(root, 'again'), { recursive: true });
+    cpSync(gamedayFolder, join(root, 'again'), { recursive: true });
     const running = gameday('--data again --rounds 1000');
     onTestFinished(() => void running.kill('SIGKILL'));
     // Its first line says that the region is up.
@@ -93,20 +95,20 @@ describe('a game day', () => {
 async function withStore<T>(folder: string, work: (store: ItemStore) => T): Promise<T> {
   const engine = await diskEngine(await realDisk(folder), join(folder, 'items'));
   const store = await ItemStore.open(engine, { pendingBytesMax: Infinity });
-  const done = work(store);
+  const result = work(store);
   await store.close();
-  return done;
+  return result;
 }
 
 /** Verifies a region's folder, and returns its records and the names of the checks that failed. */
-async function verified(folder: string, holders = nodes) {
+async function verifyFolder(folder: string, holders = nodes) {
   const groups = await withStore(join(folder, 'n1'), (store) => store.groups);
   const region = await readRegion(join(folder, 'region.json'));
   const stored = new StoredRegion(region, new Map(groups.map((group) => [group, holders])));
   const findings = new Findings();
   await stored.open(folder, findings);
   await tableRules.verify(stored, findings);
-  const records: Stored[] = [];
+  const records: StoredRecord[] = [];
   for await (const record of stored.records()) records.push(record);
   await stored.close();
   return {
@@ -115,18 +117,18 @@ async function verified(folder: string, holders = nodes) {
   };
 }
 
-type Write = Omit<Stored, 'value'> & { readonly value: string | undefined };
-type Found = Readonly<Record<'order' | 'account' | 'global' | 'local', Stored>>;
+type Write = Omit<StoredRecord, 'value'> & { readonly value: string | undefined };
+type SampleRecords = Readonly<Record<'order' | 'account' | 'global' | 'local', StoredRecord>>;
 
-const changed = (record: Stored, name: string, value: string): Write => {
-  const item = new Map(readStored(record.value)).set(name, { type: 'N', value });
-  return { ...record, value: storedText(item) };
+const withNumber = (record: StoredRecord, name: string, value: string): Write => {
+  const item = new Map(decodeStoredItem(record.value)).set(name, { type: 'N', value });
+  return { ...record, value: encodeStoredItem(item) };
 };
-const gone = (record: Stored): Write => ({ ...record, value: undefined });
+const deletionOf = (record: StoredRecord): Write => ({ ...record, value: undefined });
 
-const plants: readonly (readonly [string, string, (found: Found) => Write])[] = [
+const faults: readonly (readonly [string, string, (samples: SampleRecords) => Write])[] = [
   ['bytes that are not an item', 'items', ({ account }) => ({ ...account, value: 'garbage' })],
-  ['a key of another type', 'items', ({ account }) => changed(account, 'id', '1')],
+  ['a key of another type', 'items', ({ account }) => withNumber(account, 'id', '1')],
   [
     'an item under another key',
     'places',
@@ -137,42 +139,53 @@ const plants: readonly (readonly [string, string, (found: Found) => Write])[] = 
     'places',
     ({ account, order }) => ({ ...account, group: order.group }),
   ],
-  ['entries whose item is gone', 'indexes', ({ order }) => gone(order)],
-  ['a missing entry of a global index', 'indexes', ({ global }) => gone(global)],
-  ['a missing entry of a local index', 'indexes', ({ local }) => gone(local)],
-  ['a stale entry of a global index', 'indexes', ({ global }) => changed(global, 'version', '0')],
+  ['entries whose item is gone', 'indexes', ({ order }) => deletionOf(order)],
+  ['a missing entry of a global index', 'indexes', ({ global }) => deletionOf(global)],
+  ['a missing entry of a local index', 'indexes', ({ local }) => deletionOf(local)],
+  [
+    'a stale entry of a global index',
+    'indexes',
+    ({ global }) => withNumber(global, 'version', '0'),
+  ],
 ];
 
 describe('verification of stored data', () => {
-  let found: Found;
+  let samples: SampleRecords;
   beforeAll(async () => {
-    const { records, failed } = await verified(played);
+    const { records, failed } = await verifyFolder(gamedayFolder);
     expect(failed).toEqual([]);
-    const having = (text: string, not = '\n'): Stored =>
-      records.find(({ value }) => value.includes(text) && !value.includes(not))!;
-    const order = having('4:note');
+    const findRecord = (text: string, excluded = '\n'): StoredRecord =>
+      records.find(({ value }) => value.includes(text) && !value.includes(excluded))!;
+    const order = findRecord('4:note');
     const local = records.find(({ value }) => value === order.key)!;
-    found = { order, local, account: having('7:balance'), global: having('5:stage', '4:note') };
+    samples = {
+      order,
+      local,
+      account: findRecord('7:balance'),
+      global: findRecord('5:stage', '4:note'),
+    };
   });
 
-  async function failedWith({ group, key, value }: Write, on: readonly string[]) {
+  async function checksFailedBy({ group, key, value }: Write, targetNodes: readonly string[]) {
     const folder = mkdtempSync(join(root, 'planted-'));
-    cpSync(played, folder, { recursive: true });
-    for (const node of on) {
+    cpSync(gamedayFolder, folder, { recursive: true });
+    for (const node of targetNodes) {
       await withStore(join(folder, node), (store) => {
         const slot = store.applied(group) + 1;
         store.apply(group, { first: slot, last: slot, writes: [{ key: Buffer.from(key), value }] });
       });
     }
-    return (await verified(folder)).failed;
+    return (await verifyFolder(folder)).failed;
   }
 
-  it.each(plants)('detects %s in all copies', async (_, check, plant) => {
-    expect(await failedWith(plant(found), nodes)).toEqual([check]);
+  it.each(faults)('detects %s in all copies', async (_, check, fault) => {
+    expect(await checksFailedBy(fault(samples), nodes)).toEqual([check]);
   });
 
   it('detects a single copy that differs', async () => {
-    expect(await failedWith(changed(found.account, 'balance', '7'), ['n3'])).toEqual(['copies']);
+    expect(await checksFailedBy(withNumber(samples.account, 'balance', '7'), ['n3'])).toEqual([
+      'copies',
+    ]);
   });
 
   it('accepts a vector index, and an item that has no vector', async () => {
@@ -199,41 +212,45 @@ describe('verification of stored data', () => {
       await region.close();
     }
     // Check only one node, because the copies may differ in a region that was stopped while busy.
-    const { failed } = await verified(join(folder, 'region'), ['n1']);
+    const { failed } = await verifyFolder(join(folder, 'region'), ['n1']);
     expect(failed).toEqual([]);
   });
 });
 
-const noDisks = isLong ? await whyNoDisks() : undefined;
+const noDisksReason = isLong ? await whyNoDisks() : undefined;
 
 describe.runIf(isLong)('a long game day', () => {
   it(
     'detects that a log that is never synced loses writes or stops its node',
     { timeout: 1_800_000 },
     async ({ skip }) => {
-      skip(noDisks !== undefined, noDisks);
-      const find = 'this.keepsWrites = keeps;';
-      const lazy = 'this.keepsWrites = keeps; if (keeps) this.sync = async () => {};';
-      const bug = planted({ file: 'world/disk.js', find, replace: lazy });
+      skip(noDisksReason !== undefined, noDisksReason);
+      const find = 'this.hasSyncWrites = hasSyncWrites;';
+      const lazy = `${find} if (hasSyncWrites) this.sync = async () => {};`;
+      const bug = buildMutant({ file: 'platform/disk.js', find, replace: lazy });
       onTestFinished(() => bug.remove());
-      const path = join(bug.program, '../world/disk.js');
-      writeFileSync(path, readFileSync(path, 'utf8').replace('made | kept', 'made'));
-      const ran = await gameday(
+      const path = join(bug.program, '../platform/disk.js');
+      writeFileSync(
+        path,
+        readFileSync(path, 'utf8').replace('createFlags | syncFlags', 'createFlags'),
+      );
+      const result = await gameday(
         '--data unsynced --nodes 3 --rounds 4 --seed 1 --disks --json',
         bug.program,
       );
-      const { verdict, lost, checks } = JSON.parse(ran.stdout) as Report;
-      expect([ran.exitCode, verdict], ran.stdout).toEqual([1, 'failed']);
+      const { verdict, lost, checks } = JSON.parse(result.stdout) as Report;
+      expect([result.exitCode, verdict], result.stdout).toEqual([1, 'failed']);
       const isRefused = checks.some(({ examples }) =>
         examples.some((each) => each.includes(`exit code ${diskFailedCode}:`)),
       );
-      expect(lost > 0 || isRefused, ran.stdout).toBe(true);
+      expect(lost > 0 || isRefused, result.stdout).toBe(true);
     },
   );
 
-  const [how, flag] = noDisks === undefined ? ['disks of their own', ' --disks'] : ['kills', ''];
-  it(`loses nothing in 500 rounds, with ${how}`, { timeout: 6 * 3_600_000 }, async () => {
-    const ran = await gameday(`--data long --rounds 500 --patience 600${flag}`);
-    expect(ran.stdout).toContain('Passed: 500 rounds, 0 lost, 0 violations');
+  const [faultKind, flag] =
+    noDisksReason === undefined ? ['disks of their own', ' --disks'] : ['kills', ''];
+  it(`loses nothing in 500 rounds, with ${faultKind}`, { timeout: 6 * 3_600_000 }, async () => {
+    const result = await gameday(`--data long --rounds 500 --patience 600${flag}`);
+    expect(result.stdout).toContain('Passed: 500 rounds, 0 lost, 0 violations');
   });
 });

@@ -20,11 +20,11 @@ it.skipIf(!hasJava)(
   'checks histories and traces across a split and a crash',
   { timeout: 900_000 },
   async () => {
-    const ran = await gameday(
+    const result = await gameday(
       '--record --data day --nodes 3 --clients 3 --rounds 1 --seed 1 --json',
     );
-    expect(ran.exitCode, ran.stderr + ran.stdout).toBe(0);
-    const report = JSON.parse(ran.stdout) as Report;
+    expect(result.exitCode, result.stderr + result.stdout).toBe(0);
+    const report = JSON.parse(result.stdout) as Report;
     const { folder, checks } = report.recorded!;
     expect(checks).toMatchObject([
       { check: 'histories', verdict: 'ok' },

@@ -5,8 +5,8 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { allStorage, allUp, membersAre, on } from './members.ts';
-import { processRegion } from './processRegion.ts';
+import { allStorage, allUp, waitForMembers, memberOn } from './members.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
@@ -18,7 +18,7 @@ const limitMs = 900_000;
 
 let region: ProcessRegion;
 beforeAll(async () => {
-  region = await processRegion({ groups: 1 });
+  region = await startProcessRegion({ groups: 1 });
 });
 afterAll(() => region.close());
 
@@ -28,24 +28,27 @@ describe('a group under load', () => {
     { timeout: limitMs },
     async (slice) => {
       const workload = startWorkload({ client: region.client, name: `wiped-${slice}-` });
-      const names = new Set<string>();
+      const lostReplicas = new Set<string>();
       for (let round = 0; round < rounds; round += 1) {
         await workload.nextWrite();
         const node = round % 2 === 0 ? await region.leaderOf(1) : 'n1';
         let lost = '';
-        await membersAre(region, (members) => (lost = on(members, node)?.replica ?? '') !== '');
-        names.add(lost);
+        await waitForMembers(
+          region,
+          (members) => (lost = memberOn(members, node)?.replica ?? '') !== '',
+        );
+        lostReplicas.add(lost);
         await region.wipe(node);
-        await membersAre(region, (members) => {
-          const back = on(members, node);
-          const stands = back !== undefined && !names.has(back.replica);
-          return stands && allUp(members) && allStorage(members);
+        await waitForMembers(region, (members) => {
+          const replacement = memberOn(members, node);
+          const isReplaced = replacement !== undefined && !lostReplicas.has(replacement.replica);
+          return isReplaced && allUp(members) && allStorage(members);
         });
       }
       await workload.nextWrite();
       const { verdict, reason } = await workload.end();
       expect([verdict, reason]).toEqual(['ok', undefined]);
-      expect(names.size).toBe(rounds);
+      expect(lostReplicas.size).toBe(rounds);
     },
   );
 
@@ -57,11 +60,14 @@ describe('a group under load', () => {
       await workload.nextWrite();
       const dead = await region.leaderOf(1);
       let lost: string | undefined;
-      await membersAre(region, (members) => (lost = on(members, dead)?.replica) !== undefined);
+      await waitForMembers(
+        region,
+        (members) => (lost = memberOn(members, dead)?.replica) !== undefined,
+      );
       const haltedMs = performance.now();
       await region.dev.halt(dead);
-      await membersAre(region, (members) => {
-        const log = on(members, 'l1');
+      await waitForMembers(region, (members) => {
+        const log = memberOn(members, 'l1');
         return log?.role === 'log' && log.phase === 'follower' && log.lag === 0;
       });
       reportLogReplica(performance.now() - haltedMs);
@@ -73,32 +79,36 @@ describe('a group under load', () => {
       expect(new Set([dead, second, third, 'l1']).size).toBe(4);
       region.dev.resume(second);
       region.dev.resume(dead);
-      let back: string | undefined;
-      await membersAre(region, (members) => {
-        back = on(members, dead)?.replica;
+      let replacement: string | undefined;
+      await waitForMembers(region, (members) => {
+        replacement = memberOn(members, dead)?.replica;
         return allUp(members) && allStorage(members) && members.length === 3;
       });
-      expect(back).not.toBe(lost);
+      expect(replacement).not.toBe(lost);
       await workload.nextWrite();
       const { verdict, reason } = await workload.end();
       expect([verdict, reason]).toEqual(['ok', undefined]);
     },
   );
 
-  it('keeps accepting writes while a whole zone is down, and recovers afterwards', { timeout: limitMs }, async () => {
-    const workload = startWorkload({ client: region.client, name: 'zone' });
-    for (let round = 0; round < rounds; round += 1) {
-      await workload.nextWrite();
-      const zone = `z${1 + (round % 3)}`;
-      const nodes = region.dev.region.nodes.filter((node) => node.zone === zone);
-      await Promise.all(nodes.map(({ id }) => region.dev.halt(id)));
-      await workload.nextWrite();
-      for (const { id } of nodes) region.dev.resume(id);
-      await membersAre(region, (members) => allUp(members) && allStorage(members));
-    }
-    const { verdict, reason } = await workload.end();
-    expect([verdict, reason]).toEqual(['ok', undefined]);
-  });
+  it(
+    'keeps accepting writes while a whole zone is down, and recovers afterwards',
+    { timeout: limitMs },
+    async () => {
+      const workload = startWorkload({ client: region.client, name: 'zone' });
+      for (let round = 0; round < rounds; round += 1) {
+        await workload.nextWrite();
+        const zone = `z${1 + (round % 3)}`;
+        const nodes = region.dev.region.nodes.filter((node) => node.zone === zone);
+        await Promise.all(nodes.map(({ id }) => region.dev.halt(id)));
+        await workload.nextWrite();
+        for (const { id } of nodes) region.dev.resume(id);
+        await waitForMembers(region, (members) => allUp(members) && allStorage(members));
+      }
+      const { verdict, reason } = await workload.end();
+      expect([verdict, reason]).toEqual(['ok', undefined]);
+    },
+  );
 });
 
 /**

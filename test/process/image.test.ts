@@ -21,14 +21,14 @@ const isLong = process.env['BISIM_LONG'] === '1';
 
 const podman = async (...args: string[]): Promise<string> => (await execa('podman', args)).stdout;
 
-function scratch(): string {
+function createTempFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'triad-image-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   return folder;
 }
 
-async function builtImage(): Promise<string> {
-  const context = scratch();
+async function buildImage(): Promise<string> {
+  const context = createTempFolder();
   const image = `localhost/${basename(context).toLowerCase()}`;
   await execa('npm', ['pack', '--pack-destination', context], { cwd: repository });
   copyFileSync(
@@ -42,7 +42,7 @@ async function builtImage(): Promise<string> {
 }
 
 /** Creates the region outside the containers, as an operator does on the first start. */
-async function begun(folder: string): Promise<RegionConfig> {
+async function createRegion(folder: string): Promise<RegionConfig> {
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   const layout = { folder, groups: 1, inMemory: false, controlPort };
   const logger = pino({ level: 'silent' });
@@ -55,9 +55,9 @@ async function begun(folder: string): Promise<RegionConfig> {
 }
 
 it.runIf(isLong)('containers of the image run a region', { timeout: 900_000 }, async () => {
-  const data = scratch();
-  const region = await begun(data);
-  const image = await builtImage();
+  const data = createTempFolder();
+  const region = await createRegion(data);
+  const image = await buildImage();
   // `U` makes the image's user the owner of the folder.
   const volume = `${data}:/var/lib/triad:U`;
   const run = (...args: string[]): Promise<string> =>

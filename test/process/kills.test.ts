@@ -3,39 +3,36 @@
  * few rounds run by default, and BISIM_LONG=1 runs 5,000 kills and 500 pauses.
  */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { processRegion } from './processRegion.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
-const long = process.env['BISIM_LONG'] === '1';
+const isLong = process.env['BISIM_LONG'] === '1';
 /** Each slice records its own history, which is checked when the slice ends. */
 const slices = (count: number): number[] =>
-  Array.from({ length: long ? count : 1 }, (_, i) => i + 1);
-const rounds = (few: number): number => (long ? 50 : few);
+  Array.from({ length: isLong ? count : 1 }, (_, i) => i + 1);
+const rounds = (defaultRounds: number): number => (isLong ? 50 : defaultRounds);
 const nodes = ['n1', 'n2', 'n3'];
 const limitMs = 900_000;
 
 let region: ProcessRegion;
 beforeAll(async () => {
-  region = await processRegion({ groups: 1 });
+  region = await startProcessRegion({ groups: 1 });
 });
 afterAll(() => region.close());
 
 describe('a region under load', { timeout: limitMs }, () => {
-  it.each(slices(50))(
-    'loses nothing when its leader is killed repeatedly (%i)',
-    async (i) => {
-      const workload = startWorkload({ client: region.client, name: `leader-${i}-`, restMs: 0 });
-      for (let round = 0; round < rounds(3); round += 1) {
-        for (let writes = 0; writes < 10; writes += 1) await workload.nextWrite();
-        region.kill(await region.leaderOf(1), 'SIGKILL');
-      }
-      await workload.nextWrite();
-      const { verdict, reason, operations } = await workload.end();
-      expect([verdict, reason]).toEqual(['ok', undefined]);
-      expect(operations).toBeGreaterThan(10 * rounds(3));
-    },
-  );
+  it.each(slices(50))('loses nothing when its leader is killed repeatedly (%i)', async (i) => {
+    const workload = startWorkload({ client: region.client, name: `leader-${i}-`, restMs: 0 });
+    for (let round = 0; round < rounds(3); round += 1) {
+      for (let writes = 0; writes < 10; writes += 1) await workload.nextWrite();
+      region.kill(await region.leaderOf(1), 'SIGKILL');
+    }
+    await workload.nextWrite();
+    const { verdict, reason, operations } = await workload.end();
+    expect([verdict, reason]).toEqual(['ok', undefined]);
+    expect(operations).toBeGreaterThan(10 * rounds(3));
+  });
 
   it.each(slices(50))('loses nothing when all its processes are killed at once (%i)', async (i) => {
     const workload = startWorkload({ client: region.client, name: `all-${i}-`, restMs: 0 });
@@ -48,16 +45,19 @@ describe('a region under load', { timeout: limitMs }, () => {
     expect([verdict, reason]).toEqual(['ok', undefined]);
   });
 
-  it.each(slices(10))('serves no stale read from a leader that was paused beyond its lease (%i)', async (i) => {
-    const workload = startWorkload({ client: region.client, name: `slept-${i}-`, restMs: 0 });
-    for (let round = 0; round < rounds(2); round += 1) {
-      await workload.nextWrite();
-      const leader = await region.leaderOf(1);
-      region.kill(leader, 'SIGSTOP');
-      await workload.nextWrite();
-      region.kill(leader, 'SIGCONT');
-    }
-    const { verdict, reason } = await workload.end();
-    expect([verdict, reason]).toEqual(['ok', undefined]);
-  });
+  it.each(slices(10))(
+    'serves no stale read from a leader that was paused beyond its lease (%i)',
+    async (i) => {
+      const workload = startWorkload({ client: region.client, name: `slept-${i}-`, restMs: 0 });
+      for (let round = 0; round < rounds(2); round += 1) {
+        await workload.nextWrite();
+        const leader = await region.leaderOf(1);
+        region.kill(leader, 'SIGSTOP');
+        await workload.nextWrite();
+        region.kill(leader, 'SIGCONT');
+      }
+      const { verdict, reason } = await workload.end();
+      expect([verdict, reason]).toEqual(['ok', undefined]);
+    },
+  );
 });

@@ -7,11 +7,11 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { makeCuts } from './cuts.ts';
-import type { Cuts } from './cuts.ts';
-import { Filling } from './filling.ts';
-import { membersAre, on } from './members.ts';
-import { processRegion } from './processRegion.ts';
+import { createRelayNetwork } from './relayNetwork.ts';
+import type { RelayNetwork } from './relayNetwork.ts';
+import { BulkWriter } from './bulkWriter.ts';
+import { waitForMembers, memberOn } from './members.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
@@ -24,15 +24,18 @@ const lagMax = 50;
 const missedMin = 300;
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-lagging-'));
-let cuts: Cuts;
+let network: RelayNetwork;
 let region: ProcessRegion;
 beforeAll(async () => {
-  cuts = await makeCuts(folder);
-  region = await processRegion({ groups: 1, configOf: (role, each) => cuts.configOf(role, each) });
+  network = await createRelayNetwork(folder);
+  region = await startProcessRegion({
+    groups: 1,
+    configOf: (role, config) => network.configOf(role, config),
+  });
 });
 afterAll(async () => {
   await region.close();
-  await cuts.close();
+  await network.close();
   rmSync(folder, { recursive: true, force: true });
 });
 
@@ -40,24 +43,27 @@ describe('a member that is far behind', () => {
   it.each(['follows', 'leads'])(
     'catches up after being partitioned while it %s',
     { timeout: limitMs },
-    async (what) => {
-      const workload = startWorkload({ client: region.client, name: what, clients: 2, restMs: 0 });
-      const filling = new Filling(region.client);
+    async (role) => {
+      const workload = startWorkload({ client: region.client, name: role, clients: 2, restMs: 0 });
+      const bulkWriter = new BulkWriter(region.client);
       const leader = await region.leaderOf(1);
-      const cut = what === 'leads' ? leader : nodes.find((node) => node !== leader)!;
-      for (const other of ['n1', 'n2', 'n3', 'l1'].filter((node) => node !== cut)) {
-        cuts.cut(cut, other);
-        cuts.cut(other, cut);
+      const isolated = role === 'leads' ? leader : nodes.find((node) => node !== leader)!;
+      for (const other of ['n1', 'n2', 'n3', 'l1'].filter((node) => node !== isolated)) {
+        network.cut(isolated, other);
+        network.cut(other, isolated);
       }
-      await filling.write(missedBytes);
+      await bulkWriter.write(missedBytes);
       // Poll, because the status may predate the last writes.
-      await membersAre(region, (members) => (on(members, cut)?.lag ?? 0) > missedMin);
-      cuts.healAll();
-      await membersAre(region, (members) => {
-        const back = on(members, cut);
-        return back !== undefined && back.phase !== 'down' && back.lag < lagMax;
+      await waitForMembers(
+        region,
+        (members) => (memberOn(members, isolated)?.lag ?? 0) > missedMin,
+      );
+      network.healAll();
+      await waitForMembers(region, (members) => {
+        const member = memberOn(members, isolated);
+        return member !== undefined && member.phase !== 'down' && member.lag < lagMax;
       });
-      await filling.check();
+      await bulkWriter.check();
       const { verdict, reason } = await workload.end();
       expect([verdict, reason]).toEqual(['ok', undefined]);
     },

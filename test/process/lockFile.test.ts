@@ -10,9 +10,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { ClassicLevel } from 'classic-level';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { lockFile } from '../../src/world/lockFile.ts';
-import { networkKind } from '../../src/world/networkFolder.ts';
-import { apart, canBeApart } from './apart.ts';
+import { lockFile } from '../../src/platform/lockFile.ts';
+import { networkKind } from '../../src/platform/networkFolder.ts';
+import { isolationPrefix, canIsolate } from './namespaces.ts';
 
 let folder: string;
 let path: string;
@@ -26,29 +26,29 @@ afterEach(() => {
   rmSync(folder, { recursive: true });
 });
 
-const built = join(import.meta.dirname, '../../dist/src/world/lockFile.js');
+const lockFileModule = join(import.meta.dirname, '../../dist/src/platform/lockFile.js');
 
-interface Other {
-  readonly says: string;
+interface Contender {
+  readonly outcome: string;
   readonly child: ChildProcess;
-  end(): Promise<void>;
+  kill(): Promise<void>;
 }
 
 /** Spawns a process that tries to take the lock, prints the outcome, and keeps running. */
-async function other(before: readonly string[] = []): Promise<Other> {
+async function spawnContender(commandPrefix: readonly string[] = []): Promise<Contender> {
   const code = `
-    import { lockFile } from ${JSON.stringify(built)};
+    import { lockFile } from ${JSON.stringify(lockFileModule)};
     process.stdout.write((await lockFile(${JSON.stringify(path)})) === undefined ? 'refused' : 'held');
     setInterval(() => undefined, 1000);
   `;
-  const command = [...before, process.execPath, '--input-type=module', '--eval', code];
+  const command = [...commandPrefix, process.execPath, '--input-type=module', '--eval', code];
   const child = spawn(command[0]!, command.slice(1), { stdio: ['ignore', 'pipe', 'inherit'] });
   children.push(child);
-  const [said] = (await once(child.stdout, 'data')) as [Buffer];
+  const [output] = (await once(child.stdout, 'data')) as [Buffer];
   return {
-    says: said.toString(),
+    outcome: output.toString(),
     child,
-    async end() {
+    async kill() {
       child.kill('SIGKILL');
       await once(child, 'exit');
     },
@@ -57,17 +57,27 @@ async function other(before: readonly string[] = []): Promise<Other> {
 
 describe('lockFile', () => {
   it('stays held by a process that is suspended', async () => {
-    const { says, child } = await other();
+    const { outcome, child } = await spawnContender();
     child.kill('SIGSTOP');
-    expect([says, await lockFile(path)]).toEqual(['held', undefined]);
+    expect([outcome, await lockFile(path)]).toEqual(['held', undefined]);
   });
 
   it('goes to exactly one of several contenders, and to the next once that one is killed', async () => {
     for (let round = 0; round < 2; round += 1) {
-      const all = await Promise.all([other(), other(), other(), other()]);
-      expect(all.map(({ says }) => says).sort()).toEqual(['held', 'refused', 'refused', 'refused']);
+      const contenders = await Promise.all([
+        spawnContender(),
+        spawnContender(),
+        spawnContender(),
+        spawnContender(),
+      ]);
+      expect(contenders.map(({ outcome }) => outcome).sort()).toEqual([
+        'held',
+        'refused',
+        'refused',
+        'refused',
+      ]);
       expect(await lockFile(path)).toBeUndefined();
-      for (const { end } of all) await end();
+      for (const { kill } of contenders) await kill();
     }
     const release = await lockFile(path);
     expect(readdirSync(folder)).toEqual(['lock']);
@@ -75,14 +85,14 @@ describe('lockFile', () => {
     expect(readdirSync(folder)).toEqual([]);
   });
 
-  it.skipIf(!canBeApart)(
+  it.skipIf(!canIsolate)(
     'excludes a process in another container, which cannot see ours (skipped without root)',
     async () => {
       const release = await lockFile(path);
-      expect((await other(apart)).says).toBe('refused');
+      expect((await spawnContender(isolationPrefix)).outcome).toBe('refused');
       await release?.();
-      const there = await other(apart);
-      expect([there.says, await lockFile(path)]).toEqual(['held', undefined]);
+      const isolated = await spawnContender(isolationPrefix);
+      expect([isolated.outcome, await lockFile(path)]).toEqual(['held', undefined]);
     },
   );
 
@@ -106,7 +116,7 @@ describe('lockFile', () => {
     mkdirSync(join(folder, 'n1'));
     const items = new ClassicLevel(join(folder, 'n1/items'));
     await items.open();
-    const kept = readFileSync(join(folder, 'n1/items/CURRENT'));
+    const currentFile = readFileSync(join(folder, 'n1/items/CURRENT'));
     await items.close();
     // The process id belongs to another container, so no such process exists here.
     writeFileSync(path, '999999999 1\n');
@@ -116,17 +126,17 @@ describe('lockFile', () => {
       process.stdout.write('open');
       setInterval(() => undefined, 1000);
     `;
-    const earlier = spawn(process.execPath, ['--input-type=module', '--eval', code], {
+    const olderProcess = spawn(process.execPath, ['--input-type=module', '--eval', code], {
       cwd: import.meta.dirname,
       stdio: ['ignore', 'pipe', 'inherit'],
     });
-    children.push(earlier);
-    await once(earlier.stdout, 'data');
+    children.push(olderProcess);
+    await once(olderProcess.stdout, 'data');
     expect(await lockFile(path)).toBeUndefined();
     expect(readFileSync(path, 'utf8')).toBe('999999999 1\n');
-    expect(kept.length).toBeGreaterThan(0);
-    earlier.kill('SIGKILL');
-    await once(earlier, 'exit');
+    expect(currentFile.length).toBeGreaterThan(0);
+    olderProcess.kill('SIGKILL');
+    await once(olderProcess, 'exit');
     await (await lockFile(path))!();
   });
 });

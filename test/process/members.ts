@@ -7,12 +7,12 @@ export type Members = RegionStatus['groups'][number]['members'];
 
 const withinMs = 60_000;
 
-const shown = (members: Members): string =>
+const formatMembers = (members: Members): string =>
   members
     .map(({ replica, role, phase, lag }) => `${replica} ${role} ${phase} (lag ${lag})`)
     .join(', ');
 
-export const on = (members: Members, node: string): Members[number] | undefined =>
+export const memberOn = (members: Members, node: string): Members[number] | undefined =>
   members.find((member) => member.node === node);
 export const allUp = (members: Members): boolean =>
   members.every(({ phase }) => phase !== 'down' && phase !== 'damaged');
@@ -20,18 +20,18 @@ export const allStorage = (members: Members): boolean =>
   members.every(({ role }) => role === 'storage');
 
 /** Waits until the members satisfy the predicate, and returns the elapsed time in milliseconds. */
-export async function membersAre(
+export async function waitForMembers(
   region: ProcessRegion,
-  right: (members: Members) => boolean,
+  predicate: (members: Members) => boolean,
   group = 1,
 ): Promise<number> {
-  const beganMs = performance.now();
+  const startMs = performance.now();
   let members: Members = [];
-  while (performance.now() - beganMs < withinMs) {
+  while (performance.now() - startMs < withinMs) {
     const page = await fetchPage(region.dev.region.control, '/status').catch(() => undefined);
     members = (page as RegionStatus | undefined)?.groups[group - 1]?.members ?? [];
-    if (members.length > 0 && right(members)) return performance.now() - beganMs;
-    await new Promise((done) => setTimeout(done, pollMs));
+    if (members.length > 0 && predicate(members)) return performance.now() - startMs;
+    await new Promise((resolve) => setTimeout(resolve, pollMs));
   }
-  throw new Error(`the members are ${shown(members)}`);
+  throw new Error(`the members are ${formatMembers(members)}`);
 }

@@ -25,9 +25,9 @@ describe('the systemd units', () => {
   it.skipIf(!canVerify)('pass systemd-analyze verify (skipped if it is not installed)', () => {
     const checked = mkdtempSync(join(tmpdir(), 'triad-units-'));
     const names = units.map((name) => {
-      const own = name.replace('@.', '@n1.');
-      copyFileSync(join(folder, name), join(checked, own));
-      return join(checked, own);
+      const instanceName = name.replace('@.', '@n1.');
+      copyFileSync(join(folder, name), join(checked, instanceName));
+      return join(checked, instanceName);
     });
     const { status, stderr } = spawnSync('systemd-analyze', ['verify', '--man=no', ...names], {
       encoding: 'utf8',
@@ -36,16 +36,19 @@ describe('the systemd units', () => {
     expect([status, stderr]).toEqual([0, '']);
   });
 
-  it.each(units)('%s restarts without limit, and configures the archive as the manual describes', (name) => {
-    const manual = readFileSync(join(repository, 'docs/triad/operating/deploy.md'), 'utf8');
-    const unit = read(name);
-    expect(unit.split('[Service]')[0]).toMatch(/^StartLimitIntervalSec=0$/m);
-    if (/metadata|canary/.test(name)) return;
-    for (const setting of ['ReadWritePaths', 'EnvironmentFile']) {
-      const path = new RegExp(`^${setting}=-(.+)$`, 'm').exec(unit)?.[1];
-      expect(manual).toContain(`\`${path}\``);
-    }
-  });
+  it.each(units)(
+    '%s restarts without limit, and configures the archive as the manual describes',
+    (name) => {
+      const manual = readFileSync(join(repository, 'docs/triad/operating/deploy.md'), 'utf8');
+      const unit = read(name);
+      expect(unit.split('[Service]')[0]).toMatch(/^StartLimitIntervalSec=0$/m);
+      if (/metadata|canary/.test(name)) return;
+      for (const setting of ['ReadWritePaths', 'EnvironmentFile']) {
+        const path = new RegExp(`^${setting}=-(.+)$`, 'm').exec(unit)?.[1];
+        expect(manual).toContain(`\`${path}\``);
+      }
+    },
+  );
 });
 
 /** Extracts the triad command lines that a file shows or runs. */
@@ -79,32 +82,42 @@ it('the commands of the units and the container run a region, which stops on SIG
   const client = connect(region.nodes, 1, { timeoutMs: 60_000 });
   await client.put('k', 'before');
   await close();
-  const [ofUnit, ofControl, ofEndpoint] = ['node@', 'control', 'endpoint'].map((name) => {
-    const unit = read(`triad-${name}.service`).replaceAll('/var/lib/triad', data);
-    return [main, ...commandsOf(unit.replaceAll('%i', 'n2').replace(/8000 \$\w+/, `${port}`))[0]!];
-  });
-  const [ofContainer, ofContainersNode] = containerCommands();
+  const [unitNodeCommand, controlCommand, endpointCommand] = ['node@', 'control', 'endpoint'].map(
+    (name) => {
+      const unit = read(`triad-${name}.service`).replaceAll('/var/lib/triad', data);
+      return [
+        main,
+        ...commandsOf(unit.replaceAll('%i', 'n2').replace(/8000 \$\w+/, `${port}`))[0]!,
+      ];
+    },
+  );
+  const [containerCommand, containerNodeCommand] = containerCommands();
   const start = (args: readonly string[]) =>
     execa(process.execPath, args, { cwd: data, reject: false });
   const status = () => fetch(`http://127.0.0.1:${controlPort}/status`).then(({ ok }) => ok);
 
   // n3 is not started, so a write needs both of the other nodes.
-  const started = [ofControl!, ofUnit!, ofContainersNode!, ofEndpoint!].map(start);
+  const processes = [
+    controlCommand!,
+    unitNodeCommand!,
+    containerNodeCommand!,
+    endpointCommand!,
+  ].map(start);
   try {
     expect(await client.putIf('k', 'after', 'before')).toBe(true);
     await expect.poll(status, { timeout: 60_000 }).toBe(true);
     const probe = () => fetch(`http://127.0.0.1:${port}/ready`).then(({ ok }) => ok);
     await expect.poll(probe, { timeout: 60_000 }).toBe(true);
     // The container's default command also runs a control plane, which needs the same port.
-    started[0]!.kill('SIGTERM');
-    await started[0];
-    started.push(start(ofContainer!));
+    processes[0]!.kill('SIGTERM');
+    await processes[0];
+    processes.push(start(containerCommand!));
     await expect.poll(status, { timeout: 60_000 }).toBe(true);
   } finally {
     client.close();
-    for (const each of started) each.kill('SIGTERM');
+    for (const child of processes) child.kill('SIGTERM');
   }
 
-  expect((await Promise.all(started)).map(({ exitCode }) => exitCode)).toEqual([0, 0, 0, 0, 0]);
+  expect((await Promise.all(processes)).map(({ exitCode }) => exitCode)).toEqual([0, 0, 0, 0, 0]);
   rmSync(data, { recursive: true });
 });

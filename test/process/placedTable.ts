@@ -1,15 +1,15 @@
 /** A table with its own groups in a region of real processes, for a workload to write and read. */
-import { severalText } from '../../src/item/change.ts';
+import { encodeMultiWrite } from '../../src/item/change.ts';
 import { Tables } from '../../src/api/table/tables.ts';
-import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
+import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
 import { Splitter } from '../../src/services/control/splitter.ts';
 import { TableGroups } from '../../src/services/metadata/tableGroups.ts';
-import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
+import { fetchNodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import { partitionPrefix } from '../../src/services/requests/keyLayout.ts';
-import { realClock, wallMs } from '../../src/world/clock.ts';
-import { securedWire } from '../../src/world/wire.ts';
+import { realClock, wallMs } from '../../src/platform/clock.ts';
+import { securedWire } from '../../src/platform/wire.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import type { WorkloadOptions } from './workload.ts';
 
@@ -23,7 +23,7 @@ export interface PlacedTable {
 }
 
 /** Creates a table called `name`, which starts with one group. */
-export async function placedTable(
+export async function createPlacedTable(
   { client, dev: { region } }: ProcessRegion,
   name: string,
 ): Promise<PlacedTable> {
@@ -32,14 +32,18 @@ export async function placedTable(
   const groups = new TableGroups(items, { onDemand: 1, wake });
   const tables = new Tables({ items, clock: realClock, nowMs: wallMs, groups });
   const partition = { name: 'k', type: 'S' } as const;
-  const about = { status: 'ACTIVE', createdMs: 0, isProtected: false } as const;
-  await tables.create({ ...about, name, id, partition });
+  const metadata = { status: 'ACTIVE', createdMs: 0, isProtected: false } as const;
+  await tables.create({ ...metadata, name, id, partition });
   await tables.get(name);
-  const nodes = new NodeAsks({ region, wire: securedWire(undefined), clock: realClock });
-  const statuses = () => nodeStatuses(region, undefined);
+  const nodes = new NodeControlClient({ region, wire: securedWire(undefined), clock: realClock });
+  const statuses = () => fetchNodeStatuses(region, undefined);
   const splitter = new Splitter({ items, nodes, statuses, clock: realClock });
   const write = async (key: string, value: string | null, expected?: string | null) => {
-    const change = severalText({ value, also: [], ...(expected !== undefined && { expected }) });
+    const change = encodeMultiWrite({
+      value,
+      also: [],
+      ...(expected !== undefined && { expected }),
+    });
     return (await items.change(partitionPrefix(id, key), change)).isDone;
   };
   return {

@@ -19,15 +19,17 @@ const repository = join(import.meta.dirname, '../..');
 const main = join(repository, 'dist/src/main.js');
 
 /** The processes run the build, so a stale build would test old code. */
-function refuseOldBuild(): void {
+function assertBuildIsFresh(): void {
   const stamp = join(repository, 'dist/src/.tsbuildinfo');
   const builtAt = existsSync(main) && existsSync(stamp) ? statSync(stamp).mtimeMs : 0;
   const sources = readdirSync(join(repository, 'src'), { recursive: true, encoding: 'utf8' });
-  for (const room of ['protocol', 'world', 'storage', 'services']) {
-    const built = join(repository, 'dist/src', room, '.tsbuildinfo');
+  for (const directory of ['protocol', 'platform', 'storage', 'services']) {
+    const built = join(repository, 'dist/src', directory, '.tsbuildinfo');
     if (!existsSync(built)) throw new Error('run npm run build first');
-    const own = sources.filter((path) => path.startsWith(`${room}/`) && path.endsWith('.ts'));
-    const changed = own.filter(
+    const directorySources = sources.filter(
+      (path) => path.startsWith(`${directory}/`) && path.endsWith('.ts'),
+    );
+    const changed = directorySources.filter(
       (path) => statSync(join(repository, 'src', path)).mtimeMs > statSync(built).mtimeMs,
     );
     if (changed.length > 0) throw new Error(`run npm run build first: ${changed.join(', ')}`);
@@ -53,7 +55,7 @@ export interface ProcessRegionOptions {
   readonly groups: number;
   readonly configOf?: NonNullable<DevRegionOptions['configOf']>;
   readonly hosts?: NonNullable<DevRegionOptions['hosts']>;
-  /** The entry point of a build with a seeded bug. See test/process/planted.ts. */
+  /** The entry point of a build with a seeded bug. See test/process/mutantBuild.ts. */
   readonly program?: string;
   /** A folder in which each node records its steps, in a file named after the node. */
   readonly record?: string;
@@ -75,7 +77,7 @@ export const pollMs = 50;
  * Waits until every node knows the region's identity. A node cannot vote before that, so
  * partitioning another node would leave the group without a leader.
  */
-async function allBegun({ region }: DevRegion): Promise<void> {
+async function waitForRegionIdentity({ region }: DevRegion): Promise<void> {
   const histories = async (): Promise<readonly (string | undefined)[]> =>
     Promise.all(
       region.nodes.map(async ({ http }) => {
@@ -86,10 +88,10 @@ async function allBegun({ region }: DevRegion): Promise<void> {
   while (!(await histories()).every(Boolean)) await setTimeout(pollMs);
 }
 
-export async function processRegion(o: ProcessRegionOptions): Promise<ProcessRegion> {
-  refuseOldBuild();
+export async function startProcessRegion(options: ProcessRegionOptions): Promise<ProcessRegion> {
+  assertBuildIsFresh();
   const folder = mkdtempSync(join(tmpdir(), 'triad-process-'));
-  const { program = main, prepare, environment, ...layout } = o;
+  const { program = main, prepare, environment, ...layout } = options;
   await prepare?.(folder);
   // Use a free port, because other test files and test runs start regions concurrently.
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
@@ -103,32 +105,32 @@ export async function processRegion(o: ProcessRegionOptions): Promise<ProcessReg
     program: [process.execPath, program],
     environment: { TRIAD_LOG: 'silent', ...environment },
   });
-  await allBegun(dev);
-  const client = connect(dev.region.nodes, o.groups, { timeoutMs: 20_000 });
+  await waitForRegionIdentity(dev);
+  const client = connect(dev.region.nodes, options.groups, { timeoutMs: 20_000 });
   let closed: Promise<void> | undefined;
-  const end = async (): Promise<void> => {
+  const shutDown = async (): Promise<void> => {
     client.close();
     await dev.close();
     rmSync(folder, { recursive: true, force: true });
   };
-  const serving = async (group: number): Promise<string | undefined> => {
-    const seen = await Promise.all(
+  const findServingLeader = async (group: number): Promise<string | undefined> => {
+    const statuses = await Promise.all(
       dev.region.nodes.map(({ http }) => fetchPage(http, '/status').catch(() => undefined)),
     );
-    const leads = (seen as (NodeStatus | undefined)[]).filter((status) =>
+    const leaders = (statuses as (NodeStatus | undefined)[]).filter((status) =>
       status?.groups.some((each) => each.group === group && each.serving),
     );
     // A seeded bug can briefly produce two serving leaders.
-    return leads.length === 1 ? leads[0]?.node : undefined;
+    return leaders.length === 1 ? leaders[0]?.node : undefined;
   };
   return {
     dev,
     folder,
     client,
     async leaderOf(group) {
-      const endAt = performance.now() + leaderWithinMs;
-      while (performance.now() < endAt) {
-        const node = await serving(group);
+      const deadline = performance.now() + leaderWithinMs;
+      while (performance.now() < deadline) {
+        const node = await findServingLeader(group);
         if (node !== undefined) return node;
         await client.get('a');
       }
@@ -143,7 +145,7 @@ export async function processRegion(o: ProcessRegionOptions): Promise<ProcessReg
       dev.resume(node);
     },
     close() {
-      return (closed ??= end());
+      return (closed ??= shutDown());
     },
   };
 }

@@ -12,10 +12,10 @@ import { validateRegion } from '../../src/recorded/validateRegion.ts';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
-import { processRegion } from './processRegion.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion, ProcessRegionOptions } from './processRegion.ts';
 
-export interface Checked {
+export interface RecordingResults {
   readonly history: HistoryResult;
   readonly trace: RegionReport;
   /** The actions that occur in the trace. */
@@ -26,11 +26,11 @@ export interface RecordedRegion {
   readonly region: ProcessRegion;
   readonly calls: RecordedCalls;
   /** Deletes the data of a node, which must not be running. */
-  forget(node: string): void;
+  deleteData(node: string): void;
   /** Stops the region and checks the recordings and the history. */
-  check(): Promise<Checked>;
+  check(): Promise<RecordingResults>;
   /** Stops the region if it is still running, and deletes all its files. */
-  end(): Promise<void>;
+  cleanUp(): Promise<void>;
 }
 
 const microseconds = (): number => Math.round(performance.now() * 1000);
@@ -44,14 +44,14 @@ export class RecordedCalls {
   #count = 0;
 
   /** Returns a value that has not been written before. */
-  next(): string {
+  nextValue(): string {
     return `v${(this.#count += 1)}`;
   }
 
   async run(call: Call, act: () => Promise<unknown>): Promise<unknown> {
     const process = `c${(this.#count += 1)}`;
     const invoke = microseconds();
-    const seen = await act().then(
+    const outcome = await act().then(
       (result) => ({ status: 'ok', result: result ?? null }) as const,
       (error: unknown) => {
         if (error instanceof OutcomeUnknown) return { status: 'info' } as const;
@@ -59,12 +59,12 @@ export class RecordedCalls {
         throw error;
       },
     );
-    const end = seen.status === 'info' ? null : microseconds();
-    this.history.push({ process, ...call, ...seen, invoke, return: end });
-    return seen.status === 'ok' ? seen.result : undefined;
+    const returnUs = outcome.status === 'info' ? null : microseconds();
+    this.history.push({ process, ...call, ...outcome, invoke, return: returnUs });
+    return outcome.status === 'ok' ? outcome.result : undefined;
   }
 
-  put(client: Client, key: string, value = this.next()): Promise<unknown> {
+  put(client: Client, key: string, value = this.nextValue()): Promise<unknown> {
     return this.run({ op: 'put', key, value }, () => client.put(key, value));
   }
 
@@ -74,7 +74,7 @@ export class RecordedCalls {
 
   async cas(client: Client, key: string): Promise<unknown> {
     const expected = await client.get(key).catch(() => null);
-    const value = this.next();
+    const value = this.nextValue();
     const change = [expected, value];
     return this.run({ op: 'cas', key, value: change }, () => client.putIf(key, value, expected));
   }
@@ -85,16 +85,16 @@ export class RecordedCalls {
 
   /** Runs `rounds` rounds of every kind of call, with one concurrent client per key. */
   async burst(client: Client, keys: readonly string[], rounds: number): Promise<void> {
-    const rest = async (own: number): Promise<void> => {
+    const runClient = async (clientIndex: number): Promise<void> => {
       for (let round = 0; round < rounds; round += 1) {
-        const key = keys[(own + round) % keys.length]!;
+        const key = keys[(clientIndex + round) % keys.length]!;
         await this.put(client, key);
         await this.get(client, key);
         await this.cas(client, key);
         await this.eventual(client, key);
       }
     };
-    await Promise.all(keys.map((_, own) => rest(own)));
+    await Promise.all(keys.map((_, clientIndex) => runClient(clientIndex)));
   }
 }
 
@@ -103,9 +103,9 @@ export interface RecordedRegionOptions extends Omit<ProcessRegionOptions, 'recor
   readonly changing?: boolean;
 }
 
-export async function recordedRegion({
+export async function startRecordedRegion({
   changing = false,
-  ...o
+  ...options
 }: RecordedRegionOptions): Promise<RecordedRegion> {
   const folder = mkdtempSync(join(tmpdir(), 'triad-recorded-'));
   const record = join(folder, 'record');
@@ -115,7 +115,7 @@ export async function recordedRegion({
     writeFileSync(path, JSON.stringify({ ...region, driftMs }));
     return path;
   };
-  const region = await processRegion({ configOf, ...o, groups: 1, record });
+  const region = await startProcessRegion({ configOf, ...options, groups: 1, record });
   if (!changing) region.kill('control', 'SIGSTOP');
   const calls = new RecordedCalls();
   let closed: Promise<void> | undefined;
@@ -127,7 +127,7 @@ export async function recordedRegion({
     region,
     calls,
     // A node's data folder is next to its config file.
-    forget: (node) => rmSync(join(folder, 'config', node), { recursive: true }),
+    deleteData: (node) => rmSync(join(folder, 'config', node), { recursive: true }),
     async check() {
       await close();
       const { report: trace } = await validateRegion(record, {
@@ -137,7 +137,7 @@ export async function recordedRegion({
       const actions = new Set([...lines].map(([, action]) => action!));
       return { history: checkLinearizable(calls.history, kv), trace, actions };
     },
-    async end() {
+    async cleanUp() {
       await close();
       rmSync(folder, { recursive: true, force: true });
     },

@@ -17,7 +17,7 @@ export const savedRecordings = {
 };
 
 /** Unpacks a recording into a folder that is removed after the test. `edit` maps the lines of a file. */
-export function unpacked(
+export function unpackRecording(
   saved: string,
   edit: (lines: string[], name: string) => string[] = (lines) => lines,
 ): string {

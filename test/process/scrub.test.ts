@@ -13,19 +13,19 @@ import { describe, expect, it } from 'vitest';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import { scrub } from '../../src/services/scrub/scrub.ts';
 import type { ScrubReport } from '../../src/services/scrub/scrub.ts';
-import { scrubExitCode, scrubText } from '../../src/services/scrub/scrubText.ts';
+import { scrubExitCode, formatScrubReport } from '../../src/services/scrub/scrubText.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { regionFile } from '../../src/services/local/devLayout.ts';
-import { s3Server } from '../storage/archive/s3Server.ts';
-import { planted } from './planted.ts';
-import { pollMs, processRegion } from './processRegion.ts';
+import { startS3Server } from '../storage/archive/s3Server.ts';
+import { buildMutant } from './mutantBuild.ts';
+import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
 const limitMs = 180_000;
 const withinMs = 30_000;
 
-async function scrubbed(region: ProcessRegion): Promise<ScrubReport> {
+async function runScrub(region: ProcessRegion): Promise<ScrubReport> {
   const config = await readRegion(regionFile(region.folder));
   return scrub({ region: config, signal: new AbortController().signal });
 }
@@ -38,17 +38,17 @@ async function put(region: ProcessRegion, from: number, to: number): Promise<voi
 }
 
 /** Flips one bit of a file. */
-function flip(path: string, at: number): void {
+function flipBit(path: string, at: number): void {
   const bytes = readFileSync(path);
   bytes[at] = bytes[at]! ^ 1;
   writeFileSync(path, bytes);
 }
 
 /** Keeps writing until a file of the node's item store contains the text. */
-async function written(region: ProcessRegion, node: string, text: string): Promise<void> {
+async function writeUntilStored(region: ProcessRegion, node: string, text: string): Promise<void> {
   const folder = join(region.folder, node, 'items');
-  const endAt = performance.now() + withinMs;
-  while (performance.now() < endAt) {
+  const deadline = performance.now() + withinMs;
+  while (performance.now() < deadline) {
     if (readdirSync(folder).some((name) => readFileSync(join(folder, name)).includes(text))) return;
     await region.client.put('other', 'value');
     await setTimeout(pollMs);
@@ -56,10 +56,10 @@ async function written(region: ProcessRegion, node: string, text: string): Promi
   throw new Error(`${node} has not written ${text}`);
 }
 
-async function answers(region: ProcessRegion, node: string): Promise<void> {
+async function waitForNode(region: ProcessRegion, node: string): Promise<void> {
   const { http } = region.dev.region.nodes.find(({ id }) => id === node)!;
-  const endAt = performance.now() + withinMs;
-  while (performance.now() < endAt) {
+  const deadline = performance.now() + withinMs;
+  while (performance.now() < deadline) {
     const page = await fetchPage(http, '/health').catch(() => undefined);
     if (page !== undefined) return;
     await setTimeout(pollMs);
@@ -67,7 +67,7 @@ async function answers(region: ProcessRegion, node: string): Promise<void> {
   throw new Error(`${node} does not answer`);
 }
 
-const archived = (region: ProcessRegion, group: number): string =>
+const archiveFolderOf = (region: ProcessRegion, group: number): string =>
   join(region.folder, 'archive', `group-${String(group).padStart(10, '0')}`);
 const segmentsOf = (folder: string): string[] =>
   readdirSync(folder)
@@ -76,18 +76,18 @@ const segmentsOf = (folder: string): string[] =>
 
 describe('a scrub', { timeout: limitMs }, () => {
   it('finds no difference while clients write, and locates damage', async () => {
-    const region = await processRegion({ groups: 2 });
+    const region = await startProcessRegion({ groups: 2 });
     try {
       const workload = startWorkload({ client: region.client, name: 'scrub' });
       await workload.nextWrite();
       for (let round = 0; round < 3; round += 1) {
-        const report = await scrubbed(region);
-        expect(verdicts(report), scrubText(report)).toEqual(['equal', 'equal']);
+        const report = await runScrub(region);
+        expect(verdicts(report), formatScrubReport(report)).toEqual(['equal', 'equal']);
         expect(report.groups.every(({ copies }) => copies.length === 3)).toBe(true);
       }
       expect((await workload.end()).verdict).toBe('ok');
-      await damagedCopy(region);
-      await damagedArchive(region);
+      await expectDamagedCopyFound(region);
+      await expectDamagedArchiveFound(region);
     } finally {
       await region.close();
     }
@@ -97,10 +97,10 @@ describe('a scrub', { timeout: limitMs }, () => {
    * Deletes one item from n2's store. A flipped bit in a key has the same effect, and no check at
    * startup can detect it.
    */
-  async function damagedCopy(region: ProcessRegion): Promise<void> {
+  async function expectDamagedCopyFound(region: ProcessRegion): Promise<void> {
     await region.dev.halt('control');
     await put(region, 1, 40);
-    await written(region, 'n2', 'value 40 value 40');
+    await writeUntilStored(region, 'n2', 'value 40 value 40');
     await region.dev.halt('n2');
     const store = new ClassicLevel<Buffer, Buffer>(join(region.folder, 'n2', 'items'), {
       keyEncoding: 'buffer',
@@ -110,75 +110,78 @@ describe('a scrub', { timeout: limitMs }, () => {
     await store.del(key);
     await store.close();
     region.dev.resume('n2');
-    await answers(region, 'n2');
+    await waitForNode(region, 'n2');
     // n2 may have been a leader, and a scrub waits only briefly for a new one.
     for (const group of [1, 2]) await region.leaderOf(group);
-    const report = await scrubbed(region);
-    const shown = scrubText(report);
+    const report = await runScrub(region);
+    const reportText = formatScrubReport(report);
     for (const { verdict, copies } of report.groups) {
-      const wrong = copies.filter(({ state }) => state !== 'equal');
+      const differing = copies.filter(({ state }) => state !== 'equal');
       expect(
-        wrong.map(({ node }) => node),
-        shown,
+        differing.map(({ node }) => node),
+        reportText,
       ).toEqual(verdict === 'equal' ? [] : ['n2']);
     }
-    const of = region.client.groupOf('key-7');
-    expect(report.groups.find(({ group }) => group === of)?.verdict, shown).toBe('differs');
-    expect([scrubExitCode(report), shown]).toEqual([
+    const damagedGroup = region.client.groupOf('key-7');
+    expect(report.groups.find(({ group }) => group === damagedGroup)?.verdict, reportText).toBe(
+      'differs',
+    );
+    expect([scrubExitCode(report), reportText]).toEqual([
       1,
       expect.stringContaining('n2 n2-1: DIFFERS'),
     ]);
   }
 
   /** Flips a bit in an archive segment, and then deletes the segment. */
-  async function damagedArchive(region: ProcessRegion): Promise<void> {
-    const folder = archived(region, 1);
+  async function expectDamagedArchiveFound(region: ProcessRegion): Promise<void> {
+    const folder = archiveFolderOf(region, 1);
     const [first = ''] = segmentsOf(folder);
-    flip(join(folder, first), 100);
-    const flipped = (await scrubbed(region)).groups.find(({ group }) => group === 1)!;
+    flipBit(join(folder, first), 100);
+    const flipped = (await runScrub(region)).groups.find(({ group }) => group === 1)!;
     expect([flipped.verdict, flipped.archive]).toEqual([
       'differs',
       [{ kind: 'damaged', first: 1, last: expect.any(Number) as number }],
     ]);
     rmSync(join(folder, first));
-    const report = await scrubbed(region);
+    const report = await runScrub(region);
     expect(report.groups[0]!.archive).toEqual([{ ...flipped.archive[0], kind: 'missing' }]);
-    expect(scrubText(report)).toMatch(/the archive has lost the segment of slots 1 to \d+/);
+    expect(formatScrubReport(report)).toMatch(/the archive has lost the segment of slots 1 to \d+/);
     expect(scrubExitCode(report)).toBe(1);
   }
 
   /**
    * Interrupts a scrub that is waiting for a suspended node. It must remove its temporary folder.
    */
-  async function interrupted(
+  async function expectCleanInterrupt(
     region: ProcessRegion,
     run: () => Promise<{ exitCode?: number }> & { kill(signal: 'SIGINT'): boolean },
   ): Promise<void> {
-    const made = () => readdirSync(tmpdir()).filter((name) => name.startsWith('triad-scrub-'));
-    const before = made();
+    const tempFolders = () =>
+      readdirSync(tmpdir()).filter((name) => name.startsWith('triad-scrub-'));
+    const before = tempFolders();
     const running = run();
-    const endAt = performance.now() + withinMs;
-    let own: string | undefined;
-    while (own === undefined && performance.now() < endAt) {
-      own = made().find((name) => !before.includes(name));
+    const deadline = performance.now() + withinMs;
+    let newFolder: string | undefined;
+    while (newFolder === undefined && performance.now() < deadline) {
+      newFolder = tempFolders().find((name) => !before.includes(name));
       await region.client.get('key-1');
     }
     running.kill('SIGINT');
     expect((await running).exitCode).toBe(130);
-    expect(own).toBeDefined();
-    expect(made()).not.toContain(own);
+    expect(newFolder).toBeDefined();
+    expect(tempFolders()).not.toContain(newFolder);
   }
 
   it('as a command with an S3 archive, reports an unavailable node and a bug in all replicas', async () => {
-    const s3 = await s3Server();
-    const bug = planted({
+    const s3 = await startS3Server();
+    const mutantBuild = buildMutant({
       file: 'services/replica/items.js',
       find: "if (command.kind !== 'write')",
       replace: "if (command.kind !== 'write' || command.key === 'key-31')",
     });
-    const region = await processRegion({
+    const region = await startProcessRegion({
       groups: 1,
-      program: bug.program,
+      program: mutantBuild.program,
       archive: { kind: 's3', ...s3.archive },
       environment: s3.environment,
     });
@@ -199,7 +202,7 @@ describe('a scrub', { timeout: limitMs }, () => {
       const leader = await region.leaderOf(1);
       const follower = ['n1', 'n2', 'n3'].find((node) => node !== leader)!;
       region.kill(follower, 'SIGSTOP');
-      await interrupted(region, run);
+      await expectCleanInterrupt(region, run);
       await region.dev.halt(follower);
       await put(region, 31, 32);
       const wrong = await run();
@@ -209,7 +212,7 @@ describe('a scrub', { timeout: limitMs }, () => {
       expect(wrong.stdout).toContain('all live replicas differ from the rebuilt copy');
     } finally {
       await region.close();
-      bug.remove();
+      mutantBuild.remove();
       await s3.close();
     }
   });

@@ -9,11 +9,11 @@
 import { expect, it, onTestFinished } from 'vitest';
 import type { RegionStatus } from '../../src/services/control/regionStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import { evenParts } from '../../src/storage/placement.ts';
-import { allStorage, allUp, on } from './members.ts';
+import { evenBoundaries } from '../../src/storage/placement.ts';
+import { allStorage, allUp, memberOn } from './members.ts';
 import type { Members } from './members.ts';
-import { placedTable } from './placedTable.ts';
-import { processRegion } from './processRegion.ts';
+import { createPlacedTable } from './placedTable.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion, ProcessRegionOptions } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 import { longestWriteMs } from './writePauses.ts';
@@ -27,42 +27,49 @@ const limitMs = 900_000;
  * Wipes a node and waits until it hosts all groups again. Losing a second disk before that would
  * exceed the fault tolerance.
  */
-async function replace(region: ProcessRegion, node: string, newest: number): Promise<void> {
+async function wipeAndRebuild(
+  region: ProcessRegion,
+  node: string,
+  newestGroup: number,
+): Promise<void> {
   await region.wipe(node);
-  const isWhole = (members: Members): boolean =>
-    on(members, node) !== undefined && allUp(members) && allStorage(members);
-  const lacking = async (): Promise<unknown> => {
+  const isHealed = (members: Members): boolean =>
+    memberOn(members, node) !== undefined && allUp(members) && allStorage(members);
+  const unhealedGroups = async (): Promise<unknown> => {
     const { groups } = (await fetchPage(region.dev.region.control, '/status')) as RegionStatus;
     // The control plane learns of splits that it did not initiate with a short delay.
-    if (!groups.some(({ group }) => group === newest)) return [newest];
-    return groups.filter(({ members }) => !isWhole(members));
+    if (!groups.some(({ group }) => group === newestGroup)) return [newestGroup];
+    return groups.filter(({ members }) => !isHealed(members));
   };
-  await expect.poll(lacking, { timeout: 60_000 }).not.toEqual([]);
-  await expect.poll(lacking, { timeout: 60_000, interval: 250 }).toEqual([]);
+  await expect.poll(unhealedGroups, { timeout: 60_000 }).not.toEqual([]);
+  await expect.poll(unhealedGroups, { timeout: 60_000, interval: 250 }).toEqual([]);
 }
 
 /**
  * Runs after each split. Returns whether the next split will be unaffected by an injected fault.
  */
-type Between = (region: ProcessRegion, split: { i: number; child: number }) => Promise<boolean>;
+type AfterSplit = (region: ProcessRegion, split: { i: number; child: number }) => Promise<boolean>;
 
-async function splitUnderLoad(o: Pick<ProcessRegionOptions, 'hosts'>, between: Between) {
-  const region = await processRegion({ groups: 1, ...o });
+async function splitUnderLoad(
+  options: Pick<ProcessRegionOptions, 'hosts'>,
+  afterSplit: AfterSplit,
+) {
+  const region = await startProcessRegion({ groups: 1, ...options });
   onTestFinished(() => region.close());
-  const table = await placedTable(region, 'music');
+  const table = await createPlacedTable(region, 'music');
   onTestFinished(() => table.close());
   const workload = startWorkload({ client: table.client, name: 'split', clients: 8, restMs: 0 });
-  const places = evenParts(splits + 1).slice(1);
+  const splitPoints = evenBoundaries(splits + 1).slice(1);
   const times: [number, number][] = [];
-  let isCalm = false;
-  for (const [i, at] of places.entries()) {
+  let isUndisturbed = false;
+  for (const [i, at] of splitPoints.entries()) {
     while (workload.history.length < (operations / splits) * i) await workload.nextWrite();
     const fromMs = performance.now();
     const { child } = await table.splitter.split('music', at);
     await workload.nextWrite();
     // Do not count a delay that a crash caused against the split.
-    if (isCalm) times.push([fromMs, performance.now()]);
-    isCalm = await between(region, { i, child });
+    if (isUndisturbed) times.push([fromMs, performance.now()]);
+    isUndisturbed = await afterSplit(region, { i, child });
     await workload.nextWrite();
   }
   while (workload.history.length < operations) await workload.nextWrite();
@@ -70,14 +77,16 @@ async function splitUnderLoad(o: Pick<ProcessRegionOptions, 'hosts'>, between: B
   expect([verdict, reason]).toEqual(['ok', undefined]);
   expect(new Set(table.items.groupsOf('0123456789abcdef')).size).toBe(splits + 1);
   const tookMs = times.map((time) => Math.round(longestWriteMs(workload.history, time)));
-  const all = `${workload.history.length} operations`;
-  process.stderr.write(`${all}; in each split a write took at most, in ms: ${tookMs.join(' ')}\n`);
+  const summary = `${workload.history.length} operations`;
+  process.stderr.write(
+    `${summary}; in each split a write took at most, in ms: ${tookMs.join(' ')}\n`,
+  );
 }
 
 it('neither loses nor repeats a write while its groups split', { timeout: limitMs }, () =>
   splitUnderLoad({}, async (region, { i, child }) => {
     if (i % 4 !== 3) return i % 4 !== 2;
-    if (isLong) await replace(region, nodes[i % nodes.length]!, child);
+    if (isLong) await wipeAndRebuild(region, nodes[i % nodes.length]!, child);
     // Kill all nodes at once, so that each loses whatever it had not persisted.
     else for (const node of nodes) region.kill(node, 'SIGKILL');
     return false;
@@ -99,18 +108,18 @@ it.runIf(isLong)(
     let moves = 0;
     await splitUnderLoad({ hosts }, async ({ dev: { region } }, { child }) => {
       await fetchPage(region.control, '/placing');
-      const isEven = async (): Promise<boolean> => {
+      const isBalanced = async (): Promise<boolean> => {
         const { groups } = (await fetchPage(region.control, '/status')) as RegionStatus;
         for (const { group, members } of groups) {
-          const node = on(members, 'n3') === undefined ? 'n4' : 'n3';
+          const node = memberOn(members, 'n3') === undefined ? 'n4' : 'n3';
           if ((nodeOf.get(group) ?? node) !== node) moves += 1;
           nodeOf.set(group, node);
         }
         const onThird = [...nodeOf.values()].filter((node) => node === 'n3').length;
-        const isLed = groups.every(({ leader }) => leader !== '');
-        return isLed && nodeOf.has(child) && Math.abs(nodeOf.size - 2 * onThird) < 2;
+        const allHaveLeaders = groups.every(({ leader }) => leader !== '');
+        return allHaveLeaders && nodeOf.has(child) && Math.abs(nodeOf.size - 2 * onThird) < 2;
       };
-      await expect.poll(isEven, { timeout: 60_000, interval: 250 }).toBe(true);
+      await expect.poll(isBalanced, { timeout: 60_000, interval: 250 }).toBe(true);
       return true;
     });
     process.stderr.write(`${moves} replicas have moved\n`);

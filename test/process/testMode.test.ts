@@ -26,11 +26,11 @@ it.each([
   ['--host 127.0.0.1', 'require --test'],
   ['--port 0', 'requires --test'],
 ])('refuses %s', (flags, message) => {
-  const ended = spawnSync(process.execPath, [main, 'dev', ...flags.split(' ')], {
+  const result = spawnSync(process.execPath, [main, 'dev', ...flags.split(' ')], {
     timeout: 60_000,
   });
-  expect(String(ended.stderr)).toContain(message);
-  expect(ended.status).toBe(2);
+  expect(String(result.stderr)).toContain(message);
+  expect(result.status).toBe(2);
 });
 
 it('runs the setup from the manual, and then lets the process exit', () => {
@@ -40,6 +40,6 @@ it('runs the setup from the manual, and then lets the process exit', () => {
     console.log((await fetch(process.env.AWS_ENDPOINT_URL_DYNAMODB)).status);
     await teardown();`;
   const options = { input, cwd: repository, encoding: 'utf8', timeout: 120_000 } as const;
-  const ended = spawnSync(process.execPath, ['--input-type=module'], options);
-  expect(ended).toMatchObject({ status: 0, stdout: '200\n', stderr: '' });
+  const result = spawnSync(process.execPath, ['--input-type=module'], options);
+  expect(result).toMatchObject({ status: 0, stdout: '200\n', stderr: '' });
 });

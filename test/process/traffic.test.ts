@@ -5,20 +5,20 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { RegionStatus } from '../../src/services/control/regionStatus.ts';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
-import { ask } from '../api/startedEndpoint.ts';
-import { endpointProcess, main } from './endpointProcess.ts';
+import { sendRequest } from '../api/startedEndpoint.ts';
+import { startEndpointProcess, main } from './endpointProcess.ts';
 import type { EndpointProcess } from './endpointProcess.ts';
-import { allStorage, allUp, membersAre } from './members.ts';
-import { processRegion } from './processRegion.ts';
+import { allStorage, allUp, waitForMembers } from './members.ts';
+import { startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 
 const TableName = 'music';
-const patiently = { timeout: 120_000 };
+const testOptions = { timeout: 120_000 };
 let region: ProcessRegion;
 let endpoint: EndpointProcess;
 
 const send = async (operation: string, request: object): Promise<object> =>
-  (await ask(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
+  (await sendRequest(endpoint.url, operation, JSON.stringify({ TableName, ...request }))).json;
 const put = (k: number, bytes: number): Promise<object> =>
   send('PutItem', { Item: { k: { N: `${k}` }, text: { S: 'x'.repeat(bytes) } } });
 
@@ -28,8 +28,8 @@ async function partitions(): Promise<number> {
 }
 
 beforeAll(async () => {
-  region = await processRegion({ groups: 1 });
-  endpoint = await endpointProcess(region);
+  region = await startProcessRegion({ groups: 1 });
+  endpoint = await startEndpointProcess(region);
   await send('CreateTable', {
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'N' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
@@ -42,36 +42,36 @@ afterAll(async () => {
 });
 
 /** Returns the total write units reported in the nodes' metrics. */
-async function consumed(): Promise<number> {
+async function consumedWriteUnits(): Promise<number> {
   const pages = region.dev.region.nodes.map(async ({ http: { host, port } }) =>
     (await fetch(`http://${host}:${port}/metrics`)).text(),
   );
   const line = /^triad_consumed_units_total\{table="\w+",group="\d+",op="write"\} (.+)$/gm;
-  const all = (await Promise.all(pages)).join('').matchAll(line);
-  return [...all].reduce((sum, [, units]) => sum + Number(units), 0);
+  const matches = (await Promise.all(pages)).join('').matchAll(line);
+  return [...matches].reduce((sum, [, units]) => sum + Number(units), 0);
 }
 
-it("reports consumed write capacity in the nodes' metrics", patiently, async () => {
-  const before = await consumed();
+it("reports consumed write capacity in the nodes' metrics", testOptions, async () => {
+  const before = await consumedWriteUnits();
   for (let k = 0; k < 10; k += 1) await put(k, 2_500);
-  expect((await consumed()) - before).toBe(10 * 3);
+  expect((await consumedWriteUnits()) - before).toBe(10 * 3);
 });
 
 it(
   'splits a hot partition, and shows its traffic in `triad top` and `triad status`',
-  patiently,
+  testOptions,
   async () => {
-    const seen = new Set<number>();
+    const partitionCounts = new Set<number>();
     let k = 0;
     // 800 units a second.
     for await (const bytes of setInterval(100, 80_000)) {
       await put((k += 1), bytes);
-      if (k % 10 === 0 && seen.add(await partitions()).has(2)) break;
+      if (k % 10 === 0 && partitionCounts.add(await partitions()).has(2)) break;
     }
-    expect(seen).toContain(1);
-    const shown = (command: string) =>
+    expect(partitionCounts).toContain(1);
+    const runCommand = (command: string) =>
       execa(process.execPath, [main, command, '--data', region.folder]);
-    const [top, status] = await Promise.all([shown('top'), shown('status')]);
+    const [top, status] = await Promise.all([runCommand('top'), runCommand('status')]);
     expect(top.stdout).toMatch(/music .*[1-9]\d\d/);
     expect(status.stdout).toMatch(/throttled\n {2}music .*[1-9]\d\d/);
   },
@@ -81,11 +81,11 @@ it(
  * Kills a node and waits until it is back and the groups have healed. Only then may the next node
  * be killed.
  */
-async function killedAndBack(node: string): Promise<void> {
-  const ended = once(region.dev.process(node)!, 'exit');
+async function killAndAwaitRecovery(node: string): Promise<void> {
+  const exited = once(region.dev.process(node)!, 'exit');
   region.kill(node, 'SIGKILL');
-  await ended;
-  await membersAre(region, (members) => allUp(members) && allStorage(members));
+  await exited;
+  await waitForMembers(region, (members) => allUp(members) && allStorage(members));
   for (const { http } of region.dev.region.nodes)
     await vi.waitFor(() => fetchPage(http, '/ready'), { timeout: 60_000 });
 }
@@ -93,27 +93,27 @@ async function killedAndBack(node: string): Promise<void> {
 // One of these nodes holds the table's token bucket.
 it.each(['n1', 'n2', 'n3'])(
   'fails no request while %s is killed and restarted',
-  patiently,
+  testOptions,
   async (node) => {
-    const answers: object[] = [];
+    const responses: object[] = [];
     let isOver = false;
     const clients = Array.from({ length: 4 }, async (_, k) => {
       for await (const bytes of setInterval(50, 2_000)) {
         if (isOver) return;
-        answers.push(await put(k, bytes));
+        responses.push(await put(k, bytes));
       }
     });
     // Ensures that some requests are in flight at the moment of the kill.
-    const burst = Array.from({ length: 20 }, async (_, k) => answers.push(await put(k, 2_000)));
+    const burst = Array.from({ length: 20 }, async (_, k) => responses.push(await put(k, 2_000)));
     try {
       await Promise.race(burst);
-      await killedAndBack(node);
-      const back = answers.length;
-      await vi.waitUntil(() => answers.length > back + 100, { timeout: 60_000 });
+      await killAndAwaitRecovery(node);
+      const countAtRecovery = responses.length;
+      await vi.waitUntil(() => responses.length > countAtRecovery + 100, { timeout: 60_000 });
     } finally {
       isOver = true;
       await Promise.all([...clients, ...burst]);
     }
-    expect(answers.filter((answer) => Object.keys(answer).length > 0)).toEqual([]);
+    expect(responses.filter((response) => Object.keys(response).length > 0)).toEqual([]);
   },
 );

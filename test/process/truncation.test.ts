@@ -9,27 +9,27 @@ import { setTimeout } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { fetchPage } from '../../src/services/region/fetchPage.ts';
 import type { GroupStatus, NodeStatus } from '../../src/services/node/status/nodeStatus.ts';
-import { Filling, valueBytes } from './filling.ts';
-import { allStorage, allUp, membersAre, on } from './members.ts';
-import { pollMs, processRegion } from './processRegion.ts';
+import { BulkWriter, valueBytes } from './bulkWriter.ts';
+import { allStorage, allUp, waitForMembers, memberOn } from './members.ts';
+import { pollMs, startProcessRegion } from './processRegion.ts';
 import type { ProcessRegion } from './processRegion.ts';
 import { startWorkload } from './workload.ts';
 
 const rounds = process.env['BISIM_LONG'] === '1' ? 20 : 1;
 const limitMs = 900_000;
 /** More than the segments that a log may retain. */
-const filledMax = 40 << 20;
+const fillBytes = 40 << 20;
 const nodes = ['n1', 'n2', 'n3'];
 /**
  * Four segments: the active one, a full one, and two more while live entries are copied forward.
  */
 const logBytesMax = 4 * (16 << 20);
-const settledMs = 60_000;
-const look = { throwIfNoEntry: false } as const;
+const settleTimeoutMs = 60_000;
+const statOptions = { throwIfNoEntry: false } as const;
 
 let region: ProcessRegion;
 beforeAll(async () => {
-  region = await processRegion({ groups: 1 });
+  region = await startProcessRegion({ groups: 1 });
 });
 afterAll(() => region.close());
 
@@ -39,11 +39,11 @@ function logBytesOf(node: string): number {
     readdirSync(folder)
       .filter((name) => name.endsWith('.wal'))
       // A segment may be deleted between the listing and the stat.
-      .reduce((sum, name) => sum + (statSync(join(folder, name), look)?.size ?? 0), 0)
+      .reduce((sum, name) => sum + (statSync(join(folder, name), statOptions)?.size ?? 0), 0)
   );
 }
 
-async function replicasHere(): Promise<GroupStatus[]> {
+async function fetchReplicas(): Promise<GroupStatus[]> {
   const pages = await Promise.all(
     region.dev.region.nodes.map(({ http }) => fetchPage(http, '/status').catch(() => undefined)),
   );
@@ -51,18 +51,19 @@ async function replicasHere(): Promise<GroupStatus[]> {
 }
 
 /** Waits until all logs have been truncated and are small, both on disk and in memory. */
-async function logsAreSmall(): Promise<void> {
-  const endAt = performance.now() + settledMs;
+async function waitForSmallLogs(): Promise<void> {
+  const deadline = performance.now() + settleTimeoutMs;
   for (;;) {
-    const replicas = await replicasHere();
-    const held = replicas.map(({ log, base }) => log - base);
+    const replicas = await fetchReplicas();
+    const slotsInMemory = replicas.map(({ log, base }) => log - base);
     const onDisk = nodes.map(logBytesOf);
-    const small = held.every((slots) => slots * valueBytes < logBytesMax);
-    const truncated = held.length >= nodes.length && replicas.every(({ base }) => base > 0);
+    const small = slotsInMemory.every((slots) => slots * valueBytes < logBytesMax);
+    const truncated =
+      slotsInMemory.length >= nodes.length && replicas.every(({ base }) => base > 0);
     if (small && truncated && onDisk.every((bytes) => bytes <= logBytesMax)) return;
-    const from = replicas.map(({ base }) => base).join(', ');
-    const found = `slots in memory ${held.join(', ')}, after ${from}; bytes on disk ${onDisk.join(', ')}`;
-    if (performance.now() > endAt) throw new Error(`the logs are still large: ${found}`);
+    const bases = replicas.map(({ base }) => base).join(', ');
+    const summary = `slots in memory ${slotsInMemory.join(', ')}, after ${bases}; bytes on disk ${onDisk.join(', ')}`;
+    if (performance.now() > deadline) throw new Error(`the logs are still large: ${summary}`);
     await setTimeout(pollMs);
   }
 }
@@ -70,29 +71,34 @@ async function logsAreSmall(): Promise<void> {
 describe('a region whose logs are truncated', () => {
   it('loses no acknowledged write', { timeout: limitMs }, async () => {
     const workload = startWorkload({ client: region.client, name: 'cut', clients: 2 });
-    const filling = new Filling(region.client);
+    const bulkWriter = new BulkWriter(region.client);
     for (let round = 0; round < rounds; round += 1) {
-      await filling.write(filledMax);
-      await logsAreSmall();
-      const [leader, again] = [await region.leaderOf(1), nodes[round % 3]!];
+      await bulkWriter.write(fillBytes);
+      await waitForSmallLogs();
+      const [leader, nodeToWipe] = [await region.leaderOf(1), nodes[round % 3]!];
       region.kill(leader, 'SIGKILL');
-      await filling.write(filledMax / 4);
+      await bulkWriter.write(fillBytes / 4);
       let wiped: string | undefined;
-      await membersAre(region, (members) => {
-        wiped = on(members, again)?.replica;
+      await waitForMembers(region, (members) => {
+        wiped = memberOn(members, nodeToWipe)?.replica;
         return wiped !== undefined && allUp(members) && allStorage(members);
       });
-      await region.wipe(again);
-      await filling.write(filledMax / 4);
-      await membersAre(region, (members) => {
-        const back = on(members, again)?.replica;
-        return back !== undefined && back !== wiped && allUp(members) && allStorage(members);
+      await region.wipe(nodeToWipe);
+      await bulkWriter.write(fillBytes / 4);
+      await waitForMembers(region, (members) => {
+        const replacement = memberOn(members, nodeToWipe)?.replica;
+        return (
+          replacement !== undefined &&
+          replacement !== wiped &&
+          allUp(members) &&
+          allStorage(members)
+        );
       });
       for (const node of nodes) region.kill(node, 'SIGKILL');
       await workload.nextWrite();
     }
-    await logsAreSmall();
-    await filling.check();
+    await waitForSmallLogs();
+    await bulkWriter.check();
     const { verdict, reason } = await workload.end();
     expect([verdict, reason]).toEqual(['ok', undefined]);
   });

@@ -6,8 +6,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import type { RegionReport } from '../../src/recorded/regionReport.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
-import { savedRecordings, unpacked } from './savedRecording.ts';
-import { processRegion } from './processRegion.ts';
+import { savedRecordings, unpackRecording } from './savedRecording.ts';
+import { startProcessRegion } from './processRegion.ts';
 
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 const folder = mkdtempSync(join(tmpdir(), 'triad-validate-'));
@@ -21,7 +21,7 @@ function validate(name: string): { exit: number | null; output: string } {
 
 it.skipIf(!hasJava)('accepts what triad dev --record wrote', { timeout: 300_000 }, async () => {
   const record = join(folder, 'run');
-  const region = await processRegion({ groups: 1, record });
+  const region = await startProcessRegion({ groups: 1, record });
   await region.client.put('k', 'v');
   await region.close();
   const { exit, output } = validate('run');
@@ -53,7 +53,7 @@ describe.skipIf(!hasJava)(
     const verdicts = ({ groups }: RegionReport): string[] => groups.map(({ verdict }) => verdict);
 
     it('accepts a correct run, and compares every value that was read', () => {
-      const report = reportOn(unpacked(savedRecordings.version2));
+      const report = reportOn(unpackRecording(savedRecordings.version2));
       expect([report.exitCode, ...verdicts(report)]).toEqual([
         0,
         'accepted',
@@ -66,7 +66,7 @@ describe.skipIf(!hasJava)(
     });
 
     it('accepts a recording of release 8e5fea97, and counts the values that it does not determine', () => {
-      const report = reportOn(unpacked(savedRecordings.version1));
+      const report = reportOn(unpackRecording(savedRecordings.version1));
       expect([report.exitCode, ...verdicts(report)]).toEqual([
         0,
         'accepted',
@@ -81,7 +81,7 @@ describe.skipIf(!hasJava)(
 
     it('is inconclusive if one group cannot be translated, and checks the others', () => {
       const report = reportOn(
-        unpacked(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
+        unpackRecording(savedRecordings.version2, (lines) => lines.map(withUnknownAction)),
       );
       expect([report.exitCode, ...verdicts(report)]).toEqual([
         4,
@@ -98,7 +98,7 @@ describe.skipIf(!hasJava)(
       const stale = (line: string): string =>
         line.includes('"StrongRead"') ? line.replace('after-put-a', 'during-put-a') : line;
       const edit = (lines: string[]): string[] => lines.map(stale).map(withUnknownAction);
-      const report = reportOn(unpacked(savedRecordings.version1, edit));
+      const report = reportOn(unpackRecording(savedRecordings.version1, edit));
       expect([report.exitCode, ...verdicts(report).sort()]).toEqual([
         1,
         'accepted',
@@ -110,7 +110,7 @@ describe.skipIf(!hasJava)(
     });
 
     it('names a member whose recording is missing instead of rejecting the run', () => {
-      const recording = unpacked(savedRecordings.version2);
+      const recording = unpackRecording(savedRecordings.version2);
       rmSync(join(recording, 'n1.ndjson'));
       const report = reportOn(recording);
       expect(report.verdict).toBe('unknown');

@@ -11,25 +11,25 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { connect } from '../../src/services/requests/client.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
-import { makeCuts } from './cuts.ts';
-import type { Cuts } from './cuts.ts';
-import { logsAreCut } from './logsAreCut.ts';
-import { planted } from './planted.ts';
-import type { Plant } from './planted.ts';
-import { recordedRegion } from './recordedRegion.ts';
-import type { Checked, RecordedRegion } from './recordedRegion.ts';
+import { createRelayNetwork } from './relayNetwork.ts';
+import type { RelayNetwork } from './relayNetwork.ts';
+import { writeUntilTruncated } from './writeUntilTruncated.ts';
+import { buildMutant } from './mutantBuild.ts';
+import type { SeededBug } from './mutantBuild.ts';
+import { startRecordedRegion } from './recordedRegion.ts';
+import type { RecordingResults, RecordedRegion } from './recordedRegion.ts';
 
-const long = process.env['BISIM_LONG'] === '1';
+const isLong = process.env['BISIM_LONG'] === '1';
 const limitMs = 1_800_000;
 const keys = ['a', 'b', 'c'];
 
 /** Truncates the logs, kills a leader under load, and suspends the next one beyond its lease. */
-async function faults(recorded: RecordedRegion, rounds: number): Promise<void> {
+async function injectFaults(recorded: RecordedRegion, rounds: number): Promise<void> {
   const { region, calls } = recorded;
   const { client } = region;
   for (let round = 0; round < rounds; round += 1) {
     await calls.burst(client, keys, 1);
-    await logsAreCut(recorded);
+    await writeUntilTruncated(recorded);
     const load = calls.burst(client, keys, 1);
     region.kill(await region.leaderOf(1), 'SIGKILL');
     await load;
@@ -42,55 +42,58 @@ async function faults(recorded: RecordedRegion, rounds: number): Promise<void> {
 }
 
 /** The scenario is retried, because the leader may change before it is partitioned. */
-const askedMax = 5;
+const attemptsMax = 5;
 
 /**
  * Partitions the leader and sends it a write, writes through the other nodes, and then reads from
  * the old leader. Returns false if that leader neither acknowledged the write nor answered the
  * read, so that the attempt proved nothing.
  */
-async function askedOnce({ region, calls }: RecordedRegion, cuts: Cuts): Promise<boolean> {
+async function probePartitionedLeader(
+  { region, calls }: RecordedRegion,
+  network: RelayNetwork,
+): Promise<boolean> {
   await calls.put(region.client, 'k');
   const leader = await region.leaderOf(1);
   const { groups, nodes: all } = region.dev.region;
   const members = groups[0]!.members.map(({ node }) => node);
   const nodes = all.filter(({ id }) => members.includes(id));
   const others = nodes.filter(({ id }) => id !== leader);
-  const behind = nodes.filter(({ id }) => id === leader);
-  const asking = connect(behind, 1, { timeoutMs: 3_000 });
-  const asked = connect(others, 1, { timeoutMs: 20_000 });
-  await calls.get(asking, 'k');
+  const leaderNodes = nodes.filter(({ id }) => id === leader);
+  const leaderClient = connect(leaderNodes, 1, { timeoutMs: 3_000 });
+  const majorityClient = connect(others, 1, { timeoutMs: 20_000 });
+  await calls.get(leaderClient, 'k');
   for (const { id } of others) {
-    cuts.cut(id, leader);
-    cuts.cut(leader, id);
+    network.cut(id, leader);
+    network.cut(leader, id);
   }
-  const lonely = await calls.put(asking, 'lonely');
-  const written = await calls.put(asked, 'k');
-  const read = await calls.get(asked, 'lonely');
-  const old = await calls.get(asking, 'k');
-  asking.close();
-  asked.close();
-  const answered = (...seen: readonly unknown[]): boolean => !seen.includes(undefined);
-  return answered(lonely, read) || answered(written, old);
+  const isolatedWrite = await calls.put(leaderClient, 'lonely');
+  const written = await calls.put(majorityClient, 'k');
+  const read = await calls.get(majorityClient, 'lonely');
+  const staleRead = await calls.get(leaderClient, 'k');
+  leaderClient.close();
+  majorityClient.close();
+  const allAnswered = (...results: readonly unknown[]): boolean => !results.includes(undefined);
+  return allAnswered(isolatedWrite, read) || allAnswered(written, staleRead);
 }
 
-async function askedBehindACut(plant: Plant): Promise<Checked> {
-  const bug = planted(plant);
+async function checkPartitionWithBug(seededBug: SeededBug): Promise<RecordingResults> {
+  const mutantBuild = buildMutant(seededBug);
   const folder = mkdtempSync(join(tmpdir(), 'triad-validated-'));
-  const cuts = await makeCuts(folder);
-  const { configOf } = cuts;
-  const { program } = bug;
-  const recorded = await recordedRegion({ configOf, program });
+  const network = await createRelayNetwork(folder);
+  const { configOf } = network;
+  const { program } = mutantBuild;
+  const recorded = await startRecordedRegion({ configOf, program });
   try {
-    for (let asked = 0; asked < askedMax; asked += 1) {
-      if (await askedOnce(recorded, cuts)) break;
-      cuts.healAll();
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      if (await probePartitionedLeader(recorded, network)) break;
+      network.healAll();
     }
     return await recorded.check();
   } finally {
-    await recorded.end();
-    await cuts.close();
-    bug.remove();
+    await recorded.cleanUp();
+    await network.close();
+    mutantBuild.remove();
     rmSync(folder, { recursive: true });
   }
 }
@@ -100,16 +103,24 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
     'is a behaviour of the spec, with a linearizable history, although leaders were killed and suspended',
     { timeout: limitMs },
     async () => {
-      for (let run = 0; run < (long ? 10 : 1); run += 1) {
-        const recorded = await recordedRegion({});
+      for (let run = 0; run < (isLong ? 10 : 1); run += 1) {
+        const recorded = await startRecordedRegion({});
         try {
-          await faults(recorded, long ? 3 : 1);
+          await injectFaults(recorded, isLong ? 3 : 1);
           const { history, trace, actions } = await recorded.check();
           expect([history.verdict, history.reason]).toEqual(['ok', undefined]);
           expect(trace.groups.map(({ reason }) => reason)).toEqual([undefined]);
           expect(trace.verdict).toBe('ok');
-          const needed = ['Crash', 'Restart', 'StartElection', 'Join', 'Accept', 'Commit', 'Reply'];
-          needed.push(
+          const expectedActions = [
+            'Crash',
+            'Restart',
+            'StartElection',
+            'Join',
+            'Accept',
+            'Commit',
+            'Reply',
+          ];
+          expectedActions.push(
             'StrongReadReturns',
             'EventualReadReturns',
             'Compares',
@@ -118,16 +129,16 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
             'ReceiveGrant',
             'Elapse',
           );
-          expect(needed.filter((action) => !actions.has(action))).toEqual([]);
+          expect(expectedActions.filter((action) => !actions.has(action))).toEqual([]);
         } finally {
-          await recorded.end();
+          await recorded.cleanUp();
         }
       }
     },
   );
 
   it('exposes a leader that counts its own log as a quorum', { timeout: limitMs }, async () => {
-    const { history, trace } = await askedBehindACut({
+    const { history, trace } = await checkPartitionWithBug({
       file: 'protocol/replication/operators.js',
       find: 'isQuorum(holders(state, n), members.length)',
       replace: 'holders(state, n) > 0',
@@ -140,9 +151,9 @@ describe.skipIf(!hasJava)('the recording of a region of processes', () => {
   });
 
   it('exposes a leader that reads without its lease', { timeout: limitMs }, async () => {
-    const { history, trace } = await askedBehindACut({
+    const { history, trace } = await checkPartitionWithBug({
       file: 'protocol/replication/operators.js',
-      find: 'return isQuorum(holding, state.group.members.length);',
+      find: 'return isQuorum(grantCount, state.group.members.length);',
       replace: 'return true;',
     });
     expect(history.verdict).toBe('violation');

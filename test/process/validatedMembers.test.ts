@@ -9,19 +9,19 @@ import { describe, expect, it } from 'vitest';
 import { connect } from '../../src/services/requests/client.ts';
 import { NodeLink } from '../../src/services/requests/nodeLink.ts';
 import type { NodeEntry } from '../../src/services/region/regionConfig.ts';
-import type { Change } from '../../src/services/requests/requestCodec.ts';
-import { realClock } from '../../src/world/clock.ts';
-import { realWire } from '../../src/world/wire.ts';
+import type { ControlOp } from '../../src/services/requests/requestCodec.ts';
+import { realClock } from '../../src/platform/clock.ts';
+import { realWire } from '../../src/platform/wire.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
-import { makeCuts } from './cuts.ts';
-import { logsAreCut } from './logsAreCut.ts';
-import { allStorage, allUp, membersAre, on } from './members.ts';
-import { planted } from './planted.ts';
-import type { Plant } from './planted.ts';
-import { recordedRegion } from './recordedRegion.ts';
-import type { Checked, RecordedRegion } from './recordedRegion.ts';
+import { createRelayNetwork } from './relayNetwork.ts';
+import { writeUntilTruncated } from './writeUntilTruncated.ts';
+import { allStorage, allUp, waitForMembers, memberOn } from './members.ts';
+import { buildMutant } from './mutantBuild.ts';
+import type { SeededBug } from './mutantBuild.ts';
+import { startRecordedRegion } from './recordedRegion.ts';
+import type { RecordingResults, RecordedRegion } from './recordedRegion.ts';
 
-const long = process.env['BISIM_LONG'] === '1';
+const isLong = process.env['BISIM_LONG'] === '1';
 const limitMs = 1_800_000;
 const keys = ['a', 'b', 'c'];
 
@@ -30,20 +30,23 @@ const keys = ['a', 'b', 'c'];
  * with or without its data, a storage replica replaces the log replica. The leader of that epoch is
  * then killed.
  */
-async function changes(recorded: RecordedRegion, round: number): Promise<void> {
+async function runMembershipChanges(recorded: RecordedRegion, round: number): Promise<void> {
   const { region, calls } = recorded;
   const { client, dev } = region;
   await calls.burst(client, keys, 1);
-  await logsAreCut(recorded);
+  await writeUntilTruncated(recorded);
   const dead = await region.leaderOf(1);
-  const under = calls.burst(client, keys, 1);
+  const loadDuringHalt = calls.burst(client, keys, 1);
   await dev.halt(dead);
-  await under;
-  await membersAre(region, (all) => on(all, 'l1')?.role === 'log' && allUp(all));
+  await loadDuringHalt;
+  await waitForMembers(
+    region,
+    (members) => memberOn(members, 'l1')?.role === 'log' && allUp(members),
+  );
   await calls.burst(client, keys, 1);
-  if (round % 2 === 1) recorded.forget(dead);
+  if (round % 2 === 1) recorded.deleteData(dead);
   dev.resume(dead);
-  await membersAre(region, (all) => allUp(all) && allStorage(all));
+  await waitForMembers(region, (members) => allUp(members) && allStorage(members));
   const load = calls.burst(client, keys, 1);
   region.kill(await region.leaderOf(1), 'SIGKILL');
   await load;
@@ -53,17 +56,21 @@ async function changes(recorded: RecordedRegion, round: number): Promise<void> {
 }
 
 /** Sends a membership request to a node, as the control plane does. */
-async function askedOf({ id, address }: NodeEntry, region: string, op: Change): Promise<string> {
+async function requestChange(
+  { id, address }: NodeEntry,
+  region: string,
+  op: ControlOp,
+): Promise<string> {
   const wire = { wire: realWire, clock: realClock, role: 'control' } as const;
   const link = new NodeLink({ id, address, region, ...wire });
-  const answer = await link.ask({ group: 1, key: '', op }, 20_000);
+  const response = await link.ask({ group: 1, key: '', op }, 20_000);
   link.close();
-  if (typeof answer === 'string') throw new Error(`${id} did not answer: ${answer}`);
-  return answer.value ?? '';
+  if (typeof response === 'string') throw new Error(`${id} did not answer: ${response}`);
+  return response.value ?? '';
 }
 
 /** Finds the leader and connects to it alone. A strong read confirms that it still leads. */
-async function leading({ region, calls }: RecordedRegion) {
+async function connectToLeader({ region, calls }: RecordedRegion) {
   for (;;) {
     const leader = await region.leaderOf(1);
     const node = region.dev.region.nodes.filter(({ id }) => id === leader);
@@ -76,46 +83,46 @@ async function leading({ region, calls }: RecordedRegion) {
 /**
  * Asks a partitioned leader to change the membership, while the other members elect a new leader.
  */
-async function changedBehindACut(plant: Plant): Promise<Checked> {
-  const bug = planted(plant);
+async function reconfigurePartitionedLeader(seededBug: SeededBug): Promise<RecordingResults> {
+  const mutantBuild = buildMutant(seededBug);
   const folder = mkdtempSync(join(tmpdir(), 'triad-validated-'));
-  const cuts = await makeCuts(folder);
-  const { configOf } = cuts;
-  const { program } = bug;
-  const recorded = await recordedRegion({ configOf, program, changing: true });
+  const network = await createRelayNetwork(folder);
+  const { configOf } = network;
+  const { program } = mutantBuild;
+  const recorded = await startRecordedRegion({ configOf, program, changing: true });
   const { region, calls } = recorded;
   try {
     region.kill('control', 'SIGSTOP');
     await calls.put(region.client, 'k');
-    const { leader, leaderClient } = await leading(recorded);
+    const { leader, leaderClient } = await connectToLeader(recorded);
     const { groups, nodes, region: name } = region.dev.region;
     const members = groups[0]!.members;
-    const own = members.filter(({ node }) => node === leader);
-    const left = members.filter(({ node }) => node !== leader);
+    const leaderMembers = members.filter(({ node }) => node === leader);
+    const followers = members.filter(({ node }) => node !== leader);
     const nodeOf = (id: string): NodeEntry => nodes.find((node) => node.id === id)!;
-    const asked = connect(
-      left.map(({ node }) => nodeOf(node)),
+    const majorityClient = connect(
+      followers.map(({ node }) => nodeOf(node)),
       1,
       { timeoutMs: 20_000 },
     );
-    const built = await askedOf(nodeOf('l1'), name, { kind: 'build', source: leader });
-    for (const { node } of left) {
-      cuts.cut(node, leader);
-      cuts.cut(leader, node);
+    const newReplica = await requestChange(nodeOf('l1'), name, { kind: 'build', source: leader });
+    for (const { node } of followers) {
+      network.cut(node, leader);
+      network.cut(leader, node);
     }
-    const storage = [...own, left[0]!].map(({ replica }) => replica);
-    const change = { epoch: 1, members: [...storage, built], storage };
-    await askedOf(nodeOf(leader), name, { kind: 'reconfigure', ...change });
+    const storage = [...leaderMembers, followers[0]!].map(({ replica }) => replica);
+    const change = { epoch: 1, members: [...storage, newReplica], storage };
+    await requestChange(nodeOf(leader), name, { kind: 'reconfigure', ...change });
     await calls.put(leaderClient, 'k');
-    await calls.put(asked, 'k');
+    await calls.put(majorityClient, 'k');
     await calls.get(leaderClient, 'k');
     leaderClient.close();
-    asked.close();
+    majorityClient.close();
     return await recorded.check();
   } finally {
-    await recorded.end();
-    await cuts.close();
-    bug.remove();
+    await recorded.cleanUp();
+    await network.close();
+    mutantBuild.remove();
     rmSync(folder, { recursive: true });
   }
 }
@@ -123,10 +130,10 @@ async function changedBehindACut(plant: Plant): Promise<Checked> {
 /**
  * Suspends one member, so that it persists none of the entries that the others write and truncate.
  */
-async function droppedWithoutOne(plant: Plant): Promise<Checked> {
-  const bug = planted(plant);
-  const { program } = bug;
-  const recorded = await recordedRegion({ program, changing: true });
+async function truncateWithSuspendedMember(seededBug: SeededBug): Promise<RecordingResults> {
+  const mutantBuild = buildMutant(seededBug);
+  const { program } = mutantBuild;
+  const recorded = await startRecordedRegion({ program, changing: true });
   const { region, calls } = recorded;
   try {
     region.kill('control', 'SIGSTOP');
@@ -134,12 +141,12 @@ async function droppedWithoutOne(plant: Plant): Promise<Checked> {
     const leader = await region.leaderOf(1);
     const stopped = region.dev.region.groups[0]!.members.find(({ node }) => node !== leader)!.node;
     region.kill(stopped, 'SIGSTOP');
-    await logsAreCut(recorded, 2);
+    await writeUntilTruncated(recorded, 2);
     region.kill(stopped, 'SIGCONT');
     return await recorded.check();
   } finally {
-    await recorded.end();
-    bug.remove();
+    await recorded.cleanUp();
+    mutantBuild.remove();
   }
 }
 
@@ -148,20 +155,27 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
     'is a behaviour of the spec, with a linearizable history, although nodes died',
     { timeout: limitMs },
     async () => {
-      for (let run = 0; run < (long ? 10 : 1); run += 1) {
-        const recorded = await recordedRegion({ changing: true });
+      for (let run = 0; run < (isLong ? 10 : 1); run += 1) {
+        const recorded = await startRecordedRegion({ changing: true });
         try {
-          for (let round = 0; round < (long ? 4 : 1); round += 1) await changes(recorded, round);
+          for (let round = 0; round < (isLong ? 4 : 1); round += 1)
+            await runMembershipChanges(recorded, round);
           const { history, trace, actions } = await recorded.check();
           expect([history.verdict, history.reason]).toEqual(['ok', undefined]);
           expect(trace.groups.map(({ reason }) => reason)).toEqual([undefined]);
           expect(trace.verdict).toBe('ok');
-          const needed = ['Reconfigure', 'Announce', 'Install', 'LearnCommit', 'StrongReadReturns'];
-          needed.push('StartElection', 'Persisted', 'Crash', 'Lose', 'Restart', 'Elapse');
-          needed.push('Relinquish', 'ReceiveRelinquish', 'Told', 'Truncate', 'Copy');
-          expect(needed.filter((action) => !actions.has(action))).toEqual([]);
+          const expectedActions = [
+            'Reconfigure',
+            'Announce',
+            'Install',
+            'LearnCommit',
+            'StrongReadReturns',
+          ];
+          expectedActions.push('StartElection', 'Persisted', 'Crash', 'Lose', 'Restart', 'Elapse');
+          expectedActions.push('Relinquish', 'ReceiveRelinquish', 'Told', 'Truncate', 'Copy');
+          expect(expectedActions.filter((action) => !actions.has(action))).toEqual([]);
         } finally {
-          await recorded.end();
+          await recorded.cleanUp();
         }
       }
     },
@@ -171,14 +185,14 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
     'exposes a leader that enters the next epoch before the change is chosen',
     { timeout: limitMs },
     async () => {
-      const { history, trace } = await changedBehindACut({
+      const { history, trace } = await reconfigurePartitionedLeader({
         file: 'protocol/membership/change.js',
-        find: 'return within(state, write(state, { log: state.log.append(command) }, [], [sent]));',
+        find: 'return withinEpoch(state, write(state, { log: state.log.append(command) }, [], [sendAccept]));',
         replace: `const next = { epoch: epoch + 1, members, storage, opened: slot };
           const step = enter(state, next, state.log.append(command));
           const first = state.commit + 1;
           const apply = { kind: 'apply', first, commands: step.state.log.slice(first) };
-          return sent && { ...step, outputs: [apply, ...step.outputs] };`,
+          return sendAccept && { ...step, outputs: [apply, ...step.outputs] };`,
       });
       expect(history.verdict).toBe('violation');
       expect(trace.verdict).toBe('violation');
@@ -186,15 +200,19 @@ describe.skipIf(!hasJava)('the recording of a region whose members change', () =
     },
   );
 
-  it('exposes a leader that truncates entries that only a quorum has persisted', { timeout: limitMs }, async () => {
-    const { trace } = await droppedWithoutOne({
-      file: 'services/replica/truncationFloor.js',
-      find: 'for (const member of peersOf(state)) {',
-      replace: `const toldBy = (member) => this.keptBy(member);
+  it(
+    'exposes a leader that truncates entries that only a quorum has persisted',
+    { timeout: limitMs },
+    async () => {
+      const { trace } = await truncateWithSuspendedMember({
+        file: 'services/replica/truncationFloor.js',
+        find: 'for (const member of peersOf(state)) {',
+        replace: `const toldBy = (member) => this.keptBy(member);
         const most = peersOf(state).sort((a, b) => toldBy(b) - toldBy(a)).slice(0, 1);
         for (const member of most) {`,
-    });
-    expect(trace.verdict).toBe('violation');
-    expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Truncate']);
-  });
+      });
+      expect(trace.verdict).toBe('violation');
+      expect(trace.groups[0]?.rejection?.event?.actions).toEqual(['Truncate']);
+    },
+  );
 });

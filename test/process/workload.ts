@@ -32,18 +32,18 @@ export interface WorkloadOptions {
   readonly restMs?: number;
 }
 
-const keysOfOne = 6;
+const keyCount = 6;
 
-export function startWorkload(o: WorkloadOptions): Workload {
-  const { client, name: prefix, clients = 8, restMs = isLong ? 0 : 25 } = o;
-  const keys = Array.from({ length: keysOfOne }, (_, i) => `${prefix}-${i}`);
+export function startWorkload(options: WorkloadOptions): Workload {
+  const { client, name: prefix, clients = 8, restMs = isLong ? 0 : 25 } = options;
+  const keys = Array.from({ length: keyCount }, (_, i) => `${prefix}-${i}`);
   const history: Operation[] = [];
-  let ended = false;
+  let isStopped = false;
   // A failed test leaves the workload running. With its client closed, it would spin and starve the
   // event loop.
-  onTestFinished(() => void (ended = true));
+  onTestFinished(() => void (isStopped = true));
   let count = 0;
-  let waiting: (() => void)[] = [];
+  let writeWaiters: (() => void)[] = [];
   const run = async (
     process: string,
     call: Pick<Operation, 'op' | 'key' | 'value' | 'eventual'>,
@@ -51,7 +51,7 @@ export function startWorkload(o: WorkloadOptions): Workload {
   ): Promise<void> => {
     const invoke = microseconds();
     const { status, result } = await act().then(
-      (seen): Outcome => ({ status: 'ok', result: seen ?? null }),
+      (observed): Outcome => ({ status: 'ok', result: observed ?? null }),
       (error: unknown): Outcome => {
         if (error instanceof OutcomeUnknown) return { status: 'info' };
         if (error instanceof Unavailable) return { status: 'fail' };
@@ -68,15 +68,15 @@ export function startWorkload(o: WorkloadOptions): Workload {
       ...(result !== undefined && { result }),
     });
     if (status === 'ok' && call.op !== 'get') {
-      for (const done of waiting) done();
-      waiting = [];
+      for (const resolve of writeWaiters) resolve();
+      writeWaiters = [];
     }
   };
-  const loop = async (name: number): Promise<void> => {
-    for (let round = 0; !ended; round += 1) {
-      if (restMs > 0) await new Promise((done) => setTimeout(done, restMs));
-      const process = `${name}.${round}`;
-      const key = keys[(name + round) % keys.length]!;
+  const runClient = async (clientIndex: number): Promise<void> => {
+    for (let round = 0; !isStopped; round += 1) {
+      if (restMs > 0) await new Promise((resolve) => setTimeout(resolve, restMs));
+      const process = `${clientIndex}.${round}`;
+      const key = keys[(clientIndex + round) % keys.length]!;
       const value = `${prefix}${(count += 1)}`;
       if (round % 4 === 0) {
         await run(process, { op: 'put', key, value }, () =>
@@ -87,20 +87,22 @@ export function startWorkload(o: WorkloadOptions): Workload {
         const read = () => (eventual ? client.eventualGet(key) : client.get(key));
         await run(process, { op: 'get', key, ...(eventual && { eventual }) }, read);
       } else if (round % 4 === 2) {
-        const seen = await client.get(key).catch(() => null);
-        const change = [seen, value];
-        await run(process, { op: 'cas', key, value: change }, () => client.putIf(key, value, seen));
+        const observed = await client.get(key).catch(() => null);
+        const change = [observed, value];
+        await run(process, { op: 'cas', key, value: change }, () =>
+          client.putIf(key, value, observed),
+        );
       } else {
         await run(process, { op: 'get', key }, () => client.get(key));
       }
     }
   };
-  const running = Array.from({ length: clients }, (_, name) => loop(name));
+  const running = Array.from({ length: clients }, (_, name) => runClient(name));
   return {
     history,
-    nextWrite: () => new Promise((done) => waiting.push(done)),
+    nextWrite: () => new Promise((resolve) => writeWaiters.push(resolve)),
     async end() {
-      ended = true;
+      isStopped = true;
       await Promise.all(running);
       for (const key of keys) await run('last', { op: 'get', key }, () => client.get(key));
       const result = checkLinearizable(history, kv, { limitMs: 60_000 });

@@ -20,7 +20,7 @@ export function longestWriteMs(
 ): number {
   const writes = history.filter(({ op }) => op !== 'get');
   return writes.reduce((longest, write) => {
-    const [beganMs, endMs] = [write.invoke / 1_000, endUs(write, writes) / 1_000];
-    return beganMs < untilMs && endMs > fromMs ? Math.max(longest, endMs - beganMs) : longest;
+    const [startMs, endMs] = [write.invoke / 1_000, endUs(write, writes) / 1_000];
+    return startMs < untilMs && endMs > fromMs ? Math.max(longest, endMs - startMs) : longest;
   }, 0);
 }

@@ -13,7 +13,7 @@ import { readGroups } from '../../src/recorded/membershipTrace/rawSteps.ts';
 import type { RawStep } from '../../src/recorded/membershipTrace/rawSteps.ts';
 import { writeRun } from '../../src/recorded/membershipTrace/writeRun.ts';
 import { hasJava } from '../toolkit/tlcPresent.ts';
-import { savedRecordings, unpacked } from './savedRecording.ts';
+import { savedRecordings, unpackRecording } from './savedRecording.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const phases = ['before', 'during', 'after', 'healed'];
@@ -82,7 +82,7 @@ const keyFaults: Readonly<Record<string, Fault>> = {
   },
 };
 
-function falsified(step: RawStep, phase: string, fault: Fault): RawStep | undefined {
+function falsify(step: RawStep, phase: string, fault: Fault): RawStep | undefined {
   const isLog = fault.part === 'changed';
   const text = JSON.stringify(isLog ? (step.changed.get('log') ?? {}) : step.args);
   const edited = text.replace(fault.find, fault.replace);
@@ -98,7 +98,7 @@ it.skipIf(!hasJava)(
   'rejects each falsified step where it occurs',
   { timeout: 900_000 },
   async () => {
-    const folder = unpacked(savedRecordings.version2);
+    const folder = unpackRecording(savedRecordings.version2);
     const groups = await readGroups(readdirSync(folder).map((name) => join(folder, name)));
     const [native, parent, child] = [...groups.values()];
     const [origin] = lower(parent!).children.values();
@@ -108,20 +108,22 @@ it.skipIf(!hasJava)(
       { name: 'child', steps: child!, faults: tableFaults, origin: origin! },
     ];
     const cases = subjects.flatMap((subject) =>
-      Object.entries(subject.faults).flatMap(([what, fault], nth) =>
+      Object.entries(subject.faults).flatMap(([description, fault], nth) =>
         phases.flatMap((phase) => {
           // The child only reads what it inherited from the first phase.
           const isInherited = subject.origin !== undefined && phase === 'before';
           if (isInherited && nth > 3) return [];
-          return isLong || nth === 0 || phase === 'after' ? { ...subject, what, fault, phase } : [];
+          return isLong || nth === 0 || phase === 'after'
+            ? { ...subject, what: description, fault, phase }
+            : [];
         }),
       ),
     );
-    const runs = cases.map(({ name, steps, origin: from, what, fault, phase }, i) => {
-      const title = `${name}, ${phase}: ${what}`;
-      const index = steps.findIndex((step) => falsified(step, phase, fault) !== undefined);
+    const runs = cases.map(({ name, steps, origin: from, what: description, fault, phase }, i) => {
+      const title = `${name}, ${phase}: ${description}`;
+      const index = steps.findIndex((step) => falsify(step, phase, fault) !== undefined);
       expect(index, title).toBeGreaterThan(0);
-      const run = lower([...steps.slice(0, index), falsified(steps[index]!, phase, fault)!], from);
+      const run = lower([...steps.slice(0, index), falsify(steps[index]!, phase, fault)!], from);
       const file = join(folder, `case-${i}.ndjson`);
       writeRun(file, run);
       return { title, file, run, expected: `${title}: ${fault.at} at ${steps[index]!.source}` };

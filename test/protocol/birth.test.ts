@@ -7,7 +7,7 @@ import { CommandLog } from '../../src/protocol/replication/commandLog.ts';
 
 const members = ['b', 'a', 'c'];
 
-function started(id: string): State {
+function startMember(id: string): State {
   const { promised, logBallot, base, kept, configuration: first } = begin(id, members, 7);
   const image = { promised, logBallot, log: CommandLog.of([], base) };
   const identity = { id, leaseMs: 2_000, driftMs: 100 };
@@ -23,16 +23,16 @@ describe('Begin', () => {
 describe('Lead', () => {
   it('makes the first member leader, with all members joined and no lease granted', () => {
     const leader = { phase: 'leader', barrier: 7, acked: { a: 7, c: 7 }, grants: [] };
-    expect(lead(started('b'), { isNew: true })).toMatchObject(leader);
+    expect(lead(startMember('b'), { isNew: true })).toMatchObject(leader);
   });
 
   it('makes the other members honour a lease that an earlier process may have granted', () => {
     const follower = { phase: 'follower', grants: [{ untilMs: 2_100 }] };
-    expect(lead(started('a'), { isNew: true })).toMatchObject(follower);
+    expect(lead(startMember('a'), { isNew: true })).toMatchObject(follower);
   });
 
   it('does not make a process leader if it finds the child on its disk', () => {
-    expect(lead(started('b'), { isNew: false }).phase).toBe('follower');
+    expect(lead(startMember('b'), { isNew: false }).phase).toBe('follower');
   });
 });
 

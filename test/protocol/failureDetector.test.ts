@@ -29,10 +29,10 @@ const setup: Setup = {
   questionMax: 9,
 };
 const follower = init('follower', setup);
-const deaf: Follower = { ...follower, left: 0, heard: 0 };
-const told: Follower = { ...deaf, left: 3 };
-const asking: Follower = { ...deaf, phase: 'asking', question: 2 };
-const said = (from: string, hears: boolean, number = 2) =>
+const timedOut: Follower = { ...follower, left: 0, heard: 0 };
+const reassuredByPeer: Follower = { ...timedOut, left: 3 };
+const asking: Follower = { ...timedOut, phase: 'asking', question: 2 };
+const answerFrom = (from: string, hears: boolean, number = 2) =>
   ({ type: 'Answer', from, to: 'a', number, hears }) as const;
 
 describe('SendHeartbeat', () => {
@@ -66,31 +66,38 @@ describe('Ask', () => {
   });
   it('is disabled while the follower or one of its peers hears the leader', () => {
     expect(ask({ ...follower, left: 1, heard: 1 }, setup)).toBeUndefined();
-    expect(ask({ ...told, left: 1 }, setup)).toBeUndefined();
+    expect(ask({ ...reassuredByPeer, left: 1 }, setup)).toBeUndefined();
   });
 });
 
 describe('Answer', () => {
   it('reports whether it hears the leader itself, and ignores what peers have reported', () => {
     const message = { type: 'Question', from: 'b', to: 'a', number: 5 } as const;
-    const given = (state: Follower) => answer(state, { message }).outputs[0];
-    expect(given(follower)).toMatchObject({ message: { to: 'b', number: 5, hears: true } });
-    expect(given(deaf)).toMatchObject({ message: { hears: false } });
-    expect(given(told)).toMatchObject({ message: { hears: false } });
+    const answerOf = (state: Follower) => answer(state, { message }).outputs[0];
+    expect(answerOf(follower)).toMatchObject({ message: { to: 'b', number: 5, hears: true } });
+    expect(answerOf(timedOut)).toMatchObject({ message: { hears: false } });
+    expect(answerOf(reassuredByPeer)).toMatchObject({ message: { hears: false } });
   });
 });
 
 describe('ReceiveAnswer', () => {
   it('counts each peer that does not hear the leader once', () => {
-    const once = receiveAnswer(asking, { message: said('b', false) }, setup)?.state ?? asking;
-    expect(receiveAnswer(once, { message: said('b', false) }, setup)?.state.silent).toEqual(['b']);
+    const afterFirstAnswer =
+      receiveAnswer(asking, { message: answerFrom('b', false) }, setup)?.state ?? asking;
+    expect(
+      receiveAnswer(afterFirstAnswer, { message: answerFrom('b', false) }, setup)?.state.silent,
+    ).toEqual(['b']);
   });
   it('keeps following if a peer hears the leader, without counting that as a heartbeat', () => {
-    const step = receiveAnswer({ ...asking, silent: ['b'] }, { message: said('c', true) }, setup);
+    const step = receiveAnswer(
+      { ...asking, silent: ['b'] },
+      { message: answerFrom('c', true) },
+      setup,
+    );
     expect(step?.state).toMatchObject({ phase: 'following', left: 3, heard: 0, silent: [] });
   });
   it('ignores answers to older questions', () => {
-    expect(receiveAnswer(asking, { message: said('b', false, 1) }, setup)).toBeUndefined();
+    expect(receiveAnswer(asking, { message: answerFrom('b', false, 1) }, setup)).toBeUndefined();
   });
 });
 
@@ -106,7 +113,10 @@ describe('Elect', () => {
 describe('Advance', () => {
   it('counts the timers down, and stops at 0', () => {
     expect(advance(follower, { elapsed: 9 })).toMatchObject({ left: 0, heard: 0 });
-    expect(advance({ ...told, heard: 1 }, { elapsed: 2 })).toMatchObject({ left: 1, heard: 0 });
+    expect(advance({ ...reassuredByPeer, heard: 1 }, { elapsed: 2 })).toMatchObject({
+      left: 1,
+      heard: 0,
+    });
     expect(advance({ role: 'leader', due: 2 }, { elapsed: 1 }).due).toBe(1);
   });
 });
@@ -130,38 +140,38 @@ describe('schedules beyond the bounds of the models', () => {
   const actions = Object.keys(failureDetector.actions);
   // Time advances only once all heartbeats have arrived, so these actions are picked more often.
   const frequent = ['Advance', 'SendHeartbeat', 'ReceiveHeartbeat', 'CutLink'];
-  const named = fc.oneof(fc.constantFrom(...actions), fc.constantFrom(...frequent));
-  const step = fc.tuple(named, fc.nat(3), fc.nat(50));
+  const actionNames = fc.oneof(fc.constantFrom(...actions), fc.constantFrom(...frequent));
+  const step = fc.tuple(actionNames, fc.nat(3), fc.nat(50));
 
-  function next(world: World, [action, at, pick]: [string, number, number]): World {
-    const name = members[at] ?? 'a';
-    const args = { r: name, p: name, l: links[at % links.length] };
-    const offered = failureDetector.choices?.[action]?.(world, args as never, constants);
-    const choices = offered === undefined ? [undefined] : [...offered];
+  function applyStep(world: World, [action, index, pick]: [string, number, number]): World {
+    const name = members[index] ?? 'a';
+    const args = { r: name, p: name, l: links[index % links.length] };
+    const availableChoices = failureDetector.choices?.[action]?.(world, args as never, constants);
+    const choices = availableChoices === undefined ? [undefined] : [...availableChoices];
     if (choices.length === 0) return world;
     const choice = choices[pick % choices.length];
-    const taken = failureDetector.actions[action]?.(world, args as never, choice, constants);
-    return (taken as World | undefined) ?? world;
+    const result = failureDetector.actions[action]?.(world, args as never, choice, constants);
+    return (result as World | undefined) ?? world;
   }
 
   it('never starts an election while the leader is up and two of four followers hear it', () => {
-    let asked = 0;
+    let askingCount = 0;
     const schedules = fc.array(step, { minLength: 150, maxLength: 300 });
     fc.assert(
       fc.property(schedules, (schedule) => {
         let world = failureDetector.init(constants) as World;
         for (const taken of schedule) {
-          world = next(world, taken);
+          world = applyStep(world, taken);
           for (const [self, state] of Object.entries(world.followers)) {
             expect(invariants.HeardInv(state)).toBe(true);
             expect(invariants.SilentInv(state, { ...setup, self })).toBe(true);
             expect(state.phase).not.toBe('electing');
-            if (state.phase === 'asking') asked += 1;
+            if (state.phase === 'asking') askingCount += 1;
           }
         }
       }),
       isLong ? { numRuns: 60 } : { numRuns: 20, seed: 1 },
     );
-    expect(asked).toBeGreaterThan(0);
+    expect(askingCount).toBeGreaterThan(0);
   });
 });

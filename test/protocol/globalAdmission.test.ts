@@ -35,16 +35,17 @@ const setup: Setup = {
 };
 const server = init('server', setup);
 const router = init('router', setup);
-const granted: GrantMessage = { type: 'Grant', router: 'r', number: 101, tokens: 12 };
+const grantMessage: GrantMessage = { type: 'Grant', router: 'r', number: 101, tokens: 12 };
 
-function asked(): Router {
+function waitingRouter(): Router {
   const step = ask(router, { router: 'r' }, setup);
   if (!step) throw new Error('Ask should be enabled for a new router');
   return step.state;
 }
-const funded = (): Router => receiveGrant(asked(), { message: granted })?.state ?? router;
+const funded = (): Router =>
+  receiveGrant(waitingRouter(), { message: grantMessage })?.state ?? router;
 
-function holds(state: Server | Router): void {
+function expectInvariants(state: Server | Router): void {
   for (const [name, invariant] of Object.entries(invariants)) {
     expect(invariant(state, setup), name).toBe(true);
   }
@@ -54,8 +55,8 @@ describe('Init', () => {
   it('starts a full server and an empty router', () => {
     expect(server).toEqual({ role: 'server', bucket: 40, restartsLeft: 2 });
     expect(router.tokens).toBe(0);
-    holds(server);
-    holds(router);
+    expectInvariants(server);
+    expectInvariants(router);
   });
 
   it.each([
@@ -64,8 +65,8 @@ describe('Init', () => {
     ['times', { lifetime: 1.5 }],
     ['askInterval', { askInterval: 10 }],
     ['budget', { restartBudget: -1 }],
-  ])('rejects inconsistent limits: %s', (message, wrong) => {
-    expect(() => init('server', { ...setup, ...wrong })).toThrow(message);
+  ])('rejects inconsistent limits: %s', (message, overrides) => {
+    expect(() => init('server', { ...setup, ...overrides })).toThrow(message);
   });
 });
 
@@ -75,12 +76,12 @@ describe('Ask', () => {
     const message: RequestMessage = { type: 'Request', router: 'r', number: 101 };
     expect(step?.outputs).toEqual([{ kind: 'send', to: 'server', message }]);
     expect(step?.state).toEqual({ ...router, asked: 9, waiting: true, number: 101 });
-    if (step) holds(step.state);
+    if (step) expectInvariants(step.state);
   });
 
   it('is disabled with enough tokens, while a request is pending, and within askInterval', () => {
     expect(ask(funded(), { router: 'r' }, setup)).toBeUndefined();
-    expect(ask(asked(), { router: 'r' }, setup)).toBeUndefined();
+    expect(ask(waitingRouter(), { router: 'r' }, setup)).toBeUndefined();
     const low: Router = { ...funded(), tokens: 3 };
     expect(ask(low, { router: 'r' }, setup)).toBeUndefined();
     const one = advance(low, { elapsed: 1 }, setup).state;
@@ -90,7 +91,7 @@ describe('Ask', () => {
   });
 
   it('is enabled again once the pending request has expired', () => {
-    const expired = advance(asked(), { elapsed: 9 }, setup).state;
+    const expired = advance(waitingRouter(), { elapsed: 9 }, setup).state;
     expect(ask(expired, { router: 'r' }, setup)).toBeDefined();
   });
 });
@@ -101,12 +102,12 @@ describe('Grant', () => {
   it('takes a chunk from the bucket, or what is left of it', () => {
     expect(grant(server, { message }, setup)).toEqual({
       state: { ...server, bucket: 28 },
-      outputs: [{ kind: 'send', to: 'router', message: granted }],
+      outputs: [{ kind: 'send', to: 'router', message: grantMessage }],
     });
     const last = grant({ ...server, bucket: 5 }, { message }, setup);
     expect(last?.outputs[0]).toMatchObject({ message: { tokens: 5 } });
     expect(last?.state.bucket).toBe(0);
-    if (last) holds(last.state);
+    if (last) expectInvariants(last.state);
   });
 
   it('is disabled with an empty bucket', () => {
@@ -116,22 +117,27 @@ describe('Grant', () => {
 
 describe('ReceiveGrant', () => {
   it('gives the router the tokens for the rest of the lifetime', () => {
-    const late = advance(asked(), { elapsed: 4 }, setup).state;
-    const step = receiveGrant(late, { message: granted });
+    const late = advance(waitingRouter(), { elapsed: 4 }, setup).state;
+    const step = receiveGrant(late, { message: grantMessage });
     expect(step?.state).toMatchObject({ tokens: 12, life: 5, waiting: false });
-    if (step) holds(step.state);
+    if (step) expectInvariants(step.state);
   });
 
   it('replaces the remainder of the previous grant', () => {
-    const low: Router = { ...asked(), tokens: 3, life: 1 };
-    expect(receiveGrant(low, { message: granted })?.state).toMatchObject({ tokens: 12, life: 9 });
+    const low: Router = { ...waitingRouter(), tokens: 3, life: 1 };
+    expect(receiveGrant(low, { message: grantMessage })?.state).toMatchObject({
+      tokens: 12,
+      life: 9,
+    });
   });
 
   it('is disabled for a repeated grant, another request, and a request that has expired', () => {
-    expect(receiveGrant(funded(), { message: granted })).toBeUndefined();
-    expect(receiveGrant(asked(), { message: { ...granted, number: 100 } })).toBeUndefined();
-    const expired = advance(asked(), { elapsed: 9 }, setup).state;
-    expect(receiveGrant(expired, { message: granted })).toBeUndefined();
+    expect(receiveGrant(funded(), { message: grantMessage })).toBeUndefined();
+    expect(
+      receiveGrant(waitingRouter(), { message: { ...grantMessage, number: 100 } }),
+    ).toBeUndefined();
+    const expired = advance(waitingRouter(), { elapsed: 9 }, setup).state;
+    expect(receiveGrant(expired, { message: grantMessage })).toBeUndefined();
   });
 });
 
@@ -142,7 +148,7 @@ describe('Spend', () => {
     expect(step?.outputs).toEqual([{ kind: 'reply', outcome: 'admitted' }]);
     const last = spend({ ...funded(), tokens: 4 }, { cost: 4 }, setup);
     expect(last?.state).toMatchObject({ tokens: 0, life: 0 });
-    if (last) holds(last.state);
+    if (last) expectInvariants(last.state);
   });
 
   it('is disabled if the tokens do not cover the cost', () => {
@@ -150,14 +156,13 @@ describe('Spend', () => {
   });
 
   it('rejects a cost that is not a positive integer or exceeds the low-water mark', () => {
-    for (const cost of [0, 0.5, 5])
-      expect(() => spend(router, { cost }, setup)).toThrow(/cost/);
+    for (const cost of [0, 0.5, 5]) expect(() => spend(router, { cost }, setup)).toThrow(/cost/);
   });
 });
 
 describe('Throttle', () => {
   it('throttles a request that the tokens do not cover while the router waits for more', () => {
-    const state = asked();
+    const state = waitingRouter();
     expect(throttle(state, { cost: 1 }, setup)).toEqual({
       state,
       outputs: [{ kind: 'reply', outcome: 'throttled' }],
@@ -176,8 +181,8 @@ describe('Restart', () => {
     expect(first).toEqual({ role: 'server', bucket: 40, restartsLeft: 0 });
     const second = restart(first, setup).state;
     expect(second).toEqual({ role: 'server', bucket: 0, restartsLeft: 0 });
-    holds(first);
-    holds(second);
+    expectInvariants(first);
+    expectInvariants(second);
   });
 });
 
@@ -193,7 +198,7 @@ describe('Advance', () => {
     expect(old).toMatchObject({ tokens: 12, life: 1 });
     const expired = advance(old, { elapsed: 1 }, setup).state;
     expect(expired).toMatchObject({ tokens: 0, life: 0 });
-    holds(expired);
+    expectInvariants(expired);
   });
 
   it('rejects an elapsed time of zero', () => {
@@ -288,11 +293,11 @@ class Table {
     const state = this.routers[r] as Router;
     const steps = [spend(state, { cost }, tight), throttle(state, { cost }, tight)];
     const mayAsk = ask(state, { router: String(r) }, tight) !== undefined;
-    const taken = steps.filter((step) => step !== undefined);
-    expect(taken.length, 'at most one outcome; none only if the router should ask').toBe(
-      taken.length === 0 && mayAsk ? 0 : 1,
+    const enabledSteps = steps.filter((step) => step !== undefined);
+    expect(enabledSteps.length, 'at most one outcome; none only if the router should ask').toBe(
+      enabledSteps.length === 0 && mayAsk ? 0 : 1,
     );
-    const step = taken[0];
+    const step = enabledSteps[0];
     if (!step) return;
     this.routers[r] = step.state;
     if (step.outputs.some((output) => output.kind === 'reply' && output.outcome === 'admitted')) {
@@ -310,10 +315,10 @@ class Table {
   }
 
   check(): void {
-    const full = tight.restartBudget - this.server.restartsLeft;
-    const bound = tight.bucketCap * (1 + full) + tight.rate * (tight.lifetime - 1);
-    const held = this.routers.reduce((sum, { tokens }) => sum + tokens, 0);
-    if (this.spent + held > bound) throw new Error('OutstandingInv');
+    const fullRestarts = tight.restartBudget - this.server.restartsLeft;
+    const bound = tight.bucketCap * (1 + fullRestarts) + tight.rate * (tight.lifetime - 1);
+    const routerTokens = this.routers.reduce((sum, { tokens }) => sum + tokens, 0);
+    if (this.spent + routerTokens > bound) throw new Error('OutstandingInv');
     for (const state of [this.server, ...this.routers]) {
       for (const [name, invariant] of Object.entries(invariants)) {
         if (!invariant(state, tight)) throw new Error(name);

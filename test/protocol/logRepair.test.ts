@@ -10,8 +10,8 @@ const damaged = init<string>(
     [20, [2, 3]],
   ]),
 );
-const partly = receive(damaged, first)!.state;
-const complete = receive(partly, second)!.state;
+const partial = receive(damaged, first)!.state;
+const complete = receive(partial, second)!.state;
 
 describe('Receive', () => {
   it('accepts a copy with any of the candidate checksums', () => {
@@ -22,14 +22,14 @@ describe('Receive', () => {
   it('rejects another checksum, an intact record and a second copy', () => {
     expect(receive(damaged, { ...first, copy: second.copy })).toBeUndefined();
     expect(receive(damaged, { ...first, position: 30 })).toBeUndefined();
-    expect(receive(partly, first)).toBeUndefined();
+    expect(receive(partial, first)).toBeUndefined();
     expect(invariants.ExactInv({ ...damaged, found: new Map([[10, second.copy]]) })).toBe(false);
   });
 });
 
 describe('Patch', () => {
   it('waits until every record was found', () => {
-    expect(patch(partly, first)).toBeUndefined();
+    expect(patch(partial, first)).toBeUndefined();
   });
 
   it('writes each record once', () => {

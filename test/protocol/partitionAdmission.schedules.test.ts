@@ -27,18 +27,18 @@ import type {
 } from '../../src/protocol/partitionAdmission.ts';
 import { isLong } from '../tier.ts';
 
-const both = (tokens: number) => ({ read: tokens, write: tokens });
+const readAndWrite = (tokens: number) => ({ read: tokens, write: tokens });
 const limits: PartitionLimits = {
-  allocatedCap: both(10),
-  allocatedRate: both(5),
-  burstCap: both(20),
-  ceilingCap: both(18),
-  ceilingRate: both(8),
+  allocatedCap: readAndWrite(10),
+  allocatedRate: readAndWrite(5),
+  burstCap: readAndWrite(20),
+  ceilingCap: readAndWrite(18),
+  ceilingRate: readAndWrite(8),
 };
 const setup: Setup = {
   self: 'n1',
-  nodeCap: both(30),
-  nodeRate: both(10),
+  nodeCap: readAndWrite(30),
+  nodeRate: readAndWrite(10),
   lagMax: 4,
   firstReport: 0,
   led: { p: { limits, followers: ['n2', 'n3'], term: 1 } },
@@ -67,16 +67,22 @@ class Cluster {
         led[`p${p}`] = { limits, followers, term: 1 };
       }
       const rate = limits.allocatedRate.write * partitions;
-      return { ...setup, self: `n${n}`, led, nodeRate: both(rate), nodeCap: both(25) };
+      return {
+        ...setup,
+        self: `n${n}`,
+        led,
+        nodeRate: readAndWrite(rate),
+        nodeCap: readAndWrite(25),
+      };
     });
-    this.nodes = this.setups.map((own) => init(own));
+    this.nodes = this.setups.map((nodeSetup) => init(nodeSetup));
   }
 
-  private take(n: number, step: { state: State } | undefined): void {
+  private applyStep(n: number, step: { state: State } | undefined): void {
     if (step) this.nodes[n] = step.state;
   }
 
-  private add(request: Request): void {
+  private recordAdmission(request: Request): void {
     const key = `${request.partition}/${request.kind}`;
     this.sharedLoad.set(key, (this.sharedLoad.get(key) ?? 0) + request.cost);
     this.cappedLoad.set(key, (this.cappedLoad.get(key) ?? 0) + request.cost);
@@ -85,12 +91,12 @@ class Cluster {
 
   request(p: number, kind: Kind, cost: number): void {
     const n = p % this.size;
-    const own = this.setups[n] as Setup;
-    this.take(n, refill(this.nodes[n] as State, own));
+    const nodeSetup = this.setups[n] as Setup;
+    this.applyStep(n, refill(this.nodes[n] as State, nodeSetup));
     const state = this.nodes[n] as State;
     const request: Request = { partition: `p${p}`, kind, cost };
     const steps = [admitAllocated, admitBurst, throttle]
-      .map((action) => action(state, request, own))
+      .map((action) => action(state, request, nodeSetup))
       .filter((step) => step !== undefined);
     expect(steps.length, 'exactly one outcome').toBe(1);
     const step = steps[0] as NonNullable<(typeof steps)[0]>;
@@ -100,37 +106,39 @@ class Cluster {
         this.charges.push({ to: Number(output.to.slice(1)), message: output.message });
       } else {
         if (hadTokens) expect(output.outcome, 'IsolationInv').toBe('allocated');
-        if (output.outcome !== 'throttled') this.add(request);
+        if (output.outcome !== 'throttled') this.recordAdmission(request);
       }
     }
-    this.take(n, step);
+    this.applyStep(n, step);
   }
 
   /** Delivers any message that was sent. It stays in the network, so it may be delivered again. */
   deliver(pick: number): void {
     const sent = this.charges[pick % Math.max(1, this.charges.length)];
     if (!sent) return;
-    this.take(sent.to, refill(this.nodes[sent.to] as State, this.setups[sent.to] as Setup));
-    this.take(sent.to, charge(this.nodes[sent.to] as State, sent.message));
+    this.applyStep(sent.to, refill(this.nodes[sent.to] as State, this.setups[sent.to] as Setup));
+    this.applyStep(sent.to, charge(this.nodes[sent.to] as State, sent.message));
   }
 
   collect(p: number, pick: number): void {
     const n = p % this.size;
     const m = (n + 1 + (pick % 2)) % this.size;
-    this.take(m, refill(this.nodes[m] as State, this.setups[m] as Setup));
+    this.applyStep(m, refill(this.nodes[m] as State, this.setups[m] as Setup));
     const partition = { partition: `p${p}`, term: 1 };
     const sent = report(this.nodes[m] as State, partition, this.setups[m] as Setup);
     if (!sent) throw new Error('Report should be enabled after a refill');
     this.nodes[m] = sent.state;
     this.reports.push({ to: n, message: sent.message });
-    const taken = this.reports[(pick * 7 + p) % this.reports.length] as (typeof this.reports)[0];
-    this.take(taken.to, collect(this.nodes[taken.to] as State, taken.message));
+    const delivered = this.reports[
+      (pick * 7 + p) % this.reports.length
+    ] as (typeof this.reports)[0];
+    this.applyStep(delivered.to, collect(this.nodes[delivered.to] as State, delivered.message));
   }
 
   advance(elapsed: number): void {
-    for (const [n, own] of this.setups.entries()) {
-      this.take(n, refill(this.nodes[n] as State, own));
-      this.take(n, advance(this.nodes[n] as State, { elapsed }, own));
+    for (const [n, nodeSetup] of this.setups.entries()) {
+      this.applyStep(n, refill(this.nodes[n] as State, nodeSetup));
+      this.applyStep(n, advance(this.nodes[n] as State, { elapsed }, nodeSetup));
     }
     const leak = (load: Map<string, number>, rate: number) => {
       for (const [key, value] of load) load.set(key, Math.max(0, value - rate * elapsed));
@@ -140,9 +148,9 @@ class Cluster {
   }
 
   check(): void {
-    for (const [n, own] of this.setups.entries()) {
+    for (const [n, nodeSetup] of this.setups.entries()) {
       for (const [name, invariant] of Object.entries(invariants)) {
-        if (!invariant(this.nodes[n] as State, own)) throw new Error(`${name} at n${n}`);
+        if (!invariant(this.nodes[n] as State, nodeSetup)) throw new Error(`${name} at n${n}`);
       }
     }
     const share = limits.allocatedCap.write + limits.burstCap.write;
@@ -198,8 +206,8 @@ describe('Random schedules beyond the models', () => {
           const message: ChargeMessage = { type: 'Charge', partition: 'p', term: 1, total };
           state = charge(state, message)?.state ?? state;
         }
-        const told = Math.max(0, ...picks.map((pick) => totals[pick] ?? 0));
-        expect(start.node.write - state.node.write).toBe(told);
+        const highestTotal = Math.max(0, ...picks.map((pick) => totals[pick] ?? 0));
+        expect(start.node.write - state.node.write).toBe(highestTotal);
       }),
       { numRuns: 2000 },
     );

@@ -23,18 +23,18 @@ import type {
   State,
 } from '../../src/protocol/partitionAdmission.ts';
 
-const both = (tokens: number) => ({ read: tokens, write: tokens });
+const readAndWrite = (tokens: number) => ({ read: tokens, write: tokens });
 const limits: PartitionLimits = {
-  allocatedCap: both(10),
-  allocatedRate: both(5),
-  burstCap: both(20),
-  ceilingCap: both(18),
-  ceilingRate: both(8),
+  allocatedCap: readAndWrite(10),
+  allocatedRate: readAndWrite(5),
+  burstCap: readAndWrite(20),
+  ceilingCap: readAndWrite(18),
+  ceilingRate: readAndWrite(8),
 };
 const setup: Setup = {
   self: 'n1',
-  nodeCap: both(30),
-  nodeRate: both(10),
+  nodeCap: readAndWrite(30),
+  nodeRate: readAndWrite(10),
   lagMax: 4,
   firstReport: 0,
   led: { p: { limits, followers: ['n2', 'n3'], term: 1 } },
@@ -42,9 +42,9 @@ const setup: Setup = {
 const write = (cost: number): Request => ({ partition: 'p', kind: 'write', cost });
 const read = (cost: number): Request => ({ partition: 'p', kind: 'read', cost });
 
-function holds(state: State, own: Setup = setup): void {
+function expectInvariants(state: State, nodeSetup: Setup = setup): void {
   for (const [name, invariant] of Object.entries(invariants)) {
-    expect(invariant(state, own), name).toBe(true);
+    expect(invariant(state, nodeSetup), name).toBe(true);
   }
 }
 
@@ -54,7 +54,7 @@ function exhausted(tokens: number): State {
   return {
     ...full,
     allocated: { p: { read: 10, write: 0 } },
-    ceiling: { p: both(10) },
+    ceiling: { p: readAndWrite(10) },
     node: { read: 30, write: 20 },
     reported: { p: { n2: tokens, n3: tokens } },
   };
@@ -66,7 +66,7 @@ describe('Init', () => {
     expect(state.allocated.p).toEqual(limits.allocatedCap);
     expect(state.burst.p).toEqual(limits.burstCap);
     expect(state.reported.p).toEqual({ n2: 0, n3: 0 });
-    holds(state);
+    expectInvariants(state);
   });
 
   it('keeps the buckets of a partition that it still leads, and refills them in a new term', () => {
@@ -85,7 +85,7 @@ describe('Init', () => {
   });
 
   it('rejects a ceiling below the allocated capacity', () => {
-    const low = { ...limits, ceilingCap: both(9) };
+    const low = { ...limits, ceilingCap: readAndWrite(9) };
     const led = { p: { limits: low, followers: [], term: 1 } };
     expect(() => init({ ...setup, led })).toThrow('ceiling');
   });
@@ -103,7 +103,7 @@ describe('AdmitAllocated', () => {
       { kind: 'send', to: 'n3', message },
       { kind: 'reply', outcome: 'allocated' },
     ]);
-    if (step) holds(step.state);
+    if (step) expectInvariants(step.state);
   });
 
   it('charges no follower for a read', () => {
@@ -112,7 +112,7 @@ describe('AdmitAllocated', () => {
   });
 
   it("admits although neighbours have emptied the node's bucket", () => {
-    const state = { ...init(setup), node: both(0) };
+    const state = { ...init(setup), node: readAndWrite(0) };
     expect(admitAllocated(state, write(10), setup)?.state.node.write).toBe(-10);
   });
 
@@ -135,7 +135,7 @@ describe('AdmitBurst', () => {
     expect(step?.state.allocated.p).toEqual({ read: 10, write: 0 });
     expect(step?.state.reported.p).toEqual({ n2: 0, n3: 0 });
     expect(step?.outputs.at(-1)).toEqual({ kind: 'reply', outcome: 'burst' });
-    if (step) holds(step.state);
+    if (step) expectInvariants(step.state);
   });
 
   it('is disabled while the allocated tokens cover the request', () => {
@@ -145,24 +145,28 @@ describe('AdmitBurst', () => {
   });
 
   it.each([
-    ['the burst bucket', { burst: { p: both(3) } }],
-    ['the ceiling', { ceiling: { p: both(3) } }],
-    ["the leader's node", { node: both(3) }],
+    ['the burst bucket', { burst: { p: readAndWrite(3) } }],
+    ['the ceiling', { ceiling: { p: readAndWrite(3) } }],
+    ["the leader's node", { node: readAndWrite(3) }],
     ['one follower', { reported: { p: { n2: 20, n3: 3 } } }],
-  ])('is disabled if %s has too few tokens', (_name, short) => {
-    const state: State = { ...exhausted(20), ...short };
+  ])('is disabled if %s has too few tokens', (_name, overrides) => {
+    const state: State = { ...exhausted(20), ...overrides };
     expect(admitBurst(state, write(4), setup)).toBeUndefined();
     expect(throttle(state, write(4), setup)).toBeDefined();
     expect(admitBurst(state, write(3), setup)).toBeDefined();
   });
 
   it("ignores the followers' tokens for a read", () => {
-    const state: State = { ...exhausted(0), allocated: { p: both(0) } };
+    const state: State = { ...exhausted(0), allocated: { p: readAndWrite(0) } };
     expect(admitBurst(state, read(3), setup)).toBeDefined();
   });
 
   it('reserves capacity under the ceiling for the remaining allocated tokens', () => {
-    const state: State = { ...exhausted(20), allocated: { p: both(3) }, ceiling: { p: both(7) } };
+    const state: State = {
+      ...exhausted(20),
+      allocated: { p: readAndWrite(3) },
+      ceiling: { p: readAndWrite(7) },
+    };
     expect(admitBurst(state, write(5), setup)).toBeUndefined();
     expect(admitBurst(state, write(4), setup)).toBeDefined();
   });
@@ -190,7 +194,7 @@ describe('Charge', () => {
     expect(first?.node.write).toBe(23);
     const second = first && charge(first, { ...message, total: 9 })?.state;
     expect(second?.node.write).toBe(21);
-    if (second) holds(second);
+    if (second) expectInvariants(second);
   });
 
   it('is disabled for a known or lower total, for an older term, and while a refill is due', () => {
@@ -215,11 +219,11 @@ describe('Collect', () => {
     const sent = report(init(follower), { partition: 'p', term: 1 }, follower);
     const step = sent && collect(writing, sent.message);
     expect(step?.state.reported.p).toEqual({ n2: 26, n3: 0 });
-    if (step) holds(step.state);
+    if (step) expectInvariants(step.state);
   });
 
   it('treats a negative balance as no tokens', () => {
-    const inDebt = { ...init(follower), node: both(-5) };
+    const inDebt = { ...init(follower), node: readAndWrite(-5) };
     const sent = report(inDebt, { partition: 'p', term: 1 }, follower);
     const leader: State = { ...init(setup), reported: { p: { n2: 3, n3: 3 } } };
     expect(sent && collect(leader, sent.message)?.state.reported.p).toEqual({ n2: 0, n3: 3 });
@@ -229,9 +233,9 @@ describe('Collect', () => {
     const first = report(init(follower), { partition: 'p', term: 1 }, follower);
     const second = first && report(first.state, { partition: 'p', term: 1 }, follower);
     if (!first || !second) throw new Error('Report should be enabled after a refill');
-    const heard = collect(init(setup), second.message)?.state ?? init(setup);
-    expect(collect(heard, first.message)).toBeUndefined();
-    expect(collect(heard, second.message)).toBeUndefined();
+    const collected = collect(init(setup), second.message)?.state ?? init(setup);
+    expect(collect(collected, first.message)).toBeUndefined();
+    expect(collect(collected, second.message)).toBeUndefined();
     expect(collect(init(setup), { ...first.message, term: 2 })).toBeUndefined();
     expect(collect(init(setup), { ...first.message, from: 'n9' })).toBeUndefined();
   });
@@ -246,17 +250,17 @@ describe('Refill', () => {
   it('credits the elapsed time once, and adds the overflow of the allocated bucket to the burst bucket', () => {
     const state: State = {
       ...exhausted(0),
-      allocated: { p: both(8) },
-      burst: { p: both(1) },
+      allocated: { p: readAndWrite(8) },
+      burst: { p: readAndWrite(1) },
       unrefilled: 2,
     };
     const step = refill(state, setup);
-    expect(step?.state.allocated.p).toEqual(both(10));
-    expect(step?.state.burst.p).toEqual(both(9));
-    expect(step?.state.ceiling.p).toEqual(both(18));
-    expect(step?.state.node).toEqual(both(30));
+    expect(step?.state.allocated.p).toEqual(readAndWrite(10));
+    expect(step?.state.burst.p).toEqual(readAndWrite(9));
+    expect(step?.state.ceiling.p).toEqual(readAndWrite(18));
+    expect(step?.state.node).toEqual(readAndWrite(30));
     if (!step) throw new Error('a refill was due');
-    holds(step.state);
+    expectInvariants(step.state);
     expect(refill(step.state, setup)).toBeUndefined();
   });
 });

@@ -6,17 +6,17 @@ import type { Disk, State } from '../../src/protocol/placement.ts';
 const members = ['a', 'b', 'c'];
 const empty = placement.init(['', 'M']);
 const reserved = placement.reserve(empty, { from: '', number: 7, members })!;
-const both = placement.reserve(reserved, { from: 'M', number: 8, members })!;
+const bothReserved = placement.reserve(reserved, { from: 'M', number: 8, members })!;
 const confirmed = (state: State, number: number): State =>
   placement.confirm(state, { number, standing: ['a', 'c'] })!;
-const active = confirmed(confirmed(both, 7), 8);
+const active = confirmed(confirmed(bothReserved, 7), 8);
 const disk: Disk = { id: 'a', known: new Set(), held: new Set() };
 
 describe('Reserve', () => {
   it('assigns at most one group to a hash range', () => {
     expect(reserved.groups).toEqual([{ from: '', number: 7, members, phase: 'making' }]);
     expect(placement.reserve(reserved, { from: '', number: 9, members })).toBeUndefined();
-    expect(placement.invariants.OneGroupInv(both)).toBe(true);
+    expect(placement.invariants.OneGroupInv(bothReserved)).toBe(true);
   });
 
   it('is disabled for a number that the table has used, and once the table is active', () => {
@@ -27,8 +27,8 @@ describe('Reserve', () => {
 
 describe('GiveUp', () => {
   it('starts deleting the group, and lets its range be reserved under another number', () => {
-    const given = placement.giveUp(reserved, { number: 7 })!;
-    const next = placement.reserve(given, { from: '', number: 9, members: ['a', 'b', 'd'] })!;
+    const abandoned = placement.giveUp(reserved, { number: 7 })!;
+    const next = placement.reserve(abandoned, { from: '', number: 9, members: ['a', 'b', 'd'] })!;
     expect(next.groups.map(({ phase }) => phase)).toEqual(['ending', 'making']);
     expect(placement.giveUp(active, { number: 7 })).toBeUndefined();
   });
@@ -36,17 +36,17 @@ describe('GiveUp', () => {
 
 describe('Confirm', () => {
   it('requires a majority of members, and activates the table once all groups are confirmed', () => {
-    expect(placement.confirm(both, { number: 7, standing: ['a'] })).toBeUndefined();
-    expect(confirmed(both, 7).table).toBe('making');
+    expect(placement.confirm(bothReserved, { number: 7, standing: ['a'] })).toBeUndefined();
+    expect(confirmed(bothReserved, 7).table).toBe('making');
     expect(active.table).toBe('active');
   });
 });
 
 describe('Bear', () => {
   it("creates a replica only once, and only on a member's disk", () => {
-    const borne = placement.bear(disk, { number: 7, members })!;
-    expect([...borne.held]).toEqual([7]);
-    expect(placement.bear(borne, { number: 7, members })).toBeUndefined();
+    const withReplica = placement.bear(disk, { number: 7, members })!;
+    expect([...withReplica.held]).toEqual([7]);
+    expect(placement.bear(withReplica, { number: 7, members })).toBeUndefined();
     expect(placement.bear(disk, { number: 7, members: ['b', 'c'] })).toBeUndefined();
   });
 });
@@ -56,14 +56,14 @@ describe('Drop', () => {
     const dropped = placement.drop(disk, { number: 7 })!;
     expect(placement.bear(dropped, { number: 7, members })).toBeUndefined();
     expect(placement.drop(dropped, { number: 7 })).toBeUndefined();
-    const borne = placement.bear(disk, { number: 7, members })!;
-    expect([...placement.drop(borne, { number: 7 })!.held]).toEqual([]);
+    const withReplica = placement.bear(disk, { number: 7, members })!;
+    expect([...placement.drop(withReplica, { number: 7 })!.held]).toEqual([]);
   });
 });
 
 describe('DeleteTable', () => {
   it('starts deleting all groups, including those that are being created', () => {
-    const deleted = placement.deleteTable(confirmed(both, 7))!;
+    const deleted = placement.deleteTable(confirmed(bothReserved, 7))!;
     expect(deleted.groups.map(({ phase }) => phase)).toEqual(['ending', 'ending']);
     expect(placement.deleteTable(deleted)).toBeUndefined();
   });
@@ -81,9 +81,12 @@ describe('End', () => {
 
 describe('Strike', () => {
   it("deletes the table's record only after all its groups have ended", () => {
-    const first = placement.end(placement.deleteTable(active)!, { number: 7, without: members })!;
-    expect(placement.strike(first)).toBeUndefined();
-    const all = placement.end(first, { number: 8, without: members })!;
-    expect(placement.strike(all)?.table).toBe('deleted');
+    const firstEnded = placement.end(placement.deleteTable(active)!, {
+      number: 7,
+      without: members,
+    })!;
+    expect(placement.strike(firstEnded)).toBeUndefined();
+    const allEnded = placement.end(firstEnded, { number: 8, without: members })!;
+    expect(placement.strike(allEnded)?.table).toBe('deleted');
   });
 });

@@ -2,13 +2,13 @@
 import { describe, expect, it } from 'vitest';
 import { giveUp, init, invariants, whole } from '../../src/protocol/repair.ts';
 
-const three = init(['a', 'b', 'c']);
+const healthyGroup = init(['a', 'b', 'c']);
 
 describe('GiveUp', () => {
   it('discards a damaged copy while both other copies are intact', () => {
-    const step = giveUp({ ...three, accused: ['a'] }, { replica: 'a' });
+    const step = giveUp({ ...healthyGroup, accused: ['a'] }, { replica: 'a' });
     expect(step?.outputs).toEqual([{ kind: 'giveUp', replica: 'a' }]);
-    expect(step?.state).toEqual({ ...three, holding: ['b', 'c'], accused: [] });
+    expect(step?.state).toEqual({ ...healthyGroup, holding: ['b', 'c'], accused: [] });
   });
 
   it.each([
@@ -16,8 +16,8 @@ describe('GiveUp', () => {
     ['all are accused at once', { accused: ['a', 'b', 'c'] }],
     ['another one is waiting to be rebuilt', { holding: ['a', 'b'], accused: ['a'] }],
     ['it is not accused', { accused: ['b'] }],
-  ])('keeps the copy if %s', (_, of) => {
-    expect(giveUp({ ...three, ...of }, { replica: 'a' })).toBeUndefined();
+  ])('keeps the copy if %s', (_, overrides) => {
+    expect(giveUp({ ...healthyGroup, ...overrides }, { replica: 'a' })).toBeUndefined();
   });
 
   it('keeps the only copy of a group', () => {
@@ -27,8 +27,8 @@ describe('GiveUp', () => {
 
 describe('HeldInv and whole', () => {
   it('require a majority of copies, and count only unaccused copies as intact', () => {
-    expect(invariants.HeldInv(three)).toBe(true);
-    expect(invariants.HeldInv({ ...three, holding: ['b'] })).toBe(false);
-    expect(whole({ ...three, holding: ['a', 'b'], accused: ['b'] })).toEqual(['a']);
+    expect(invariants.HeldInv(healthyGroup)).toBe(true);
+    expect(invariants.HeldInv({ ...healthyGroup, holding: ['b'] })).toBe(false);
+    expect(whole({ ...healthyGroup, holding: ['a', 'b'], accused: ['b'] })).toEqual(['a']);
   });
 });

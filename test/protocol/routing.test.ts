@@ -4,18 +4,27 @@ import * as routing from '../../src/protocol/routing.ts';
 import { split } from '../../src/protocol/split.ts';
 import type { Range } from '../../src/protocol/split.ts';
 
-const whole: Range = { table: 't', group: 1, from: '', until: null, generation: 0, child: null };
-const ask = { generation: 0, at: 'M', group: 2, members: [] };
-const { parent, child } = split(whole, ask)!;
-const stale = routing.answer(routing.init, whole);
+const wholeRange: Range = {
+  table: 't',
+  group: 1,
+  from: '',
+  until: null,
+  generation: 0,
+  child: null,
+};
+const splitRequest = { generation: 0, at: 'M', group: 2, members: [] };
+const { parent, child } = split(wholeRange, splitRequest)!;
+const stale = routing.answer(routing.init, wholeRange);
 
 describe('Hear', () => {
   it('converges on the same owners regardless of the order of updates', () => {
-    const told = [whole, parent, child];
-    const ends = [told, told.toReversed(), [child, whole, parent]].map((each) =>
-      each.reduce(routing.hear, []).map(({ group, from }) => [group, from]),
+    const updates = [wholeRange, parent, child];
+    const results = [updates, updates.toReversed(), [child, wholeRange, parent]].map((order) =>
+      order.reduce(routing.hear, []).map(({ group, from }) => [group, from]),
     );
-    expect(ends).toEqual(ends.map(() => [1, 2].map((group) => [group, group === 1 ? '' : 'M'])));
+    expect(results).toEqual(
+      results.map(() => [1, 2].map((group) => [group, group === 1 ? '' : 'M'])),
+    );
   });
 });
 
@@ -34,13 +43,13 @@ describe('Answer', () => {
   it('caches a newer owner, and ignores an older or empty answer', () => {
     const state = routing.answer(stale, child);
     expect(routing.call(state, 'Z').call.group).toBe(2);
-    expect(routing.answer(routing.answer(state, whole), undefined)).toEqual(state);
+    expect(routing.answer(routing.answer(state, wholeRange), undefined)).toEqual(state);
   });
 });
 
 describe('LookUp', () => {
   it("learns a route from the table's record alone", () => {
-    expect(routing.call(routing.lookUp(routing.init, [whole]), 'Z').call.group).toBe(1);
+    expect(routing.call(routing.lookUp(routing.init, [wholeRange]), 'Z').call.group).toBe(1);
   });
 });
 
@@ -57,12 +66,12 @@ describe('Redirect', () => {
     const next = routing.redirect(stale, { call: sent, range: parent })!;
     expect(next.call.group).toBe(2);
     expect(routing.call(next.state, 'Z').call.group).toBe(2);
-    expect(routing.redirect(stale, { call: sent, range: whole })).toBeUndefined();
+    expect(routing.redirect(stale, { call: sent, range: wholeRange })).toBeUndefined();
   });
 
   it('redirects to the most recent child for a range that an earlier split gave away', () => {
-    const again = { generation: 1, at: 'C', group: 3, members: [] };
-    const { parent: smaller } = split(parent, again)!;
+    const secondSplit = { generation: 1, at: 'C', group: 3, members: [] };
+    const { parent: smaller } = split(parent, secondSplit)!;
     const next = routing.redirect(stale, { call: { place: 'Z', group: 1 }, range: smaller })!;
     expect(routing.call(next.state, 'Z').call.group).toBe(3);
     expect(routing.call(next.state, 'A').call.group).toBe(1);

@@ -12,7 +12,7 @@ import {
 import type { Replica, Scrubber } from '../../src/protocol/scrub.ts';
 
 const replica = init('replica');
-const at = (applied: number, marker?: number): Replica => ({ ...replica, applied, marker });
+const replicaAt = (applied: number, marker?: number): Replica => ({ ...replica, applied, marker });
 const scrubbing: Scrubber = {
   ...init('scrubber'),
   marker: 3,
@@ -32,24 +32,24 @@ describe('Mark', () => {
 
 describe('Apply', () => {
   it('applies entries up to the marker, and beyond it only after reporting', () => {
-    expect(apply(at(2, 3), { length: 9 })?.state.applied).toBe(3);
-    expect(apply(at(3, 3), { length: 9 })).toBeUndefined();
-    expect(apply(at(3), { length: 9 })?.outputs).toEqual([{ kind: 'apply', position: 4 }]);
+    expect(apply(replicaAt(2, 3), { length: 9 })?.state.applied).toBe(3);
+    expect(apply(replicaAt(3, 3), { length: 9 })).toBeUndefined();
+    expect(apply(replicaAt(3), { length: 9 })?.outputs).toEqual([{ kind: 'apply', position: 4 }]);
   });
   it('applies nothing that is not chosen', () => {
-    expect(apply(at(9), { length: 9 })).toBeUndefined();
+    expect(apply(replicaAt(9), { length: 9 })).toBeUndefined();
   });
 });
 
 describe('Report', () => {
   it('reports the checksum at the marker, once', () => {
-    const step = report(at(3, 3), { copy: 'x' });
+    const step = report(replicaAt(3, 3), { copy: 'x' });
     expect(step?.outputs).toEqual([{ kind: 'send', report: { at: 3, copy: 'x' } }]);
     expect(step && report(step.state, { copy: 'x' })).toBeUndefined();
   });
   it('is disabled at any other position', () => {
-    expect(report(at(2, 3), { copy: 'x' })).toBeUndefined();
-    expect(report(at(3), { copy: 'x' })).toBeUndefined();
+    expect(report(replicaAt(2, 3), { copy: 'x' })).toBeUndefined();
+    expect(report(replicaAt(3), { copy: 'x' })).toBeUndefined();
   });
 });
 

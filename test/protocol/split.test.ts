@@ -6,8 +6,8 @@ import { born, init, invariants, learn, ownerOf, owns, split } from '../../src/p
 import type { Range } from '../../src/protocol/split.ts';
 
 const members = ['a', 'b', 'c'];
-const whole = init({ table: 't', group: 1, from: '', until: null });
-const { parent: lower, child: upper } = split(whole, {
+const wholeRange = init({ table: 't', group: 1, from: '', until: null });
+const { parent: lower, child: upper } = split(wholeRange, {
   generation: 1,
   at: 'M',
   group: 2,
@@ -18,8 +18,8 @@ const { child: last } = split(upper, { generation: 2, at: 'T', group: 4, members
 
 describe('Split', () => {
   it('assigns each key hash to the parent or the child, and the split point to the child', () => {
-    for (const place of ['', 'L', 'Lzzz', 'M', 'M0', 'z'])
-      expect([owns(lower, place), owns(upper, place)]).toEqual([place < 'M', place >= 'M']);
+    for (const keyHash of ['', 'L', 'Lzzz', 'M', 'M0', 'z'])
+      expect([owns(lower, keyHash), owns(upper, keyHash)]).toEqual([keyHash < 'M', keyHash >= 'M']);
   });
 
   it('requires the current generation and a split point inside the range', () => {
@@ -39,21 +39,23 @@ describe('Split', () => {
   });
 
   it("derives the child from the parent's range before and after the split", () => {
-    expect(born(whole, lower, 7)).toEqual({ ...upper, base: 7 });
+    expect(born(wholeRange, lower, 7)).toEqual({ ...upper, base: 7 });
     expect(born(lower, halves.parent, 9)).toEqual({ ...halves.child, base: 9 });
-    expect(born(whole, halves.parent, 9)).toBeUndefined();
-    expect(born(whole, whole, 9)).toBeUndefined();
+    expect(born(wholeRange, halves.parent, 9)).toBeUndefined();
+    expect(born(wholeRange, wholeRange, 9)).toBeUndefined();
   });
 });
 
 describe('Learn', () => {
   it('converges on the same owners regardless of the order of updates', () => {
-    const news = [lower, upper, halves.parent, halves.child, last];
-    const orders = (all: readonly Range[]): Range[][] =>
-      all.length === 0
+    const updates = [lower, upper, halves.parent, halves.child, last];
+    const permutations = (ranges: readonly Range[]): Range[][] =>
+      ranges.length === 0
         ? [[]]
-        : all.flatMap((one) => orders(all.filter((o) => o !== one)).map((rest) => [one, ...rest]));
-    for (const order of orders(news)) {
+        : ranges.flatMap((first) =>
+            permutations(ranges.filter((other) => other !== first)).map((rest) => [first, ...rest]),
+          );
+    for (const order of permutations(updates)) {
       const known = order.reduce(learn, []);
       expect(['', 'F', 'G', 'L', 'M', 'S', 'T', 'z'].map((p) => ownerOf(known, p)?.group)).toEqual([
         1, 1, 3, 3, 2, 2, 4, 4,
@@ -64,11 +66,15 @@ describe('Learn', () => {
   it('yields exactly one owner for each key hash once all groups have reported', () => {
     expect(invariants.OneOwnerInv([upper, lower].reduce(learn, []))).toBe(true);
     expect(invariants.OneOwnerInv(learn([], upper))).toBe(false);
-    expect(invariants.OneOwnerInv([whole, upper])).toBe(false);
+    expect(invariants.OneOwnerInv([wholeRange, upper])).toBe(false);
   });
 
   it('leaves a key hash without an owner if no update covers it', () => {
     const known = learn([], halves.parent);
-    expect(['A', 'H', 'M'].map((place) => ownerOf(known, place)?.group)).toEqual([1, 3, undefined]);
+    expect(['A', 'H', 'M'].map((keyHash) => ownerOf(known, keyHash)?.group)).toEqual([
+      1,
+      3,
+      undefined,
+    ]);
   });
 });

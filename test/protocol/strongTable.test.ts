@@ -10,19 +10,19 @@ import {
   propose,
 } from '../../src/protocol/strongTable.ts';
 
-const none = init('none');
-const first = propose(none.vote, 3, 'a');
-const open = accept(none, first)!;
+const initial = init('none');
+const first = propose(initial.vote, 3, 'a');
+const accepted = accept(initial, first)!;
 
 describe('Promise', () => {
   it('promises a ballot only once', () => {
-    expect(promise(promise(none, 3)!, 3)).toBeUndefined();
+    expect(promise(promise(initial, 3)!, 3)).toBeUndefined();
   });
 });
 
 describe('Propose', () => {
   it('completes an open version before it starts the next', () => {
-    const again = propose(latest([none.vote, first]), 4, 'b');
+    const again = propose(latest([initial.vote, first]), 4, 'b');
     expect(again).toEqual({ version: 1, write: 'a', ballot: 4 });
     expect(invariants.AgreementInv([first, again])).toBe(true);
     expect(propose(latest([first, first]), 4, 'b')).toEqual({ version: 2, write: 'b', ballot: 4 });
@@ -31,14 +31,14 @@ describe('Propose', () => {
 
 describe('Accept', () => {
   it('is disabled below the promised ballot, and for a version that is already learned', () => {
-    expect(accept(promise(none, 4)!, first)).toBeUndefined();
-    expect(accept(learn(none, first)!, { ...first, ballot: 9 })).toBeUndefined();
+    expect(accept(promise(initial, 4)!, first)).toBeUndefined();
+    expect(accept(learn(initial, first)!, { ...first, ballot: 9 })).toBeUndefined();
   });
 });
 
 describe('Learn', () => {
   it('closes the learned version, and leaves a later one open', () => {
-    expect(learn(open, first)?.vote.ballot).toBe(learned);
-    expect(learn(accept(open, { version: 2, write: 'b', ballot: 4 })!, first)).toBeUndefined();
+    expect(learn(accepted, first)?.vote.ballot).toBe(learned);
+    expect(learn(accept(accepted, { version: 2, write: 'b', ballot: 4 })!, first)).toBeUndefined();
   });
 });

@@ -3,8 +3,8 @@ import * as transaction from '../../src/protocol/transaction.ts';
 
 const { init, stamp, prepare, release } = transaction;
 const [first, second] = [stamp(9, 'z'), stamp(10, 'a')];
-const there = { ...init, value: 'old' };
-const locked = prepare(there, first, 'new').state;
+const existing = { ...init, value: 'old' };
+const locked = prepare(existing, first, 'new').state;
 const open = transaction.begin(undefined, first, 0)!;
 const committed = transaction.decide(open, first, true);
 const cancelled = transaction.recover(open, first);
@@ -23,7 +23,7 @@ describe('Prepare', () => {
   });
 
   it('takes no lock if the condition fails, or after a later transaction', () => {
-    expect(prepare(there, first, undefined)).toEqual({ state: there, vote: 'refused' });
+    expect(prepare(existing, first, undefined)).toEqual({ state: existing, vote: 'refused' });
     expect(prepare({ ...init, floor: second }, first, 'new').vote).toBe('late');
   });
 });
@@ -75,20 +75,23 @@ describe('Forget', () => {
 describe('Write', () => {
   it("is blocked by a lock, and a deletion raises the floor to the item's timestamp", () => {
     expect(transaction.write(locked, 'other')).toBeUndefined();
-    expect(transaction.write({ ...there, stamp: first }, null)).toEqual({ ...init, floor: first });
+    expect(transaction.write({ ...existing, stamp: first }, null)).toEqual({
+      ...init,
+      floor: first,
+    });
   });
 });
 
 describe('Read', () => {
   it('returns the value only if the item is not locked', () => {
-    expect([init, there, locked].map(transaction.read)).toEqual([null, 'old', undefined]);
+    expect([init, existing, locked].map(transaction.read)).toEqual([null, 'old', undefined]);
   });
 });
 
 describe('Confirm', () => {
   it('succeeds only if the item was neither written nor locked since it was read', () => {
-    expect(transaction.confirm(there, false)).toBe(true);
-    expect(transaction.confirm(there, true)).toBe(false);
+    expect(transaction.confirm(existing, false)).toBe(true);
+    expect(transaction.confirm(existing, true)).toBe(false);
     expect(transaction.confirm(locked, false)).toBe(false);
   });
 });

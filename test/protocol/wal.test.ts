@@ -19,13 +19,13 @@ import {
 } from '../../src/protocol/wal.ts';
 import type { Limits, ReadRecord, State, Step } from '../../src/protocol/wal.ts';
 import { wal } from '../conformance/wal.ts';
-import { lastOf, readBack } from '../conformance/wal/disk.ts';
+import { lastPosition, readBack } from '../conformance/wal/disk.ts';
 import type { World } from '../conformance/wal/disk.ts';
 
 const limits: Limits = { positionMax: 100, pendingMax: 4 };
 const segment = { from: 1, to: 2 };
 const entry = { body: 'a', sum: 'a' };
-const kept = { first: 1, snapshot: 0, manifest: 0 };
+const persistedState = { first: 1, snapshot: 0, manifest: 0 };
 
 function stateOf(step: Step | undefined): State {
   if (step === undefined) throw new Error('the step should be enabled');
@@ -42,14 +42,14 @@ function logOf(count: number, durable = count): State {
   return durable === 0 ? state : stateOf(sync(state, { upTo: durable }));
 }
 
-const read = (position: number, more: Partial<ReadRecord> = {}): ReadRecord => ({
+const readRecord = (position: number, overrides: Partial<ReadRecord> = {}): ReadRecord => ({
   position,
   body: 'a',
   sum: 'a',
   through: 0,
   valid: true,
   whole: true,
-  ...more,
+  ...overrides,
 });
 
 describe('Submit', () => {
@@ -59,7 +59,7 @@ describe('Submit', () => {
   it('is disabled beyond pendingMax, and while the replica is down', () => {
     const full = { ...init(), pending: [entry, entry, entry, entry] };
     expect(submit(full, { entry }, limits)).toBeUndefined();
-    expect(submit(init(kept), { entry }, limits)).toBeUndefined();
+    expect(submit(init(persistedState), { entry }, limits)).toBeUndefined();
   });
 });
 
@@ -103,32 +103,37 @@ describe('Acknowledge', () => {
 });
 
 describe('Recover', () => {
-  const mode = (records: readonly ReadRecord[]) => recover(init(kept), { records })?.state;
+  const recoveredState = (records: readonly ReadRecord[]) =>
+    recover(init(persistedState), { records })?.state;
   it('counts and syncs the records that it read', () => {
-    const step = recover(init(kept), { records: [read(1), read(2, { through: 1 })] });
+    const step = recover(init(persistedState), {
+      records: [readRecord(1), readRecord(2, { through: 1 })],
+    });
     expect(step?.state).toMatchObject({ mode: 'up', known: 2, durable: 2 });
     expect(step?.outputs).toEqual([{ kind: 'rewrite', last: 2 }]);
   });
   it('drops a record that the end of the file cuts short', () => {
-    expect(mode([read(1), read(2, { whole: false, valid: false })])).toMatchObject({
+    expect(
+      recoveredState([readRecord(1), readRecord(2, { whole: false, valid: false })]),
+    ).toMatchObject({
       mode: 'up',
       known: 1,
     });
   });
   it('classifies a bad record as corrupt if a later valid one says that it was durable', () => {
-    const records = [read(1), read(2, { valid: false }), read(3, { through: 2 })];
-    expect(mode(records)).toMatchObject({ mode: 'quarantined', reason: 'corrupt' });
+    const records = [readRecord(1), readRecord(2, { valid: false }), readRecord(3, { through: 2 })];
+    expect(recoveredState(records)).toMatchObject({ mode: 'quarantined', reason: 'corrupt' });
   });
   it('classifies a bad record as torn if no later one says that it was durable', () => {
-    const records = [read(1), read(2, { valid: false }), read(3, { through: 1 })];
-    expect(mode(records)).toMatchObject({ mode: 'quarantined', reason: 'torn' });
-    expect(mode([read(1, { valid: false })])).toMatchObject({ reason: 'torn' });
+    const records = [readRecord(1), readRecord(2, { valid: false }), readRecord(3, { through: 1 })];
+    expect(recoveredState(records)).toMatchObject({ mode: 'quarantined', reason: 'torn' });
+    expect(recoveredState([readRecord(1, { valid: false })])).toMatchObject({ reason: 'torn' });
   });
 });
 
 describe('Repair', () => {
   const constants = { PositionMax: 3, SegmentSize: 3, PendingMax: 1, CrashMax: 1, FlipMax: 1 };
-  const take = (action: string, world: World) =>
+  const runAction = (action: string, world: World) =>
     wal.actions[action]?.(world, {}, undefined, constants) as World | undefined;
   /**
    * Recovers and repairs a log whose second record is bad. The third record says that the log was
@@ -137,8 +142,8 @@ describe('Repair', () => {
   const repaired = (through: number, acked: number): World | undefined => {
     const record = { body: 'right', sum: 'right', through: 0, whole: true };
     const file = [record, { ...record, body: 'wrong' }, { ...record, through }];
-    const down = { ...(wal.init(constants) as World), log: init(kept), file, acked };
-    return take('Repair', take('Recover', down)!);
+    const down = { ...(wal.init(constants) as World), log: init(persistedState), file, acked };
+    return runAction('Repair', runAction('Recover', down)!);
   };
   it('replaces a corrupt record in place, and keeps the records after it', () => {
     const world = repaired(2, 2);
@@ -152,7 +157,7 @@ describe('Repair', () => {
     expect([repaired(2, 1)?.log.known, repaired(2, 0)?.log.known]).toEqual([1, 0]);
   });
   it('is only enabled in quarantine', () => {
-    expect(take('Repair', wal.init(constants) as World)).toBeUndefined();
+    expect(runAction('Repair', wal.init(constants) as World)).toBeUndefined();
   });
 });
 
@@ -163,8 +168,8 @@ describe('Upload', () => {
     expect(upload(logOf(3), { range: segment, acked: 1 })).toBeUndefined();
   });
   it('skips a segment that is already in the manifest or was truncated', () => {
-    for (const moved of [{ manifest: 2 }, { first: 2 }])
-      expect(upload({ ...logOf(3), ...moved }, { range: segment, acked: 2 })).toBeUndefined();
+    for (const overrides of [{ manifest: 2 }, { first: 2 }])
+      expect(upload({ ...logOf(3), ...overrides }, { range: segment, acked: 2 })).toBeUndefined();
   });
 });
 
@@ -191,15 +196,15 @@ describe('schedules beyond the bounds of the models', () => {
   const step = fc.tuple(fc.constantFrom(...actions), fc.nat(8), fc.nat(1_000));
 
   /** Takes one step of the schedule if it is enabled. */
-  function next(world: World, [action, at, pick]: [string, number, number]): World {
-    const args = { s: (at % 3) + 1, p: at + 1 };
-    const found = wal.actions[action]?.(world, args, undefined, constants);
-    if (found === undefined) return world;
-    const all = Array.isArray(found) ? (found as World[]) : [found as World];
-    return all[pick % all.length] ?? world;
+  function applyStep(world: World, [action, index, pick]: [string, number, number]): World {
+    const args = { s: (index % 3) + 1, p: index + 1 };
+    const result = wal.actions[action]?.(world, args, undefined, constants);
+    if (result === undefined) return world;
+    const successors = Array.isArray(result) ? (result as World[]) : [result as World];
+    return successors[pick % successors.length] ?? world;
   }
 
-  function holds(world: World): void {
+  function expectInvariants(world: World): void {
     for (const [name, invariant] of Object.entries(invariants)) {
       expect(invariant(world.log), name).toBe(true);
     }
@@ -207,22 +212,22 @@ describe('schedules beyond the bounds of the models', () => {
     expect(records.every(({ valid, body }) => !valid || body === 'right')).toBe(true);
     if (world.log.mode !== 'up') return;
     expect(world.log.known).toBeGreaterThanOrEqual(world.acked);
-    expect(world.log.known).toBe(lastOf(world));
+    expect(world.log.known).toBe(lastPosition(world));
   }
 
   it('preserve acknowledged records through crashes and damage', () => {
-    const crashed = { up: 0, quarantined: 0, down: 0 };
+    const modeCounts = { up: 0, quarantined: 0, down: 0 };
     fc.assert(
       fc.property(fc.array(step, { minLength: 40, maxLength: 120 }), (schedule) => {
         let world = wal.init(constants) as World;
-        for (const taken of schedule) {
-          world = next(world, taken);
-          holds(world);
-          crashed[world.log.mode] += 1;
+        for (const scheduledStep of schedule) {
+          world = applyStep(world, scheduledStep);
+          expectInvariants(world);
+          modeCounts[world.log.mode] += 1;
         }
       }),
       { numRuns: 500 },
     );
-    expect(crashed.quarantined).toBeGreaterThan(100);
+    expect(modeCounts.quarantined).toBeGreaterThan(100);
   });
 });

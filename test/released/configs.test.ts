@@ -2,15 +2,15 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { readModels, readMutants } from '../../conformance/model/tables.ts';
-import { regionsFile } from '../../src/services/global/regionsFile.ts';
+import { readModels, readMutants } from '../../conformance/model/manifests.ts';
+import { watchRegionsFile } from '../../src/services/global/regionsFile.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 
 const readers: Readonly<Record<string, (path: string) => unknown>> = {
   'models.json': readModels,
   'mutants.json': readMutants,
   'region.json': readRegion,
-  'regions.json': (path) => regionsFile(path, 'shop').current,
+  'regions.json': (path) => watchRegionsFile(path, 'shop').current,
 };
 
 it.each(Object.entries(readers))('reads every key of %s', async (name, read) => {

@@ -41,18 +41,18 @@ interface JsonSchema {
 function fieldsOf(root: JsonSchema): string[] {
   const found = new Map<string, { readonly types: Set<string>; readonly required: boolean }>();
   const visit = (schema: JsonSchema, path: string, required: boolean): void => {
-    const { type, properties = {}, items, additionalProperties: others } = schema;
+    const { type, properties = {}, items, additionalProperties: additional } = schema;
     const isValue = schema.enum !== undefined || 'const' in schema;
-    for (const one of [type ?? (isValue ? 'value' : []), schema.$ref ?? []].flat()) {
+    for (const entry of [type ?? (isValue ? 'value' : []), schema.$ref ?? []].flat()) {
       if (!found.has(path)) found.set(path, { types: new Set(), required });
-      found.get(path)!.types.add(one);
+      found.get(path)!.types.add(entry);
     }
-    for (const one of schema.anyOf ?? schema.oneOf ?? []) visit(one, path, required);
+    for (const entry of schema.anyOf ?? schema.oneOf ?? []) visit(entry, path, required);
     for (const [name, part] of Object.entries(properties)) {
       visit(part, path === '' ? name : `${path}.${name}`, schema.required?.includes(name) ?? false);
     }
     if (items !== undefined) visit(items, `${path}[]`, true);
-    if (typeof others === 'object') visit(others, `${path}.*`, true);
+    if (typeof additional === 'object') visit(additional, `${path}.*`, true);
   };
   visit(root, '', true);
   return [...found].map(
@@ -74,7 +74,9 @@ async function commandsOf(program: string): Promise<Lists> {
         name,
         ...(value === undefined ? [] : [`${name} value`]),
         ...(repeats === undefined ? [] : [`${name} repeats`]),
-        ...(value?.includes('|') === true ? value.split('|').map((one) => `${name}=${one}`) : []),
+        ...(value?.includes('|') === true
+          ? value.split('|').map((entry) => `${name}=${entry}`)
+          : []),
       ],
     );
   const commands = [...usage].map(([, name = '', line = '']) => [name, { name, line }] as const);

@@ -13,22 +13,22 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { survey } from '../../src/services/deployment/survey.ts';
-import { endpointCalls } from '../../src/services/gameday/endpointCalls.ts';
+import { createEndpointClient } from '../../src/services/gameday/endpointCalls.ts';
 import type { Call } from '../../src/services/gameday/endpointCalls.ts';
 import { Findings } from '../../src/services/gameday/findings.ts';
 import { Machines } from '../../src/services/gameday/machines.ts';
 import { Tally } from '../../src/services/gameday/tally.ts';
 import { Traffic } from '../../src/services/gameday/traffic.ts';
 import { verify } from '../../src/services/gameday/verification.ts';
-import { Waiting } from '../../src/services/gameday/waiting.ts';
+import { Waiter } from '../../src/services/gameday/waiter.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { connect } from '../../src/services/requests/client.ts';
-import { realClock } from '../../src/world/clock.ts';
+import { realClock } from '../../src/platform/clock.ts';
 import { startWorkload } from '../process/workload.ts';
 import { ids, threeNodes } from '../services/region/threeNodes.ts';
-import { isAvailable, programOf, released, today, unpinned, versions } from './programs.ts';
-import { eachAssignment, eachStep, roll } from './rolling.ts';
-import type { Rolling } from './rolling.ts';
+import { isAvailable, programOf, released, currentBuild, unpinned, versions } from './programs.ts';
+import { allAssignments, allSteps, rollingRestart } from './rolling.ts';
+import type { RollingRestartOptions } from './rolling.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const timeout = isLong ? 3_600_000 : 600_000;
@@ -45,28 +45,32 @@ function temporaryFolder(): string {
 
 it('has a restart sequence that covers every single-node step', () => {
   const later = new Set<string>();
-  const steps = eachStep.map((node) => {
+  const steps = allSteps.map((node) => {
     if (!later.delete(node)) later.add(node);
     return `${node} to ${[...later].sort().join()}`;
   });
   expect(new Set(steps).size).toBe(8 * 3);
 });
 
-it.for(isLong ? everyPair : [[released, today] as const])(
+it.for(isLong ? everyPair : [[released, currentBuild] as const])(
   '%s and %s serve keys together without errors or lost writes',
   { timeout },
   async ([earlier, later], { skip }) => {
     skip(![earlier, later].every(isAvailable), 'needs the Git history');
     const programs = [await programOf(earlier), await programOf(later)] as const;
     const ports = await freePorts(7, '127.0.0.1');
-    const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
-    const three = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }, groups);
-    const nodes = three.nodes.map((node) => ({ ...node, address: next(), http: next() }));
-    const region = { ...three, nodes, control: next() };
+    const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
+    const baseConfig = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }, groups);
+    const nodes = baseConfig.nodes.map((node) => ({
+      ...node,
+      address: nextAddress(),
+      http: nextAddress(),
+    }));
+    const region = { ...baseConfig, nodes, control: nextAddress() };
     const config = join(temporaryFolder(), 'region.json');
     writeFileSync(config, JSON.stringify(region));
-    const start = (node: string, program: string, ...more: string[]) => {
-      const args = [program, 'node', '--config', config, '--node', node, ...more];
+    const start = (node: string, program: string, ...extraArgs: string[]) => {
+      const args = [program, 'node', '--config', config, '--node', node, ...extraArgs];
       return execa(process.execPath, args, { env: { TRIAD_LOG: 'silent' }, reject: false });
     };
     const running = new Map(ids.map((id) => [id, start(id, programs[0], '--fresh')]));
@@ -76,12 +80,12 @@ it.for(isLong ? everyPair : [[released, today] as const])(
       await client.put('first', 'first');
       // Each client uses its own keys. Otherwise a `putIf` that another write overtakes during a
       // failover would have an unknown outcome.
-      const loads = ['a', 'b', 'c'].map((name) =>
+      const workloads = ['a', 'b', 'c'].map((name) =>
         startWorkload({ client, name, clients: 1, restMs: 20 }),
       );
-      const passed = await roll({
+      const visited = await rollingRestart({
         region,
-        steps: isLong ? eachStep : eachAssignment,
+        steps: isLong ? allSteps : allAssignments,
         async restart(node, isLater) {
           running.get(node)!.kill('SIGTERM');
           expect((await running.get(node)!).exitCode).toBe(0);
@@ -89,19 +93,22 @@ it.for(isLong ? everyPair : [[released, today] as const])(
         },
         async served() {
           const key = `step ${written.length}`;
-          await Promise.all([...loads.map((load) => load.nextWrite()), client.put(key, key)]);
+          await Promise.all([
+            ...workloads.map((workload) => workload.nextWrite()),
+            client.put(key, key),
+          ]);
           written.push(key);
         },
       });
-      expect(new Set(passed).size).toBe(8);
-      for (const load of loads) {
-        expect((await load.end()).verdict).toBe('ok');
-        expect(load.history.filter(({ status }) => status !== 'ok')).toEqual([]);
+      expect(new Set(visited).size).toBe(8);
+      for (const workload of workloads) {
+        expect((await workload.end()).verdict).toBe('ok');
+        expect(workload.history.filter(({ status }) => status !== 'ok')).toEqual([]);
       }
       for (const key of written) expect(await client.get(key)).toBe(key);
     } finally {
       client.close();
-      for (const each of running.values()) each.kill('SIGKILL');
+      for (const child of running.values()) child.kill('SIGKILL');
       await Promise.all(running.values());
     }
   },
@@ -111,11 +118,11 @@ it.for(isLong ? everyPair : [[released, today] as const])(
 const withoutNewFlags =
   "--import=data:text/javascript,process.argv=process.argv.filter((arg)=>arg!=='--accept-sse')";
 
-interface Loaded {
+interface RegionUnderLoad {
   readonly machines: Machines;
   readonly tally: Tally;
-  readonly restart: Rolling['restart'];
-  readonly served: Rolling['served'];
+  readonly restart: RollingRestartOptions['restart'];
+  readonly served: RollingRestartOptions['served'];
   /** Resolves once the client of every interrupted transaction has learned its outcome. */
   readonly settled: () => Promise<void>;
 }
@@ -123,7 +130,7 @@ interface Loaded {
 /**
  * Wraps `call` so that `open` holds the idempotency tokens of transactions with an unknown outcome.
  */
-const notingOpen =
+const trackOpenTransactions =
   (call: Call, open: Set<string>): Call =>
   async (operation, input) => {
     const answer = await call(operation, input);
@@ -140,23 +147,23 @@ const notingOpen =
  */
 async function withTables(
   isEarlier: (role: string) => boolean,
-  work: (loaded: Loaded) => Promise<void>,
+  work: (loaded: RegionUnderLoad) => Promise<void>,
 ): Promise<void> {
-  const { tableRules: rules } = await import('../../src/api/validItems.ts');
+  const { tableRules } = await import('../../src/api/verifyStoredTables.ts');
   const earlier = [process.execPath, withoutNewFlags, await programOf(unpinned)] as const;
-  const later = [process.execPath, await programOf(today)] as const;
+  const later = [process.execPath, await programOf(currentBuild)] as const;
   const runsLater = new Map<string, boolean>();
-  const [folder, findings, over] = [temporaryFolder(), new Findings(), new AbortController()];
-  const { signal } = over;
+  const [folder, findings, controller] = [temporaryFolder(), new Findings(), new AbortController()];
+  const { signal } = controller;
   const hosts = ids.map((id, i) => ({ id, zone: `z${i + 1}`, role: 'storage' as const }));
   const program = (role: string) => ((runsLater.get(role) ?? !isEarlier(role)) ? later : earlier);
   const machines = await Machines.start({ folder, hosts, program, findings, signal });
   const { region } = machines;
-  const endpoint = endpointCalls(machines.endpoint);
+  const endpoint = createEndpointClient(machines.endpoint);
   try {
-    const waiter = new Waiting(realClock, signal, 300_000);
+    const waiter = new Waiter(realClock, signal, 300_000);
     const open = new Set<string>();
-    const call = notingOpen(endpoint.call, open);
+    const call = trackOpenTransactions(endpoint.call, open);
     const traffic = new Traffic({ call, seed: 1, clients: 3, waiter, findings });
     await traffic.prepare();
     const tally = new Tally(realClock);
@@ -175,33 +182,42 @@ async function withTables(
       },
       settled: () => waiter.until(() => (open.size === 0 ? undefined : 'a transaction is open')),
     });
-    await traffic.end();
-    const parts = { folder, region, machines, traffic, rules, waiter, findings, signal };
+    await traffic.stop();
+    const parts = {
+      folder,
+      region,
+      machines,
+      traffic,
+      rules: tableRules,
+      waiter,
+      findings,
+      signal,
+    };
     const { items } = await verify({ ...parts, keys: undefined });
     console.info(tally.requests, `${tally.writes} writes acknowledged, ${items} items verified`);
     expect(findings.results.flatMap(({ examples }) => examples)).toEqual([]);
   } finally {
-    over.abort();
+    controller.abort();
     await endpoint.close();
     await machines.close();
   }
 }
 
 it.runIf(isLong && isAvailable(unpinned))(
-  `${unpinned} and ${today} serve tables together without errors or lost writes`,
+  `${unpinned} and ${currentBuild} serve tables together without errors or lost writes`,
   { timeout },
   () =>
     withTables(
       (role) => ids.some((id) => id === role),
       async ({ machines: { region }, tally, restart, served }) => {
-        await roll({ region, steps: eachStep, restart, served });
+        await rollingRestart({ region, steps: allSteps, restart, served });
         expect(tally.errors).toEqual({});
       },
     ),
 );
 
 it.runIf(isLong && isAvailable(unpinned))(
-  `a whole region upgrades from ${unpinned} to ${today} in the documented order, and rolls back`,
+  `a whole region upgrades from ${unpinned} to ${currentBuild} in the documented order, and rolls back`,
   { timeout },
   () =>
     withTables(
@@ -214,14 +230,19 @@ it.runIf(isLong && isAvailable(unpinned))(
           'endpoint',
           'control',
         ];
-        const allAnswer = async (): Promise<boolean> => {
-          const asked = { region, keys: undefined, folder: undefined, endpoints: [endpoint] };
-          return (await survey(asked)).processes.every(({ state }) => state === 'ready');
+        const areAllReady = async (): Promise<boolean> => {
+          const surveyOptions = {
+            region,
+            keys: undefined,
+            folder: undefined,
+            endpoints: [endpoint],
+          };
+          return (await survey(surveyOptions)).processes.every(({ state }) => state === 'ready');
         };
         for (const isLater of [true, false]) {
           for (const role of isLater ? order : order.toReversed()) {
             await restart(role, isLater);
-            await expect.poll(allAnswer, { timeout: 120_000, interval: 250 }).toBe(true);
+            await expect.poll(areAllReady, { timeout: 120_000, interval: 250 }).toBe(true);
             await served();
             // There is only one endpoint, so transactions that its restart interrupts stay in
             // progress until the sweeper finishes them.

@@ -8,15 +8,15 @@ import { join } from 'node:path';
 
 const repository = join(import.meta.dirname, '../..');
 export const released = '8fc4b4c';
-export const today = 'today';
+export const currentBuild = 'today';
 /** The last version without format pins. */
 export const unpinned = 'bf46e92';
 /** Oldest first. The two versions between `released` and `unpinned` write formats 1 and 3. */
-export const versions = [released, '2426dc2', '1b712dc', unpinned, today];
+export const versions = [released, '2426dc2', '1b712dc', unpinned, currentBuild];
 
 /** False for a version that must be built from Git history, in a shallow clone or a source archive. */
 export function isAvailable(version: string): boolean {
-  if (version === released || version === today) return true;
+  if (version === released || version === currentBuild) return true;
   return spawnSync('git', ['cat-file', '-e', `${version}:src`], { cwd: repository }).status === 0;
 }
 
@@ -27,7 +27,7 @@ export function isAvailable(version: string): boolean {
  */
 export async function programOf(version: string): Promise<string> {
   if (version === released) return join(import.meta.dirname, 'program/triad.mjs');
-  if (version === today) return join(repository, 'dist/src/main.js');
+  if (version === currentBuild) return join(repository, 'dist/src/main.js');
   // The build must be inside the repository, so that it finds `node_modules`.
   const folder = join(repository, 'dist/versions', version);
   const main = join(folder, 'main.js');

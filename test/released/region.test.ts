@@ -12,14 +12,14 @@ import { FilledNode } from '../../src/services/backup/filledNode.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { freePorts } from '../../src/services/local/freePorts.ts';
 import { groupOf } from '../../src/storage/placement.ts';
-import { processRegion } from '../process/processRegion.ts';
+import { startProcessRegion } from '../process/processRegion.ts';
 import type { ProcessRegion } from '../process/processRegion.ts';
 
-const released = join(import.meta.dirname, 'region');
+const releasedFolder = join(import.meta.dirname, 'region');
 const main = join(import.meta.dirname, '../../dist/src/main.js');
 
 /** The items that result from the recorded puts, a delete and a conditional put. */
-const kept: Readonly<Record<string, string | null>> = {
+const expectedItems: Readonly<Record<string, string | null>> = {
   ...Object.fromEntries([0, 1, 2, 3].map((i) => [`key-${i}`, `newer ${i}`])),
   ...Object.fromEntries([4, 5, 6, 7, 8, 9].map((i) => [`key-${i}`, `value ${i}`])),
   'key-10': 'changed',
@@ -29,8 +29,8 @@ const kept: Readonly<Record<string, string | null>> = {
 };
 
 /** Copies the region and assigns free ports, because the original ones may be in use. */
-async function onFreePorts(folder: string): Promise<void> {
-  cpSync(released, folder, { recursive: true });
+async function copyWithFreePorts(folder: string): Promise<void> {
+  cpSync(releasedFolder, folder, { recursive: true });
   const path = join(folder, 'region.json');
   const region = await readRegion(path);
   const ports = await freePorts(2 * region.nodes.length + 1, '127.0.0.1');
@@ -41,7 +41,7 @@ async function onFreePorts(folder: string): Promise<void> {
 
 let region: ProcessRegion;
 beforeAll(async () => {
-  region = await processRegion({ groups: 2, prepare: onFreePorts });
+  region = await startProcessRegion({ groups: 2, prepare: copyWithFreePorts });
 });
 afterAll(() => region.close());
 
@@ -50,7 +50,9 @@ it('holds everything that was written, and accepts writes', async () => {
     key,
     await region.client.get(key),
   ];
-  expect(Object.fromEntries(await Promise.all(Object.keys(kept).map(read)))).toEqual(kept);
+  expect(Object.fromEntries(await Promise.all(Object.keys(expectedItems).map(read)))).toEqual(
+    expectedItems,
+  );
   await region.client.put('key-11', 'back');
   expect(await region.client.get('key-11')).toBe('back');
 });
@@ -63,7 +65,7 @@ it('is restored from its archive alone, with a warning that completeness cannot 
       main,
       'restore',
       '--from',
-      released,
+      releasedFolder,
       '--data',
       data,
       '--to',
@@ -78,16 +80,16 @@ it('is restored from its archive alone, with a warning that completeness cannot 
     const value = node.items!.get(groupOf(key, 2), Buffer.from(key));
     return value === undefined ? null : Buffer.from(value).toString();
   };
-  const items = Object.fromEntries(Object.keys(kept).map((key) => [key, valueOf(key)]));
+  const items = Object.fromEntries(Object.keys(expectedItems).map((key) => [key, valueOf(key)]));
   await node.close();
-  expect(items).toEqual(kept);
+  expect(items).toEqual(expectedItems);
 });
 
 it('exits with 2 if its archive lacks a segment, and with 3 after a partial restore', async () => {
   const root = mkdtempSync(join(tmpdir(), 'triad-released-'));
   onTestFinished(() => rmSync(root, { recursive: true }));
   const [from, data] = [join(root, 'from'), join(root, 'data')];
-  cpSync(released, from, { recursive: true, filter: (path) => !path.endsWith('06.segment') });
+  cpSync(releasedFolder, from, { recursive: true, filter: (path) => !path.endsWith('06.segment') });
   const args = [main, 'restore', '--from', from, '--data', data, '--to', 'latest'];
   const run = promisify(execFile);
   await expect(run(process.execPath, args)).rejects.toMatchObject({ code: 2 });

@@ -8,17 +8,17 @@ import { upgradePlan } from '../../src/services/deployment/upgradePlan.ts';
 import { program } from '../../src/services/region/formats.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 
-const named = (digits: string): readonly string[] => [...digits].map((digit) => `n${digit}`);
+const nodeSequence = (digits: string): readonly string[] => [...digits].map((digit) => `n${digit}`);
 
 /** The node that switches its version at each step. The sequence visits all eight assignments. */
-export const eachAssignment = named('1213121');
+export const allAssignments = nodeSequence('1213121');
 /**
  * All 24 possible steps: each node is upgraded and downgraded under each assignment of the other
  * two.
  */
-export const eachStep = named('112123321332322121133213');
+export const allSteps = nodeSequence('112123321332322121133213');
 
-export interface Rolling {
+export interface RollingRestartOptions {
   readonly region: RegionConfig;
   readonly steps: readonly string[];
   /** Stops a node with SIGTERM, and restarts it in the later or the earlier version. */
@@ -31,31 +31,36 @@ export interface Rolling {
  * Restarts each node as soon as `triad upgrade --check` would allow it. Returns the assignments
  * that were visited.
  */
-export async function roll({
+export async function rollingRestart({
   region,
   steps,
   restart,
   served,
-}: Rolling): Promise<readonly string[]> {
-  const later = new Set<string>();
-  const passed = [''];
-  const mayGo = (node: string): Promise<void> => {
+}: RollingRestartOptions): Promise<readonly string[]> {
+  const upgraded = new Set<string>();
+  const visited = [''];
+  const waitUntilSafeToRestart = (node: string): Promise<void> => {
     const verdict = async (): Promise<string> => {
-      const seen = await survey({ region, keys: undefined, folder: undefined, endpoints: [] });
-      const plan = upgradePlan(seen, program, node);
-      const isUp = seen.processes.find(({ name }) => name === node)?.state === 'ready';
+      const regionSurvey = await survey({
+        region,
+        keys: undefined,
+        folder: undefined,
+        endpoints: [],
+      });
+      const plan = upgradePlan(regionSurvey, program, node);
+      const isUp = regionSurvey.processes.find(({ name }) => name === node)?.state === 'ready';
       return isUp ? [plan.verdict, ...plan.reasons].join(': ') : `${node} is not ready`;
     };
     return expect.poll(verdict, { timeout: 120_000, interval: 100 }).toBe('go');
   };
   for (const node of steps) {
-    await mayGo(node);
+    await waitUntilSafeToRestart(node);
     await served();
-    if (!later.delete(node)) later.add(node);
-    await restart(node, later.has(node));
-    passed.push([...later].sort().join());
+    if (!upgraded.delete(node)) upgraded.add(node);
+    await restart(node, upgraded.has(node));
+    visited.push([...upgraded].sort().join());
   }
-  await mayGo('n1');
+  await waitUntilSafeToRestart('n1');
   await served();
-  return passed;
+  return visited;
 }

@@ -11,21 +11,21 @@ import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
-import { besides } from '../../src/services/local/besides.ts';
+import { withFreePorts } from '../../src/services/local/withFreePorts.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
 import { clientConfig } from '../api/officialClient.ts';
-import { endpointProcess, main } from '../process/endpointProcess.ts';
+import { startEndpointProcess, main } from '../process/endpointProcess.ts';
 import type { EndpointProcess } from '../process/endpointProcess.ts';
-import { processRegion } from '../process/processRegion.ts';
+import { startProcessRegion } from '../process/processRegion.ts';
 import type { ProcessRegion } from '../process/processRegion.ts';
 
 const TableName = 'orders';
-const patience = { timeout: 120_000, interval: 250 };
+const waitOptions = { timeout: 120_000, interval: 250 };
 
 async function unpack(folder: string): Promise<void> {
   await execa('tar', ['-xzf', join(import.meta.dirname, 'tables.tar.gz'), '-C', folder]);
   const config = join(folder, 'region.json');
-  writeFileSync(config, JSON.stringify(await besides(await readRegion(config))));
+  writeFileSync(config, JSON.stringify(await withFreePorts(await readRegion(config))));
 }
 
 type Item = Record<string, AttributeValue>;
@@ -60,10 +60,10 @@ describe('the running region', { timeout: 300_000 }, () => {
     states((await db.scan({ TableName, ...input })).Items);
 
   beforeAll(async () => {
-    region = await processRegion({ groups: 1, prepare: unpack });
-    endpoint = await endpointProcess(region);
+    region = await startProcessRegion({ groups: 1, prepare: unpack });
+    endpoint = await startEndpointProcess(region);
     db = new DynamoDB({ ...clientConfig(endpoint.url), maxAttempts: 5 });
-    await vi.waitFor(() => scan({ ConsistentRead: true }), patience);
+    await vi.waitFor(() => scan({ ConsistentRead: true }), waitOptions);
   }, 300_000);
   afterAll(async () => {
     await endpoint.kill();
@@ -107,7 +107,7 @@ describe('the running region', { timeout: 300_000 }, () => {
             overwritten.push(dynamodb!.OldImage as Item);
       }
       expect(states(overwritten)).toEqual(['a paid', 'c open']);
-    }, patience);
+    }, waitOptions);
   });
 
   it('restores its table backup', async () => {
@@ -116,6 +116,6 @@ describe('the running region', { timeout: 300_000 }, () => {
     await vi.waitFor(async () => {
       const restored = await scan({ TableName: 'restored', ConsistentRead: true });
       expect(restored).toEqual(['a paid', 'b paid', 'c open', 'd open']);
-    }, patience);
+    }, waitOptions);
   });
 });

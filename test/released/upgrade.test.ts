@@ -7,13 +7,13 @@ import { cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { besides } from '../../src/services/local/besides.ts';
+import { withFreePorts } from '../../src/services/local/withFreePorts.ts';
 import { newestFormat } from '../../src/services/region/formats.ts';
 import { readRegion } from '../../src/services/region/regionConfig.ts';
-import { beginningsOf } from '../../src/services/region/terms.ts';
+import { initialMemberships } from '../../src/services/region/handshakeInfo.ts';
 import { writeIdentity } from '../../src/storage/identity.ts';
 import { placement } from '../../src/storage/placement.ts';
-import { realDisk } from '../../src/world/disk.ts';
+import { realDisk } from '../../src/platform/disk.ts';
 import { main } from '../process/endpointProcess.ts';
 
 const triad = (...args: string[]) => execa(process.execPath, [main, ...args], { reject: false });
@@ -29,7 +29,7 @@ it('accepts the folders of the first release, and rejects one two formats ahead 
   onTestFinished(() => rmSync(folder, { recursive: true }));
   cpSync(join(import.meta.dirname, 'region'), folder, { recursive: true });
   const config = join(folder, 'region.json');
-  const region = await besides(await readRegion(config));
+  const region = await withFreePorts(await readRegion(config));
   writeFileSync(config, JSON.stringify(region));
   const first = await triad('upgrade', '--check', '--data', folder, '--json');
   expect([first.exitCode, JSON.parse(first.stdout)]).toMatchObject([
@@ -37,16 +37,18 @@ it('accepts the folders of the first release, and rejects one two formats ahead 
     { verdict: 'stopped', backTo: 0 },
   ]);
 
-  const ahead = newestFormat + 2;
-  const own = { region: region.region, node: 'n2', history: '', placement, grantMs: 0 };
-  const formats = { pinned: ahead, inUse: ahead };
+  const futureFormat = newestFormat + 2;
+  const identity = { region: region.region, node: 'n2', history: '', placement, grantMs: 0 };
+  const formats = { pinned: futureFormat, inUse: futureFormat };
   const disk = await realDisk(join(folder, 'n2'));
-  await writeIdentity(disk, { ...own, groups: beginningsOf(region.groups), formats });
+  await writeIdentity(disk, { ...identity, groups: initialMemberships(region.groups), formats });
   const before = filesOf(folder);
   const checked = await triad('upgrade', '--check', '--data', folder);
   const started = await triad('node', '--config', config, '--node', 'n2');
   expect([checked.exitCode, started.exitCode]).toEqual([1, 2]);
-  expect(checked.stdout).toContain(`format ${ahead} (from a newer version) is pinned on n2`);
-  expect(started.stderr).toContain(`n2 does not start: its folder is pinned to format ${ahead}`);
+  expect(checked.stdout).toContain(`format ${futureFormat} (from a newer version) is pinned on n2`);
+  expect(started.stderr).toContain(
+    `n2 does not start: its folder is pinned to format ${futureFormat}`,
+  );
   expect(filesOf(folder)).toEqual(before);
 });

@@ -8,18 +8,19 @@ import { Archive } from '../../src/storage/archive/archive.ts';
 import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-const refuse = (): Promise<void> => Promise.reject(new Error('the snapshot of the archive is read-only'));
+const rejectWrite = (): Promise<void> =>
+  Promise.reject(new Error('the snapshot of the archive is read-only'));
 
 /** Returns a read-only snapshot of the objects, which responds without simulated delay. */
-export function storeOf(objects: ReadonlyMap<string, Buffer>): ObjectStore {
+export function readOnlyStore(objects: ReadonlyMap<string, Buffer>): ObjectStore {
   const all = new Map(objects);
   const names = [...all.keys()].sort();
   return {
     get: async (name) => all.get(name),
     list: async (prefix, max, after = '') =>
       names.filter((name) => name.startsWith(prefix) && name > after).slice(0, max),
-    put: refuse,
-    delete: refuse,
+    put: rejectWrite,
+    delete: rejectWrite,
   };
 }
 
@@ -28,19 +29,19 @@ export function storeOf(objects: ReadonlyMap<string, Buffer>): ObjectStore {
  * exponentially growing intervals.
  */
 export function watchArchive(region: SimulatedRegion): void {
-  let [written, next] = [0, 1];
-  const look = async (): Promise<void> => {
-    const archive = new Archive(storeOf(region.objects.all));
+  let [writeCount, nextCheckAt] = [0, 1];
+  const check = async (): Promise<void> => {
+    const archive = new Archive(readOnlyStore(region.objects.all));
     for (const group of region.groups) {
-      const [found] = await archive.verify(group);
-      if (found === undefined) continue;
-      region.wrong ??= `the archive is reported as damaged: group ${group}: ${JSON.stringify(found)}`;
+      const [damage] = await archive.verify(group);
+      if (damage === undefined) continue;
+      region.failure ??= `the archive is reported as damaged: group ${group}: ${JSON.stringify(damage)}`;
     }
   };
-  region.objects.written = () => {
-    written += 1;
-    if (written < next) return;
-    next = written * 1.5;
-    void look();
+  region.objects.onWrite = () => {
+    writeCount += 1;
+    if (writeCount < nextCheckAt) return;
+    nextCheckAt = writeCount * 1.5;
+    void check();
   };
 }

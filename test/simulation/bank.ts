@@ -10,27 +10,27 @@
 import { checkTransactions } from 'bisim/history';
 import type { Operation, Status } from 'bisim/history';
 import {
-  bookedOn,
+  bookingIdsOf,
   booking,
   claim,
   claimOf,
-  firstMoney,
-  giveUp,
+  initialBalance,
+  releaseClaim,
   itemAt,
-  moneyOf,
-  solvency,
-} from './bankCalls.ts';
-import type { BankItem } from './bankCalls.ts';
+  balanceOf,
+  solvencyCheck,
+} from './bankRequests.ts';
+import type { BankItem } from './bankRequests.ts';
 import { Renames } from './bankNames.ts';
 import type { Partners, Rename } from './bankNames.ts';
 import type { SeededRandom } from './seededRandom.ts';
-import type { Answered } from './simulatedEndpoint.ts';
+import type { EndpointResponse } from './simulatedEndpoint.ts';
 
 export interface BankOptions {
   /** The prefix of the workload's keys and idempotency tokens. */
   readonly name: string;
   readonly random: SeededRandom;
-  readonly ask: (operation: string, request: object) => Promise<Answered>;
+  readonly ask: (operation: string, request: object) => Promise<EndpointResponse>;
   readonly nowUs: () => number;
   readonly wait: (us: number) => Promise<unknown>;
   readonly fail: (why: string) => void;
@@ -40,19 +40,19 @@ export interface BankOptions {
 
 type Items = readonly (BankItem | undefined)[];
 type Kind = 'accounts' | 'names';
-type Ending = Pick<Operation, 'status' | 'result'>;
+type Outcome = Pick<Operation, 'status' | 'result'>;
 
-const unknown = ['gone', 'InternalServerError', 'TransactionInProgress'];
-const withoutEffect = ['ServiceUnavailable', 'TransactionCanceled', 'TransactionConflict'];
-const reasons = ['None', 'ConditionalCheckFailed', 'TransactionConflict'];
-const triesMax = 4;
+const inDoubtErrors = ['gone', 'InternalServerError', 'TransactionInProgress'];
+const noEffectErrors = ['ServiceUnavailable', 'TransactionCanceled', 'TransactionConflict'];
+const expectedCancellationReasons = ['None', 'ConditionalCheckFailed', 'TransactionConflict'];
+const attemptsMax = 4;
 const retryUs = 300_000;
 const impatienceUs = 30_000;
 /**
  * Even without faults, an endpoint whose clock is behind may have all of its transactions
  * cancelled, so the final checks retry this many times.
  */
-const calmTriesMax = 40;
+const finalAttemptsMax = 40;
 
 export class Bank {
   /**
@@ -60,7 +60,7 @@ export class Bank {
    * history, and no transaction touches both.
    */
   readonly #histories: Readonly<Record<Kind, Operation[]>> = { accounts: [], names: [] };
-  readonly #o: BankOptions;
+  readonly #options: BankOptions;
   readonly #accounts: readonly string[];
   readonly #users: readonly string[];
   readonly #names: readonly string[];
@@ -68,11 +68,11 @@ export class Bank {
   #bookings = 0;
   #claims = 0;
 
-  constructor(o: BankOptions) {
-    this.#o = o;
+  constructor(options: BankOptions) {
+    this.#options = options;
     const keys = (kind: string, length: number): string[] =>
-      Array.from({ length }, (_, i) => `${o.name}-${kind}${i}`);
-    this.#accounts = keys('account', o.random.pick([3, 6, 12]));
+      Array.from({ length }, (_, i) => `${options.name}-${kind}${i}`);
+    this.#accounts = keys('account', options.random.pick([3, 6, 12]));
     this.#users = keys('user', 2);
     this.#names = keys('name', 2);
   }
@@ -83,14 +83,14 @@ export class Bank {
 
   /** Performs one randomly chosen client operation. */
   async call(): Promise<void> {
-    const kind = this.#o.random.below(12);
-    if (kind < 4) await this.#transfer(firstMoney / 2);
-    else if (kind < 6) await this.#rename(this.#anyRename());
+    const kind = this.#options.random.below(12);
+    if (kind < 4) await this.#transfer(initialBalance / 2);
+    else if (kind < 6) await this.#rename(this.#randomRename());
     else if (kind < 7) await this.#auditMoney();
     else if (kind < 8) await this.#readPair();
     else if (kind < 9) await this.#auditNames();
     else if (kind < 11) await this.#get();
-    else await this.#book();
+    else await this.#appendToAccount();
   }
 
   /**
@@ -103,8 +103,8 @@ export class Bank {
     if (partners === undefined) return false;
     for (const user of this.#users)
       for (const name of this.#names) {
-        const why = this.#renames.unexplained(user, name, partners);
-        if (why !== undefined) this.#o.fail(why);
+        const why = this.#renames.findDiscrepancy(user, name, partners);
+        if (why !== undefined) this.#options.fail(why);
       }
     return true;
   }
@@ -113,88 +113,94 @@ export class Bank {
    * Call after the faults have ended. Returns which kind of operation still cannot succeed, if any.
    * Without this check, a store that rejects everything would pass.
    */
-  async undone(): Promise<string | undefined> {
-    if (!(await this.#atLast(() => this.#transfer(1)))) return 'no transfer commits';
-    if (!(await this.#atLast(() => this.#renamed()))) return 'no rename takes effect';
-    return (await this.#atLast(() => this.audit())) ? undefined : 'no audit is answered';
+  async checkLiveness(): Promise<string | undefined> {
+    if (!(await this.#retryUntilSuccess(() => this.#transfer(1)))) return 'no transfer commits';
+    if (!(await this.#retryUntilSuccess(() => this.#renameAndVerify())))
+      return 'no rename takes effect';
+    return (await this.#retryUntilSuccess(() => this.audit())) ? undefined : 'no audit is answered';
   }
 
-  async #atLast(attempt: () => Promise<boolean>): Promise<boolean> {
-    for (let tries = 0; tries < calmTriesMax; tries += 1) {
+  async #retryUntilSuccess(attempt: () => Promise<boolean>): Promise<boolean> {
+    for (let tries = 0; tries < finalAttemptsMax; tries += 1) {
       if (await attempt()) return true;
-      await this.#o.wait(retryUs);
+      await this.#options.wait(retryUs);
     }
     return false;
   }
 
-  async #ask(operation: string, request: object): Promise<Answered & { readonly status: Status }> {
-    const { error, json } = await this.#o.ask(operation, request);
+  async #request(
+    operation: string,
+    request: object,
+  ): Promise<EndpointResponse & { readonly status: Status }> {
+    const { error, json } = await this.#options.ask(operation, request);
     if (error === undefined) return { json, status: 'ok' };
-    const told = (json['CancellationReasons'] ?? []) as readonly { readonly Code: string }[];
+    const cancellations = (json['CancellationReasons'] ?? []) as readonly {
+      readonly Code: string;
+    }[];
     if (
-      ![...unknown, ...withoutEffect].includes(error) ||
-      told.some(({ Code }) => !reasons.includes(Code))
+      ![...inDoubtErrors, ...noEffectErrors].includes(error) ||
+      cancellations.some(({ Code }) => !expectedCancellationReasons.includes(Code))
     )
-      this.#o.fail(`${operation} is answered by ${JSON.stringify(json)}`);
-    return { json, status: unknown.includes(error) ? 'info' : 'fail' };
+      this.#options.fail(`${operation} is answered by ${JSON.stringify(json)}`);
+    return { json, status: inDoubtErrors.includes(error) ? 'info' : 'fail' };
   }
 
   async #record(
     kind: Kind,
     value: readonly unknown[],
-    call: () => Promise<Ending>,
+    call: () => Promise<Outcome>,
   ): Promise<boolean> {
     const history = this.#histories[kind];
-    const own = { process: history.length, op: 'txn', value, invoke: this.#o.nowUs() };
-    history.push({ ...own, status: 'info', return: null });
-    const ending = await call();
-    if (ending.status !== 'info')
-      history[own.process] = { ...own, ...ending, return: this.#o.nowUs() };
-    return ending.status === 'ok';
+    const invocation = { process: history.length, op: 'txn', value, invoke: this.#options.nowUs() };
+    history.push({ ...invocation, status: 'info', return: null });
+    const outcome = await call();
+    if (outcome.status !== 'info')
+      history[invocation.process] = { ...invocation, ...outcome, return: this.#options.nowUs() };
+    return outcome.status === 'ok';
   }
 
   /**
    * Sends a transaction and retries it with the same idempotency token. Sometimes it also retries
    * after a definite response, like a client that never received it.
    */
-  async #writeOnce(request: object, known: Status = 'fail'): Promise<Ending> {
-    const { random, wait } = this.#o;
-    for (let tries = 0; tries < triesMax; tries += 1) {
-      const { status, json } = await this.#ask('TransactWriteItems', request);
-      if (known === 'ok' && 'CancellationReasons' in json)
-        this.#o.fail('a transaction is cancelled after it had committed');
-      if (known !== 'ok' && status !== 'fail') known = status;
+  async #writeIdempotently(request: object, knownStatus: Status = 'fail'): Promise<Outcome> {
+    const { random, wait } = this.#options;
+    for (let tries = 0; tries < attemptsMax; tries += 1) {
+      const { status, json } = await this.#request('TransactWriteItems', request);
+      if (knownStatus === 'ok' && 'CancellationReasons' in json)
+        this.#options.fail('a transaction is cancelled after it had committed');
+      if (knownStatus !== 'ok' && status !== 'fail') knownStatus = status;
       if (status !== 'info' && random.chance(0.9)) break;
-      await wait(random.around(retryUs));
+      await wait(random.exponential(retryUs));
     }
-    return { status: known };
+    return { status: knownStatus };
   }
 
-  #anyPair(): readonly [string, string] {
-    const { random } = this.#o;
+  #randomPair(): readonly [string, string] {
+    const { random } = this.#options;
     const first = random.pick(this.#accounts);
     return [first, random.pick(this.#accounts.filter((each) => each !== first))];
   }
 
   async #transfer(amountMax: number): Promise<boolean> {
-    const { random, name } = this.#o;
+    const { random, name } = this.#options;
     const id = (this.#bookings += 1);
-    const [from, to] = this.#anyPair();
+    const [from, to] = this.#randomPair();
     const amount = random.between(1, amountMax);
     const guarantor = this.#accounts.findLast((each) => each !== from && each !== to)!;
     const TransactItems = [
       { Update: booking(from, id, -amount) },
       { Update: booking(to, id, amount) },
-      ...(id % 3 === 0 ? [{ ConditionCheck: solvency(guarantor) }] : []),
+      ...(id % 3 === 0 ? [{ ConditionCheck: solvencyCheck(guarantor) }] : []),
     ];
     const appends = [from, to].map((account) => ['append', account, id]);
     const request = { TransactItems, ClientRequestToken: `${name}-${id}` };
-    if (this.#o.isImpatient === true && random.chance(0.4))
+    if (this.#options.isImpatient === true && random.chance(0.4))
       return this.#transferImpatiently(request, appends, to);
     return this.#record('accounts', appends, async () =>
       random.chance(0.7)
-        ? this.#writeOnce(request)
-        : { status: (await this.#ask('TransactWriteItems', { TransactItems })).status },
+        ? this.#writeIdempotently(request)
+        : { status: (await this.#request('TransactWriteItems', { TransactItems })).status },
     );
   }
 
@@ -207,20 +213,20 @@ export class Bank {
     appends: readonly unknown[],
     to: string,
   ): Promise<boolean> {
-    const { random, wait } = this.#o;
+    const { random, wait } = this.#options;
     let first: Promise<unknown> | undefined;
     const isDone = await this.#record('accounts', appends, async () => {
-      first = this.#ask('TransactWriteItems', request);
-      await wait(random.around(impatienceUs));
-      return this.#writeOnce(request, 'info');
+      first = this.#request('TransactWriteItems', request);
+      await wait(random.exponential(impatienceUs));
+      return this.#writeIdempotently(request, 'info');
     });
     await this.#get(to);
     await first;
     return isDone;
   }
 
-  #anyRename(): Rename {
-    const { random } = this.#o;
+  #randomRename(): Rename {
+    const { random } = this.#options;
     const [user, name] = [random.pick(this.#users), random.pick(this.#names)];
     return { user, name, isClaim: random.pick([true, false]) };
   }
@@ -230,13 +236,13 @@ export class Bank {
     const id = (this.#claims += 1);
     const TransactItems = isClaim
       ? [claim(user, name, id), claim(name, user, id)]
-      : [giveUp(user, name), giveUp(name, user)];
+      : [releaseClaim(user, name), releaseClaim(name, user)];
     // The condition of a claim counts as a read that found no item.
     const reads = isClaim ? [user, name].map((key) => ['r', key, null]) : [];
     const writes = [user, name].map((key) => ['w', key, isClaim ? id : null]);
     return this.#record('names', [...reads, ...writes], async () => {
-      const { status } = await this.#ask('TransactWriteItems', { TransactItems });
-      this.#renames.note(rename, status);
+      const { status } = await this.#request('TransactWriteItems', { TransactItems });
+      this.#renames.record(rename, status);
       return status === 'ok' ? { status, result: reads.map(() => null) } : { status };
     });
   }
@@ -245,7 +251,7 @@ export class Bank {
    * Makes a user release their name or claim a free one. Returns whether the change was
    * acknowledged and is visible.
    */
-  async #renamed(): Promise<boolean> {
+  async #renameAndVerify(): Promise<boolean> {
     const before = await this.#auditNames();
     if (before === undefined) return false;
     const user = this.#users[0]!;
@@ -255,28 +261,28 @@ export class Bank {
     return (await this.#auditNames())?.has(user) === isClaim;
   }
 
-  async #book(): Promise<void> {
-    const [account, id] = [this.#o.random.pick(this.#accounts), (this.#bookings += 1)];
+  async #appendToAccount(): Promise<void> {
+    const [account, id] = [this.#options.random.pick(this.#accounts), (this.#bookings += 1)];
     await this.#record('accounts', [['append', account, id]], async () => {
-      return { status: (await this.#ask('UpdateItem', booking(account, id, 0))).status };
+      return { status: (await this.#request('UpdateItem', booking(account, id, 0))).status };
     });
   }
 
-  async #get(account = this.#o.random.pick(this.#accounts)): Promise<void> {
+  async #get(account = this.#options.random.pick(this.#accounts)): Promise<void> {
     await this.#record('accounts', [['r', account, null]], async () => {
-      const { status, json } = await this.#ask('GetItem', {
+      const { status, json } = await this.#request('GetItem', {
         ...itemAt(account),
         ConsistentRead: true,
       });
       return status === 'ok'
-        ? { status, result: [bookedOn(json['Item'] as BankItem)] }
+        ? { status, result: [bookingIdsOf(json['Item'] as BankItem)] }
         : { status: 'fail' };
     });
   }
 
   async #read(keys: readonly string[]): Promise<Items | undefined> {
     const TransactItems = keys.map((key) => ({ Get: itemAt(key) }));
-    const { json } = await this.#ask('TransactGetItems', { TransactItems });
+    const { json } = await this.#request('TransactGetItems', { TransactItems });
     return (json['Responses'] as readonly { Item?: BankItem }[] | undefined)?.map(
       ({ Item }) => Item,
     );
@@ -287,11 +293,11 @@ export class Bank {
    * second round while other clients write.
    */
   async #readPair(): Promise<void> {
-    const pair = this.#anyPair();
+    const pair = this.#randomPair();
     const reads = pair.map((account) => ['r', account, null]);
     await this.#record('accounts', reads, async () => {
       const items = await this.#read(pair);
-      return items ? { status: 'ok', result: items.map(bookedOn) } : { status: 'fail' };
+      return items ? { status: 'ok', result: items.map(bookingIdsOf) } : { status: 'fail' };
     });
   }
 
@@ -300,12 +306,12 @@ export class Bank {
     return this.#record('accounts', reads, async () => {
       const items = await this.#read(this.#accounts);
       if (items === undefined) return { status: 'fail' };
-      const money = items.map(moneyOf);
-      if (money.reduce((a, b) => a + b) !== firstMoney * money.length || Math.min(...money) < 0)
-        this.#o.fail(
-          `an audit finds ${money.join(' + ')}, where each account began with ${firstMoney}`,
+      const money = items.map(balanceOf);
+      if (money.reduce((a, b) => a + b) !== initialBalance * money.length || Math.min(...money) < 0)
+        this.#options.fail(
+          `an audit finds ${money.join(' + ')}, where each account began with ${initialBalance}`,
         );
-      return { status: 'ok', result: items.map(bookedOn) };
+      return { status: 'ok', result: items.map(bookingIdsOf) };
     });
   }
 
@@ -324,7 +330,9 @@ export class Bank {
       items?.flatMap((item) => (item ? [[item.k.S, item.partner!.S] as const] : [])),
     );
     if ([...partners].some(([key, partner]) => partners.get(partner) !== key))
-      this.#o.fail(`an audit finds names and users that disagree: ${JSON.stringify([...partners])}`);
+      this.#options.fail(
+        `an audit finds names and users that disagree: ${JSON.stringify([...partners])}`,
+      );
     return items && partners;
   }
 

@@ -18,28 +18,28 @@ export interface Rename {
 export type Partners = ReadonlyMap<string, string>;
 
 export class Renames {
-  readonly #told: (Rename & { readonly status: Status })[] = [];
+  readonly #outcomes: (Rename & { readonly status: Status })[] = [];
 
-  note(rename: Rename, status: Status): void {
-    this.#told.push({ ...rename, status });
+  record(rename: Rename, status: Status): void {
+    this.#outcomes.push({ ...rename, status });
   }
 
   /**
    * Call after all renames have ended. Returns a discrepancy, or undefined if the renames explain
    * whether the user holds the name.
    */
-  unexplained(user: string, name: string, partners: Partners): string | undefined {
-    const own = this.#told.filter((each) => each.user === user && each.name === name);
+  findDiscrepancy(user: string, name: string, partners: Partners): string | undefined {
+    const matching = this.#outcomes.filter((each) => each.user === user && each.name === name);
     const count = (isClaim: boolean, status: Status): number =>
-      own.filter((each) => each.isClaim === isClaim && each.status === status).length;
-    const [claims, openClaims] = [count(true, 'ok'), count(true, 'info')];
-    const [giveUps, openGiveUps] = [count(false, 'ok'), count(false, 'info')];
+      matching.filter((each) => each.isClaim === isClaim && each.status === status).length;
+    const [claims, claimsInDoubt] = [count(true, 'ok'), count(true, 'info')];
+    const [releases, releasesInDoubt] = [count(false, 'ok'), count(false, 'info')];
     const isHeld = partners.get(user) === name;
-    const missingClaims = Number(isHeld) - (claims - giveUps);
-    if (missingClaims <= openClaims && -missingClaims <= openGiveUps) return undefined;
+    const missingClaims = Number(isHeld) - (claims - releases);
+    if (missingClaims <= claimsInDoubt && -missingClaims <= releasesInDoubt) return undefined;
     return (
       `${user} ${isHeld ? 'has' : 'does not have'} ${name}, which was claimed ${claims} times and released ` +
-      `${giveUps} times; ${openClaims} more claims and ${openGiveUps} more releases are in doubt`
+      `${releases} times; ${claimsInDoubt} more claims and ${releasesInDoubt} more releases are in doubt`
     );
   }
 }

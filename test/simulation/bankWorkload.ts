@@ -11,25 +11,25 @@ import type { Operation } from '../../conformance/history.ts';
 import { isUnanswered } from '../../src/services/requests/requestErrors.ts';
 import type { ItemStep } from '../../src/services/transactions/steps.ts';
 import { Bank } from './bank.ts';
-import { bankTable, createBank, streamIn } from './bankCalls.ts';
-import type { BankItem } from './bankCalls.ts';
+import { bankTable, createBank, streamArnOf } from './bankRequests.ts';
+import type { BankItem } from './bankRequests.ts';
 import { Endpoints } from './endpoints.ts';
 import { SeededRandom } from './seededRandom.ts';
-import { splitAnywhere, splitNowAndThen } from './splits.ts';
+import { splitAtRandom, splitRepeatedly } from './splits.ts';
 import type { TableWorkloadOptions } from './tableWorkload.ts';
 import { StreamReader } from './streamReader.ts';
 
-const clientsCount = 4;
+const clientCount = 4;
 /**
  * The fraction of transaction steps that are delayed, and their mean delay. Delays let other
  * transactions and splits interleave with a transaction's steps.
  */
-const late = { share: 0.15, meanUs: 150_000 };
+const stepDelay = { share: 0.15, meanUs: 150_000 };
 /**
  * A whole write transaction must fit between the two rounds of a read, so a brief run delays the
  * second round more often.
  */
-const lateConfirmShare = 0.5;
+const delayedConfirmShare = 0.5;
 /**
  * In a brief run, the fraction of delayed steps whose transaction is recovered during the delay, as
  * if it were abandoned.
@@ -39,15 +39,15 @@ const recoveredShare = 0.4;
  * A phase of heavy load and splits before the faults. `restUs` is the mean pause between calls, and
  * `splitUs` that between splits.
  */
-const rush = { forUs: 3_000_000, briefUs: 2_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
+const burst = { forUs: 3_000_000, briefUs: 2_000_000, restUs: 20_000, splits: 4, splitUs: 300_000 };
 const hourMs = 3_600_000;
 /** After the faults end, the sweepers must finish all abandoned transactions within this time. */
-const recoveredUs = 15_000_000;
-const lookUs = 500_000;
+const recoveryLimitUs = 15_000_000;
+const pollUs = 500_000;
 
-type Wrong = string | undefined;
+type Problem = string | undefined;
 
-const accountsIn = (items: readonly BankItem[]): string =>
+const formatAccounts = (items: readonly BankItem[]): string =>
   items
     .flatMap((item) => (item.money === undefined ? [] : JSON.stringify(item)))
     .sort()
@@ -55,29 +55,33 @@ const accountsIn = (items: readonly BankItem[]): string =>
 
 export class BankWorkload {
   readonly endpoints: Endpoints;
-  readonly #o: TableWorkloadOptions;
+  readonly #options: TableWorkloadOptions;
   readonly #random: SeededRandom;
   readonly #bank: Bank;
   #reader: StreamReader<BankItem> | undefined;
 
-  constructor(o: TableWorkloadOptions) {
-    const random = new SeededRandom(o.seed, 7);
-    const endpoints = new Endpoints({ ...o, random, places: o.splits || random.chance(0.5) });
+  constructor(options: TableWorkloadOptions) {
+    const random = new SeededRandom(options.seed, 7);
+    const endpoints = new Endpoints({
+      ...options,
+      random,
+      hasDedicatedGroups: options.splits || random.chance(0.5),
+    });
     for (const endpoint of endpoints.all) {
       endpoint.aheadMs = random.pick([0, 100, -100, hourMs]);
-      endpoint.lateUs = (step) => this.#delay(step);
+      endpoint.stepDelayUs = (step) => this.#chooseDelayUs(step);
     }
-    this.#o = o;
+    this.#options = options;
     this.#random = random;
     this.endpoints = endpoints;
     this.#bank = new Bank({
       name: 'bank',
       random,
       ask: (operation, request) => endpoints.ask(operation, request),
-      nowUs: () => o.region.events.nowUs,
+      nowUs: () => options.region.events.nowUs,
       wait: (us) => endpoints.wait(us),
       fail: (why) => endpoints.fail(why),
-      isImpatient: o.isImpatient,
+      isImpatient: options.isImpatient,
     });
   }
 
@@ -86,16 +90,16 @@ export class BankWorkload {
   }
 
   /** Returns the delay of a step, in microseconds. */
-  #delay(step: ItemStep): number {
+  #chooseDelayUs(step: ItemStep): number {
     const random = this.#random;
-    const isBrief = this.#o.isImpatient === true;
-    const share = isBrief && step.is === 'confirm' ? lateConfirmShare : late.share;
-    if (this.endpoints.isEnded || !random.chance(share)) return 0;
+    const isBrief = this.#options.isImpatient === true;
+    const share = isBrief && step.is === 'confirm' ? delayedConfirmShare : stepDelay.share;
+    if (this.endpoints.areClientsStopped || !random.chance(share)) return 0;
     if (isBrief && 'stamp' in step && random.chance(recoveredShare))
       this.#recover(step.stamp).catch((error: unknown) => {
         if (!isUnanswered(error)) this.endpoints.fail(`a recovery fails: ${String(error)}`);
       });
-    return random.around(late.meanUs);
+    return random.exponential(stepDelay.meanUs);
   }
 
   /**
@@ -111,64 +115,68 @@ export class BankWorkload {
   /** Runs before the faults, so that they hit transactions instead of the creation of groups. */
   async prepare(): Promise<void> {
     const { endpoints } = this;
-    endpoints.begin();
-    await endpoints.insist('CreateTable', createBank, { already: 'ResourceInUse' });
-    const arn = streamIn(await endpoints.insist('DescribeTable', { TableName: bankTable }));
+    endpoints.start();
+    await endpoints.askUntilDone('CreateTable', createBank, { already: 'ResourceInUse' });
+    const arn = streamArnOf(
+      await endpoints.askUntilDone('DescribeTable', { TableName: bankTable }),
+    );
     // The reader uses one endpoint, because iterators expire by the endpoints' clocks, which may be
     // an hour apart.
     const at = endpoints.all[0]!;
     this.#reader = new StreamReader(
-      (operation, request) => endpoints.insist(operation, request, { at }),
+      (operation, request) => endpoints.askUntilDone(operation, request, { at }),
       arn,
     );
     const Delete = { TableName: bankTable, Key: { k: { S: 'first' } } };
-    await endpoints.insist(
+    await endpoints.askUntilDone(
       'TransactWriteItems',
       { TransactItems: [{ Delete }] },
       { already: 'TransactionCanceled' },
     );
-    if (this.#o.splits || this.#o.isImpatient === true) await this.#rush();
+    if (this.#options.splits || this.#options.isImpatient === true) await this.#runBurst();
   }
 
   /**
    * Runs heavy load without faults. Under faults, clients mostly wait and splits are refused, so
    * transactions rarely conflict with a split or with each other.
    */
-  async #rush(): Promise<void> {
-    const { region } = this.#o;
-    const endUs = region.events.nowUs + (this.#o.splits ? rush.forUs : rush.briefUs);
+  async #runBurst(): Promise<void> {
+    const { region } = this.#options;
+    const endUs = region.events.nowUs + (this.#options.splits ? burst.forUs : burst.briefUs);
     const isOver = (): boolean => region.events.nowUs >= endUs;
-    const clients = Array.from({ length: clientsCount }, () => this.#client(rush.restUs, isOver));
-    for (let i = 0; this.#o.splits && i < rush.splits && !isOver(); i += 1) {
-      await this.endpoints.wait(this.#random.around(rush.splitUs));
-      await splitAnywhere(region, this.#random, bankTable);
+    const clients = Array.from({ length: clientCount }, () =>
+      this.#runClient(burst.restUs, isOver),
+    );
+    for (let i = 0; this.#options.splits && i < burst.splits && !isOver(); i += 1) {
+      await this.endpoints.wait(this.#random.exponential(burst.splitUs));
+      await splitAtRandom(region, this.#random, bankTable);
     }
     await Promise.all(clients);
   }
 
   start(): void {
     const { endpoints } = this;
-    endpoints.endNowAndThen(this.#random.pick([1_000_000, 5_000_000]));
-    if (this.#random.chance(0.5)) endpoints.run(() => this.#stopNowAndThen());
+    endpoints.killRepeatedly(this.#random.pick([1_000_000, 5_000_000]));
+    if (this.#random.chance(0.5)) endpoints.run(() => this.#pauseEndpointsRepeatedly());
     const restUs = this.#random.pick([20_000, 100_000]);
-    const isOver = (): boolean => endpoints.isEnded;
-    for (let i = 0; i < clientsCount; i += 1) endpoints.run(() => this.#client(restUs, isOver));
-    endpoints.run(() => this.#follow());
-    if (this.#o.splits)
-      endpoints.run(() => splitNowAndThen({ ...this.#o, table: bankTable, isOver }));
+    const isOver = (): boolean => endpoints.areClientsStopped;
+    for (let i = 0; i < clientCount; i += 1) endpoints.run(() => this.#runClient(restUs, isOver));
+    endpoints.run(() => this.#followStream());
+    if (this.#options.splits)
+      endpoints.run(() => splitRepeatedly({ ...this.#options, table: bankTable, isOver }));
   }
 
-  async #client(restUs: number, isOver: () => boolean): Promise<void> {
+  async #runClient(restUs: number, isOver: () => boolean): Promise<void> {
     while (!isOver()) {
       await this.#bank.call();
-      await this.endpoints.wait(1 + this.#random.around(restUs));
+      await this.endpoints.wait(1 + this.#random.exponential(restUs));
     }
   }
 
-  async #follow(): Promise<void> {
-    while (!this.endpoints.isEnded) {
-      await this.#reader!.round(this.#random.between(1, 10));
-      await this.endpoints.wait(1 + this.#random.around(1_000_000));
+  async #followStream(): Promise<void> {
+    while (!this.endpoints.areClientsStopped) {
+      await this.#reader!.poll(this.#random.between(1, 10));
+      await this.endpoints.wait(1 + this.#random.exponential(1_000_000));
     }
   }
 
@@ -176,68 +184,74 @@ export class BankWorkload {
    * Repeatedly pauses an endpoint, for about as long as a sweeper takes to consider a transaction
    * abandoned.
    */
-  async #stopNowAndThen(): Promise<void> {
+  async #pauseEndpointsRepeatedly(): Promise<void> {
     const [endpoints, random] = [this.endpoints, this.#random];
     for (;;) {
-      await endpoints.wait(random.around(2_000_000));
-      if (endpoints.isEnded) return;
-      const goOn = random.pick(endpoints.all).stop();
+      await endpoints.wait(random.exponential(2_000_000));
+      if (endpoints.areClientsStopped) return;
+      const resume = random.pick(endpoints.all).pause();
       await endpoints.wait(random.between(4_000_000, 8_000_000));
-      goOn();
+      resume();
     }
   }
 
-  async #scan(from: object): Promise<readonly BankItem[]> {
-    const { Items } = await this.endpoints.insist('Scan', { TableName: bankTable, ...from });
+  async #scan(parameters: object): Promise<readonly BankItem[]> {
+    const { Items } = await this.endpoints.askUntilDone('Scan', {
+      TableName: bankTable,
+      ...parameters,
+    });
     return Items as readonly BankItem[];
   }
 
   /**
    * Polls until the check reports no problem. Returns the problem that remains at `endUs`, if any.
    */
-  async #byThen(endUs: number, look: () => Promise<Wrong>): Promise<Wrong> {
+  async #pollUntilClean(endUs: number, check: () => Promise<Problem>): Promise<Problem> {
     for (;;) {
-      const wrong = await look();
-      if (wrong === undefined || this.#o.region.events.nowUs >= endUs) return wrong;
-      await this.endpoints.wait(lookUs);
+      const problem = await check();
+      if (problem === undefined || this.#options.region.events.nowUs >= endUs) return problem;
+      await this.endpoints.wait(pollUs);
     }
   }
 
-  #unended(): Promise<Wrong> {
+  #checkLedger(): Promise<Problem> {
     return this.endpoints.all[0]!.context.transactions.sweep.running().then(
       ([first]) => first && `the ledger has not finished ${JSON.stringify(first)}`,
       (error: unknown) => `the ledger cannot be read: ${String(error)}`,
     );
   }
 
-  async #unindexed(items: readonly BankItem[]): Promise<Wrong> {
-    const [entries, accounts] = [await this.#scan({ IndexName: 'byMoney' }), items].map(accountsIn);
+  async #checkIndex(items: readonly BankItem[]): Promise<Problem> {
+    const [entries, accounts] = [await this.#scan({ IndexName: 'byMoney' }), items].map(
+      formatAccounts,
+    );
     return entries === accounts ? undefined : `the index has ${entries}, and the table ${accounts}`;
   }
 
-  async #uneven(): Promise<Wrong> {
-    const endUs = this.#o.region.events.nowUs + recoveredUs;
-    const unended = await this.#byThen(endUs, () => this.#unended());
-    if (unended !== undefined) return unended;
+  async #checkFinalState(): Promise<Problem> {
+    const endUs = this.#options.region.events.nowUs + recoveryLimitUs;
+    const ledgerProblem = await this.#pollUntilClean(endUs, () => this.#checkLedger());
+    if (ledgerProblem !== undefined) return ledgerProblem;
     // The audit is not retried. A request that hits a lock triggers its recovery, which would hide
     // a leaked lock.
-    if (!(await this.#bank.audit())) return 'a lock is left although the ledger has finished every transaction';
+    if (!(await this.#bank.audit()))
+      return 'a lock is left although the ledger has finished every transaction';
     const items = await this.#scan({ ConsistentRead: true });
-    const unindexed = await this.#byThen(endUs, () => this.#unindexed(items));
-    if (unindexed !== undefined) return unindexed;
-    while (await this.#reader!.round(1_000));
+    const indexProblem = await this.#pollUntilClean(endUs, () => this.#checkIndex(items));
+    if (indexProblem !== undefined) return indexProblem;
+    while (await this.#reader!.poll(1_000));
     // The liveness check comes last, because its writes would repair an incorrect index entry.
-    return this.#reader!.judge(items) ?? this.#bank.undone();
+    return this.#reader!.judge(items) ?? this.#bank.checkLiveness();
   }
 
   /**
    * Call after all clients have stopped. Returns the first violated invariant, and kills the
    * endpoints, which are no longer needed.
    */
-  async checkConvergence(): Promise<Wrong> {
-    const wrong = await this.#uneven();
+  async checkConvergence(): Promise<Problem> {
+    const problem = await this.#checkFinalState();
     for (const endpoint of this.endpoints.all) endpoint.kill();
-    return wrong;
+    return problem;
   }
 
   judge(): string | undefined {

@@ -18,8 +18,8 @@ const itemBytes = 150_000;
  */
 const payload = { B: Buffer.alloc(itemBytes, 0xff).toString('base64') };
 const itemsPerClient = 16;
-const restUs = 150_000;
-const withoutEffect = ['ServiceUnavailable', 'Throttling', 'ProvisionedThroughputExceeded'];
+const meanPauseUs = 150_000;
+const noEffectErrors = ['ServiceUnavailable', 'Throttling', 'ProvisionedThroughputExceeded'];
 
 const table = {
   TableName,
@@ -49,22 +49,22 @@ export class BulkWorkload {
   readonly #random: SeededRandom;
   readonly #outcomes = new Map<string, Outcomes>();
 
-  constructor(o: TableWorkloadOptions) {
-    this.#random = new SeededRandom(o.seed, 7);
-    this.endpoints = new Endpoints({ ...o, random: this.#random, places: false });
+  constructor(options: TableWorkloadOptions) {
+    this.#random = new SeededRandom(options.seed, 7);
+    this.endpoints = new Endpoints({ ...options, random: this.#random, hasDedicatedGroups: false });
     for (const endpoint of this.endpoints.all)
-      endpoint.more = () => ({ admission: { isHeld: true } });
+      endpoint.extraOptions = () => ({ admission: { isHeld: true } });
   }
 
   /** Fills the table before the faults, so that replicas have a lot of data to copy. */
   async prepare(): Promise<void> {
-    this.endpoints.begin();
-    await this.endpoints.insist('CreateTable', table, { already: 'ResourceInUse' });
+    this.endpoints.start();
+    await this.endpoints.askUntilDone('CreateTable', table, { already: 'ResourceInUse' });
     for (let index = 0; index < clientCount; index += 1) this.#outcomes.set(`b${index}`, []);
     const fill = async ([key, outcomes]: [string, Outcomes]): Promise<void> => {
       while (outcomes.filter((each) => each === 'written').length < itemsPerClient) {
         await this.#write(key, outcomes, this.#random.between(2, 6));
-        await this.endpoints.wait(this.#random.around(restUs));
+        await this.endpoints.wait(this.#random.exponential(meanPauseUs));
       }
     };
     await Promise.all([...this.#outcomes].map(fill));
@@ -74,10 +74,10 @@ export class BulkWorkload {
     const { endpoints } = this;
     for (const [key, outcomes] of this.#outcomes) {
       endpoints.run(async () => {
-        while (!endpoints.isEnded) {
+        while (!endpoints.areClientsStopped) {
           await this.#write(key, outcomes, 1);
           await this.#read(key, outcomes);
-          await endpoints.wait(this.#random.around(10 * restUs));
+          await endpoints.wait(this.#random.exponential(10 * meanPauseUs));
         }
       });
     }
@@ -91,10 +91,11 @@ export class BulkWorkload {
     const { error, json } = await this.endpoints.ask('BatchWriteItem', {
       RequestItems: { [TableName]: writes },
     });
-    if (error !== undefined && !withoutEffect.includes(error))
-      return this.endpoints.expect('BatchWriteItem', error, json);
-    const left = json['UnprocessedItems'] as Record<string, typeof writes> | undefined;
-    const unprocessed = (left?.[TableName] ?? []).map(({ PutRequest }) =>
+    if (error !== undefined && !noEffectErrors.includes(error))
+      return this.endpoints.expectTransient('BatchWriteItem', error, json);
+    const unprocessedByTable = json['UnprocessedItems'] as
+      Record<string, typeof writes> | undefined;
+    const unprocessed = (unprocessedByTable?.[TableName] ?? []).map(({ PutRequest }) =>
       Number(PutRequest.Item.s.N),
     );
     for (const s of sortKeys)
@@ -111,20 +112,20 @@ export class BulkWorkload {
     };
     const found: number[] = [];
     let start: unknown;
-    for (let isMore = true; isMore;) {
+    for (let hasMore = true; hasMore;) {
       const page = { ...request, ...(start !== undefined && { ExclusiveStartKey: start }) };
       const { error, json } = await this.endpoints.ask(operation, page);
-      if (error !== undefined && !withoutEffect.includes(error))
-        this.endpoints.expect(operation, error, json);
+      if (error !== undefined && !noEffectErrors.includes(error))
+        this.endpoints.expectTransient(operation, error, json);
       if (error !== undefined) {
         if (!mustFinish) return;
         // Starting again from the first page would use up the partition's capacity each time.
-        await this.endpoints.wait(restUs);
+        await this.endpoints.wait(meanPauseUs);
         continue;
       }
       found.push(...(json['Items'] as Item[]).map(({ s }) => Number(s.N)));
       start = json['LastEvaluatedKey'];
-      isMore = start !== undefined;
+      hasMore = start !== undefined;
     }
     const expected = [...outcomes.keys()].filter(
       (s) => outcomes[s] === 'written' || (outcomes[s] === 'unknown' && found.includes(s)),
@@ -142,6 +143,6 @@ export class BulkWorkload {
   }
 
   judge(): string | undefined {
-    return this.endpoints.wrong;
+    return this.endpoints.failure;
   }
 }

@@ -2,7 +2,7 @@
  * A simulated region with two endpoints and no faults except those that a test injects. It suits
  * tests that span hours of simulated time.
  */
-import { usualLimits } from '../../src/services/replica/limits.ts';
+import { defaultLimits } from '../../src/services/replica/limits.ts';
 import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
 import { SeededRandom } from './seededRandom.ts';
@@ -15,15 +15,15 @@ export const calmTimes: RegionTimes = {
   disk: { cachedUs: 20, syncUs: 1_000 },
   objects: { answerUs: 5_000, failing: 0 },
   groups: 1,
-  limits: usualLimits,
+  limits: defaultLimits,
   healers: [{ failedMs: undefined }],
   leaseMs: 2_000,
   driftShare: 0.05,
   rates: hosts.map(() => 1),
 };
-const usualLimitUs = 7_200_000_000;
+const defaultLimitUs = 7_200_000_000;
 
-export interface Calm {
+export interface CalmRegion {
   readonly region: SimulatedRegion;
   readonly endpoints: Endpoints;
   readonly first: SimulatedEndpoint;
@@ -33,8 +33,8 @@ export interface Calm {
 
 /** Runs `work` in a new region, and advances simulated time until it completes. */
 export async function inCalmRegion<T>(
-  work: (calm: Calm) => Promise<T>,
-  limitUs = usualLimitUs,
+  work: (calm: CalmRegion) => Promise<T>,
+  limitUs = defaultLimitUs,
   seed = 1,
   times: RegionTimes & { readonly isWide?: boolean } = calmTimes,
 ): Promise<T> {
@@ -43,27 +43,30 @@ export async function inCalmRegion<T>(
     region,
     random: new SeededRandom(seed),
     hosts: clientHosts.slice(-2),
-    places: true,
+    hasDedicatedGroups: true,
   });
   try {
     region.startAll();
-    region.startHealers();
-    endpoints.begin();
+    region.startControlPlanes();
+    endpoints.start();
     const seconds = (count: number): Promise<void> => endpoints.wait(count * 1_000_000);
-    const done = work({
+    const result = work({
       region,
       endpoints,
       first: endpoints.all[0]!,
       second: endpoints.all[1]!,
       seconds,
     });
-    let isOver = false;
-    void Promise.allSettled([done]).then(() => (isOver = true));
-    await region.events.until(limitUs, () => isOver || endpoints.wrong !== undefined);
-    const wrong = region.wrong ?? endpoints.wrong ?? (isOver ? undefined : 'the test does not finish within its simulated time limit');
-    if (wrong !== undefined) throw new Error(wrong);
-    return await done;
+    let isDone = false;
+    void Promise.allSettled([result]).then(() => (isDone = true));
+    await region.events.until(limitUs, () => isDone || endpoints.failure !== undefined);
+    const failure =
+      region.failure ??
+      endpoints.failure ??
+      (isDone ? undefined : 'the test does not finish within its simulated time limit');
+    if (failure !== undefined) throw new Error(failure);
+    return await result;
   } finally {
-    region.end();
+    region.dispose();
   }
 }

@@ -10,9 +10,12 @@
  *   server restarts or another one takes over.
  */
 import type { Kind } from '../../src/protocol/partitionAdmission.ts';
-import type { TokensAnswer } from '../../src/services/admission/tableBuckets.ts';
-import { askedIn, readTokens } from '../../src/services/admission/tokensText.ts';
-import type { Tolls } from '../../src/services/admission/tolls.ts';
+import type { TokenResponse } from '../../src/services/admission/tableBuckets.ts';
+import {
+  decodeTokenRequest,
+  decodeTokenResponse,
+} from '../../src/services/admission/tokenCodec.ts';
+import type { AdmissionClient } from '../../src/services/admission/admissionClient.ts';
 import { calmTimes } from './calmRegion.ts';
 import { Endpoints } from './endpoints.ts';
 import { clientHosts } from './faults.ts';
@@ -72,7 +75,7 @@ const TableName = 'limited';
 const endpointCount = 3;
 const itemsPerSize = 3;
 const limitUs = 120_000_000;
-const throttlings = ['ProvisionedThroughputExceeded', 'Throttling', 'TransactionCanceled'];
+const throttlingErrors = ['ProvisionedThroughputExceeded', 'Throttling', 'TransactionCanceled'];
 
 interface Request {
   readonly operation: string;
@@ -82,7 +85,7 @@ interface Request {
   readonly cost: (response: Readonly<Record<string, unknown>>) => number;
 }
 
-interface Served {
+interface ServedRequest {
   readonly kind: Kind;
   readonly units: number;
   readonly fromUs: number;
@@ -101,7 +104,7 @@ const ofTable = (byTable: unknown): readonly unknown[] =>
   (byTable as Record<string, unknown[]> | undefined)?.[TableName] ?? [];
 
 /** An item's key determines its size, so an overwrite costs the same as the first write. */
-function drawRequest(random: SeededRandom, { sizes }: Load): Request {
+function randomRequest(random: SeededRandom, { sizes }: Load): Request {
   const kb = random.pick(sizes);
   const keyOf = (index: number): object => ({ k: { S: `${kb}-${index}` } });
   const value = { S: 'x'.repeat(kb * 1_024 - 50) };
@@ -178,21 +181,21 @@ function drawRequest(random: SeededRandom, { sizes }: Load): Request {
 }
 
 /** Returns a function that reports how many units the endpoint has paid so far, net of refunds. */
-function watchPayments(tolls: Tolls): () => number {
+function watchPayments(admission: AdmissionClient): () => number {
   let paid = 0;
-  const take = tolls.take.bind(tolls);
-  const owe = tolls.owe.bind(tolls);
-  const refused = tolls.refused.bind(tolls);
-  tolls.take = async (payer, units) => {
-    const toll = await take(payer, units);
+  const take = admission.take.bind(admission);
+  const owe = admission.addDebt.bind(admission);
+  const refused = admission.refund.bind(admission);
+  admission.take = async (payer, units) => {
+    const charge = await take(payer, units);
     paid += units;
-    return toll;
+    return charge;
   };
-  tolls.owe = (payer, group, units) => {
+  admission.addDebt = (payer, group, units) => {
     paid += Math.max(0, units);
     owe(payer, group, units);
   };
-  tolls.refused = (payer, sent) => {
+  admission.refund = (payer, sent) => {
     paid -= sent.units;
     refused(payer, sent);
   };
@@ -200,7 +203,7 @@ function watchPayments(tolls: Tolls): () => number {
 }
 
 /** Records and checks the grants that the endpoints receive from the token servers. */
-class Grants {
+class GrantWatch {
   /** The units granted so far, by endpoint host. */
   readonly units = new Map<string, number>();
   /** The token server that responded last. */
@@ -208,7 +211,7 @@ class Grants {
   serverChanges = 0;
   failure: string | undefined;
   /** The last response for each host and bucket, and the time of its request. */
-  readonly #last = new Map<string, { answer: TokensAnswer; requestedUs: number }>();
+  readonly #last = new Map<string, { answer: TokenResponse; requestedUs: number }>();
   readonly #region: SimulatedRegion;
   readonly #rate: number;
 
@@ -217,23 +220,23 @@ class Grants {
     this.#rate = units;
     const clientOn = region.clientOn.bind(region);
     region.clientOn = (host, ...rest) => {
-      const made = clientOn(host, ...rest);
-      const askNode = made.client.askNode.bind(made.client);
-      made.client.askNode = async (node, key, timeoutMs) => {
+      const simulatedClient = clientOn(host, ...rest);
+      const askNode = simulatedClient.client.askNode.bind(simulatedClient.client);
+      simulatedClient.client.askNode = async (node, key, timeoutMs) => {
         const requestedUs = region.events.nowUs;
         const text = await askNode(node, key, timeoutMs);
-        const [asked, answer] = [askedIn(key), readTokens(text ?? null)];
-        if (asked === undefined || answer === undefined) return text;
+        const [request, answer] = [decodeTokenRequest(key), decodeTokenResponse(text ?? null)];
+        if (request === undefined || answer === undefined) return text;
         this.server = node;
         this.units.set(host, (this.units.get(host) ?? 0) + answer.tokens / 1_000);
-        this.#check(`${asked.bucket} as ${host} sees it`, answer, requestedUs);
+        this.#check(`${request.bucket} as ${host} sees it`, answer, requestedUs);
         return text;
       };
-      return made;
+      return simulatedClient;
     };
   }
 
-  #check(bucket: string, answer: TokensAnswer, requestedUs: number): void {
+  #check(bucket: string, answer: TokenResponse, requestedUs: number): void {
     const last = this.#last.get(bucket);
     this.#last.set(bucket, { answer, requestedUs });
     let allowed = this.#rate * burstSeconds;
@@ -242,9 +245,9 @@ class Grants {
       const seconds = (this.#region.events.nowUs - last.requestedUs + roundingUs) / 1e6;
       allowed = Math.min(allowed, last.answer.left! / 1_000 + this.#rate * seconds);
     }
-    const held = (answer.left! + answer.tokens) / 1_000;
-    if (!(held <= allowed))
-      this.failure ??= `the bucket ${bucket} held ${held} units, but can have refilled only to ${allowed}`;
+    const balance = (answer.left! + answer.tokens) / 1_000;
+    if (!(balance <= allowed))
+      this.failure ??= `the bucket ${bucket} held ${balance} units, but can have refilled only to ${allowed}`;
   }
 }
 
@@ -252,7 +255,7 @@ class Grants {
  * The most units by which any window of time exceeded `rate`. A request counts only if it started
  * and finished within the window, because its client cannot see when it was admitted.
  */
-function greatestExcess(served: readonly Served[], rate: number): number {
+function greatestExcess(served: readonly ServedRequest[], rate: number): number {
   const byEnd = served.toSorted((a, b) => a.untilUs - b.untilUs);
   let greatest = 0;
   for (const { fromUs } of served) {
@@ -266,7 +269,7 @@ function greatestExcess(served: readonly Served[], rate: number): number {
 }
 
 function violatedBound(
-  all: readonly Served[],
+  all: readonly ServedRequest[],
   { units, restarts, servedMin }: Load,
   partitions: number,
 ): string | undefined {
@@ -297,26 +300,26 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
   const load = loads[seed % loads.length]!;
   const region = new SimulatedRegion(seed, calmTimes);
   const { events } = region;
-  const grants = new Grants(region, load);
+  const grants = new GrantWatch(region, load);
   const granted = grants.units;
   const hosts = clientHosts.slice(0, endpointCount);
-  const endpoints = new Endpoints({ region, random, hosts, places: true });
-  const served: Served[] = [];
+  const endpoints = new Endpoints({ region, random, hosts, hasDedicatedGroups: true });
+  const served: ServedRequest[] = [];
   let [throttled, partitions] = [0, 0];
 
   // Each endpoint serves one request at a time, so its payments belong to that request.
-  const keepAsking = async (endpoint: SimulatedEndpoint, endUs: number): Promise<void> => {
-    const paid = watchPayments(endpoint.context.tolls!);
+  const sendRequests = async (endpoint: SimulatedEndpoint, endUs: number): Promise<void> => {
+    const paid = watchPayments(endpoint.context.admission!);
     const host = hosts[endpoints.all.indexOf(endpoint)]!;
     const largest = { read: 0, write: 0 };
     while (events.nowUs < endUs) {
-      const { operation, body, kind, cost } = drawRequest(random, load);
+      const { operation, body, kind, cost } = randomRequest(random, load);
       const [fromUs, paidBefore] = [events.nowUs, paid()];
       const { error, json } = await endpoint.ask(operation, body);
       const units = error === undefined ? cost(json) : 0;
       if (error === undefined) served.push({ kind, units, fromUs, untilUs: events.nowUs });
-      else if (throttlings.includes(error)) throttled += 1;
-      else if (error !== 'TransactionConflict') endpoints.expect(operation, error, json);
+      else if (throttlingErrors.includes(error)) throttled += 1;
+      else if (error !== 'TransactionConflict') endpoints.expectTransient(operation, error, json);
       const payment = paid() - paidBefore;
       // A write that reached a partition and conflicted with a transaction is also charged.
       const isExact = error === undefined && ofTable(json['UnprocessedItems']).length === 0;
@@ -329,7 +332,7 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
       const allowed = (granted.get(host) ?? 0) + largest.read + largest.write;
       if (isEnforced && paid() > allowed)
         endpoints.fail(`${host} has spent ${paid()} units, but was granted ${granted.get(host)}`);
-      await endpoints.wait(random.around(load.meanPauseUs));
+      await endpoints.wait(random.exponential(load.meanPauseUs));
     }
   };
 
@@ -345,29 +348,29 @@ export async function overloadTable(seed: number, isEnforced = true): Promise<Ca
 
   try {
     region.startAll();
-    region.startHealers();
+    region.startControlPlanes();
     for (const endpoint of endpoints.all)
-      endpoint.more = () => ({ admission: { isHeld: isEnforced } });
-    endpoints.begin();
+      endpoint.extraOptions = () => ({ admission: { isHeld: isEnforced } });
+    endpoints.start();
     endpoints.run(async () => {
-      await endpoints.insist('CreateTable', tableOf(load), { already: 'ResourceInUse' });
+      await endpoints.askUntilDone('CreateTable', tableOf(load), { already: 'ResourceInUse' });
       const { tables, items } = endpoints.all[0]!.context;
-      partitions = items.groupsOf((await tables.findMade(TableName))!.id).length;
+      partitions = items.groupsOf((await tables.findWhenCreated(TableName))!.id).length;
       const endUs = events.nowUs + load.durationUs;
       endpoints.run(restartServers);
-      await Promise.all(endpoints.all.map((endpoint) => keepAsking(endpoint, endUs)));
+      await Promise.all(endpoints.all.map((endpoint) => sendRequests(endpoint, endUs)));
     });
-    await events.until(limitUs, () => endpoints.running === 0 || endpoints.wrong !== undefined);
+    await events.until(limitUs, () => endpoints.running === 0 || endpoints.failure !== undefined);
     const unfinished = endpoints.running > 0 ? 'a request is not answered' : undefined;
     const failure =
-      region.wrong ??
-      endpoints.wrong ??
+      region.failure ??
+      endpoints.failure ??
       grants.failure ??
       unfinished ??
       violatedBound(served, load, partitions);
     return { failure, served: served.length, throttled, serverChanges: grants.serverChanges };
   } finally {
-    region.end();
+    region.dispose();
   }
 }
 

@@ -5,65 +5,65 @@
 import type { Logger } from 'pino';
 import { ArchiveMarker } from '../../src/services/control/archiveMarker.ts';
 import { Healer } from '../../src/services/control/healer.ts';
-import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
-import { Placing } from '../../src/services/control/placing.ts';
+import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
+import { GroupPlacer } from '../../src/services/control/groupPlacer.ts';
 import { Metadata } from '../../src/services/metadata/metadata.ts';
 import { TableRecords } from '../../src/services/metadata/tableRecords.ts';
-import { nodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
+import { fetchNodeStatuses } from '../../src/services/node/status/nodeStatus.ts';
 import { jsonPage } from '../../src/services/region/httpServer.ts';
 import type { GroupConfig, RegionConfig } from '../../src/services/region/regionConfig.ts';
 import { Splitter, SplitRefused } from '../../src/services/control/splitter.ts';
-import { Splitting } from '../../src/services/control/splitting.ts';
+import { AutoSplitter } from '../../src/services/control/autoSplitter.ts';
 import { Client, OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import { ItemClient } from '../../src/services/requests/itemClient.ts';
 import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
-import type { Wire } from '../../src/world/wire.ts';
-import type { Pages } from './pages.ts';
-import type { ProcessLife } from './processLife.ts';
+import type { Wire } from '../../src/platform/wire.ts';
+import type { SimulatedHttp } from './simulatedHttp.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 
 export interface ControlPlaneOptions {
   readonly region: RegionConfig;
   readonly wire: Wire;
-  readonly pages: Pages;
+  readonly pages: SimulatedHttp;
   /** The time after which a silent node counts as failed. Undefined selects the default. */
   readonly failedMs: number | undefined;
-  readonly log: (what: string) => void;
+  readonly log: (message: string) => void;
 }
 
 export class ControlPlane {
-  readonly life: ProcessLife;
-  readonly #o: ControlPlaneOptions;
+  readonly proc: SimulatedProcess;
+  readonly #options: ControlPlaneOptions;
   readonly #logger: Logger;
   /** The number of splits that `split` has completed. */
   splits = 0;
-  /** Set by `beginSplitting`. */
-  splitting: Splitting | undefined;
-  #placing: Placing | undefined;
+  /** Set by `startSplitting`. */
+  splitting: AutoSplitter | undefined;
+  #placing: GroupPlacer | undefined;
   #items: ItemClient | undefined;
   #splitter: Splitter | undefined;
 
-  constructor(life: ProcessLife, o: ControlPlaneOptions) {
-    this.life = life;
-    this.#o = o;
-    const tell = (level: string) => (about: unknown, what?: string) =>
-      o.log(`control (${level}): ${what ?? ''} ${JSON.stringify(about)}`);
-    const logger = { info: tell('info'), warn: tell('warn'), error: tell('error') };
+  constructor(proc: SimulatedProcess, options: ControlPlaneOptions) {
+    this.proc = proc;
+    this.#options = options;
+    const logAt = (level: string) => (fields: unknown, message?: string) =>
+      options.log(`control (${level}): ${message ?? ''} ${JSON.stringify(fields)}`);
+    const logger = { info: logAt('info'), warn: logAt('warn'), error: logAt('error') };
     this.#logger = logger as unknown as Logger;
-    const { region, wire, failedMs } = o;
+    const { region, wire, failedMs } = options;
     new Healer({
-      ...{ region, wire, clock: life.clock, logger: this.#logger },
-      fetchPage: o.pages.fetcherOf(life),
-      placed: () => this.placed,
+      ...{ region, wire, clock: proc.clock, logger: this.#logger },
+      fetchPage: options.pages.fetcherOf(proc),
+      placedGroups: () => this.placedGroups,
       ...(failedMs !== undefined && { failedMs }),
     });
   }
 
   /** The dedicated groups of tables. */
-  get placed(): readonly GroupConfig[] {
-    return this.#placing?.groups ?? none;
+  get placedGroups(): readonly GroupConfig[] {
+    return this.#placing?.groups ?? noGroups;
   }
 
-  /** Available after `place` has been called. */
+  /** Available after `startPlacement` has been called. */
   get splitter(): Splitter {
     return this.#splitter!;
   }
@@ -73,24 +73,25 @@ export class ControlPlane {
   }
 
   /** Starts the placement service, so that tables get dedicated groups. */
-  place(): void {
-    const { region, wire, pages } = this.#o;
-    const { clock } = this.life;
-    const ask = pages.fetcherOf(this.life);
+  startPlacement(): void {
+    const { region, wire, pages } = this.#options;
+    const { clock } = this.proc;
+    const fetchJson = pages.fetcherOf(this.proc);
     const client = new Client(region.nodes, region.groups.length, {
       ...{ region: region.region, wire, clock },
     });
-    const statuses = (): ReturnType<typeof nodeStatuses> => nodeStatuses(region, undefined, ask);
-    const placing = new Placing({
+    const statuses = (): ReturnType<typeof fetchNodeStatuses> =>
+      fetchNodeStatuses(region, undefined, fetchJson);
+    const placing = new GroupPlacer({
       ...{ region, wire, clock, client, logger: this.#logger, statuses },
     });
     this.#placing = placing;
     this.#items = new ItemClient(client, region.groups.length);
     this.#splitter = new Splitter({
       ...{ items: this.#items, clock, statuses },
-      nodes: new NodeAsks({ region, wire, clock }),
+      nodes: new NodeControlClient({ region, wire, clock }),
     });
-    pages.open(this.life, region.control, {
+    pages.open(this.proc, region.control, {
       '/placing': () => {
         placing.wake();
         return jsonPage({});
@@ -99,18 +100,18 @@ export class ControlPlane {
   }
 
   /** Starts publishing the archive's completeness marks. */
-  beginMarking(store: ObjectStore): ArchiveMarker {
-    const { region, wire, pages } = this.#o;
-    const { clock, wallMs } = this.life;
-    const ask = pages.fetcherOf(this.life);
+  startMarking(store: ObjectStore): ArchiveMarker {
+    const { region, wire, pages } = this.#options;
+    const { clock, wallMs } = this.proc;
+    const fetchJson = pages.fetcherOf(this.proc);
     return new ArchiveMarker({
       ...{ store, clock, wallMs, logger: this.#logger },
-      nodes: new NodeAsks({ region, wire, clock }),
+      nodes: new NodeControlClient({ region, wire, clock }),
       groups: () =>
-        this.#placing?.hasLooked === false
+        this.#placing?.hasReadRecords === false
           ? undefined
-          : [...region.groups, ...this.placed].map(({ number }) => number),
-      statuses: () => nodeStatuses(region, undefined, ask),
+          : [...region.groups, ...this.placedGroups].map(({ number }) => number),
+      statuses: () => fetchNodeStatuses(region, undefined, fetchJson),
     });
   }
 
@@ -118,13 +119,13 @@ export class ControlPlane {
    * Starts splitting groups automatically when they reach the threshold, as a real control plane
    * does.
    */
-  beginSplitting(enough: number): Splitter {
+  startSplitting(threshold: number): Splitter {
     const [items, splitter] = [this.#items!, this.#splitter!];
-    this.splitting = new Splitting({
+    this.splitting = new AutoSplitter({
       items,
       splitter,
-      enough,
-      clock: this.life.clock,
+      splitBytes: threshold,
+      clock: this.proc.clock,
       logger: this.#logger,
     });
     return splitter;
@@ -134,15 +135,15 @@ export class ControlPlane {
    * Completes the table's unfinished splits, as a real control plane does every few seconds.
    * Returns false if one may still be unfinished.
    */
-  async endSplits(table: string): Promise<boolean> {
-    const end = async (): Promise<boolean> => {
+  async finishSplits(table: string): Promise<boolean> {
+    const finish = async (): Promise<boolean> => {
       const items = this.#items!;
       const record =
         (await new Metadata(items).find()) && (await new TableRecords(items).find(table));
-      if (record) await this.#splitter!.goOn(record);
+      if (record) await this.#splitter!.resumeSplits(record);
       return true;
     };
-    return end().catch(() => false);
+    return finish().catch(() => false);
   }
 
   /**
@@ -151,18 +152,20 @@ export class ControlPlane {
    */
   async split(table: string, at: string): Promise<boolean> {
     try {
-      const done = await this.#splitter!.split(table, at);
+      const result = await this.#splitter!.split(table, at);
       this.splits += 1;
-      this.#o.log(`group ${done.group} has split at ${at}: ${done.child}`);
+      this.#options.log(`group ${result.group} has split at ${at}: ${result.child}`);
       return true;
     } catch (error) {
       if (!(error instanceof Error)) throw error;
-      const isUsual = [SplitRefused, Unavailable, OutcomeUnknown].some((c) => error instanceof c);
-      if (!isUsual && !error.message.includes('the split may still happen')) throw error;
-      this.#o.log(`no split at ${at}: ${error.message}`);
+      const isExpected = [SplitRefused, Unavailable, OutcomeUnknown].some(
+        (c) => error instanceof c,
+      );
+      if (!isExpected && !error.message.includes('the split may still happen')) throw error;
+      this.#options.log(`no split at ${at}: ${error.message}`);
       return false;
     }
   }
 }
 
-const none: readonly GroupConfig[] = [];
+const noGroups: readonly GroupConfig[] = [];

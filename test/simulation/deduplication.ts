@@ -14,8 +14,8 @@ export const recentWritesMax = 300;
  * Returns the first error in the replica's table. `chosenAt` reads the group's whole log, and
  * `proposed` lists the idempotency tokens that its leaders accepted recently.
  */
-export function wrongToken(
-  { lasting: state, calls: { tokens } }: Replica,
+export function checkDeduplication(
+  { stateWithoutLeases: state, calls: { tokens } }: Replica,
   chosenAt: (slot: number) => Command | undefined,
   proposed: readonly string[],
 ): string | undefined {

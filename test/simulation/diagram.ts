@@ -2,11 +2,11 @@
  * Renders the space-time diagram of a failure as a self-contained HTML file. Each machine is a
  * vertical line, time runs downwards, and each frame is an arrow whose tooltip shows its content.
  */
-import { contentOf, readMessage } from '../../src/services/replica/messageCodec.ts';
+import { readFrameKind, readMessage } from '../../src/services/replica/messageCodec.ts';
 import { readRequest, readResponse } from '../../src/services/requests/requestCodec.ts';
-import { ByteReader } from '../../src/world/bytes.ts';
+import { ByteReader } from '../../src/platform/bytes.ts';
 
-export interface Flight {
+export interface FrameTransit {
   readonly from: string;
   readonly to: string;
   readonly sentUs: number;
@@ -14,7 +14,7 @@ export interface Flight {
   readonly frame: Buffer;
 }
 
-export interface Said {
+export interface LogLine {
   readonly atUs: number;
   readonly what: string;
 }
@@ -22,13 +22,13 @@ export interface Said {
 export interface DiagramOptions {
   readonly title: string;
   readonly command: string;
-  readonly flights: readonly Flight[];
-  readonly said: readonly Said[];
+  readonly flights: readonly FrameTransit[];
+  readonly logLines: readonly LogLine[];
   /** The time of the failure. The diagram shows the frames that led up to it. */
   readonly failedUs: number;
 }
 
-const flightsMax = 600;
+const framesMax = 600;
 const laneWidth = 130;
 const left = 70;
 const top = 60;
@@ -36,25 +36,25 @@ const height = 6_000;
 const textHeight = 13;
 const textLengthMax = 500;
 
-const escaped = (text: string): string =>
+const escapeHtml = (text: string): string =>
   text.replace(/[&<>"]/g, (each) => `&#${each.charCodeAt(0)};`);
 
 /** Decodes a frame as JSON text. A frame in an unknown format is described by its length. */
-export function contentText(frame: Buffer): string {
+export function describeFrame(frame: Buffer): string {
   const readers = [
     (from: ByteReader): unknown => {
-      if (contentOf(from) !== 'messages') throw new Error('not a frame of messages');
+      if (readFrameKind(from) !== 'messages') throw new Error('not a frame of messages');
       return readMessage(from);
     },
     readRequest,
     readResponse,
   ];
   for (const read of readers) {
-    const all: unknown[] = [];
+    const decoded: unknown[] = [];
     try {
       const from = new ByteReader(frame);
-      while (from.left > 0) all.push(read(from));
-      return all
+      while (from.remaining > 0) decoded.push(read(from));
+      return decoded
         .map((each) => JSON.stringify(each))
         .join('\n')
         .slice(0, textLengthMax);
@@ -65,11 +65,13 @@ export function contentText(frame: Buffer): string {
   return `${frame.length} bytes`;
 }
 
-export function diagramHtml(o: DiagramOptions): string {
-  const flights = o.flights.filter(({ sentUs }) => sentUs <= o.failedUs).slice(-flightsMax);
+export function diagramHtml(options: DiagramOptions): string {
+  const flights = options.flights
+    .filter(({ sentUs }) => sentUs <= options.failedUs)
+    .slice(-framesMax);
   const lanes = [...new Set(flights.flatMap(({ from, to }) => [from, to]))].sort();
   const fromUs = flights[0]?.sentUs ?? 0;
-  const untilUs = Math.max(o.failedUs, fromUs + 1);
+  const untilUs = Math.max(options.failedUs, fromUs + 1);
   const x = (host: string): number => left + (lanes.indexOf(host) + 0.5) * laneWidth;
   const y = (us: number): number =>
     top + (height * (Math.min(us, untilUs) - fromUs)) / (untilUs - fromUs);
@@ -79,25 +81,25 @@ export function diagramHtml(o: DiagramOptions): string {
       `<text x="${x(host)}" y="${top - 20}" text-anchor="middle" font-weight="bold">${host}</text>`,
   );
   const arrows = flights.map(({ from, to, sentUs, arrivedUs, frame }) => {
-    const way = `x1="${x(from)}" y1="${y(sentUs)}" x2="${x(to)}" y2="${y(arrivedUs)}"`;
-    const about = `${from} to ${to}, ${sentUs} to ${arrivedUs} µs\n${contentText(frame)}`;
-    return `<line ${way} class="f" marker-end="url(#a)"><title>${escaped(about)}</title></line>`;
+    const coordinates = `x1="${x(from)}" y1="${y(sentUs)}" x2="${x(to)}" y2="${y(arrivedUs)}"`;
+    const tooltip = `${from} to ${to}, ${sentUs} to ${arrivedUs} µs\n${describeFrame(frame)}`;
+    return `<line ${coordinates} class="f" marker-end="url(#a)"><title>${escapeHtml(tooltip)}</title></line>`;
   });
   let lowest = 0;
-  const said = o.said
+  const logLabels = options.logLines
     .filter(({ atUs }) => atUs >= fromUs && atUs <= untilUs)
     .map(({ atUs, what }) => {
       // Log lines that are close in time are stacked so that they do not overlap.
       lowest = Math.max(lowest + textHeight, y(atUs));
-      const place = `x="${left + lanes.length * laneWidth}" y="${lowest}"`;
-      return `<text ${place}>${(atUs / 1e6).toFixed(4)} ${escaped(what)}</text>`;
+      const position = `x="${left + lanes.length * laneWidth}" y="${lowest}"`;
+      return `<text ${position}>${(atUs / 1e6).toFixed(4)} ${escapeHtml(what)}</text>`;
     });
-  const [heading = '', ...more] = o.title.split('\n');
+  const [heading = '', ...details] = options.title.split('\n');
   const width = left + lanes.length * laneWidth + 900;
-  return `<!doctype html><meta charset="utf-8"><title>${escaped(heading)}</title>
+  return `<!doctype html><meta charset="utf-8"><title>${escapeHtml(heading)}</title>
 <style>body{font:13px sans-serif}.f{stroke:#36c;stroke-width:1}.f:hover{stroke:#c00;stroke-width:3}</style>
-<h1>${escaped(heading)}</h1><pre>${escaped([...more, o.command].join('\n'))}</pre>
+<h1>${escapeHtml(heading)}</h1><pre>${escapeHtml([...details, options.command].join('\n'))}</pre>
 <svg width="${width}" height="${Math.max(top + height, lowest) + 20}" font-size="11"><defs><marker id="a" viewBox="0 0 6 6" refX="6" refY="3" markerWidth="6" markerHeight="6" orient="auto"><path d="M0 0L6 3L0 6z" fill="#36c"/></marker></defs>
-${[...lines, ...arrows, ...said].join('\n')}</svg>
+${[...lines, ...arrows, ...logLabels].join('\n')}</svg>
 `;
 }

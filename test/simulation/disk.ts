@@ -5,22 +5,22 @@
  *
  * Invariant: Synced data is never lost, and no data appears that was never written.
  */
-import type { Disk, DiskFile } from '../../src/world/disk.ts';
+import type { Disk, DiskFile } from '../../src/platform/disk.ts';
 
 export const sectorBytes = 512;
 
-interface Written {
+interface PendingWrite {
   readonly position: number;
   readonly bytes: Uint8Array;
 }
 
-interface Content {
+interface FileContent {
   /** The content as seen through the page cache. */
   cached: Buffer;
   /** The content on stable storage. */
   durable: Buffer;
   /** The writes since the last sync, split at sector boundaries. */
-  pending: Written[];
+  pending: PendingWrite[];
 }
 
 export interface SimulatedFile extends DiskFile {
@@ -28,32 +28,32 @@ export interface SimulatedFile extends DiskFile {
    * Starts a sync that takes time. Everything written so far becomes durable when the returned
    * function is called.
    */
-  syncing(): () => void;
+  startSync(): () => void;
 }
 
 /**
  * An atomic change of directory entries. It maps each name to its new content, or to undefined if
  * the name is removed.
  */
-type NameChange = ReadonlyMap<string, Content | undefined>;
+type NameChange = ReadonlyMap<string, FileContent | undefined>;
 
 /** Called before every operation that is a possible crash point. It may throw. */
 export type Hook = (operation: string) => void;
 
-const failure = (code: string, name: string): Error =>
+const systemError = (code: string, name: string): Error =>
   Object.assign(new Error(`${code}: ${name}`), { code });
 
 export class SimulatedDisk implements Disk {
   /** The folder as seen through the page cache. */
-  readonly files = new Map<string, Content>();
+  readonly files = new Map<string, FileContent>();
   hook: Hook = () => undefined;
   /** How many of the requested bytes a write accepts. Replace it to simulate short writes. */
-  taken: (length: number) => number = (length) => length;
+  bytesAccepted: (length: number) => number = (length) => length;
   /** If set, an fsync reports success without making anything durable. */
-  forgets = false;
+  ignoresSyncs = false;
   /** If set, an fsync fails, but its unwritten data stays in the page cache and is marked clean. */
-  lies = false;
-  #durableNames = new Map<string, Content>();
+  dropsWritesOnSync = false;
+  #durableNames = new Map<string, FileContent>();
   #namesPending: NameChange[] = [];
   readonly #locks = new Map<string, object>();
 
@@ -61,10 +61,10 @@ export class SimulatedDisk implements Disk {
     this.hook(`open ${name}`);
     const found = this.files.get(name);
     if (mode === 'existing') {
-      if (found === undefined) throw failure('ENOENT', name);
+      if (found === undefined) throw systemError('ENOENT', name);
       return this.#fileOf(name, found);
     }
-    if (found !== undefined) throw failure('EEXIST', name);
+    if (found !== undefined) throw systemError('EEXIST', name);
     const empty = Buffer.alloc(0);
     const content = { cached: empty, durable: empty, pending: [] };
     this.#change(new Map([[name, content]]));
@@ -78,14 +78,14 @@ export class SimulatedDisk implements Disk {
   async rename(from: string, to: string): Promise<void> {
     this.hook(`rename ${from}`);
     const content = this.files.get(from);
-    if (content === undefined) throw failure('ENOENT', from);
-    const change = new Map<string, Content | undefined>();
+    if (content === undefined) throw systemError('ENOENT', from);
+    const change = new Map<string, FileContent | undefined>();
     this.#change(change.set(from, undefined).set(to, content));
   }
 
   async remove(name: string): Promise<void> {
     this.hook(`remove ${name}`);
-    if (!this.files.has(name)) throw failure('ENOENT', name);
+    if (!this.files.has(name)) throw systemError('ENOENT', name);
     this.#change(new Map([[name, undefined]]));
   }
 
@@ -97,17 +97,17 @@ export class SimulatedDisk implements Disk {
 
   async lock(name: string): Promise<(() => Promise<void>) | undefined> {
     if (this.#locks.has(name)) return undefined;
-    const mine = {};
-    this.#locks.set(name, mine);
+    const owner = {};
+    this.#locks.set(name, owner);
     return async () => {
-      if (this.#locks.get(name) === mine) this.#locks.delete(name);
+      if (this.#locks.get(name) === owner) this.#locks.delete(name);
     };
   }
 
   /**
    * Simulates the death of all processes. The page cache survives, but their locks are released.
    */
-  killed(): this {
+  killProcesses(): this {
     this.#locks.clear();
     this.hook = () => undefined;
     return this;
@@ -118,32 +118,32 @@ export class SimulatedDisk implements Disk {
     rename(this.files, change);
   }
 
-  #fileOf(name: string, content: Content): SimulatedFile {
+  #fileOf(name: string, content: FileContent): SimulatedFile {
     const operation = (what: string): void => this.hook(`${what} ${name}`);
-    const syncing = (): (() => void) => {
+    const startSync = (): (() => void) => {
       operation('sync');
-      if (this.forgets) return () => undefined;
-      const asked = new Set(content.pending);
-      if (this.lies) {
+      if (this.ignoresSyncs) return () => undefined;
+      const covered = new Set(content.pending);
+      if (this.dropsWritesOnSync) {
         content.pending = [];
-        throw failure('EIO', name);
+        throw systemError('EIO', name);
       }
       const { length } = content.cached;
       return () => {
-        const synced = content.pending.filter((sector) => asked.has(sector));
-        for (const sector of synced) content.durable = placed(content.durable, sector);
+        const synced = content.pending.filter((sector) => covered.has(sector));
+        for (const sector of synced) content.durable = applyWrite(content.durable, sector);
         // A later sync may have completed first.
         const longest = Math.max(length, content.durable.length);
-        content.durable = ofLength(content.durable, Math.min(longest, content.cached.length));
-        content.pending = content.pending.filter((sector) => !asked.has(sector));
+        content.durable = resize(content.durable, Math.min(longest, content.cached.length));
+        content.pending = content.pending.filter((sector) => !covered.has(sector));
       };
     };
     return {
       write: async (bytes, position) => {
         operation('write');
-        const part = Buffer.from(bytes.subarray(0, this.taken(bytes.length)));
-        content.cached = placed(content.cached, { position, bytes: part });
-        content.pending.push(...sectors({ position, bytes: part }));
+        const part = Buffer.from(bytes.subarray(0, this.bytesAccepted(bytes.length)));
+        content.cached = applyWrite(content.cached, { position, bytes: part });
+        content.pending.push(...splitIntoSectors({ position, bytes: part }));
         return part.length;
       },
       read: async (position, length) =>
@@ -153,8 +153,8 @@ export class SimulatedDisk implements Disk {
         operation('truncate');
         content.cached = Buffer.from(content.cached.subarray(0, length));
       },
-      sync: async () => syncing()(),
-      syncing,
+      sync: async () => startSync()(),
+      startSync,
       close: async () => undefined,
     };
   }
@@ -162,7 +162,7 @@ export class SimulatedDisk implements Disk {
   /** Returns a new disk on which the currently visible content is durable. */
   copy(): SimulatedDisk {
     const copy = new SimulatedDisk();
-    for (const [name, { cached }] of this.files) copy.#keep(name, Buffer.from(cached));
+    for (const [name, { cached }] of this.files) copy.#addDurableFile(name, Buffer.from(cached));
     return copy;
   }
 
@@ -170,30 +170,31 @@ export class SimulatedDisk implements Disk {
    * Returns the disk as it is after a crash. `survives` decides the fate of each pending name
    * change and sector.
    */
-  crashed(survives: (what: 'name' | 'sector') => boolean): SimulatedDisk {
+  afterCrash(survives: (what: 'name' | 'sector') => boolean): SimulatedDisk {
     const after = new SimulatedDisk();
     const names = new Map(this.#durableNames);
     for (const change of this.#namesPending) if (survives('name')) rename(names, change);
     for (const content of this.#uncertainContents()) {
-      let left: Buffer = Buffer.from(content.durable);
-      for (const sector of content.pending) if (survives('sector')) left = placed(left, sector);
-      for (const [name, at] of names) if (at === content) after.#keep(name, left);
+      let surviving: Buffer = Buffer.from(content.durable);
+      for (const sector of content.pending)
+        if (survives('sector')) surviving = applyWrite(surviving, sector);
+      for (const [name, at] of names) if (at === content) after.#addDurableFile(name, surviving);
     }
     for (const [name, { durable, pending }] of names) {
-      if (pending.length === 0) after.#keep(name, Buffer.from(durable));
+      if (pending.length === 0) after.#addDurableFile(name, Buffer.from(durable));
     }
     return after;
   }
 
-  #keep(name: string, bytes: Buffer): void {
+  #addDurableFile(name: string, bytes: Buffer): void {
     const content = { cached: bytes, durable: Buffer.from(bytes), pending: [] };
     this.files.set(name, content);
     this.#durableNames.set(name, content);
   }
 
   /** Returns the files with unsynced writes, in a deterministic order. */
-  #uncertainContents(): Content[] {
-    const contents = new Set<Content>();
+  #uncertainContents(): FileContent[] {
+    const contents = new Set<FileContent>();
     for (const content of this.#durableNames.values()) contents.add(content);
     for (const change of this.#namesPending) {
       for (const content of change.values()) if (content !== undefined) contents.add(content);
@@ -202,13 +203,13 @@ export class SimulatedDisk implements Disk {
   }
 
   /** The number of pending changes, each of which may or may not survive a crash now. */
-  get uncertain(): number {
+  get pendingChangeCount(): number {
     const unsynced = this.#uncertainContents();
     return unsynced.reduce((sum, { pending }) => sum + pending.length, this.#namesPending.length);
   }
 }
 
-function rename(names: Map<string, Content>, change: NameChange): void {
+function rename(names: Map<string, FileContent>, change: NameChange): void {
   for (const [name, content] of change) {
     if (content === undefined) names.delete(name);
     else names.set(name, content);
@@ -216,37 +217,37 @@ function rename(names: Map<string, Content>, change: NameChange): void {
 }
 
 /** Buffers that were allocated with spare capacity, which only their own file uses. */
-const roomy = new WeakSet<ArrayBufferLike>();
+const growableBuffers = new WeakSet<ArrayBufferLike>();
 
 /**
  * Applies a write in place if there is spare capacity, so that a growing log is not copied for
  * every record.
  */
-function placed(content: Buffer, { position, bytes }: Written): Buffer {
-  const written = ofLength(content, Math.max(content.length, position + bytes.length));
+function applyWrite(content: Buffer, { position, bytes }: PendingWrite): Buffer {
+  const written = resize(content, Math.max(content.length, position + bytes.length));
   written.set(bytes, position);
   return written;
 }
 
-function ofLength(content: Buffer, length: number): Buffer {
+function resize(content: Buffer, length: number): Buffer {
   if (length === content.length) return content;
   if (length < content.length) return Buffer.from(content.subarray(0, length));
   const { buffer, byteOffset } = content;
-  if (roomy.has(buffer) && byteOffset + length <= buffer.byteLength) {
+  if (growableBuffers.has(buffer) && byteOffset + length <= buffer.byteLength) {
     return Buffer.from(buffer, byteOffset, length);
   }
   const grown = Buffer.alloc(2 * length);
-  roomy.add(grown.buffer);
+  growableBuffers.add(grown.buffer);
   content.copy(grown);
   return grown.subarray(0, length);
 }
 
-function sectors({ position, bytes }: Written): Written[] {
-  const cut: Written[] = [];
+function splitIntoSectors({ position, bytes }: PendingWrite): PendingWrite[] {
+  const parts: PendingWrite[] = [];
   for (let at = 0; at < bytes.length;) {
     const next = Math.min(bytes.length, at + sectorBytes - ((position + at) % sectorBytes));
-    cut.push({ position: position + at, bytes: bytes.subarray(at, next) });
+    parts.push({ position: position + at, bytes: bytes.subarray(at, next) });
     at = next;
   }
-  return cut;
+  return parts;
 }

@@ -1,9 +1,9 @@
 /**
  * Disk faults for a simulated region. Faults that lose synced data hit one machine at a time, and
- * only when an operator could safely have wiped that machine: see `SimulatedRegion.mayHarm`.
+ * only when an operator could safely have wiped that machine: see `SimulatedRegion.tryAllowDiskDamage`.
  */
 import { segmentHeaderBytes } from '../../src/storage/log/segment.ts';
-import type { Deed } from './faults.ts';
+import type { FaultInjector } from './faults.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
@@ -12,15 +12,15 @@ import type { SimulatedRegion } from './simulatedRegion.ts';
  * Kills a node and damages its disk. Returns a function that restarts the node, or undefined if
  * damage is not allowed now.
  */
-function harm(
+function damageWhileDown(
   region: SimulatedRegion,
   node: string,
-  act: (machine: Machine) => void,
+  inflict: (machine: Machine) => void,
 ): (() => void) | undefined {
-  if (!region.mayHarm(node)) return undefined;
-  region.say(`${node}: its disk is damaged`);
+  if (!region.tryAllowDiskDamage(node)) return undefined;
+  region.log(`${node}: its disk is damaged`);
   region.kill(node);
-  act(region.machine(node));
+  inflict(region.machine(node));
   return () => region.start(node);
 }
 
@@ -46,85 +46,90 @@ export function stallItemStores({ machines, times }: SimulatedRegion): void {
     if (index % 2 === 0) state.meanItemStallUs = 1_000 * Math.max(200, times.limits.commitMs / 2);
 }
 
-type Change = (bytes: Buffer) => void;
+type Corruption = (bytes: Buffer) => void;
 
-export const flipped =
-  (random: SeededRandom): Change =>
+export const flipRandomBits =
+  (random: SeededRandom): Corruption =>
   (bytes) => {
     for (let flips = random.between(1, 3); flips > 0; flips -= 1) {
       bytes[random.below(bytes.length)]! ^= 1 << random.below(8);
     }
   };
 
-/** Corrupts one random non-empty file whose name ends in `ending`. */
-export function damage({ disk }: Machine, random: SeededRandom, change: Change, ending = ''): void {
+/** Corrupts one random non-empty file whose name ends in `suffix`. */
+export function corruptFile(
+  { disk }: Machine,
+  random: SeededRandom,
+  corrupt: Corruption,
+  suffix = '',
+): void {
   const names = [...disk.files.keys()].filter((name) => {
-    return name.endsWith(ending) && disk.files.get(name)!.cached.length > 0;
+    return name.endsWith(suffix) && disk.files.get(name)!.cached.length > 0;
   });
   if (names.length === 0) return;
   const content = disk.files.get(random.pick(names.sort()))!;
-  change(content.cached);
+  corrupt(content.cached);
   content.durable = Buffer.from(content.cached);
   content.pending = [];
 }
 
 /** Starts damage that becomes visible only at the node's next start. */
-function laterHarm(
+function damageSilently(
   region: SimulatedRegion,
   node: string,
-  begin: (machine: Machine) => void,
+  inflict: (machine: Machine) => void,
 ): (() => void) | undefined {
-  if (!region.mayHarm(node)) return undefined;
+  if (!region.tryAllowDiskDamage(node)) return undefined;
   const machine = region.machine(node);
-  region.say(`${node}: its disk ignores syncs`);
-  machine.harmsLater = true;
-  begin(machine);
+  region.log(`${node}: its disk ignores syncs`);
+  machine.isSilentlyLosingWrites = true;
+  inflict(machine);
   return () => {
-    machine.harmsLater = false;
-    machine.disk.forgets = false;
+    machine.isSilentlyLosingWrites = false;
+    machine.disk.ignoresSyncs = false;
     region.powerOff(node);
     region.start(node);
   };
 }
 
-export const diskDeeds = {
+export const diskFaults = {
   /** The power fails just before one of the next disk operations. */
-  powerOffAtIo: (region, random, node, forUs) => {
+  powerOffAtIo: (region, random, node, durationUs) => {
     const { state } = region.machine(node);
-    state.stopsAfter = random.below(40);
-    state.stop = () => {
-      region.say(`${node} stops at an operation of its disk`);
+    state.crashAfterOperations = random.below(40);
+    state.crash = () => {
+      region.log(`${node} stops at an operation of its disk`);
       region.powerOff(node);
-      region.startIn(forUs, node);
+      region.startIn(durationUs, node);
     };
     return () => {
-      const stopped = state.stopsAfter === undefined;
-      state.stopsAfter = undefined;
+      const stopped = state.crashAfterOperations === undefined;
+      state.crashAfterOperations = undefined;
       return stopped;
     };
   },
   slowDisk: (region, random, node) => {
-    const { state, runs } = region.machine(node);
+    const { state, isRunning: runs } = region.machine(node);
     if (!runs) return undefined;
-    state.times = { ...state.calm, syncUs: random.pick([100_000, 1_000_000]) };
+    state.times = { ...state.baseTimes, syncUs: random.pick([100_000, 1_000_000]) };
     return () => {
-      state.times = state.calm;
+      state.times = state.baseTimes;
     };
   },
   fullDisk: (region, _, node) => {
-    return region.machine(node).runs ? fillDisk(region, node, 'full') : undefined;
+    return region.machine(node).isRunning ? fillDisk(region, node, 'full') : undefined;
   },
   failingDisk: (region, random, node) => {
-    const { state, runs } = region.machine(node);
+    const { state, isRunning: runs } = region.machine(node);
     if (!runs) return undefined;
-    state.failing = random.pick([0.01, 0.2, 1]);
+    state.failureRate = random.pick([0.01, 0.2, 1]);
     return () => {
-      state.failing = 0;
+      state.failureRate = 0;
     };
   },
   /** One sync fails, the node restarts, and later its power fails. */
   failedSync: (region, _, node) => {
-    const { state, runs } = region.machine(node);
+    const { state, isRunning: runs } = region.machine(node);
     if (!runs || state.failsSync !== undefined) return undefined;
     state.failsSync = 'next';
     return () => {
@@ -138,16 +143,16 @@ export const diskDeeds = {
   /** A bit flips in a log entry that is waiting in memory. No part of that entry may be written. */
   flipMemory: (region, random, node) => {
     const machine = region.machine(node);
-    const { log, runs } = machine;
+    const { log, isRunning: runs } = machine;
     if (!runs || log === undefined) return undefined;
     const append = log.append.bind(log);
     let hasFlipped = false;
     log.append = (entry) => {
-      const kept = append(entry);
-      if (hasFlipped || entry.body.length === 0) return kept;
-      hasFlipped = machine.isFlipped = true;
+      const appended = append(entry);
+      if (hasFlipped || entry.body.length === 0) return appended;
+      hasFlipped = machine.hasFlippedBit = true;
       entry.body[random.below(entry.body.length)]! ^= 1 << random.below(8);
-      return kept;
+      return appended;
     };
     return () => {
       log.append = append;
@@ -157,24 +162,27 @@ export const diskDeeds = {
     };
   },
   shortWrites: (region, random, node) => {
-    const { disk, runs } = region.machine(node);
+    const { disk, isRunning: runs } = region.machine(node);
     if (!runs) return undefined;
-    disk.taken = (length) => random.between(1, length);
+    disk.bytesAccepted = (length) => random.between(1, length);
     return () => {
-      disk.taken = (length) => length;
+      disk.bytesAccepted = (length) => length;
     };
   },
   startTwice: (region, _, node) => {
     const started = region.startTwice(node);
     return () => started;
   },
-  wipe: (region, _, node) => harm(region, node, (machine) => machine.wipe()),
+  wipe: (region, _, node) => damageWhileDown(region, node, (machine) => machine.wipe()),
   flipBits: (region, random, node) =>
-    harm(region, node, (machine) => damage(machine, random, flipped(random))),
-  rotItems: (region, random, node) => harm(region, node, ({ tables }) => tables.rot(random)),
+    damageWhileDown(region, node, (machine) =>
+      corruptFile(machine, random, flipRandomBits(random)),
+    ),
+  rotItems: (region, random, node) =>
+    damageWhileDown(region, node, ({ itemEngine: tables }) => tables.corruptValue(random)),
   /** The last records of the log are overwritten, including the headers that name their groups. */
   garbleTail: (region, random, node) =>
-    harm(region, node, ({ disk }) => {
+    damageWhileDown(region, node, ({ disk }) => {
       const name = [...disk.files.keys()]
         .filter((each) => each.endsWith('.wal'))
         .sort()
@@ -189,8 +197,8 @@ export const diskDeeds = {
     }),
   /** A misdirected write: a block of a file is also written at another offset. */
   misdirect: (region, random, node) =>
-    harm(region, node, (machine) => {
-      damage(machine, random, (bytes) => {
+    damageWhileDown(region, node, (machine) => {
+      corruptFile(machine, random, (bytes) => {
         const length = Math.min(bytes.length, 512);
         const [from, to] = [0, 0].map(() => random.below(bytes.length - length + 1)) as [
           number,
@@ -203,14 +211,14 @@ export const diskDeeds = {
   oldDisk: (region, _, node) => {
     const copy = region.machine(node).copy();
     return () => {
-      const end = harm(region, node, (machine) => machine.putBack(copy));
+      const end = damageWhileDown(region, node, (machine) => machine.restoreData(copy));
       end?.();
       return end !== undefined;
     };
   },
   /** Syncs report success without persisting anything, and then the power fails. */
   forgetSyncs: (region, _, node) =>
-    laterHarm(region, node, ({ disk }) => {
-      disk.forgets = true;
+    damageSilently(region, node, ({ disk }) => {
+      disk.ignoresSyncs = true;
     }),
-} as const satisfies Record<string, Deed>;
+} as const satisfies Record<string, FaultInjector>;

@@ -18,7 +18,7 @@ import type { Command } from '../../src/protocol/replication/commandLog.ts';
 import { durable, image, isQuorum } from '../../src/protocol/replication/operators.ts';
 import type { Image } from '../../src/protocol/replication/state.ts';
 
-function isOne(a: Image, b: Image): boolean {
+function isSameImage(a: Image, b: Image): boolean {
   if (!sameBallot(a.promised, b.promised) || !sameBallot(a.logBallot, b.logBallot)) return false;
   if (a.log.length !== b.log.length) return false;
   for (let slot = a.log.length; slot > Math.max(a.log.base, b.log.base); slot -= 1) {
@@ -31,31 +31,31 @@ function isOne(a: Image, b: Image): boolean {
  * Each write in progress at a crash may or may not have reached the disk. Returns the possible disk
  * image of `before` that matches `after`, or undefined if there is none.
  */
-function leftBy(before: State, after: State): Image | undefined {
-  const last = before.unsynced.toReversed().map(({ was }) => was);
+function survivingImage(before: State, after: State): Image | undefined {
+  const earlierImages = before.unsynced.toReversed().map(({ was }) => was);
   // The child of a split that waited for its parent may take a step in the same event in which it
   // starts.
-  return [image(before), ...last].find((each) => isOne(each, durable(after)));
+  return [image(before), ...earlierImages].find((each) => isSameImage(each, durable(after)));
 }
 
 /**
  * Receives a replica's state after the spec's `Crash` and its state after the restart. Returns a
  * failure if the spec does not allow that restart.
  */
-export type Restarted = (crashed: State, after: State) => string | undefined;
+export type RestartCheck = (crashedState: State, after: State) => string | undefined;
 
 /**
  * Reconstructs the state after the spec's `Crash`. The spec's variable `kept` cannot be observed,
- * but it is at least `needed`.
+ * but it is at least `minCommit`.
  */
-function crashed(before: State, after: State, needed: number): State {
-  const left = leftBy(before, after);
-  const { promised, logBallot, log } = left === undefined ? durable(before) : after;
+function stateAfterCrash(before: State, after: State, minCommit: number): State {
+  const surviving = survivingImage(before, after);
+  const { promised, logBallot, log } = surviving === undefined ? durable(before) : after;
   const { epoch } = promised;
   const { group: members, opened } = epoch === before.epoch ? before : after;
   // An operator may have changed the lease while the process was down.
   const group = { ...members, leaseMs: after.group.leaseMs, driftMs: after.group.driftMs };
-  const commit = Math.max(after.commit, needed, opened);
+  const commit = Math.max(after.commit, minCommit, opened);
   return { ...after, promised, logBallot, log, epoch, group, opened, commit, grants: [] };
 }
 
@@ -65,12 +65,12 @@ const isUntouched = ({ unsynced, phase, grants }: State): boolean =>
   phase === 'follower' &&
   grants.every(({ ballot }) => ballot.replica === '');
 
-export class Durability {
+export class DurabilityChecker {
   /** The last observed state of each replica, by name, including replicas that are not running. */
   readonly #replicas = new Map<string, State>();
   /** The last states of replicas whose disks have since been damaged or wiped. */
   readonly #lost: State[] = [];
-  readonly #calls = new Set<string>();
+  readonly #chosenTokens = new Set<string>();
   /** The members that decide the next slot. */
   #members: readonly string[];
   readonly #zoneOf: ZoneOf;
@@ -81,45 +81,47 @@ export class Durability {
     this.#members = first;
   }
 
-  changed(state: State): void {
+  recordState(state: State): void {
     this.#replicas.set(state.group.id, state);
   }
 
   /**
-   * Checks a replica that has just started. `harmed` means that its disk may have lost any data.
+   * Checks a replica that has just started. `isDamaged` means that its disk may have lost any data.
    */
-  began(state: State, harmed: boolean, restarted: Restarted): string | undefined {
+  checkStart(state: State, isDamaged: boolean, checkStep: RestartCheck): string | undefined {
     const { id } = state.group;
     const before = this.#replicas.get(id);
     this.#replicas.set(id, state);
     if (before === undefined) return undefined;
-    if (harmed) {
+    if (isDamaged) {
       this.#lost.push(before);
       return undefined;
     }
     // The data that a replica has copied while waiting to join is not part of its state.
-    const waits = before.epoch === 0 || state.epoch === 0;
-    const needed = this.#droppedBy(id);
-    const isJudged = !waits && isUntouched(state);
-    const refused = isJudged ? restarted(crashed(before, state, needed), state) : undefined;
-    if (refused !== undefined) return refused;
+    const isJoining = before.epoch === 0 || state.epoch === 0;
+    const minCommit = this.#truncatedByPeersOf(id);
+    const isCheckable = !isJoining && isUntouched(state);
+    const violation = isCheckable
+      ? checkStep(stateAfterCrash(before, state, minCommit), state)
+      : undefined;
+    if (violation !== undefined) return violation;
     // A restarted replica has forgotten its grants, so it must assume that it has just granted a
     // lease to an unknown ballot.
-    const isBound = state.grants.some(({ ballot }) => ballot.replica === '');
-    if (!isBound) return `${id} comes back as if it had granted no lease`;
-    if (waits) return undefined;
-    if (!leftBy(before, state)) return `${id} does not come back with what was durable`;
-    if (state.commit < Math.max(needed, state.opened)) {
-      return `${id} comes back with ${state.commit} chosen slots, and others have dropped ${needed}`;
+    const assumesGrant = state.grants.some(({ ballot }) => ballot.replica === '');
+    if (!assumesGrant) return `${id} comes back as if it had granted no lease`;
+    if (isJoining) return undefined;
+    if (!survivingImage(before, state)) return `${id} does not come back with what was durable`;
+    if (state.commit < Math.max(minCommit, state.opened)) {
+      return `${id} comes back with ${state.commit} chosen slots, and others have dropped ${minCommit}`;
     }
     return undefined;
   }
 
-  #droppedBy(others: string): number {
-    const fellows = [...this.#replicas.values()].filter(({ group, epoch }) => {
-      return epoch > 0 && group.id !== others && group.members.includes(others);
+  #truncatedByPeersOf(replicaId: string): number {
+    const peers = [...this.#replicas.values()].filter(({ group, epoch }) => {
+      return epoch > 0 && group.id !== replicaId && group.members.includes(replicaId);
     });
-    return Math.max(0, ...fellows.map(({ log }) => log.base));
+    return Math.max(0, ...peers.map(({ log }) => log.base));
   }
 
   /** Checks a slot that has just been observed to be chosen. */
@@ -127,18 +129,19 @@ export class Durability {
     const members = this.#members;
     if (command.kind === 'reconfigure') this.#members = command.members;
     if (command.kind === 'write') {
-      if (this.#calls.has(command.call)) return `a write is chosen twice, in slot ${slot} again`;
-      this.#calls.add(command.call);
+      if (this.#chosenTokens.has(command.call))
+        return `a write is chosen twice, in slot ${slot} again`;
+      this.#chosenTokens.add(command.call);
     }
-    const holding = new Set<string>();
+    const holders = new Set<string>();
     for (const state of [...this.#replicas.values(), ...this.#lost]) {
       const { log } = durable(state);
       const holds = slot <= log.base || (slot <= log.length && sameCommand(log.at(slot), command));
-      if (holds && members.includes(state.group.id)) holding.add(state.group.id);
+      if (holds && members.includes(state.group.id)) holders.add(state.group.id);
     }
     this.#wasSpread ||= spread(members, this.#zoneOf);
-    const isInOneZone = this.#wasSpread && new Set([...holding].map(this.#zoneOf)).size < 2;
-    if (isQuorum(holding.size, members.length) && !isInOneZone) return undefined;
-    return `slot ${slot} is chosen, but is durable only on ${[...holding].join(', ') || 'no replica'}`;
+    const isInOneZone = this.#wasSpread && new Set([...holders].map(this.#zoneOf)).size < 2;
+    if (isQuorum(holders.size, members.length) && !isInOneZone) return undefined;
+    return `slot ${slot} is chosen, but is durable only on ${[...holders].join(', ') || 'no replica'}`;
   }
 }

@@ -2,11 +2,11 @@
  * The endpoints of a simulated region, which may be killed at any time, and the client tasks that
  * send requests to them.
  *
- * Invariant: After `end` has been called and all tasks have finished, every endpoint is running.
+ * Invariant: After `stopClients` has been called and all tasks have finished, every endpoint is running.
  */
 import type { SeededRandom } from './seededRandom.ts';
 import { SimulatedEndpoint } from './simulatedEndpoint.ts';
-import type { Answered } from './simulatedEndpoint.ts';
+import type { EndpointResponse } from './simulatedEndpoint.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 export const retryUs = 200_000;
@@ -16,7 +16,7 @@ export interface EndpointsOptions {
   readonly random: SeededRandom;
   readonly hosts: readonly string[];
   /** Whether tables get dedicated groups. */
-  readonly places: boolean;
+  readonly hasDedicatedGroups: boolean;
 }
 
 export class Endpoints {
@@ -24,30 +24,33 @@ export class Endpoints {
   /** The number of tasks started by `run` that have not finished. */
   running = 0;
   /** Once this is set, clients start no more calls. */
-  isEnded = false;
-  readonly #o: EndpointsOptions;
-  #wrong: string | undefined;
+  areClientsStopped = false;
+  readonly #options: EndpointsOptions;
+  #failure: string | undefined;
 
-  constructor(o: EndpointsOptions) {
-    this.#o = o;
-    this.all = o.hosts.map((host) => new SimulatedEndpoint(o.region, host, o.places));
+  constructor(options: EndpointsOptions) {
+    this.#options = options;
+    this.all = options.hosts.map(
+      (host) => new SimulatedEndpoint(options.region, host, options.hasDedicatedGroups),
+    );
   }
 
-  get wrong(): string | undefined {
-    return this.#wrong ?? this.all.find(({ wrong }) => wrong !== undefined)?.wrong;
+  get failure(): string | undefined {
+    return this.#failure ?? this.all.find(({ failure }) => failure !== undefined)?.failure;
   }
 
   fail(why: string): void {
-    this.#wrong ??= why;
+    this.#failure ??= why;
   }
 
-  begin(): void {
-    if (this.#o.places) for (const control of this.#o.region.controls) control.place();
+  start(): void {
+    if (this.#options.hasDedicatedGroups)
+      for (const control of this.#options.region.controls) control.startPlacement();
     for (const endpoint of this.all) endpoint.start();
   }
 
-  end(): void {
-    this.isEnded = true;
+  stopClients(): void {
+    this.areClientsStopped = true;
   }
 
   run(work: () => Promise<void>): void {
@@ -56,49 +59,50 @@ export class Endpoints {
   }
 
   wait(us: number): Promise<void> {
-    return new Promise((done) => this.#o.region.events.in(us, done));
+    return new Promise((resolve) => this.#options.region.events.schedule(us, resolve));
   }
 
-  /** Repeatedly kills and restarts most of the endpoints. `lifeUs` is the mean uptime. */
-  endNowAndThen(lifeUs: number): void {
+  /** Repeatedly kills and restarts most of the endpoints. `meanUptimeUs` is the mean uptime. */
+  killRepeatedly(meanUptimeUs: number): void {
     for (const endpoint of this.all)
-      if (!this.#o.random.chance(0.3)) this.run(() => this.#endNowAndThen(endpoint, lifeUs));
+      if (!this.#options.random.chance(0.3))
+        this.run(() => this.#killRepeatedly(endpoint, meanUptimeUs));
   }
 
-  async #endNowAndThen(endpoint: SimulatedEndpoint, lifeUs: number): Promise<void> {
-    const { random } = this.#o;
-    while (!this.isEnded) {
-      await this.wait(random.around(lifeUs));
-      if (this.isEnded) return;
+  async #killRepeatedly(endpoint: SimulatedEndpoint, meanUptimeUs: number): Promise<void> {
+    const { random } = this.#options;
+    while (!this.areClientsStopped) {
+      await this.wait(random.exponential(meanUptimeUs));
+      if (this.areClientsStopped) return;
       endpoint.kill();
-      await this.wait(random.around(lifeUs / 5));
+      await this.wait(random.exponential(meanUptimeUs / 5));
       endpoint.start();
     }
   }
 
-  ask(operation: string, request: object): Promise<Answered> {
-    return this.#o.random.pick(this.all).ask(operation, request);
+  ask(operation: string, request: object): Promise<EndpointResponse> {
+    return this.#options.random.pick(this.all).ask(operation, request);
   }
 
   /**
    * Retries a request until it succeeds, or fails with the error `already`, which means that an
    * earlier attempt succeeded. It is sent to the endpoint `at`, or else to random ones.
    */
-  async insist(
+  async askUntilDone(
     operation: string,
     request: object,
     { already, at }: { readonly already?: string; readonly at?: SimulatedEndpoint } = {},
-  ): Promise<Answered['json']> {
+  ): Promise<EndpointResponse['json']> {
     for (;;) {
       const { error, json } = await (at ?? this).ask(operation, request);
       if (error === undefined || error === already) return json;
-      this.expect(operation, error, json);
+      this.expectTransient(operation, error, json);
       await this.wait(retryUs);
     }
   }
 
   /** Records a failure unless the error is one that faults are expected to cause. */
-  expect(operation: string, error: string, json: Answered['json']): void {
+  expectTransient(operation: string, error: string, json: EndpointResponse['json']): void {
     if (['gone', 'InternalServerError', 'ServiceUnavailable'].includes(error)) return;
     this.fail(`${operation} is answered by ${error}: ${String(json['message'])}`);
   }

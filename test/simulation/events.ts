@@ -6,22 +6,22 @@
  */
 
 /** The process that an event belongs to. It may have exited or be paused when the event is due. */
-interface Host {
-  meets(planned: Planned): void;
+interface EventOwner {
+  dispatch(event: ScheduledEvent): void;
 }
 
-export class Planned {
+export class ScheduledEvent {
   readonly atUs: number;
   readonly order: number;
-  readonly host: Host | undefined;
+  readonly host: EventOwner | undefined;
   /** Undefined if the event was cancelled. */
   run: (() => void) | undefined;
 
-  constructor(atUs: number, order: number, run: () => void, host: Host | undefined) {
+  constructor(atUs: number, order: number, run: () => void, owner: EventOwner | undefined) {
     this.atUs = atUs;
     this.order = order;
     this.run = run;
-    this.host = host;
+    this.host = owner;
   }
 
   cancel(): void {
@@ -33,26 +33,26 @@ export class Planned {
  * Runs pending promise and nextTick callbacks immediately. Yielding to Node's event loop would take
  * five times as long.
  */
-const settle = (process as unknown as { _tickCallback(): void })._tickCallback;
+const drainMicrotasks = (process as unknown as { _tickCallback(): void })._tickCallback;
 
 /**
  * How many events run before the simulation yields to the real event loop, which other code in this
  * process needs.
  */
-const eventsOfTurn = 5_000;
+const eventsPerBatch = 5_000;
 
-const isBefore = (a: Planned, b: Planned): boolean =>
+const isBefore = (a: ScheduledEvent, b: ScheduledEvent): boolean =>
   a.atUs < b.atUs || (a.atUs === b.atUs && a.order < b.order);
 
 /** Advances the simulation for the given time, or until the condition holds. */
-export type Until = (forUs: number, isOver?: () => boolean) => Promise<void>;
+export type Until = (durationUs: number, isOver?: () => boolean) => Promise<void>;
 
-export class Events {
+export class EventQueue {
   /** The queue whose events are running. Hooks on classes that all simulations share use it. */
-  static running: Events | undefined;
+  static running: EventQueue | undefined;
   /** Called after each event and the callbacks that it triggered. */
-  after: () => void = () => undefined;
-  readonly #heap: Planned[] = [];
+  afterEach: () => void = () => undefined;
+  readonly #heap: ScheduledEvent[] = [];
   #nowUs = 0;
   #order = 0;
   #count = 0;
@@ -73,15 +73,15 @@ export class Events {
   }
 
   /** Mixes a value into the digest. Another run of the same seed must produce the same values. */
-  note(what: number): void {
-    this.#digest = Math.imul(this.#digest ^ what, 0x01000193) ^ (this.#digest >>> 15);
+  addToDigest(value: number): void {
+    this.#digest = Math.imul(this.#digest ^ value, 0x01000193) ^ (this.#digest >>> 15);
   }
 
-  in(delayUs: number, run: () => void, host?: Host): Planned {
+  schedule(delayUs: number, run: () => void, owner?: EventOwner): ScheduledEvent {
     const atUs = this.#nowUs + Math.max(0, Math.round(delayUs));
-    const planned = new Planned(atUs, (this.#order += 1), run, host);
-    this.#add(planned);
-    return planned;
+    const event = new ScheduledEvent(atUs, (this.#order += 1), run, owner);
+    this.#push(event);
+    return event;
   }
 
   /** Runs events until `endUs`, or until `isOver` returns true. */
@@ -90,66 +90,66 @@ export class Events {
     while (!over) {
       // Microtasks can be drained only from outside a microtask, so each batch runs in
       // `setImmediate`.
-      over = await new Promise<boolean>((done, failed) => {
+      over = await new Promise<boolean>((resolve, reject) => {
         setImmediate(() => {
           try {
-            Events.running = this;
-            done(this.#turn(endUs, isOver));
+            EventQueue.running = this;
+            resolve(this.#runBatch(endUs, isOver));
           } catch (error) {
-            failed(error);
+            reject(error);
           } finally {
-            Events.running = undefined;
+            EventQueue.running = undefined;
           }
         });
       });
     }
   }
 
-  #turn(endUs: number, isOver: () => boolean): boolean {
-    for (let left = eventsOfTurn; left > 0; left -= 1) {
+  #runBatch(endUs: number, isOver: () => boolean): boolean {
+    for (let left = eventsPerBatch; left > 0; left -= 1) {
       if (isOver()) return true;
       const next = this.#heap[0];
       if (next === undefined || next.atUs > endUs) {
         this.#nowUs = endUs;
         return true;
       }
-      this.#take();
+      this.#pop();
       if (next.run === undefined) continue;
       this.#nowUs = next.atUs;
       this.#count += 1;
-      this.note(next.atUs);
+      this.addToDigest(next.atUs);
       if (next.host === undefined) next.run();
-      else next.host.meets(next);
-      settle();
-      this.after();
+      else next.host.dispatch(next);
+      drainMicrotasks();
+      this.afterEach();
     }
     return false;
   }
 
-  #add(planned: Planned): void {
+  #push(event: ScheduledEvent): void {
     const heap = this.#heap;
     let at = heap.length;
     while (at > 0) {
-      const above = (at - 1) >> 1;
-      if (!isBefore(planned, heap[above]!)) break;
-      heap[at] = heap[above]!;
-      at = above;
+      const parent = (at - 1) >> 1;
+      if (!isBefore(event, heap[parent]!)) break;
+      heap[at] = heap[parent]!;
+      at = parent;
     }
-    heap[at] = planned;
+    heap[at] = event;
   }
 
-  #take(): void {
+  #pop(): void {
     const heap = this.#heap;
     const last = heap.pop()!;
     if (heap.length === 0) return;
     let at = 0;
     for (;;) {
-      let below = 2 * at + 1;
-      if (below >= heap.length) break;
-      if (below + 1 < heap.length && isBefore(heap[below + 1]!, heap[below]!)) below += 1;
-      if (!isBefore(heap[below]!, last)) break;
-      heap[at] = heap[below]!;
-      at = below;
+      let child = 2 * at + 1;
+      if (child >= heap.length) break;
+      if (child + 1 < heap.length && isBefore(heap[child + 1]!, heap[child]!)) child += 1;
+      if (!isBefore(heap[child]!, last)) break;
+      heap[at] = heap[child]!;
+      at = child;
     }
     heap[at] = last;
   }

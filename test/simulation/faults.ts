@@ -4,7 +4,7 @@
  * and how often.
  */
 import type { Replica } from '../../src/services/replica/replica.ts';
-import { diskDeeds } from './diskFaults.ts';
+import { diskFaults } from './diskFaults.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { hosts, storageNodes } from './simulatedRegion.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
@@ -16,7 +16,7 @@ import type { Trigger } from './traps.ts';
  * or undefined if the fault does not apply now. That function returns `false` if the fault turned
  * out to have no effect.
  */
-export type Deed = (
+export type FaultInjector = (
   region: SimulatedRegion,
   random: SeededRandom,
   node: string,
@@ -27,38 +27,41 @@ const perMs = 1_000;
 const perSecond = 1_000_000;
 
 export const clientHosts = Array.from({ length: 10 }, (_, i) => `c${i}`);
-const others = (node: string): string[] => [...hosts, 'control'].filter((each) => each !== node);
+const peersOf = (node: string): string[] => [...hosts, 'control'].filter((each) => each !== node);
 
-function cutAll(region: SimulatedRegion, ways: readonly (readonly [string, string])[]): () => void {
-  const heals = ways.map(([from, to]) => region.network.cut(from, to));
+function cutAll(
+  region: SimulatedRegion,
+  directions: readonly (readonly [string, string])[],
+): () => void {
+  const heals = directions.map(([from, to]) => region.network.cut(from, to));
   return () => heals.forEach((heal) => heal());
 }
 
 /** Cuts the links between `node` and each of `all`, in both directions. */
-function cutBoth(region: SimulatedRegion, node: string, all: readonly string[]): () => void {
-  const ways = all.flatMap((other): [string, string][] => [
+function cutBoth(region: SimulatedRegion, node: string, remotes: readonly string[]): () => void {
+  const directions = remotes.flatMap((other): [string, string][] => [
     [node, other],
     [other, node],
   ]);
-  return cutAll(region, ways);
+  return cutAll(region, directions);
 }
 
-const networkDeeds = {
+const networkFaults = {
   /** The node is cut off from the other nodes and the control plane. Clients still reach it. */
-  isolate: (region, _, node) => cutBoth(region, node, others(node)),
+  isolate: (region, _, node) => cutBoth(region, node, peersOf(node)),
   /** The node is cut off from all hosts, including clients. */
-  unplug: (region, _, node) => cutBoth(region, node, [...others(node), ...clientHosts]),
+  unplug: (region, _, node) => cutBoth(region, node, [...peersOf(node), ...clientHosts]),
   /** The node receives from its peers, but cannot send to them. */
   mute: (region, _, node) =>
     cutAll(
       region,
-      others(node).map((other) => [node, other] as const),
+      peersOf(node).map((other) => [node, other] as const),
     ),
   /** The node sends to its peers, but receives nothing from them. */
   deafen: (region, _, node) =>
     cutAll(
       region,
-      others(node).map((other) => [other, node] as const),
+      peersOf(node).map((other) => [other, node] as const),
     ),
   /**
    * The node is cut off from the control plane, which replaces it while it is alive and possibly
@@ -66,7 +69,7 @@ const networkDeeds = {
    */
   unseen: (region, _, node) => cutBoth(region, node, ['control']),
   /** The node is cut off from one other host, and both still reach the rest. */
-  part: (region, random, node) => cutBoth(region, node, [random.pick(others(node))]),
+  part: (region, random, node) => cutBoth(region, node, [random.pick(peersOf(node))]),
   /**
    * The node loses its peers one after the other, and regains them in the same way. The last peer
    * may restart in between, so the leases that the peers granted expire at different times.
@@ -76,10 +79,10 @@ const networkDeeds = {
     const first = random.pick(all);
     const last = all.filter((other) => other !== first);
     const heals = [cutBoth(region, node, [first])];
-    const laterUs = region.config.leaseMs * perMs * (1 + random.share());
+    const laterUs = region.config.leaseMs * perMs * (1 + random.fraction());
     const restarts = random.chance(0.5);
-    region.events.in(0.8 * forUs, () => heals.pop()?.());
-    region.events.in(Math.min(forUs / 2, laterUs), () => {
+    region.events.schedule(0.8 * forUs, () => heals.pop()?.());
+    region.events.schedule(Math.min(forUs / 2, laterUs), () => {
       if (heals.length === 0) return;
       heals.push(cutBoth(region, node, last));
       if (!restarts) return;
@@ -132,134 +135,141 @@ const networkDeeds = {
     const leaseUs = config.leaseMs * perMs;
     const heals: (() => void)[] = [];
     const endsLease = random.chance(0.5);
-    let isSprung = false;
+    let hasTriggered = false;
     const spring = (node: string): void => {
-      isSprung = true;
-      const late = network.cut('control', node);
-      const apart = endsLease
+      hasTriggered = true;
+      const healDelay = network.cut('control', node);
+      const healIsolation = endsLease
         ? cutBoth(
             region,
             node,
             hosts.filter((host) => host !== node),
           )
-        : late;
-      heals.push(...new Set([late, apart]));
-      events.in(1.5 * leaseUs, () => heals.shift()?.());
-      events.in(3 * leaseUs + perSecond, () => heals.shift()?.());
+        : healDelay;
+      heals.push(...new Set([healDelay, healIsolation]));
+      events.schedule(1.5 * leaseUs, () => heals.shift()?.());
+      events.schedule(3 * leaseUs + perSecond, () => heals.shift()?.());
     };
-    const disarm = network.traps.arm({ type: 'reconfigure', sends: true, node: 'control', spring });
+    const disarm = network.traps.arm({
+      type: 'reconfigure',
+      sends: true,
+      node: 'control',
+      fire: spring,
+    });
     return () => {
       disarm();
       for (const heal of heals.splice(0)) heal();
-      return isSprung;
+      return hasTriggered;
     };
   },
   /** The whole network has high jitter and packet loss. */
   weather: (region, random) => {
     const { network } = region;
     const jitterUs = random.pick([20_000, 200_000]);
-    network.times = { ...network.calm, jitterUs, lost: random.pick([0.05, 0.3]) };
+    network.times = { ...network.baseTimes, jitterUs, lost: random.pick([0.05, 0.3]) };
     return () => {
-      network.times = network.calm;
+      network.times = network.baseTimes;
     };
   },
   /** Every request to the archive fails. */
   noArchive: ({ objects }) => {
-    objects.times = { ...objects.calm, failing: 1 };
+    objects.times = { ...objects.baseTimes, failing: 1 };
     return () => {
-      objects.times = objects.calm;
+      objects.times = objects.baseTimes;
     };
   },
-} as const satisfies Record<string, Deed>;
+} as const satisfies Record<string, FaultInjector>;
 
 /** Faults that pause processes or disturb their clocks. */
-const timeDeeds = {
+const timeFaults = {
   /** The process is paused, while its clocks keep running. */
   stop: (region, _, node) => {
-    const { life } = region.machine(node);
-    if (life === undefined || life.stopped || life.ended) return undefined;
-    life.stop();
-    return () => life.goOn();
+    const { proc } = region.machine(node);
+    if (proc === undefined || proc.isPaused || proc.hasExited) return undefined;
+    proc.pause();
+    return () => proc.resume();
   },
   /** A control plane is paused, so that it acts on stale information when it resumes. */
   stopControl: ({ controls }, random) => {
-    const { life } = random.pick(controls);
-    if (life.stopped) return undefined;
-    life.stop();
-    return () => life.goOn();
+    const { proc } = random.pick(controls);
+    if (proc.isPaused) return undefined;
+    proc.pause();
+    return () => proc.resume();
   },
   /**
    * The machine is suspended, which stops its monotonic clock. After resuming, it may reconnect to
    * its clients before its peers.
    */
   suspend: (region, random, node) => {
-    const { life, clocks } = region.machine(node);
-    if (life === undefined || life.stopped || life.ended) return undefined;
+    const { proc, clocks } = region.machine(node);
+    if (proc === undefined || proc.isPaused || proc.hasExited) return undefined;
     const fromUs = region.events.nowUs;
-    life.stop();
+    proc.pause();
     region.machine(node).isTrusted = false;
-    const found = random.chance(0.5) ? networkDeeds.isolate(region, random, node) : undefined;
+    const reconnect = random.chance(0.5) ? networkFaults.isolate(region, random, node) : undefined;
     return () => {
-      if (found !== undefined) region.events.in(random.below(perSecond), found);
+      if (reconnect !== undefined) region.events.schedule(random.below(perSecond), reconnect);
       // The node may still consider itself the leader until it compares its clocks, which it does
       // when it renews its lease.
-      const lookUs = (region.config.leaseMs / 2) * perMs;
-      region.events.in(lookUs, () => (region.machine(node).isTrusted = true));
-      if (life.ended) return;
+      const clockCheckUs = (region.config.leaseMs / 2) * perMs;
+      region.events.schedule(clockCheckUs, () => (region.machine(node).isTrusted = true));
+      if (proc.hasExited) return;
       clocks.stoodStillUs += (region.events.nowUs - fromUs) * clocks.rate;
-      life.goOn();
+      proc.resume();
     };
   },
   /** The wall clock jumps by up to an hour, and is corrected when the fault ends. */
   setClock: (region, random, node) => {
     const { clocks } = region.machine(node);
-    const byUs = (random.chance(0.5) ? 1 : -1) * random.between(1, 3_600_000) * 1_000;
-    clocks.setUs += byUs;
+    const jumpUs = (random.chance(0.5) ? 1 : -1) * random.between(1, 3_600_000) * 1_000;
+    clocks.setUs += jumpUs;
     return () => {
-      clocks.setUs -= byUs;
+      clocks.setUs -= jumpUs;
     };
   },
-} as const satisfies Record<string, Deed>;
+} as const satisfies Record<string, FaultInjector>;
 
 /** Changes the leader of some groups at once, while the node's other groups stay as they are. */
-function changeLeaders(change: (replica: Replica) => unknown): Deed {
+function changeLeaders(change: (replica: Replica) => unknown): FaultInjector {
   return (region, random, host) => {
-    const { life, node } = region.machine(host);
-    if (life === undefined || life.ended || node === undefined) return undefined;
-    life.now(() => {
+    const { proc, node } = region.machine(host);
+    if (proc === undefined || proc.hasExited || node === undefined) return undefined;
+    proc.runNow(() => {
       for (const replica of node.replicas.values()) if (random.chance(0.6)) change(replica);
     });
     return () => undefined;
   };
 }
 
-const leaderDeeds = {
+const leaderFaults = {
   /** Leaders give up their ballots while entries may be in flight. */
   relinquish: changeLeaders((replica) => replica.relinquish()),
   /** Followers suspect a leader that is alive, as any failure detector may. */
-  suspect: changeLeaders((replica) => replica.lasting.phase === 'follower' && replica.campaign()),
-} as const satisfies Record<string, Deed>;
+  suspect: changeLeaders(
+    (replica) => replica.stateWithoutLeases.phase === 'follower' && replica.campaign(),
+  ),
+} as const satisfies Record<string, FaultInjector>;
 
-export const deeds = {
+export const faultInjectors = {
   /** The power fails. */
   powerOff: (region, _, node) => {
-    if (!region.machine(node).runs) return undefined;
+    if (!region.machine(node).isRunning) return undefined;
     region.powerOff(node);
     return () => region.start(node);
   },
   kill: (region, _, node) => {
-    if (!region.machine(node).runs) return undefined;
+    if (!region.machine(node).isRunning) return undefined;
     region.kill(node);
     return () => region.start(node);
   },
   /** The power fails, and nothing restarts the node until the fault ends. */
   away: (region, _, node) => {
     const machine = region.machine(node);
-    if (machine.isAway) return undefined;
-    machine.isAway = true;
+    if (machine.isKeptDown) return undefined;
+    machine.isKeptDown = true;
     region.powerOff(node);
     return () => {
-      machine.isAway = false;
+      machine.isKeptDown = false;
       region.start(node);
     };
   },
@@ -274,37 +284,37 @@ export const deeds = {
     for (const host of hosts) region.startIn(random.below(forUs), host);
     return () => hosts.forEach((host) => region.start(host));
   },
-  ...leaderDeeds,
-  ...timeDeeds,
-  ...networkDeeds,
-  ...diskDeeds,
-} as const satisfies Record<string, Deed>;
+  ...leaderFaults,
+  ...timeFaults,
+  ...networkFaults,
+  ...diskFaults,
+} as const satisfies Record<string, FaultInjector>;
 
-export type FaultKind = keyof typeof deeds;
+export type FaultKind = keyof typeof faultInjectors;
 /**
  * The kinds that seeds choose from. `away` is scheduled separately, for at most one node. The other
  * excluded kinds must be requested explicitly.
  */
-export const faultKinds = (Object.keys(deeds) as readonly FaultKind[]).filter(
-  (kind) => !['away', 'dropReplies', 'garbleTail', ...Object.keys(leaderDeeds)].includes(kind),
+export const faultKinds = (Object.keys(faultInjectors) as readonly FaultKind[]).filter(
+  (kind) => !['away', 'dropReplies', 'garbleTail', ...Object.keys(leaderFaults)].includes(kind),
 );
 
 /** Faults that test the protocols: processes that crash or pause, and messages that are lost. */
-const lossKinds: readonly FaultKind[] = [
+const protocolFaultKinds: readonly FaultKind[] = [
   ...(['powerOff', 'powerOffAtIo', 'blackout', 'kill', 'close', 'stop', 'suspend'] as const),
   ...(['isolate', 'mute', 'deafen', 'part', 'fade', 'reset', 'unseen', 'stopControl'] as const),
   ...(['unheard', 'overtaken'] as const),
 ];
 
 /** Faults that test the log: writes that are lost or corrupted on disk or in memory. */
-const writingKinds: readonly FaultKind[] = [
+const storageFaultKinds: readonly FaultKind[] = [
   ...(['powerOff', 'powerOffAtIo', 'kill', 'blackout', 'shortWrites', 'slowDisk'] as const),
   ...(['failingDisk', 'failedSync', 'flipMemory', 'flipBits', 'misdirect', 'oldDisk'] as const),
 ];
 
 export interface Fault {
   /** The index of this fault among all faults of its seed. */
-  readonly place: number;
+  readonly index: number;
   /** The start time, counted from when the region first serves. */
   readonly atUs: number;
   readonly forUs: number;
@@ -324,28 +334,28 @@ export interface Fault {
  * Mean intervals between faults, in milliseconds. Rare faults may last long enough for members to
  * be replaced.
  */
-const rhythms = [25, 25, 50, 100, 4_000];
+const faultIntervalsMs = [25, 25, 50, 100, 4_000];
 /** The intervals for runs with a long outage, which must leave time to replace members. */
-const slowRhythms = [25, 50, 250, 1_000, 4_000];
+const slowFaultIntervalsMs = [25, 50, 250, 1_000, 4_000];
 /**
  * The intervals for brief runs: several faults within a few seconds, with time to elect a leader
  * between them.
  */
-const briefRhythms = [100, 250, 500];
-const lengths = [5, 50, 300, 1_500, 8_000, 30_000];
+const briefFaultIntervalsMs = [100, 250, 500];
+const faultDurationsMs = [5, 50, 300, 1_500, 8_000, 30_000];
 /**
  * Bounds on the mean number of concurrent faults. With too many nothing works, and with too few no
  * bug shows.
  */
-const [atOnceMin, atOnceMax] = [0.05, 8];
-const faultsOfSeed = 10;
+const [concurrentFaultsMin, concurrentFaultsMax] = [0.05, 8];
+const faultsPerSeed = 10;
 /** Occasionally a fault lasts this many times longer than usual, so that members are replaced. */
-const muchLonger = 30;
+const longFaultFactor = 30;
 /**
  * Minimum durations, below which a fault has no effect. For example, an unseen node is replaced
  * only after this time, and a node with a failing disk must have attempted another write.
  */
-const leastUs: Partial<Record<FaultKind, number>> = {
+const minDurationsUs: Partial<Record<FaultKind, number>> = {
   dropReplies: perSecond,
   unseen: 4 * perSecond,
   unheard: 4 * perSecond,
@@ -356,13 +366,13 @@ const leastUs: Partial<Record<FaultKind, number>> = {
 };
 
 /** A fault schedule. No fault starts at or after `untilUs`. */
-export interface Faults {
+export interface FaultSchedule {
   readonly all: readonly Fault[];
   readonly untilUs: number;
 }
 
 /** Chooses the messages that this seed's faults may wait for. */
-function drawTriggers(random: SeededRandom): readonly Trigger[] {
+function randomTriggers(random: SeededRandom): readonly Trigger[] {
   if (random.chance(0.6)) return [];
   return Array.from({ length: random.between(1, 3) }, () => {
     const type = random.chance(0.3) ? 'change' : random.pick(trapTypes);
@@ -370,10 +380,10 @@ function drawTriggers(random: SeededRandom): readonly Trigger[] {
   });
 }
 
-interface Rhythm {
+interface FaultTiming {
   readonly everyMs: number;
   /** The mean duration of most faults. */
-  readonly lastsMs: number;
+  readonly meanDurationMs: number;
   /**
    * When the faults start. This is often at once, because a region's initial state lasts only
    * briefly.
@@ -382,92 +392,111 @@ interface Rhythm {
   readonly untilUs: number;
 }
 
-function drawRhythm(random: SeededRandom, among: readonly number[], lastsUs?: number): Rhythm {
-  const everyMs = random.pick(among);
-  const fitting = lengths.filter((each) => {
-    return each >= atOnceMin * everyMs && each <= atOnceMax * everyMs;
+function randomTiming(
+  random: SeededRandom,
+  intervalsMs: readonly number[],
+  totalUs?: number,
+): FaultTiming {
+  const everyMs = random.pick(intervalsMs);
+  const fitting = faultDurationsMs.filter((each) => {
+    return each >= concurrentFaultsMin * everyMs && each <= concurrentFaultsMax * everyMs;
   });
   const shortUs = random.between(3, 15) * perSecond;
-  const fromUs = lastsUs === undefined ? random.pick([0, perSecond]) : 0;
-  const untilUs = lastsUs ?? fromUs + Math.max(shortUs, faultsOfSeed * everyMs * perMs);
-  return { everyMs, lastsMs: random.pick(fitting), fromUs, untilUs };
+  const fromUs = totalUs === undefined ? random.pick([0, perSecond]) : 0;
+  const untilUs = totalUs ?? fromUs + Math.max(shortUs, faultsPerSeed * everyMs * perMs);
+  return { everyMs, meanDurationMs: random.pick(fitting), fromUs, untilUs };
 }
 
 /**
  * Makes one node unavailable for most of the run, so that its replacements are exposed to the other
  * faults.
  */
-function drawAbsence(random: SeededRandom, { untilUs }: Rhythm): Fault {
+function randomLongOutage(random: SeededRandom, { untilUs }: FaultTiming): Fault {
   const kind = random.pick(['away', 'away', 'isolate', 'unseen'] as const);
-  const forUs = Math.round((0.5 + random.share() / 2) * untilUs);
-  return { place: 0, atUs: 1, forUs, kind, node: random.pick(storageNodes), seed: random.next() };
+  const forUs = Math.round((0.5 + random.fraction() / 2) * untilUs);
+  return { index: 0, atUs: 1, forUs, kind, node: random.pick(storageNodes), seed: random.next() };
 }
 
-function drawLength(random: SeededRandom, kind: FaultKind, { lastsMs }: Rhythm): number {
-  const usualUs = 1 + random.around(lastsMs * perMs);
-  const drawnUs = random.chance(0.03) ? muchLonger * usualUs : usualUs;
-  return Math.max(leastUs[kind] ?? 0, drawnUs);
+function randomDurationUs(
+  random: SeededRandom,
+  kind: FaultKind,
+  { meanDurationMs }: FaultTiming,
+): number {
+  const typicalUs = 1 + random.exponential(meanDurationMs * perMs);
+  const chosenUs = random.chance(0.03) ? longFaultFactor * typicalUs : typicalUs;
+  return Math.max(minDurationsUs[kind] ?? 0, chosenUs);
 }
 
 /**
- * Generates a fault schedule. If `lastsUs` is given, the faults start at once and stop after that
+ * Generates a fault schedule. If `totalUs` is given, the faults start at once and stop after that
  * time.
  */
-export function drawFaults(
+export function randomFaultSchedule(
   random: SeededRandom,
-  lastsUs?: number,
+  totalUs?: number,
   only?: readonly FaultKind[],
-): Faults {
+): FaultSchedule {
   const share = random.pick([0.15, 0.4, 1]);
-  const from = random.pick([lossKinds, faultKinds, writingKinds]);
-  const kinds = only ?? from.filter(() => random.chance(share));
-  const isOneAway = random.chance(0.5) && only === undefined;
-  const usual = isOneAway ? slowRhythms : rhythms;
-  const rhythm = drawRhythm(random, lastsUs === undefined ? usual : briefRhythms, lastsUs);
-  const all = isOneAway ? [drawAbsence(random, rhythm)] : [];
+  const candidates = random.pick([protocolFaultKinds, faultKinds, storageFaultKinds]);
+  const kinds = only ?? candidates.filter(() => random.chance(share));
+  const hasLongOutage = random.chance(0.5) && only === undefined;
+  const intervals = hasLongOutage ? slowFaultIntervalsMs : faultIntervalsMs;
+  const timing = randomTiming(
+    random,
+    totalUs === undefined ? intervals : briefFaultIntervalsMs,
+    totalUs,
+  );
+  const all = hasLongOutage ? [randomLongOutage(random, timing)] : [];
   // The unavailable node gets no other faults, because ending one would restart it.
-  const here = hosts.filter((host) => host !== all[0]?.node);
-  const often = [...here, 'leader', 'leader'];
-  const nodes = only === undefined ? random.pick([[random.pick(here)], here, often]) : often;
-  const triggers = drawTriggers(random);
-  for (let atUs = rhythm.fromUs; kinds.length > 0;) {
-    atUs += random.around(rhythm.everyMs * perMs);
-    if (atUs >= rhythm.untilUs) break;
+  const availableHosts = hosts.filter((host) => host !== all[0]?.node);
+  const leaderWeightedHosts = [...availableHosts, 'leader', 'leader'];
+  const nodes =
+    only === undefined
+      ? random.pick([[random.pick(availableHosts)], availableHosts, leaderWeightedHosts])
+      : leaderWeightedHosts;
+  const triggers = randomTriggers(random);
+  for (let atUs = timing.fromUs; kinds.length > 0;) {
+    atUs += random.exponential(timing.everyMs * perMs);
+    if (atUs >= timing.untilUs) break;
     const [node, kind] = [random.pick(nodes), random.pick(kinds)];
-    const forUs = drawLength(random, kind, rhythm);
-    const waits = triggers.length > 0 && random.chance(0.5);
-    const trigger = waits ? { trigger: random.pick(triggers) } : {};
-    all.push({ place: all.length, atUs, forUs, kind, node, seed: random.next(), ...trigger });
+    const forUs = randomDurationUs(random, kind, timing);
+    const isTriggered = triggers.length > 0 && random.chance(0.5);
+    const trigger = isTriggered ? { trigger: random.pick(triggers) } : {};
+    all.push({ index: all.length, atUs, forUs, kind, node, seed: random.next(), ...trigger });
   }
-  return { all, untilUs: rhythm.untilUs };
+  return { all, untilUs: timing.untilUs };
 }
 
-export interface Ambush {
+export interface TriggeredFaults {
   readonly forUs: number;
   readonly types: readonly Trigger['type'][];
   readonly kinds: readonly FaultKind[];
 }
 
-const ambushEveryUs = 120_000;
-const ambushLastsUs = 100_000;
+const triggeredFaultIntervalUs = 120_000;
+const triggeredFaultDurationUs = 100_000;
 
 /**
  * Puts many short faults before the schedule `later`. Each strikes the next node that sends or
  * receives one of the given message types. The region recovers from each quickly, so that rare
  * operations keep happening. Meanwhile every node loses some of its responses.
  */
-export function afterAmbushes(random: SeededRandom, ambush: Ambush, later: Faults): Faults {
-  const { forUs: untilUs, types, kinds } = ambush;
+export function prependTriggeredFaults(
+  random: SeededRandom,
+  triggered: TriggeredFaults,
+  later: FaultSchedule,
+): FaultSchedule {
+  const { forUs: untilUs, types, kinds } = triggered;
   const all: Fault[] = [
-    { place: 0, atUs: 0, forUs: untilUs, kind: 'dropReplies', node: anyNode, seed: random.next() },
+    { index: 0, atUs: 0, forUs: untilUs, kind: 'dropReplies', node: anyNode, seed: random.next() },
   ];
-  for (let atUs = 0; atUs < untilUs; atUs += random.around(ambushEveryUs)) {
+  for (let atUs = 0; atUs < untilUs; atUs += random.exponential(triggeredFaultIntervalUs)) {
     const kind = random.pick(kinds);
-    const forUs = Math.max(leastUs[kind] ?? 1, random.around(ambushLastsUs));
+    const forUs = Math.max(minDurationsUs[kind] ?? 1, random.exponential(triggeredFaultDurationUs));
     const trigger = { type: random.pick(types), sends: random.chance(0.7) };
-    all.push({ place: all.length, atUs, forUs, kind, node: anyNode, seed: random.next(), trigger });
+    all.push({ index: all.length, atUs, forUs, kind, node: anyNode, seed: random.next(), trigger });
   }
   for (const fault of later.all)
-    all.push({ ...fault, place: all.length, atUs: untilUs + fault.atUs });
+    all.push({ ...fault, index: all.length, atUs: untilUs + fault.atUs });
   return { all, untilUs: untilUs + later.untilUs };
 }

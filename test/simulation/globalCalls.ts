@@ -1,7 +1,7 @@
 /** Request helpers for the tests of global tables. */
 import { expect } from 'vitest';
 import type { Call } from '../../src/api/global/calls.ts';
-import type { SeveralRegions, Site } from './severalRegions.ts';
+import type { MultiRegionSimulation, Site } from './multiRegion.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
@@ -10,23 +10,23 @@ export const keyOf = (k: string) => ({ TableName, Key: { k: { S: k } } });
 export const itemOf = (k: string, v: string) => ({ TableName, Item: { k: { S: k }, v: { S: v } } });
 
 export const ask = ({ endpoints }: Site, operation: string, request: object): Promise<Json> =>
-  endpoints.insist(operation, request);
+  endpoints.askUntilDone(operation, request);
 
 export const updatesOf = (kind: string, ...sites: readonly Pick<Site, 'name'>[]): readonly Json[] =>
   sites.map(({ name }) => ({ [kind]: { RegionName: name } }));
 
-export const create = (site: Site, more: object = {}): Promise<Json> =>
+export const create = (site: Site, overrides: object = {}): Promise<Json> =>
   ask(site, 'CreateTable', {
     TableName,
     BillingMode: 'PAY_PER_REQUEST',
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-    ...more,
+    ...overrides,
   });
 
 /** Returns the table's description, or undefined if the table does not exist. */
-export async function described({ endpoints }: Site): Promise<Json | undefined> {
-  const json = await endpoints.insist(
+export async function describeSharedTable({ endpoints }: Site): Promise<Json | undefined> {
+  const json = await endpoints.askUntilDone(
     'DescribeTable',
     { TableName },
     { already: 'ResourceNotFound' },
@@ -34,21 +34,24 @@ export async function described({ endpoints }: Site): Promise<Json | undefined> 
   return json['Table'] as Json | undefined;
 }
 
-export async function untilActive(world: SeveralRegions, sites: readonly Site[]): Promise<void> {
+export async function untilActive(
+  world: MultiRegionSimulation,
+  sites: readonly Site[],
+): Promise<void> {
   for (const site of sites)
-    await world.until(async () => (await described(site))?.['TableStatus'] === 'ACTIVE');
+    await world.until(async () => (await describeSharedTable(site))?.['TableStatus'] === 'ACTIVE');
 }
 
 export async function replicate(
-  world: SeveralRegions,
+  world: MultiRegionSimulation,
   from: Site,
   to: readonly Site[],
-  more: object = {},
+  overrides: object = {},
 ): Promise<void> {
   await ask(from, 'UpdateTable', {
     TableName,
     ReplicaUpdates: updatesOf('Create', ...to),
-    ...more,
+    ...overrides,
   });
   await untilActive(world, [from, ...to]);
 }
@@ -56,7 +59,7 @@ export async function replicate(
 /** Scans the table, and returns the value of each item by its key. */
 export async function itemsOf(
   site: Site,
-  more: object = {},
+  overrides: object = {},
 ): Promise<Readonly<Record<string, string>>> {
   type Item = Record<'k' | 'v', { readonly S: string }>;
   const items: Item[] = [];
@@ -66,7 +69,7 @@ export async function itemsOf(
       TableName,
       ConsistentRead: true,
       ExclusiveStartKey,
-      ...more,
+      ...overrides,
     });
     items.push(...(page['Items'] as Item[]));
     ExclusiveStartKey = page['LastEvaluatedKey'];
@@ -79,12 +82,12 @@ export async function itemsOf(
  * the items.
  */
 export async function untilEqual(
-  world: SeveralRegions,
+  world: MultiRegionSimulation,
   sites: readonly Site[],
 ): Promise<Readonly<Record<string, string>>> {
   const isEqual = ({ context }: Site['endpoints']['all'][number], sinceMs: number): boolean => {
     const links = [...context.regions.links.values()];
-    const equal = links.filter(({ compared }) => {
+    const equal = links.filter(({ lastComparison: compared }) => {
       return compared && compared.atMs > sinceMs && compared.checksum === compared.otherChecksum;
     });
     return equal.length >= sites.length - 1;
@@ -99,7 +102,7 @@ export async function untilEqual(
 }
 
 /** Sends a request that is expected to fail, and returns the error's name and message. */
-export async function refusal(
+export async function requestError(
   { endpoints }: Site,
   operation: string,
   request: object,
@@ -109,18 +112,18 @@ export async function refusal(
 }
 
 /** Repeats `work` in the background until the returned function is called. */
-export function meanwhile(
-  world: SeveralRegions,
-  restSeconds: number,
+export function repeatInBackground(
+  world: MultiRegionSimulation,
+  pauseSeconds: number,
   work: (i: number) => Promise<unknown>,
 ): () => Promise<void> {
-  let isOver = false;
+  let isStopped = false;
   const run = async (): Promise<void> => {
-    for (let i = 0; !isOver; i += 1) await work(i).then(() => world.seconds(restSeconds));
+    for (let i = 0; !isStopped; i += 1) await work(i).then(() => world.seconds(pauseSeconds));
   };
   const done = run();
   return () => {
-    isOver = true;
+    isStopped = true;
     return done;
   };
 }
@@ -129,9 +132,14 @@ export function meanwhile(
  * Cuts off `site` once `count` cross-region calls of this kind have been executed. The response to
  * the last of them is lost.
  */
-export function loseAfter(world: SeveralRegions, site: Site, kind: Call['is'], count = 1): void {
-  let left = count;
-  world.answering = (text) => {
-    if ((JSON.parse(text) as Call).is === kind && (left -= 1) === 0) world.cutOff(site);
+export function cutOffAfterCalls(
+  world: MultiRegionSimulation,
+  site: Site,
+  kind: Call['is'],
+  count = 1,
+): void {
+  let remaining = count;
+  world.beforeResponse = (text) => {
+    if ((JSON.parse(text) as Call).is === kind && (remaining -= 1) === 0) world.cutOff(site);
   };
 }

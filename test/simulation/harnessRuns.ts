@@ -4,12 +4,12 @@
  */
 import type { HarnessRun, ModelBehaviour } from 'bisim';
 import { actions } from '../../src/services/replica/actions.ts';
-import { largeBatch } from './heldSteps.ts';
+import { largeBatch } from './stepChecker.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
-import { storm } from './storm.ts';
-import type { StormOptions } from './stormOptions.ts';
+import { runSimulation } from './simulation.ts';
+import type { SimulationOptions } from './simulationOptions.ts';
 
-type Variant = Omit<StormOptions, 'seed'>;
+type Variant = Omit<SimulationOptions, 'seed'>;
 
 /** Faults that make clients retry writes that were applied. */
 const lostReplies = ['dropReplies', 'silence', 'unheard', 'setClock', 'kill'] as const;
@@ -24,7 +24,7 @@ const interruptions = ['relinquish', 'relinquish', 'mute', 'mute', 'suspect', 'r
 /** Makes the chunks of a snapshot transfer arrive faster than they can be written. */
 function slowDisks({ machines, network }: SimulatedRegion): void {
   network.times = { delayUs: 200, jitterUs: 100, lost: 0 };
-  for (const { state } of machines.values()) state.times = { ...state.calm, syncUs: 40_000 };
+  for (const { state } of machines.values()) state.times = { ...state.baseTimes, syncUs: 40_000 };
 }
 
 /**
@@ -52,14 +52,14 @@ const variants: readonly Variant[] = [
     briefUs: 2_500_000,
     clients: 1,
     transactions: true,
-    ambush: { forUs: 3_000_000, types: ['steps'], kinds: interruptions },
+    triggeredFaults: { forUs: 3_000_000, types: ['steps'], kinds: interruptions },
   },
   {
     briefUs: 2_000_000,
     clients: 8,
     restUs: 40_000,
     splits: true,
-    ambush: {
+    triggeredFaults: {
       forUs: 3_000_000,
       types: ['split', 'split', 'split', 'accept', 'prepare'],
       kinds: interruptions,
@@ -73,16 +73,16 @@ const variants: readonly Variant[] = [
  * The fraction of steps that may go unchecked. A step cannot be checked if it involves more members
  * or ballots than the spec's constants provide.
  */
-const unjudgedMax = 0.02;
+const uncheckedShareMax = 0.02;
 
-async function run(options: StormOptions): Promise<HarnessRun> {
+async function run(options: SimulationOptions): Promise<HarnessRun> {
   const { failure, deviation, held, history, happened, leaders, changes, traffic, checks } =
-    await storm({
+    await runSimulation({
       ...options,
       held: true,
     });
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
-  const taken = (action: string): number => held[0]?.actions?.get(action) ?? 0;
+  const countOf = (action: string): number => held[0]?.actions?.get(action) ?? 0;
   const counts = {
     'client operations': history.length,
     'steps judged': sum(held.map(({ judged }) => judged)),
@@ -91,15 +91,18 @@ async function run(options: StormOptions): Promise<HarnessRun> {
     faults: happened.length,
     elections: leaders,
     'membership changes': changes,
-    restarts: taken('Restart'),
-    truncations: taken('Truncate'),
-    'replica copies': taken('Copy'),
-    'large batches': taken(largeBatch),
+    restarts: countOf('Restart'),
+    truncations: countOf('Truncate'),
+    'replica copies': countOf('Copy'),
+    'large batches': countOf(largeBatch),
     ...checks,
   };
-  const isUnjudged = counts['steps not judged'] > unjudgedMax * counts['steps judged'];
-  const unjudged = isUnjudged ? 'too many steps exceed the names that the specs have' : undefined;
-  return { failure: failure ?? unjudged, deviation, counts };
+  const hasTooManyUnchecked =
+    counts['steps not judged'] > uncheckedShareMax * counts['steps judged'];
+  const coverageFailure = hasTooManyUnchecked
+    ? 'too many steps exceed the names that the specs have'
+    : undefined;
+  return { failure: failure ?? coverageFailure, deviation, counts };
 }
 
 /** Follows the behaviour, and continues from its last state with faults and more clients. */
@@ -115,7 +118,7 @@ export function faultsAlone(seed: number): Promise<HarnessRun> {
  * Runs a negative control. It counts as failed only if the failure matches `expected`, which shows
  * that the intended check found the fault.
  */
-async function control(
+async function runNegativeControl(
   expected: RegExp,
   prepare: (region: SimulatedRegion) => void,
 ): Promise<HarnessRun> {
@@ -130,12 +133,12 @@ async function control(
 }
 
 function loseSyncedWrites(region: SimulatedRegion): void {
-  region.events.in(2_000_000, () => {
+  region.events.schedule(2_000_000, () => {
     const earlier = region.hosts.map((host) => region.machine(host).copy());
-    region.events.in(1_000_000, () => {
+    region.events.schedule(1_000_000, () => {
       for (const [index, host] of region.hosts.entries()) {
         region.powerOff(host);
-        region.machine(host).putBack(earlier[index]!);
+        region.machine(host).restoreData(earlier[index]!);
       }
       region.startAll();
     });
@@ -145,26 +148,26 @@ function loseSyncedWrites(region: SimulatedRegion): void {
 function cacheReads(region: SimulatedRegion): void {
   const clientOn = region.clientOn.bind(region);
   region.clientOn = (...args) => {
-    const made = clientOn(...args);
-    const get = made.client.get.bind(made.client);
+    const simulatedClient = clientOn(...args);
+    const get = simulatedClient.client.get.bind(simulatedClient.client);
     const cache = new Map<string, string | null>();
-    made.client.get = async (key) => {
+    simulatedClient.client.get = async (key) => {
       if (!cache.has(key)) cache.set(key, await get(key));
       return cache.get(key) ?? null;
     };
-    return made;
+    return simulatedClient;
   };
 }
 
 async function commitWithoutQuorum(): Promise<HarnessRun> {
   const { Commit } = actions;
-  const hasty: typeof Commit = (state) => ({
+  const commitImmediately: typeof Commit = (state) => ({
     state: { ...state, commit: state.log.length },
     outputs: [],
   });
-  Object.assign(actions, { Commit: hasty });
+  Object.assign(actions, { Commit: commitImmediately });
   try {
-    return await control(/Commit .* is no step of/, () => undefined);
+    return await runNegativeControl(/Commit .* is no step of/, () => undefined);
   } finally {
     Object.assign(actions, { Commit });
   }
@@ -172,7 +175,8 @@ async function commitWithoutQuorum(): Promise<HarnessRun> {
 
 /** One deliberate fault for each kind of check: durability, histories and the specs. */
 export const controls = {
-  'disks that lose synced writes': () => control(/Restart|does not come back/, loseSyncedWrites),
-  'clients that cache reads': () => control(/not linearizable: violation/, cacheReads),
+  'disks that lose synced writes': () =>
+    runNegativeControl(/Restart|does not come back/, loseSyncedWrites),
+  'clients that cache reads': () => runNegativeControl(/not linearizable: violation/, cacheReads),
   'a leader that commits without a quorum': commitWithoutQuorum,
 };

@@ -5,7 +5,7 @@
  * omitted.
  */
 import { invariants } from '../../src/protocol/membership/invariants.ts';
-import type { Observed } from '../../src/protocol/membership/invariants.ts';
+import type { ObservedGroup } from '../../src/protocol/membership/invariants.ts';
 import type { State } from '../../src/protocol/membership/state.ts';
 import type { ZoneOf } from '../../src/protocol/membership/zones.ts';
 import { compareBallots, noBallot, sameBallot } from '../../src/protocol/replication/ballot.ts';
@@ -15,22 +15,22 @@ import { zoneOfNode } from '../../src/services/region/nodeZones.ts';
 import { nodeOf } from '../../src/services/region/replicaNames.ts';
 import { rangeKey } from '../../src/storage/placement.ts';
 import { readRange } from '../../src/storage/rangeText.ts';
-import { recentWritesMax, wrongToken } from './deduplication.ts';
-import { Durability } from './durability.ts';
-import type { Restarted } from './durability.ts';
-import type { ProcessLife } from './processLife.ts';
+import { recentWritesMax, checkDeduplication } from './deduplication.ts';
+import { DurabilityChecker } from './durability.ts';
+import type { RestartCheck } from './durability.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 /** Invariants of a single replica, which need checking only when that replica changes. */
-const ofOne = ['LogReplicaInv', 'SealedInv', 'RetiredInv'];
-const ofAll = ['OneServingLeaderInv', 'FreshLeaderInv'];
-const everything = [
-  ...ofAll,
+const replicaInvariants = ['LogReplicaInv', 'SealedInv', 'RetiredInv'];
+const cheapGroupInvariants = ['OneServingLeaderInv', 'FreshLeaderInv'];
+const allGroupInvariants = [
+  ...cheapGroupInvariants,
   ...['AgreementInv', 'OneLogInv', 'LastEntryInv', 'CaughtUpInv', 'OneByOneInv'],
 ];
-const thoroughUs = 1_000_000;
-const none: Observation[] = [];
+const fullCheckIntervalUs = 1_000_000;
+const noObservations: Observation[] = [];
 
 interface Observation {
   state: State;
@@ -46,7 +46,7 @@ interface Group {
   readonly lin: Command[];
   /** The idempotency tokens of the writes that the group's leaders accepted most recently. */
   readonly proposed: string[];
-  readonly durability: Durability;
+  readonly durability: DurabilityChecker;
   /** The state of each machine's replica at the last check. */
   readonly last: Map<Machine, Observation>;
   /** The ballot of the newest leader. */
@@ -57,18 +57,18 @@ interface Group {
  * A machine's process and its event count at the last check. Its replicas cannot change unless one
  * of the two does.
  */
-interface Seen {
+interface MachineProgress {
   readonly machine: Machine;
-  life: ProcessLife | undefined;
-  turns: number;
+  proc: SimulatedProcess | undefined;
+  callbackCount: number;
 }
 
-const earlier: Command = { kind: 'noop' };
+const inheritedPlaceholder: Command = { kind: 'noop' };
 
 /** The slots up to `base` were chosen before a split, and are in the log of another group. */
-function begun(number: number, first: readonly string[], zoneOf: ZoneOf, base = 0): Group {
-  const lin = Array.from({ length: base }, () => earlier);
-  const durability = new Durability(first, zoneOf);
+function createGroup(number: number, first: readonly string[], zoneOf: ZoneOf, base = 0): Group {
+  const lin = Array.from({ length: base }, () => inheritedPlaceholder);
+  const durability = new DurabilityChecker(first, zoneOf);
   return { number, first, lin, proposed: [], durability, last: new Map(), ballot: noBallot };
 }
 
@@ -80,7 +80,7 @@ const roundingMs = 3;
  * honours it. This fails as soon as a lease is miscounted, whereas two leaders would serve only if
  * a partition and an election happened just then.
  */
-function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | undefined {
+function checkLeases(replicas: ReadonlyMap<Machine, Observation>): string | undefined {
   const all = [...replicas].filter(([, { alive }]) => alive);
   for (const [machine, { state, nowMs }] of all) {
     if (state.phase !== 'leader') continue;
@@ -91,58 +91,58 @@ function unbackedLease(replicas: ReadonlyMap<Machine, Observation>): string | un
       const ends = grants
         .filter(({ ballot }) => ballot.replica === '' || sameBallot(ballot, state.ballot))
         .map(({ untilMs }) => untilMs - grantor.nowMs);
-      const keptMs = Math.max(0, ...ends) / other.clocks.rate;
-      if (epoch !== state.epoch || countedMs <= keptMs + roundingMs) continue;
-      const [counted, kept] = [Math.round(countedMs), Math.round(keptMs)];
+      const honouredMs = Math.max(0, ...ends) / other.clocks.rate;
+      if (epoch !== state.epoch || countedMs <= honouredMs + roundingMs) continue;
+      const [counted, kept] = [Math.round(countedMs), Math.round(honouredMs)];
       return `${state.group.id} counts on a lease of ${group.id} for ${counted} ms, which ends in ${kept} ms`;
     }
   }
   return undefined;
 }
 
-function wrongTokens(
+function checkGroupTokens(
   { number, last, lin, proposed }: Group,
   inherited: readonly Command[] = [],
 ): string | undefined {
   const chosenAt = (slot: number): Command | undefined => inherited[slot - 1] ?? lin[slot - 1];
   proposed.splice(0, proposed.length - recentWritesMax);
   const replicas = [...last.keys()].flatMap(({ node }) => node?.replicas.get(number) ?? []);
-  return replicas.flatMap((replica) => wrongToken(replica, chosenAt, proposed) ?? [])[0];
+  return replicas.flatMap((replica) => checkDeduplication(replica, chosenAt, proposed) ?? [])[0];
 }
 
-interface Told {
+interface WatchCallbacks {
   /** Called for every write that a leader accepts. */
   readonly taken: (write: Write) => void;
   readonly chosen?: (write: Write) => void;
-  readonly restarted: Restarted;
+  readonly restarted: RestartCheck;
 }
 
 export class InvariantWatch {
   readonly #region: SimulatedRegion;
-  readonly #told: Told;
+  readonly #callbacks: WatchCallbacks;
   readonly #zoneOf: ZoneOf;
   readonly #groups: Group[];
   /** How many replicas each machine had when it was last searched for new groups. */
-  readonly #known = new Map<Machine, number>();
-  readonly #seen: readonly Seen[];
+  readonly #replicaCounts = new Map<Machine, number>();
+  readonly #progress: readonly MachineProgress[];
   /** For each child of a split, the log of its ancestors up to that split. */
   readonly #inherited = new Map<number, readonly Command[]>();
-  #nextUs = 0;
+  #nextFullCheckUs = 0;
   /** The first durability violation found. */
-  #lost: string | undefined;
+  #durabilityFailure: string | undefined;
   /** The numbers of leader changes and of membership changes. */
-  readonly seen = { leaders: 0, changes: 0 };
+  readonly counts = { leaders: 0, changes: 0 };
 
-  constructor(region: SimulatedRegion, told: Told) {
+  constructor(region: SimulatedRegion, callbacks: WatchCallbacks) {
     this.#region = region;
-    this.#told = told;
+    this.#callbacks = callbacks;
     const zoneOf = zoneOfNode(region.config.nodes);
     this.#zoneOf = (member) => zoneOf(nodeOf(undefined, member));
-    this.#seen = [...region.machines.values()].map((machine): Seen => {
-      return { machine, life: undefined, turns: 0 };
+    this.#progress = [...region.machines.values()].map((machine): MachineProgress => {
+      return { machine, proc: undefined, callbackCount: 0 };
     });
     this.#groups = region.config.groups.map(({ number, members }) =>
-      begun(
+      createGroup(
         number,
         members.map(({ replica }) => replica),
         this.#zoneOf,
@@ -154,66 +154,69 @@ export class InvariantWatch {
    * Starts tracking the groups that tables have gained. The child of a split continues its parent's
    * slot numbers.
    */
-  #meetNew(): void {
-    for (const { machine } of this.#seen) {
-      const replicas = machine.runs ? machine.node?.replicas : undefined;
-      if (replicas === undefined || this.#known.get(machine) === replicas.size) continue;
-      this.#known.set(machine, replicas.size);
-      for (const [number, { lasting }] of replicas) {
-        const { epoch, log, group } = lasting;
+  #discoverGroups(): void {
+    for (const { machine } of this.#progress) {
+      const replicas = machine.isRunning ? machine.node?.replicas : undefined;
+      if (replicas === undefined || this.#replicaCounts.get(machine) === replicas.size) continue;
+      this.#replicaCounts.set(machine, replicas.size);
+      for (const [number, { stateWithoutLeases }] of replicas) {
+        const { epoch, log, group } = stateWithoutLeases;
         const isNew = epoch === 1 && this.#groups.every((each) => each.number !== number);
-        if (isNew) this.#groups.push(begun(number, group.members, this.#zoneOf, log.base));
+        if (isNew) this.#groups.push(createGroup(number, group.members, this.#zoneOf, log.base));
       }
     }
   }
 
   /** Call after each event. Returns the first violated invariant. */
-  look(): string | undefined {
+  check(): string | undefined {
     const { nowUs } = this.#region.events;
-    const isThorough = nowUs >= this.#nextUs;
-    if (isThorough) this.#nextUs = nowUs + thoroughUs;
-    if (!this.#anyRan() && !isThorough) return undefined;
-    this.#meetNew();
+    const isFullCheck = nowUs >= this.#nextFullCheckUs;
+    if (isFullCheck) this.#nextFullCheckUs = nowUs + fullCheckIntervalUs;
+    if (!this.#hasAnyNodeRun() && !isFullCheck) return undefined;
+    this.#discoverGroups();
     for (const group of this.#groups) {
       const running = group.last.size;
-      const changed = this.#changed(group, isThorough);
-      if (changed.length === 0 && !isThorough) continue;
-      const all = this.#observed(group);
-      const some = { ...all, replicas: changed };
-      if (this.#lost !== undefined) return `group ${group.number}: ${this.#lost}`;
+      const changed = this.#collectChanges(group, isFullCheck);
+      if (changed.length === 0 && !isFullCheck) continue;
+      const all = this.#observe(group);
+      const changedOnly = { ...all, replicas: changed };
+      if (this.#durabilityFailure !== undefined)
+        return `group ${group.number}: ${this.#durabilityFailure}`;
       // Tokens are also checked when a replica has just started, because it may soon evict those
       // that it was given.
-      const isDue = isThorough || group.last.size > running;
+      const isDue = isFullCheck || group.last.size > running;
       const latent =
-        (isThorough ? unbackedLease(group.last) : undefined) ??
-        (isDue ? wrongTokens(group, this.#inherited.get(group.number)) : undefined);
+        (isFullCheck ? checkLeases(group.last) : undefined) ??
+        (isDue ? checkGroupTokens(group, this.#inherited.get(group.number)) : undefined);
       if (latent !== undefined) return `group ${group.number}: ${latent}`;
-      const wrong =
-        ofOne.find((name) => !invariants[name]!(some)) ??
-        (isThorough ? everything : ofAll).find((name) => !invariants[name]!(all));
-      if (wrong !== undefined) return `${wrong} of group ${group.number} does not hold`;
+      const violated =
+        replicaInvariants.find((name) => !invariants[name]!(changedOnly)) ??
+        (isFullCheck ? allGroupInvariants : cheapGroupInvariants).find(
+          (name) => !invariants[name]!(all),
+        );
+      if (violated !== undefined) return `${violated} of group ${group.number} does not hold`;
     }
     return undefined;
   }
 
   /** Whether any node has run an event since the last check. */
-  #anyRan(): boolean {
-    let any = false;
-    for (const seen of this.#seen) {
-      const { life } = seen.machine;
-      const turns = life?.turns ?? 0;
-      if (life === seen.life && turns === seen.turns) continue;
-      seen.life = life;
-      seen.turns = turns;
-      any = true;
+  #hasAnyNodeRun(): boolean {
+    let hasRun = false;
+    for (const progress of this.#progress) {
+      const { proc } = progress.machine;
+      const callbackCount = proc?.callbackCount ?? 0;
+      if (proc === progress.proc && callbackCount === progress.callbackCount) continue;
+      progress.proc = proc;
+      progress.callbackCount = callbackCount;
+      hasRun = true;
     }
-    return any;
+    return hasRun;
   }
 
-  #meet(group: Group, { phase, ballot }: State): void {
+  #countLeader(group: Group, { phase, ballot }: State): void {
     if (phase !== 'leader' || compareBallots(ballot, group.ballot) <= 0) return;
-    this.seen.leaders += 1;
-    if (group.ballot !== noBallot) this.seen.changes += ballot.epoch - group.ballot.epoch;
+    this.counts.leaders += 1;
+    if (group.ballot !== noBallot) this.counts.changes += ballot.epoch - group.ballot.epoch;
     group.ballot = ballot;
   }
 
@@ -222,13 +225,13 @@ export class InvariantWatch {
    * full state forces its deferred lease updates, so this is avoided unless the rest of the state
    * has changed or the check is a full one.
    */
-  #changed(group: Group, isThorough: boolean): readonly Observation[] {
+  #collectChanges(group: Group, isFullCheck: boolean): readonly Observation[] {
     const { number, last, durability } = group;
-    let changed: Observation[] = none;
-    for (const { machine } of this.#seen) {
-      const replica = machine.runs ? machine.replica(number) : undefined;
+    let changed: Observation[] = noObservations;
+    for (const { machine } of this.#progress) {
+      const replica = machine.isRunning ? machine.replica(number) : undefined;
       const before = last.get(machine);
-      if (!isThorough && replica?.lasting === before?.state) continue;
+      if (!isFullCheck && replica?.stateWithoutLeases === before?.state) continue;
       const state = replica?.state;
       if (state === before?.state) continue;
       if (state === undefined) {
@@ -236,59 +239,63 @@ export class InvariantWatch {
         // The replica may have acknowledged data that became durable in the event in which its
         // process ended.
         const ended = machine.replica(number)?.state;
-        if (ended !== undefined) durability.changed(ended);
+        if (ended !== undefined) durability.recordState(ended);
         continue;
       }
-      if (before !== undefined) this.#tell(group, before.state, state);
-      const now = before ?? { state, alive: true, nowMs: 0, kept: 0 };
-      now.state = state;
+      if (before !== undefined) this.#reportProposals(group, before.state, state);
+      const observation = before ?? { state, alive: true, nowMs: 0, kept: 0 };
+      observation.state = state;
       if (before === undefined) {
-        last.set(machine, now);
-        this.#lost ??= durability.began(state, machine.harmed, this.#told.restarted);
-      } else durability.changed(state);
-      if (changed === none) changed = [];
-      changed.push(now);
-      this.#meet(group, state);
+        last.set(machine, observation);
+        this.#durabilityFailure ??= durability.checkStart(
+          state,
+          machine.isDiskDamaged,
+          this.#callbacks.restarted,
+        );
+      } else durability.recordState(state);
+      if (changed === noObservations) changed = [];
+      changed.push(observation);
+      this.#countLeader(group, state);
     }
-    for (const { state } of changed) this.#learn(group, state);
+    for (const { state } of changed) this.#recordChosen(group, state);
     return changed;
   }
 
-  #tell({ proposed }: Group, before: State, { phase, log, ballot }: State): void {
+  #reportProposals({ proposed }: Group, before: State, { phase, log, ballot }: State): void {
     // The entries that a new leader starts with were accepted by earlier leaders.
     if (phase !== 'leader' || before.phase !== phase || before.ballot !== ballot) return;
     for (let slot = before.log.length + 1; slot <= log.length; slot += 1) {
       const command = log.at(slot);
       if (command.kind !== 'write') continue;
       proposed.push(command.call);
-      this.#told.taken(command);
+      this.#callbacks.taken(command);
     }
   }
 
-  #noteSplit({ number, lin }: Group, { key, value }: Write): void {
+  #recordSplit({ number, lin }: Group, { key, value }: Write): void {
     const child = key === rangeKey && value !== null ? readRange(value).child : null;
     if (child === null || this.#inherited.has(child.group)) return;
     const own = this.#inherited.get(number) ?? [];
     this.#inherited.set(child.group, [...own, ...lin.slice(own.length)]);
   }
 
-  #learn(group: Group, { commit, log }: State): void {
+  #recordChosen(group: Group, { commit, log }: State): void {
     const { lin, durability } = group;
     for (let slot = lin.length + 1; slot <= commit && slot > log.base; slot += 1) {
       const command = log.at(slot);
       lin.push(command);
       if (command.kind === 'write') {
-        this.#told.chosen?.(command);
-        this.#noteSplit(group, command);
+        this.#callbacks.chosen?.(command);
+        this.#recordSplit(group, command);
       }
-      this.#lost ??= durability.chosen(slot, command);
+      this.#durabilityFailure ??= durability.chosen(slot, command);
     }
   }
 
-  #observed({ lin, first, last }: Group): Observed {
-    for (const [machine, seen] of last) {
-      seen.alive = machine.isTrusted;
-      seen.nowMs = machine.life!.clock.nowMs();
+  #observe({ lin, first, last }: Group): ObservedGroup {
+    for (const [machine, observation] of last) {
+      observation.alive = machine.isTrusted;
+      observation.nowMs = machine.proc!.clock.nowMs();
     }
     return { replicas: [...last.values()], lin, first, zoneOf: this.#zoneOf };
   }

@@ -6,33 +6,33 @@ import { retryUs } from './endpoints.ts';
 import type { Endpoints } from './endpoints.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import type { SimulatedEndpoint } from './simulatedEndpoint.ts';
-import { askedFor, deleteLater, makeLater } from './tableCalls.ts';
+import { requestFor, deleteLaterIndex, createLaterIndex } from './tableCalls.ts';
 
 /** The number of items in a race. Every endpoint writes each of them. */
-const racedItems = 8;
-const racedUs = 50_000;
+const raceItemCount = 8;
+const raceWritePauseUs = 50_000;
 
 /**
  * Creates or deletes the index. A retry after a lost response finds the change complete or in
  * progress.
  */
-export async function changeLater(
+export async function changeLaterIndex(
   endpoints: Endpoints,
-  wish: 'make' | 'delete',
-  at: Pick<SimulatedEndpoint, 'ask'> = endpoints,
+  change: 'make' | 'delete',
+  endpoint: Pick<SimulatedEndpoint, 'ask'> = endpoints,
 ): Promise<void> {
   const [request, already] =
-    wish === 'delete' ? [deleteLater, 'ResourceNotFound'] : [makeLater, 'Validation'];
+    change === 'delete' ? [deleteLaterIndex, 'ResourceNotFound'] : [createLaterIndex, 'Validation'];
   for (;;) {
-    const { error, json } = await at.ask('UpdateTable', request);
+    const { error, json } = await endpoint.ask('UpdateTable', request);
     if (error === undefined || error === already) return;
     if (error !== 'LimitExceeded' && error !== 'ResourceInUse')
-      endpoints.expect('UpdateTable', error, json);
+      endpoints.expectTransient('UpdateTable', error, json);
     await endpoints.wait(retryUs);
   }
 }
 
-export interface Race {
+export interface IndexRace {
   readonly endpoints: Endpoints;
   readonly random: SeededRandom;
   /**
@@ -41,33 +41,38 @@ export interface Race {
    */
   readonly name: string;
   /** The endpoint that creates the index is killed before it has notified the groups. */
-  readonly isBrokenOff: boolean;
+  readonly isInterrupted: boolean;
 }
 
 /**
  * Creates the index, and immediately writes items both through the endpoint that knows of it and
  * through those that do not yet.
  */
-export async function raceWithLater({ endpoints, random, name, isBrokenOff }: Race): Promise<void> {
-  const put = async (at: SimulatedEndpoint, k: string): Promise<void> => {
+export async function raceWithIndexCreation({
+  endpoints,
+  random,
+  name,
+  isInterrupted,
+}: IndexRace): Promise<void> {
+  const put = async (endpoint: SimulatedEndpoint, k: string): Promise<void> => {
     const item = { s: 0, g: 'x', n: random.below(1_000), v: k };
-    const { operation, request } = askedFor(k, { kind: 'put', item }, true);
-    await endpoints.insist(operation, request, { at });
+    const { operation, request } = requestFor(k, { kind: 'put', item }, true);
+    await endpoints.askUntilDone(operation, request, { at: endpoint });
   };
-  const maker = random.pick(endpoints.all);
-  const others = endpoints.all.filter((each) => each !== maker);
+  const creator = random.pick(endpoints.all);
+  const others = endpoints.all.filter((each) => each !== creator);
   // This makes the other endpoints cache the table's old definition.
   for (const other of others) await put(other, name);
-  await changeLater(endpoints, 'make', maker);
-  if (isBrokenOff) {
-    maker.kill();
-    maker.start();
+  await changeLaterIndex(endpoints, 'make', creator);
+  if (isInterrupted) {
+    creator.kill();
+    creator.start();
   }
   const write = async (_: unknown, i: number): Promise<void> => {
-    for (const at of [maker, ...others]) {
-      await endpoints.wait(1 + random.around(racedUs));
-      await put(at, `${name} ${i}`);
+    for (const endpoint of [creator, ...others]) {
+      await endpoints.wait(1 + random.exponential(raceWritePauseUs));
+      await put(endpoint, `${name} ${i}`);
     }
   };
-  await Promise.all(Array.from({ length: racedItems }, write));
+  await Promise.all(Array.from({ length: raceItemCount }, write));
 }

@@ -9,7 +9,7 @@ import type { Log } from '../../src/storage/log/log.ts';
 import {
   decodeSegmentHeader,
   scanSegment,
-  segmentFirst,
+  parseFirstPosition,
   segmentHeaderBytes,
 } from '../../src/storage/log/segment.ts';
 import type { Machine } from './machine.ts';
@@ -18,14 +18,17 @@ import type { Machine } from './machine.ts';
  * Call when the log is opened. Reports a corrupt record, unless injected damage explains it. The
  * positions of such damage are remembered for later starts.
  */
-export function lostRecord({ id, harmed, scars }: Machine, { damage }: Log): string | undefined {
+export function checkDurableRecords(
+  { id, isDiskDamaged: harmed, damagedPositions: scars }: Machine,
+  { damage }: Log,
+): string | undefined {
   if (harmed) for (const { position } of damage) scars.add(position);
   const lost = damage.find(({ reason, position }) => reason === 'corrupt' && !scars.has(position));
   return lost && `the log of ${id} has lost what was durable: ${JSON.stringify(lost)}`;
 }
 
 /** Wal.tla quarantines a damaged log. A torn tail that names no group may belong to any of them. */
-export function unquarantinedGroup(
+export function checkQuarantine(
   { id, tornTails }: Machine,
   log: Log,
   groups: readonly number[],
@@ -46,7 +49,11 @@ export function unquarantinedGroup(
  * Returns the last position that the segment's records claim is durable, if any byte up to it is
  * not.
  */
-function falselyDurable(name: string, cached: Buffer, durable: Buffer): number | undefined {
+function findFalseDurabilityClaim(
+  name: string,
+  cached: Buffer,
+  durable: Buffer,
+): number | undefined {
   const header = decodeSegmentHeader(cached, name);
   if (header === undefined) return undefined;
   const start = { position: header.first, previous: undefined };
@@ -54,19 +61,23 @@ function falselyDurable(name: string, cached: Buffer, durable: Buffer): number |
   const through = records.findLast(({ valid }) => valid)?.header?.through;
   const end = records.find(({ position }) => position === through)?.end;
   if (end === undefined) return undefined;
-  const upToIt = (bytes: Buffer): Buffer => bytes.subarray(segmentHeaderBytes, end);
-  return upToIt(cached).equals(upToIt(durable)) ? undefined : through;
+  const claimedBytes = (bytes: Buffer): Buffer => bytes.subarray(segmentHeaderBytes, end);
+  return claimedBytes(cached).equals(claimedBytes(durable)) ? undefined : through;
 }
 
 /**
  * Call when the power fails. Only a few crash outcomes would expose a false durability claim, so
  * this checks the claim directly.
  */
-export function falseRecord({ id, harmed, disk }: Machine): string | undefined {
+export function checkDurabilityClaims({
+  id,
+  isDiskDamaged: harmed,
+  disk,
+}: Machine): string | undefined {
   if (harmed) return undefined;
   for (const [name, { cached, durable, pending }] of disk.files) {
-    if (pending.length === 0 || segmentFirst(name) === undefined) continue;
-    const position = falselyDurable(name, cached, durable);
+    if (pending.length === 0 || parseFirstPosition(name) === undefined) continue;
+    const position = findFalseDurabilityClaim(name, cached, durable);
     if (position !== undefined)
       return `the log of ${id} calls position ${position} durable, and it is not`;
   }

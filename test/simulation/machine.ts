@@ -1,19 +1,19 @@
 /** One machine of a simulated region: its clocks, its disk, and the process that runs on it. */
 import { nodeHealth } from '../../src/services/node/status/nodeHealth.ts';
-import type { Around } from '../../src/services/node/status/nodeHealth.ts';
+import type { HealthContext } from '../../src/services/node/status/nodeHealth.ts';
 import type { StorageNode } from '../../src/services/node/storageNode.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
 import type { Replica } from '../../src/services/replica/replica.ts';
 import type { Log } from '../../src/storage/log/log.ts';
 import { SimulatedDisk } from './disk.ts';
 import type { DiskState } from './processDisk.ts';
-import type { MachineClocks, ProcessLife } from './processLife.ts';
-import { Tables } from './tables.ts';
+import type { MachineClocks, SimulatedProcess } from './simulatedProcess.ts';
+import { SimulatedItemEngine } from './itemEngine.ts';
 
 /** A node's persistent data: its log files and its item store. */
-export interface Folder {
+export interface NodeData {
   readonly disk: SimulatedDisk;
-  readonly tables: Tables;
+  readonly tables: SimulatedItemEngine;
 }
 
 export class Machine {
@@ -21,42 +21,42 @@ export class Machine {
   readonly clocks: MachineClocks;
   readonly state: DiskState;
   disk = new SimulatedDisk();
-  tables = new Tables();
+  itemEngine = new SimulatedItemEngine();
   /**
    * The config that the machine's next process reads. Undefined means the region's initial config.
    */
   config: RegionConfig | undefined;
-  life: ProcessLife | undefined;
+  proc: SimulatedProcess | undefined;
   node: StorageNode | undefined;
   /** The log that the current process has open. */
   log: Log | undefined;
   /** What the health check needs to know about the rest of the region. */
-  around: Around | undefined;
+  around: HealthContext | undefined;
   /** The disk has lost durable data or is going to, so the node may refuse to start. */
-  harmed = false;
+  isDiskDamaged = false;
   /**
    * The log positions of injected damage. It stays in the log long after the replicas have been
    * rebuilt.
    */
-  readonly scars = new Set<number>();
+  readonly damagedPositions = new Set<number>();
   /**
    * The log positions at which a torn tail was found. The groups may have recovered from it since.
    */
   readonly tornTails = new Set<number>();
   /**
-   * Other processes that were started on this node's folder. `takenUs` is when the last of them
+   * Other processes that were started on this node's folder. `lastDuplicateExitUs` is when the last of them
    * exited, and the folder may have been locked until then.
    */
-  readonly intruders = new Set<ProcessLife>();
-  takenUs = 0;
+  readonly duplicateProcesses = new Set<SimulatedProcess>();
+  lastDuplicateExitUs = 0;
   /** A bit has flipped in memory, so the process is allowed to crash. */
-  isFlipped = false;
+  hasFlippedBit = false;
   /** The groups that the node has reported as damaged. */
-  readonly damaged = new Set<number>();
+  readonly damagedGroups = new Set<number>();
   /** The node has started successfully before. Until then, every start is marked as a fresh one. */
-  hasBegun = false;
+  hasStarted = false;
   /** While this is set, attempts to start the node are ignored. */
-  isAway = false;
+  isKeptDown = false;
   /** The process is shutting down gracefully. */
   closing = false;
   /**
@@ -64,7 +64,7 @@ export class Machine {
    */
   isTrusted = true;
   /** The disk is silently losing writes, which will show only at the next start. */
-  harmsLater = false;
+  isSilentlyLosingWrites = false;
 
   constructor(id: string, rate: number, state: DiskState) {
     this.id = id;
@@ -72,8 +72,8 @@ export class Machine {
     this.state = state;
   }
 
-  get runs(): boolean {
-    return this.life !== undefined && !this.life.ended;
+  get isRunning(): boolean {
+    return this.proc !== undefined && !this.proc.hasExited;
   }
 
   /** Includes a replica that is in doubt, which has its durable state like any other. */
@@ -84,35 +84,35 @@ export class Machine {
   /** Whether the health check tells an operator that it is safe to stop or wipe the next node. */
   get ready(): boolean {
     const { node, around } = this;
-    if (!this.runs || this.life!.stopped || node === undefined || around === undefined)
+    if (!this.isRunning || this.proc!.isPaused || node === undefined || around === undefined)
       return false;
     const { ready, notes } = nodeHealth(node, around);
     return ready && notes.length === 0;
   }
 
   /** Changes the rates of both clocks without making them jump. */
-  pace(nowUs: number, to: { readonly rate: number; readonly wallRate: number }): void {
+  setClockRates(nowUs: number, rates: { readonly rate: number; readonly wallRate: number }): void {
     const { clocks } = this;
-    clocks.stoodStillUs += nowUs * (to.rate - clocks.rate);
-    clocks.setUs -= nowUs * (to.wallRate - (clocks.wallRate ?? clocks.rate));
-    Object.assign(clocks, to);
+    clocks.stoodStillUs += nowUs * (rates.rate - clocks.rate);
+    clocks.setUs -= nowUs * (rates.wallRate - (clocks.wallRate ?? clocks.rate));
+    Object.assign(clocks, rates);
   }
 
   /** Copies the node's data as the file system currently shows it. */
-  copy(): Folder {
-    return { disk: this.disk.copy(), tables: this.tables.copy() };
+  copy(): NodeData {
+    return { disk: this.disk.copy(), tables: this.itemEngine.copy() };
   }
 
-  putBack({ disk, tables }: Folder): void {
+  restoreData({ disk, tables: itemEngine }: NodeData): void {
     this.disk = disk;
-    this.tables = tables;
-    this.hasBegun = true;
+    this.itemEngine = itemEngine;
+    this.hasStarted = true;
   }
 
   /** Replaces the disk with an empty one. */
   wipe(): void {
     this.disk = new SimulatedDisk();
-    this.tables = new Tables();
-    this.scars.clear();
+    this.itemEngine = new SimulatedItemEngine();
+    this.damagedPositions.clear();
   }
 }

@@ -5,10 +5,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { parseArgs } from 'node:util';
 import { diagramHtml } from './diagram.ts';
-import type { Flight, Said } from './diagram.ts';
-import { commandOf, shrink } from './shrink.ts';
-import { storm } from './storm.ts';
-import type { StormResult } from './stormOptions.ts';
+import type { FrameTransit, LogLine } from './diagram.ts';
+import { reproductionCommand, shrink } from './shrink.ts';
+import { runSimulation } from './simulation.ts';
+import type { SimulationResult } from './simulationOptions.ts';
 
 const usage = `npm run storm -- [--seeds N] [--first SEED] [--minutes M] [--twice] [--json]
 
@@ -56,11 +56,11 @@ function readArguments() {
       },
     }).values;
   } catch (error) {
-    return refuse((error as Error).message);
+    return exitWithUsage((error as Error).message);
   }
 }
 
-function refuse(why: string): never {
+function exitWithUsage(why: string): never {
   process.stderr.write(`${why}\n\n${usage}`);
   process.exit(2);
 }
@@ -71,21 +71,25 @@ if (values.help) {
   process.exit();
 }
 
-function numberOf(
+function numericFlag(
   name: 'seeds' | 'first' | 'minutes' | 'operations' | 'clients' | 'failures' | 'shrink-seconds',
 ): number {
-  const given = Number(values[name]);
-  if (given >= 0 && (Number.isInteger(given) || name === 'minutes')) return given;
-  return refuse(`--${name} ${values[name]}: expected a non-negative integer`);
+  const value = Number(values[name]);
+  if (value >= 0 && (Number.isInteger(value) || name === 'minutes')) return value;
+  return exitWithUsage(`--${name} ${values[name]}: expected a non-negative integer`);
 }
 
-const [seeds, first, minutes] = [numberOf('seeds'), numberOf('first'), numberOf('minutes')];
+const [seeds, first, minutes] = [
+  numericFlag('seeds'),
+  numericFlag('first'),
+  numericFlag('minutes'),
+];
 const only = values.only
   ?.split(',')
   .filter((each) => each !== 'none')
   .map(Number);
-const chosen = {
-  clients: numberOf('clients'),
+const runOptions = {
+  clients: numericFlag('clients'),
   tables: values.tables,
   transactions: values.transactions,
   splits: values.splits,
@@ -94,7 +98,7 @@ const chosen = {
   aimed: values.aimed,
   ...(only !== undefined && { only }),
 };
-const reports = 'reports';
+const reportDirectory = 'reports';
 
 const endMs = performance.now() + minutes * 60_000;
 const total = {
@@ -107,7 +111,7 @@ const total = {
   skipped: 0,
 };
 /** The totals of new leaders, replaced members and splits. */
-const seen = { leaders: 0, changes: 0, splits: 0 };
+const regionCounts = { leaders: 0, changes: 0, splits: 0 };
 const counts: Record<string, number> = {};
 /**
  * For each seed, the time from the end of the faults until all keys were served, and until all
@@ -115,24 +119,24 @@ const counts: Record<string, number> = {};
  */
 const [servedMs, readyMs]: [number[], number[]] = [[], []];
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
 /**
  * With `--json`, failures go to standard error, so that standard output is only the line of JSON.
  */
-const tellFailure = (text: string): void => {
+const printFailure = (text: string): void => {
   (values.json ? process.stderr : process.stdout).write(`${text}\n`);
 };
 
 const progressMs = 10_000;
-let toldMs = performance.now();
-function tellProgress(): void {
-  if (!process.stderr.isTTY || performance.now() - toldMs < progressMs) return;
-  toldMs = performance.now();
+let lastProgressMs = performance.now();
+function printProgress(): void {
+  if (!process.stderr.isTTY || performance.now() - lastProgressMs < progressMs) return;
+  lastProgressMs = performance.now();
   const { seeds: done, failed, faults } = total;
   process.stderr.write(`${done} of ${seeds} seeds, ${faults} faults, ${failed.length} failed\n`);
 }
 
-const lineOf = ({ atUs, what }: Said): string => `${(atUs / 1e6).toFixed(4)} ${what}`;
+const formatLogLine = ({ atUs, what }: LogLine): string => `${(atUs / 1e6).toFixed(4)} ${what}`;
 
 function quantiles(all: number[]): {
   readonly p50: number;
@@ -144,11 +148,11 @@ function quantiles(all: number[]): {
   return { p50: at(0.5), p99: at(0.99), max: at(1) };
 }
 
-function add(result: StormResult): void {
-  const { happened, history, simulatedMs, said } = result;
-  seen.leaders += result.leaders;
-  seen.changes += result.changes;
-  seen.splits += result.splits;
+function addToTotals(result: SimulationResult): void {
+  const { happened, history, simulatedMs, logLines } = result;
+  regionCounts.leaders += result.leaders;
+  regionCounts.changes += result.changes;
+  regionCounts.splits += result.splits;
   servedMs.push(result.servedMs);
   readyMs.push(result.readyMs);
   total.seeds += 1;
@@ -160,39 +164,39 @@ function add(result: StormResult): void {
   }
   total.simulatedSeconds += simulatedMs / 1_000;
   for (const kind of happened) counts[kind] = (counts[kind] ?? 0) + 1;
-  if (values.verbose && !values.json) say(said.map(lineOf).join('\n'));
+  if (values.verbose && !values.json) print(logLines.map(formatLogLine).join('\n'));
 }
 
 /** Shrinks a failing seed, reports it, and writes its diagram. */
-async function tell(failed: StormResult): Promise<void> {
+async function reportFailure(failed: SimulationResult): Promise<void> {
   const { seed } = failed;
   total.failed.push(seed);
-  tellFailure(`seed ${seed}: ${failed.failure}`);
+  printFailure(`seed ${seed}: ${failed.failure}`);
   // A disaster seed has at most two disasters and no other faults, so there is nothing to shrink.
-  const isGiven = only !== undefined || values.disasters;
-  const limitMs = isGiven ? 0 : numberOf('shrink-seconds') * 1_000;
-  const { options } = isGiven
-    ? { options: { seed, ...chosen } }
-    : await shrink(failed, { seed, ...chosen }, limitMs);
-  const flights: Flight[] = [];
+  const skipsShrinking = only !== undefined || values.disasters;
+  const limitMs = skipsShrinking ? 0 : numericFlag('shrink-seconds') * 1_000;
+  const { options } = skipsShrinking
+    ? { options: { seed, ...runOptions } }
+    : await shrink(failed, { seed, ...runOptions }, limitMs);
+  const flights: FrameTransit[] = [];
   const {
     failure = '',
     failedUs,
-    said,
-  } = await storm({
+    logLines,
+  } = await runSimulation({
     ...options,
-    flew: (flight) => void flights.push(flight),
+    onFrameArrived: (flight) => void flights.push(flight),
   });
-  const command = commandOf(options);
-  mkdirSync(reports, { recursive: true });
-  const path = `${reports}/storm-${seed}.html`;
+  const command = reproductionCommand(options);
+  mkdirSync(reportDirectory, { recursive: true });
+  const path = `${reportDirectory}/storm-${seed}.html`;
   const title = `seed ${seed}: ${failure}`;
-  writeFileSync(path, diagramHtml({ title, command, flights, said, failedUs }));
-  tellFailure(`  again: ${command}\n  diagram: ${path}`);
+  writeFileSync(path, diagramHtml({ title, command, flights, logLines, failedUs }));
+  printFailure(`  again: ${command}\n  diagram: ${path}`);
 }
 
 const startMs = performance.now();
-const [failuresMax, operationsMax] = [numberOf('failures'), numberOf('operations')];
+const [failuresMax, operationsMax] = [numericFlag('failures'), numericFlag('operations')];
 let isStopped = false;
 // The first SIGINT stops after the current seed and prints the summary. A second one exits at once.
 process.once('SIGINT', () => (isStopped = true));
@@ -201,33 +205,35 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   isStopped = true;
 });
-const isOver = (): boolean =>
+const shouldStop = (): boolean =>
   isStopped ||
   performance.now() >= endMs ||
   total.operations >= operationsMax ||
   total.failed.length >= failuresMax;
-for (let seed = first; seed < first + seeds && !isOver(); seed += 1) {
-  const result = await storm({ seed, ...chosen });
+for (let seed = first; seed < first + seeds && !shouldStop(); seed += 1) {
+  const result = await runSimulation({ seed, ...runOptions });
   if (values.twice) {
-    const { digest } = await storm({ seed, ...chosen });
+    const { digest } = await runSimulation({ seed, ...runOptions });
     if (digest !== result.digest) {
       total.failed.push(seed);
-      tellFailure(`seed ${seed}: two runs differ: ${result.digest} and ${digest}`);
+      printFailure(`seed ${seed}: two runs differ: ${result.digest} and ${digest}`);
     }
   }
-  add(result);
-  if (result.failure !== undefined) await tell(result);
-  tellProgress();
+  addToTotals(result);
+  if (result.failure !== undefined) await reportFailure(result);
+  printProgress();
 }
 const seconds = (performance.now() - startMs) / 1_000;
 const speed = Math.round(total.simulatedSeconds / seconds);
 const summary = {
   ...{ ...total, simulatedSeconds: Math.round(total.simulatedSeconds), counts, speed },
-  ...{ ...seen, servedMs: quantiles(servedMs), readyMs: quantiles(readyMs) },
+  ...{ ...regionCounts, servedMs: quantiles(servedMs), readyMs: quantiles(readyMs) },
 };
 const text =
   `${total.seeds} seeds, ${total.failed.length} failed; ${total.faults} faults, ${total.operations} operations; ` +
-  (values.splits ? `${seen.splits} splits, ${seen.changes} replaced members; ` : '') +
+  (values.splits
+    ? `${regionCounts.splits} splits, ${regionCounts.changes} replaced members; `
+    : '') +
   `${summary.simulatedSeconds} simulated seconds, ${speed} a second`;
-say(values.json ? JSON.stringify(summary) : text);
+print(values.json ? JSON.stringify(summary) : text);
 process.exitCode = total.failed.length > 0 ? 1 : 0;

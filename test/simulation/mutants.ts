@@ -15,20 +15,20 @@ import { parseArgs } from 'node:util';
 import { execa } from 'execa';
 import ts from 'typescript';
 
-interface Planted {
+interface SourceEdit {
   readonly file: string;
   readonly find: string;
   readonly replace: string;
 }
 
-interface Mutant extends Planted {
+interface Mutant extends SourceEdit {
   readonly id: string;
   readonly title: string;
   /** A seed that has found this mutant before. It is tried first, unless `--first` is given. */
   readonly seed?: number;
 }
 
-interface NeverMet {
+interface RedundantGuard {
   readonly mutant: string;
   readonly why: string;
   /**
@@ -44,7 +44,7 @@ interface Verdict {
   readonly seconds: number;
 }
 
-function refuse(why: string): never {
+function exitWithUsage(why: string): never {
   const usage = 'npm run storm:mutants -- [--seconds S] [--first SEED] [--only NAME,…]';
   process.stderr.write(`${why}\n\n${usage}\n`);
   process.exit(2);
@@ -61,7 +61,7 @@ function readArguments() {
       },
     }).values;
   } catch (error) {
-    return refuse((error as Error).message);
+    return exitWithUsage((error as Error).message);
   }
 }
 
@@ -69,7 +69,7 @@ const values = readArguments();
 
 const root = join(import.meta.dirname, '../../..');
 /** The mutant lists, keyed by the prefix of their mutants' names. */
-const tables = {
+const mutantLists = {
   past: 'test/simulation/pastBugs.json',
   tables: 'test/simulation/tableBugs.json',
   bank: 'test/simulation/bankBugs.json',
@@ -79,36 +79,41 @@ const tables = {
   wal: 'specs/wal/mutants.json',
   scrub: 'specs/scrub/mutants.json',
 };
-const copies = join(root, 'dist/mutants');
+const copiesDirectory = join(root, 'dist/mutants');
 /** A time limit so short that only one seed runs. */
-const oneSeed = 0.001;
-const fails = '(() => { throw new Error("a guard that should be redundant has failed"); })()';
+const oneSeedSeconds = 0.001;
+const throwingExpression =
+  '(() => { throw new Error("a guard that should be redundant has failed"); })()';
 
-const tableOf = (name: string): string => name.split('-')[0]!;
-const read = (path: string): unknown => JSON.parse(readFileSync(join(root, path), 'utf8'));
+const listOf = (name: string): string => name.split('-')[0]!;
+const readJson = (path: string): unknown => JSON.parse(readFileSync(join(root, path), 'utf8'));
 
 /**
  * The text to replace must occur exactly once. Otherwise the mutant list is out of date, which its
  * test also reports.
  */
-function replaced(text: string, { file, find, replace }: Planted): string {
-  if (text.split(find).length !== 2) throw new Error(`${file} does not contain exactly one occurrence of: ${find}`);
+function applyEdit(text: string, { file, find, replace }: SourceEdit): string {
+  if (text.split(find).length !== 2)
+    throw new Error(`${file} does not contain exactly one occurrence of: ${find}`);
   return text.replace(find, () => replace);
 }
 
-const isRun = (path: string): boolean => !/\.(map|d\.ts|tsbuildinfo)$/.test(path);
+const isNeededAtRuntime = (path: string): boolean => !/\.(map|d\.ts|tsbuildinfo)$/.test(path);
 
-function plant(name: string, all: readonly Planted[]): string {
-  const copy = join(copies, name);
+function buildMutatedCopy(name: string, edits: readonly SourceEdit[]): string {
+  const copy = join(copiesDirectory, name);
   rmSync(copy, { recursive: true, force: true });
   for (const part of ['src', 'conformance', 'test/simulation']) {
     mkdirSync(dirname(join(copy, part)), { recursive: true });
-    cpSync(join(root, 'dist', part), join(copy, part), { recursive: true, filter: isRun });
+    cpSync(join(root, 'dist', part), join(copy, part), {
+      recursive: true,
+      filter: isNeededAtRuntime,
+    });
   }
-  for (const fileName of new Set(all.map(({ file }) => file))) {
-    const text = all
+  for (const fileName of new Set(edits.map(({ file }) => file))) {
+    const text = edits
       .filter(({ file }) => file === fileName)
-      .reduce(replaced, readFileSync(join(root, fileName), 'utf8'));
+      .reduce(applyEdit, readFileSync(join(root, fileName), 'utf8'));
     const { outputText } = ts.transpileModule(text, {
       compilerOptions: {
         target: ts.ScriptTarget.ES2023,
@@ -128,21 +133,25 @@ async function run(
   { first, seconds, name }: { first: number; seconds: number; name: string },
 ): Promise<Verdict> {
   const script = join(folder, 'test/simulation/untilItFails.js');
-  const { stdout } = await execa('node', [script, String(first), String(seconds), tableOf(name)]);
+  const { stdout } = await execa('node', [script, String(first), String(seconds), listOf(name)]);
   return JSON.parse(stdout) as Verdict;
 }
 
 /**
- * `known` is a seed that has found the mutant before. Any change to the simulator may have changed
+ * `knownSeed` is a seed that has found the mutant before. Any change to the simulator may have changed
  * what that seed does.
  */
-async function runPlanted(name: string, all: readonly Planted[], known?: number): Promise<Verdict> {
-  const copy = plant(name, all);
+async function runMutated(
+  name: string,
+  edits: readonly SourceEdit[],
+  knownSeed?: number,
+): Promise<Verdict> {
+  const copy = buildMutatedCopy(name, edits);
   try {
-    if (known !== undefined && values.first === undefined) {
-      const verdict = await run(copy, { first: known, seconds: oneSeed, name });
+    if (knownSeed !== undefined && values.first === undefined) {
+      const verdict = await run(copy, { first: knownSeed, seconds: oneSeedSeconds, name });
       if (verdict.failure !== undefined) return verdict;
-      say(`${name}: seed ${known} does not find it any more`);
+      print(`${name}: seed ${knownSeed} does not find it any more`);
     }
     const [first, seconds] = [Number(values.first ?? 1), Number(values.seconds)];
     return await run(copy, { first, seconds, name });
@@ -151,72 +160,77 @@ async function runPlanted(name: string, all: readonly Planted[], known?: number)
   }
 }
 
-const say = (text: string): void => void process.stdout.write(`${text}\n`);
-const toldOf = (failure: string): string => failure.split('\n')[0]?.slice(0, 200) ?? '';
+const print = (text: string): void => void process.stdout.write(`${text}\n`);
+const firstLineOf = (failure: string): string => failure.split('\n')[0]?.slice(0, 200) ?? '';
 
 const only = values.only?.split(',');
-const neverMet = read('test/simulation/neverMet.json') as NeverMet[];
-const guards: Planted[] = [];
+const redundantGuards = readJson('test/simulation/neverMet.json') as RedundantGuard[];
+const guards: SourceEdit[] = [];
 /**
  * The verdicts for each mutant list. Undefined means that the mutant was not found, or only by a
  * seed that also fails without it.
  */
-const tried = new Map<string, (Verdict | undefined)[]>();
+const verdictsByList = new Map<string, (Verdict | undefined)[]>();
 /** Caches the runs without a mutant, because the same few seeds find most mutants. */
-const controls = new Map<string, Verdict>();
+const unmutatedVerdicts = new Map<string, Verdict>();
 
-async function passesWithout(name: string, seed: number): Promise<boolean> {
-  const key = `${tableOf(name)} ${seed}`;
-  if (!controls.has(key))
-    controls.set(key, await run(join(root, 'dist'), { first: seed, seconds: oneSeed, name }));
-  return controls.get(key)!.failure === undefined;
+async function passesUnmutated(name: string, seed: number): Promise<boolean> {
+  const key = `${listOf(name)} ${seed}`;
+  if (!unmutatedVerdicts.has(key))
+    unmutatedVerdicts.set(
+      key,
+      await run(join(root, 'dist'), { first: seed, seconds: oneSeedSeconds, name }),
+    );
+  return unmutatedVerdicts.get(key)!.failure === undefined;
 }
 
-function summary(all: readonly (Verdict | undefined)[]): string {
-  const found = all.filter((each) => each !== undefined);
+function formatSummary(verdicts: readonly (Verdict | undefined)[]): string {
+  const found = verdicts.filter((each) => each !== undefined);
   const seconds = found.map((each) => each.seconds).sort((a, b) => a - b);
   const named = found.filter(({ failure = '' }) => failure.includes('The nearest is'));
-  const count = `${found.length} of ${all.length} found`;
+  const count = `${found.length} of ${verdicts.length} found`;
   if (found.length === 0) return count;
   const times = `median ${seconds[Math.floor(found.length / 2)]} s, at most ${seconds.at(-1)} s`;
   return `${count}, ${times}; ${named.length} named by action and guard`;
 }
 
-async function tryOut(name: string, mutant: Mutant): Promise<string> {
-  const verdict = await runPlanted(name, [mutant], mutant.seed);
+async function testMutant(name: string, mutant: Mutant): Promise<string> {
+  const verdict = await runMutated(name, [mutant], mutant.seed);
   const { seed, failure, seconds } = verdict;
-  const isFound = failure !== undefined && (await passesWithout(name, seed));
-  const table = tableOf(name);
-  tried.set(table, [...(tried.get(table) ?? []), isFound ? verdict : undefined]);
+  const isFound = failure !== undefined && (await passesUnmutated(name, seed));
+  const list = listOf(name);
+  verdictsByList.set(list, [...(verdictsByList.get(list) ?? []), isFound ? verdict : undefined]);
   if (!isFound) process.exitCode = 1;
   if (failure === undefined) return `not found in ${seconds} s`;
-  const also = isFound ? '' : ', which fails without it, too';
-  return `seed ${seed} in ${seconds} s${also}: ${toldOf(failure)}`;
+  const caveat = isFound ? '' : ', which fails without it, too';
+  return `seed ${seed} in ${seconds} s${caveat}: ${firstLineOf(failure)}`;
 }
 
-const mutants = Object.entries(tables).flatMap(([room, path]) =>
-  (read(path) as Mutant[])
+const mutants = Object.entries(mutantLists).flatMap(([prefix, path]) =>
+  (readJson(path) as Mutant[])
     // The log's other mutants need damage that the simulator rarely produces. Replay kills them.
-    .filter(({ file }) => file.startsWith(room === 'wal' ? 'src/protocol/' : 'src/'))
-    .map((mutant) => ({ name: `${room}-${mutant.id}`, mutant })),
+    .filter(({ file }) => file.startsWith(prefix === 'wal' ? 'src/protocol/' : 'src/'))
+    .map((mutant) => ({ name: `${prefix}-${mutant.id}`, mutant })),
 );
-const unknown = only?.find((asked) => mutants.every(({ name }) => name !== asked));
-if (unknown !== undefined) refuse(`unknown mutant ${unknown}; an example of a name is ${mutants[0]!.name}`);
+const unknown = only?.find((requested) => mutants.every(({ name }) => name !== requested));
+if (unknown !== undefined)
+  exitWithUsage(`unknown mutant ${unknown}; an example of a name is ${mutants[0]!.name}`);
 
 for (const { name, mutant } of mutants) {
   if (only?.includes(name) === false) continue;
-  const never = neverMet.find((each) => each.mutant === name);
-  if (never?.met !== undefined) {
-    guards.push({ ...mutant, replace: never.met.replaceAll('MET', fails) });
+  const redundant = redundantGuards.find((each) => each.mutant === name);
+  if (redundant?.met !== undefined) {
+    guards.push({ ...mutant, replace: redundant.met.replaceAll('MET', throwingExpression) });
   }
-  const said = never === undefined ? await tryOut(name, mutant) : `redundant guard: ${never.why}`;
-  say(`${name} (${mutant.title}): ${said}`);
+  const outcome =
+    redundant === undefined ? await testMutant(name, mutant) : `redundant guard: ${redundant.why}`;
+  print(`${name} (${mutant.title}): ${outcome}`);
 }
 if (guards.length > 0) {
-  const { failure, seed } = await runPlanted('never-met', guards);
-  const what = failure === undefined ? 'none failed' : `seed ${seed}: ${toldOf(failure)}`;
+  const { failure, seed } = await runMutated('never-met', guards);
+  const outcome = failure === undefined ? 'none failed' : `seed ${seed}: ${firstLineOf(failure)}`;
   if (failure !== undefined) process.exitCode = 1;
-  say(`${guards.length} redundant guards, checked together: ${what}`);
+  print(`${guards.length} redundant guards, checked together: ${outcome}`);
 }
-for (const [table, all] of tried) say(`${table}: ${summary(all)}`);
-say(`total: ${summary([...tried.values()].flat())}`);
+for (const [list, all] of verdictsByList) print(`${list}: ${formatSummary(all)}`);
+print(`total: ${formatSummary([...verdictsByList.values()].flat())}`);

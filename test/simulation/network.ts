@@ -7,10 +7,10 @@
  * - Frames sent before a connection closed may arrive after a new one has replaced it.
  */
 import { crc32 } from 'node:zlib';
-import type { Address, Link, LinkEvents, Listener, Wire } from '../../src/world/wire.ts';
-import type { Flight } from './diagram.ts';
-import type { Events } from './events.ts';
-import type { ProcessLife } from './processLife.ts';
+import type { Address, Link, LinkEvents, Listener, Wire } from '../../src/platform/wire.ts';
+import type { FrameTransit } from './diagram.ts';
+import type { EventQueue } from './events.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
 import { Traps } from './traps.ts';
 
@@ -48,31 +48,31 @@ export interface Tap {
 }
 
 /** The initial retransmission timeout, which doubles with each attempt. */
-const againUs = 200_000;
-const againUsMax = 120_000_000;
-const connectUs = 1_500_000;
+const retransmitUs = 200_000;
+const retransmitUsMax = 120_000_000;
+const connectTimeoutUs = 1_500_000;
 const unsentBytesMax = 64 << 20;
 
-interface Door {
-  readonly life: ProcessLife;
+interface ListeningSocket {
+  readonly proc: SimulatedProcess;
   readonly events: LinkEvents;
 }
 
-const nameOf = ({ host, port }: Address): string => `${host}:${port}`;
-const failure = (code: string): Error => Object.assign(new Error(code), { code });
+const formatAddress = ({ host, port }: Address): string => `${host}:${port}`;
+const systemError = (code: string): Error => Object.assign(new Error(code), { code });
 /** These errors are created once, because nodes dial an unreachable peer ten times a second. */
-const refused = failure('ECONNREFUSED');
-const timedOut = failure('ETIMEDOUT');
+const refused = systemError('ECONNREFUSED');
+const timedOut = systemError('ETIMEDOUT');
 
 /** One direction of a connection. */
-class Way {
+class Channel {
   readonly #network: Network;
   readonly #from: string;
   readonly #to: string;
-  readonly #frames: { readonly dueUs: number; take: () => void }[] = [];
-  readonly #next = (): void => this.#bring();
+  readonly #frames: { readonly dueUs: number; deliver: () => void }[] = [];
+  readonly #onFrameDue = (): void => this.#deliverNext();
   #lastUs = 0;
-  #againUs = againUs;
+  #retransmitUs = retransmitUs;
   /** `due` means that the channel is held and a frame is waiting to be delivered. */
   #held: 'no' | 'yes' | 'due' = 'no';
 
@@ -82,103 +82,103 @@ class Way {
     this.#to = to;
   }
 
-  send(take: () => void): void {
+  send(deliver: () => void): void {
     const { events } = this.#network;
     const delayUs = this.#network.delayUs(this.#from, this.#to);
     const dueUs = Math.max(this.#lastUs, events.nowUs + delayUs);
     this.#lastUs = dueUs;
-    this.#frames.push({ dueUs, take });
-    if (this.#frames.length === 1) events.in(dueUs - events.nowUs, this.#next);
+    this.#frames.push({ dueUs, deliver });
+    if (this.#frames.length === 1) events.schedule(dueUs - events.nowUs, this.#onFrameDue);
   }
 
   /** Drops all frames that are still in flight. */
-  lose(): void {
-    for (const frame of this.#frames) frame.take = () => undefined;
+  dropInFlight(): void {
+    for (const frame of this.#frames) frame.deliver = () => undefined;
   }
 
   /** Holds back all frames until the returned function is called. */
   hold(): () => void {
     this.#held = 'yes';
     return () => {
-      if (this.#held === 'due') this.#network.events.in(0, this.#next);
+      if (this.#held === 'due') this.#network.events.schedule(0, this.#onFrameDue);
       this.#held = 'no';
     };
   }
 
-  #bring(): void {
+  #deliverNext(): void {
     const { events } = this.#network;
     if (this.#held !== 'no') {
       this.#held = 'due';
       return;
     }
     if (this.#network.isCut(this.#from, this.#to)) {
-      events.in(this.#againUs, this.#next);
-      this.#againUs = Math.min(againUsMax, 2 * this.#againUs);
+      events.schedule(this.#retransmitUs, this.#onFrameDue);
+      this.#retransmitUs = Math.min(retransmitUsMax, 2 * this.#retransmitUs);
       return;
     }
-    this.#againUs = againUs;
-    this.#frames[0]?.take();
+    this.#retransmitUs = retransmitUs;
+    this.#frames[0]?.deliver();
     this.#frames.shift();
-    const [after] = this.#frames;
-    if (after !== undefined) events.in(after.dueUs - events.nowUs, this.#next);
+    const [following] = this.#frames;
+    if (following !== undefined) events.schedule(following.dueUs - events.nowUs, this.#onFrameDue);
   }
 }
 
-class End implements Link {
+class ConnectionEnd implements Link {
   readonly remote: string;
-  readonly life: ProcessLife;
+  readonly proc: SimulatedProcess;
   tap: Tap | undefined;
   readonly #network: Network;
   readonly #events: LinkEvents;
-  readonly #way: Way;
-  #other: End | undefined;
-  #heard: ((content: Buffer) => void) | undefined;
+  readonly #channel: Channel;
+  #peer: ConnectionEnd | undefined;
+  #onFrame: ((content: Buffer) => void) | undefined;
   #unsentBytes = 0;
   #reason: string | undefined;
   #closed = false;
 
-  constructor(network: Network, life: ProcessLife, events: LinkEvents, remote: string) {
+  constructor(network: Network, proc: SimulatedProcess, events: LinkEvents, remote: string) {
     this.#network = network;
-    this.life = life;
+    this.proc = proc;
     this.#events = events;
     this.remote = remote;
-    this.#way = new Way(network, life.host, remote);
+    this.#channel = new Channel(network, proc.host, remote);
   }
 
-  joined(other: End): void {
-    this.#other = other;
+  setPeer(peer: ConnectionEnd): void {
+    this.#peer = peer;
   }
 
-  isOf(events: LinkEvents): boolean {
+  usesHandlers(events: LinkEvents): boolean {
     return this.#events === events;
   }
 
   /** Completes the dialler's connection attempt. This must precede any frame in this direction. */
-  accepted(answered: () => void): void {
-    this.#way.send(() => this.#other!.life.now(answered));
+  confirmAccept(callback: () => void): void {
+    this.#channel.send(() => this.#peer!.proc.runNow(callback));
   }
 
   send(content: Uint8Array): boolean {
-    if (this.#closed || this.life.ended || this.#unsentBytes > unsentBytesMax) return false;
+    if (this.#closed || this.proc.hasExited || this.#unsentBytes > unsentBytesMax) return false;
     const frame = Buffer.from(content);
     const sentUs = this.#network.events.nowUs;
     this.#unsentBytes += frame.length;
     this.tap?.sent(frame);
-    this.#network.traps.passed({ host: this.life.host, remote: this.remote }, true, frame);
-    this.#way.send(() => {
+    this.#network.traps.inspect({ host: this.proc.host, remote: this.remote }, true, frame);
+    this.#channel.send(() => {
       this.#unsentBytes -= frame.length;
-      this.#network.flew?.({ from: this.life.host, to: this.remote, sentUs, frame });
-      const deliver = (content: Buffer): void => this.#other!.take(content);
+      this.#network.onFrameArrived?.({ from: this.proc.host, to: this.remote, sentUs, frame });
+      const deliver = (content: Buffer): void => this.#peer!.receive(content);
       const { interceptor } = this.#network;
       if (interceptor === undefined) deliver(frame);
       else
-        interceptor.arrived({ from: this.life.host, to: this.remote, link: this, frame, deliver });
+        interceptor.arrived({ from: this.proc.host, to: this.remote, link: this, frame, deliver });
     });
     return true;
   }
 
   heardBy(frame: (content: Buffer) => void): void {
-    this.#heard = frame;
+    this.#onFrame = frame;
   }
 
   close(reason?: string): void {
@@ -187,92 +187,94 @@ class End implements Link {
   }
 
   /**
-   * Called when the process exits. If `tells` is set, its machine is still up and closes the
+   * Called when the process exits. If `notifiesPeer` is set, its machine is still up and closes the
    * connection.
    */
-  vanish(tells: boolean): void {
+  onProcessExit(notifiesPeer: boolean): void {
     this.#closed = true;
-    if (tells) this.#way.send(() => this.#other!.ended());
-    else this.#way.lose();
+    if (notifiesPeer) this.#channel.send(() => this.#peer!.onPeerClosed());
+    else this.#channel.dropInFlight();
   }
 
   #hangUp(): void {
     if (this.#closed) return;
     this.#closed = true;
-    this.#way.send(() => this.#other!.ended());
-    this.life.in(1, () => this.#events.closed(this, this.#reason));
+    this.#channel.send(() => this.#peer!.onPeerClosed());
+    this.proc.schedule(1, () => this.#events.closed(this, this.#reason));
     this.#network.forget(this);
   }
 
   /** Handles a frame that has arrived at this end. */
-  take(frame: Buffer): void {
-    this.#network.traps.passed({ host: this.life.host, remote: this.remote }, false, frame);
+  receive(frame: Buffer): void {
+    this.#network.traps.inspect({ host: this.proc.host, remote: this.remote }, false, frame);
     // This end is closed, so the sender gets a reset.
-    if (this.#closed || this.life.ended) return this.#way.send(() => this.#other!.ended());
-    this.life.now(() => {
+    if (this.#closed || this.proc.hasExited)
+      return this.#channel.send(() => this.#peer!.onPeerClosed());
+    this.proc.runNow(() => {
       if (this.#closed) return;
-      this.#network.events.note(crc32(frame));
+      this.#network.events.addToDigest(crc32(frame));
       this.tap?.read(frame);
-      if (this.#heard === undefined) this.#events.frame(frame, this);
-      else this.#heard(frame);
+      if (this.#onFrame === undefined) this.#events.frame(frame, this);
+      else this.#onFrame(frame);
     });
   }
 
   /** Resets the connection. Frames in flight are lost, and both ends see it close. */
-  breaks(): void {
-    for (const end of [this, this.#other!]) {
-      end.#way.lose();
-      end.life.now(() => end.#hangUp());
+  resetBothEnds(): void {
+    for (const end of [this, this.#peer!]) {
+      end.#channel.dropInFlight();
+      end.proc.runNow(() => end.#hangUp());
     }
   }
 
   /**
    * Closes only this end. The frames that it has sent arrive when the returned function is called.
    */
-  strands(): () => void {
-    this.life.now(() => this.#hangUp());
-    return this.#way.hold();
+  closeAndHold(): () => void {
+    this.proc.runNow(() => this.#hangUp());
+    return this.#channel.hold();
   }
 
   /** Called when the other end has closed. */
-  ended(): void {
-    this.life.now(() => this.#hangUp());
+  onPeerClosed(): void {
+    this.proc.runNow(() => this.#hangUp());
   }
 }
 
 export class Network {
-  readonly events: Events;
+  readonly events: EventQueue;
   readonly #random: SeededRandom;
-  readonly #doors = new Map<string, Door>();
-  readonly #ends = new Map<ProcessLife, Set<End>>();
+  readonly #listeners = new Map<string, ListeningSocket>();
+  readonly #ends = new Map<SimulatedProcess, Set<ConnectionEnd>>();
   /** The ends that initiated their connections. */
-  readonly #dialled = new WeakSet<End>();
+  readonly #dialled = new WeakSet<ConnectionEnd>();
   /** The number of active cuts in each direction, keyed by `from to`. */
   readonly #cuts = new Map<string, number>();
   /** Machines that are powered off. They send no response at all, not even a refusal. */
   readonly off = new Set<string>();
   readonly traps = new Traps();
   /** Called for every frame when it arrives. */
-  flew: ((flight: Omit<Flight, 'arrivedUs'>) => void) | undefined;
+  onFrameArrived: ((flight: Omit<FrameTransit, 'arrivedUs'>) => void) | undefined;
   interceptor: Interceptor | undefined;
   /** Returns the taps of a new connection: that of the dialler, then that of the listener. */
-  tap: ((dialler: ProcessLife, host: string) => readonly [Tap, Tap] | undefined) | undefined;
-  readonly calm: NetworkTimes;
+  tap: ((dialler: SimulatedProcess, host: string) => readonly [Tap, Tap] | undefined) | undefined;
+  readonly baseTimes: NetworkTimes;
   times: NetworkTimes;
 
-  constructor(events: Events, random: SeededRandom, times: NetworkTimes) {
+  constructor(events: EventQueue, random: SeededRandom, times: NetworkTimes) {
     this.events = events;
     this.#random = random;
-    this.calm = times;
+    this.baseTimes = times;
     this.times = times;
   }
 
   /** Returns the random delay of one frame, including retransmissions. */
   delayUs(from: string, to: string): number {
     const { delayUs, jitterUs, lost, farUs = 0 } = this.times;
-    const isFar = from === 'control' || to === 'control';
-    let delay = delayUs + this.#random.around(jitterUs) + (isFar ? farUs : 0);
-    for (let again = againUs; this.#random.chance(lost); again *= 2) delay += again;
+    const involvesControlPlane = from === 'control' || to === 'control';
+    let delay = delayUs + this.#random.exponential(jitterUs) + (involvesControlPlane ? farUs : 0);
+    for (let backoffUs = retransmitUs; this.#random.chance(lost); backoffUs *= 2)
+      delay += backoffUs;
     return delay;
   }
 
@@ -282,15 +284,15 @@ export class Network {
 
   /** Cuts one direction between two hosts, and returns a function that heals the cut. */
   cut(from: string, to: string): () => void {
-    const way = `${from} ${to}`;
-    this.#cuts.set(way, (this.#cuts.get(way) ?? 0) + 1);
-    return () => this.#cuts.set(way, (this.#cuts.get(way) ?? 0) - 1);
+    const direction = `${from} ${to}`;
+    this.#cuts.set(direction, (this.#cuts.get(direction) ?? 0) + 1);
+    return () => this.#cuts.set(direction, (this.#cuts.get(direction) ?? 0) - 1);
   }
 
   /** Resets all connections of a host, as when a firewall loses its state. */
   reset(host: string): boolean {
     const ends = this.#endsOn(host);
-    for (const end of ends) end.breaks();
+    for (const end of ends) end.resetBothEnds();
     return ends.length > 0;
   }
 
@@ -300,33 +302,33 @@ export class Network {
    */
   strand(from: string, to: string): () => void {
     const ends = this.#endsOn(from).filter((end) => end.remote === to && this.#dialled.has(end));
-    const held = ends.map((end) => end.strands());
-    return () => held.forEach((letCome) => letCome());
+    const held = ends.map((end) => end.closeAndHold());
+    return () => held.forEach((release) => release());
   }
 
-  #endsOn(host: string): readonly End[] {
-    return [...this.#ends].flatMap(([life, all]) => (life.host === host ? [...all] : []));
+  #endsOn(host: string): readonly ConnectionEnd[] {
+    return [...this.#ends].flatMap(([proc, all]) => (proc.host === host ? [...all] : []));
   }
 
   /** Sends a message without retransmission, so it is lost if the direction is cut. */
-  once(from: string, to: string, come: () => void): void {
-    this.events.in(this.delayUs(from, to), () => {
-      if (!this.isCut(from, to)) come();
+  sendOnce(from: string, to: string, deliver: () => void): void {
+    this.events.schedule(this.delayUs(from, to), () => {
+      if (!this.isCut(from, to)) deliver();
     });
   }
 
-  forget(end: End): void {
-    this.#ends.get(end.life)?.delete(end);
+  forget(end: ConnectionEnd): void {
+    this.#ends.get(end.proc)?.delete(end);
   }
 
-  #endOf(life: ProcessLife, events: LinkEvents, remote: string): End {
-    const end = new End(this, life, events, remote);
-    let ends = this.#ends.get(life);
+  #createEnd(proc: SimulatedProcess, events: LinkEvents, remote: string): ConnectionEnd {
+    const end = new ConnectionEnd(this, proc, events, remote);
+    let ends = this.#ends.get(proc);
     if (ends === undefined) {
-      this.#ends.set(life, (ends = new Set()));
-      life.atEnd((tells) => {
-        for (const each of this.#ends.get(life) ?? []) each.vanish(tells);
-        this.#ends.delete(life);
+      this.#ends.set(proc, (ends = new Set()));
+      proc.onExit((notifiesPeer) => {
+        for (const each of this.#ends.get(proc) ?? []) each.onProcessExit(notifiesPeer);
+        this.#ends.delete(proc);
       });
     }
     ends.add(end);
@@ -334,64 +336,64 @@ export class Network {
   }
 
   /** Returns the network interface of one process. */
-  wireOf(life: ProcessLife): Wire {
+  wireOf(proc: SimulatedProcess): Wire {
     return {
-      listen: async (address, events) => this.#listen(life, address, events),
+      listen: async (address, events) => this.#listen(proc, address, events),
       connect: (address, events) =>
-        new Promise((done, failed) => {
-          let isLate = false;
-          const late = life.in(connectUs, () => {
-            isLate = true;
-            failed(timedOut);
+        new Promise((resolve, reject) => {
+          let hasTimedOut = false;
+          const timeout = proc.schedule(connectTimeoutUs, () => {
+            hasTimedOut = true;
+            reject(timedOut);
           });
-          this.#dial(life, address, events, (answer) => {
-            late.cancel();
-            if (answer instanceof Error) failed(answer);
-            else if (isLate) answer.close();
-            else done(answer);
+          this.#dial(proc, address, events, (answer) => {
+            timeout.cancel();
+            if (answer instanceof Error) reject(answer);
+            else if (hasTimedOut) answer.close();
+            else resolve(answer);
           });
         }),
     };
   }
 
-  #listen(life: ProcessLife, address: Address, events: LinkEvents): Listener {
-    const name = nameOf(address);
-    const before = this.#doors.get(name);
-    if (before !== undefined && !before.life.ended) throw failure('EADDRINUSE');
-    const door: Door = { life, events };
-    this.#doors.set(name, door);
+  #listen(proc: SimulatedProcess, address: Address, events: LinkEvents): Listener {
+    const name = formatAddress(address);
+    const before = this.#listeners.get(name);
+    if (before !== undefined && !before.proc.hasExited) throw systemError('EADDRINUSE');
+    const socket: ListeningSocket = { proc, events };
+    this.#listeners.set(name, socket);
     return {
       address,
       close: async () => {
-        if (this.#doors.get(name) === door) this.#doors.delete(name);
-        for (const end of this.#ends.get(life) ?? []) if (end.isOf(events)) end.close();
+        if (this.#listeners.get(name) === socket) this.#listeners.delete(name);
+        for (const end of this.#ends.get(proc) ?? []) if (end.usesHandlers(events)) end.close();
       },
     };
   }
 
   #dial(
-    life: ProcessLife,
+    proc: SimulatedProcess,
     address: Address,
     events: LinkEvents,
-    answered: (answer: End | Error) => void,
+    callback: (answer: ConnectionEnd | Error) => void,
   ): void {
-    const there = new Way(this, life.host, address.host);
-    const back = new Way(this, address.host, life.host);
-    there.send(() => {
-      const door = this.#doors.get(nameOf(address));
-      const isRefused = this.interceptor?.refusesConnection(life.host, address.host) === true;
-      if (door === undefined || door.life.ended || isRefused) {
-        back.send(() => life.now(() => answered(refused)));
+    const outbound = new Channel(this, proc.host, address.host);
+    const inbound = new Channel(this, address.host, proc.host);
+    outbound.send(() => {
+      const socket = this.#listeners.get(formatAddress(address));
+      const isRefused = this.interceptor?.refusesConnection(proc.host, address.host) === true;
+      if (socket === undefined || socket.proc.hasExited || isRefused) {
+        inbound.send(() => proc.runNow(() => callback(refused)));
         return;
       }
-      const far = this.#endOf(door.life, door.events, life.host);
-      const near = this.#endOf(life, events, address.host);
-      this.#dialled.add(near);
-      [near.tap, far.tap] = this.tap?.(life, address.host) ?? [];
-      near.joined(far);
-      far.joined(near);
-      far.accepted(() => answered(near));
-      if (life.ended) near.vanish(true);
+      const serverEnd = this.#createEnd(socket.proc, socket.events, proc.host);
+      const clientEnd = this.#createEnd(proc, events, address.host);
+      this.#dialled.add(clientEnd);
+      [clientEnd.tap, serverEnd.tap] = this.tap?.(proc, address.host) ?? [];
+      clientEnd.setPeer(serverEnd);
+      serverEnd.setPeer(clientEnd);
+      serverEnd.confirmAccept(() => callback(clientEnd));
+      if (proc.hasExited) clientEnd.onProcessExit(true);
     });
   }
 }

@@ -5,17 +5,17 @@
  */
 import type { Log } from '../../src/storage/log/log.ts';
 import { LogFile } from '../../src/storage/log/logFile.ts';
-import type { Disk } from '../../src/world/disk.ts';
+import type { Disk } from '../../src/platform/disk.ts';
 
-const told = new WeakMap<Disk, (log: Log) => void>();
+const listeners = new WeakMap<Disk, (log: Log) => void>();
 const open = LogFile.open.bind(LogFile);
 
 LogFile.open = async (disk, options) => {
   const log = await open(disk, options);
-  told.get(disk)?.(log);
+  listeners.get(disk)?.(log);
   return log;
 };
 
-export function whenOpen(disk: Disk, tell: (log: Log) => void): void {
-  told.set(disk, tell);
+export function onLogOpened(disk: Disk, listener: (log: Log) => void): void {
+  listeners.set(disk, listener);
 }

@@ -1,9 +1,13 @@
 /** The operator's command `triad recover`, for simulated regions. */
-import { deedsOf, lostMembers } from '../../src/services/control/lostMembers.ts';
-import { NodeAsks } from '../../src/services/control/nodeAsks.ts';
+import { proceedWithoutRequests, findLostMembers } from '../../src/services/control/lostMembers.ts';
+import { NodeControlClient } from '../../src/services/control/nodeControlClient.ts';
 import * as recovery from '../../src/services/control/recover.ts';
-import { toRecover } from '../../src/services/control/toRecover.ts';
-import { nodeStatus, nodeStatuses, withPlaced } from '../../src/services/node/status/nodeStatus.ts';
+import { findGroupsToRecover } from '../../src/services/control/toRecover.ts';
+import {
+  nodeStatus,
+  fetchNodeStatuses,
+  withRuntimeGroups,
+} from '../../src/services/node/status/nodeStatus.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const healthy = { ready: true, reasons: [], notes: [] };
@@ -16,19 +20,21 @@ export function proceedWithout(
   region: SimulatedRegion,
   isLost: (node: string) => boolean,
 ): boolean {
-  const seen = [...region.machines.values()].map(({ runs, node }) => {
+  const statuses = [...region.machines.values()].map(({ isRunning: runs, node }) => {
     return runs && node !== undefined ? nodeStatus(node, healthy) : undefined;
   });
-  const plans = lostMembers(withPlaced(region.config, seen), seen).filter(({ lost }) =>
-    lost.every(isLost),
+  const plans = findLostMembers(withRuntimeGroups(region.config, statuses), statuses).filter(
+    ({ lost }) => lost.every(isLost),
   );
   if (plans.length === 0) return false;
-  const life = region.lifeOn('control');
-  const wire = region.network.wireOf(life);
-  const nodes = new NodeAsks({ region: region.config, wire, clock: life.clock });
-  region.say(`an operator gives up ${JSON.stringify(plans)}`);
-  const asked = plans.flatMap(deedsOf).map(({ node, group, op }) => nodes.ask(node, group, op));
-  void Promise.all(asked).then(() => nodes.close());
+  const proc = region.spawnProcess('control');
+  const wire = region.network.wireOf(proc);
+  const nodes = new NodeControlClient({ region: region.config, wire, clock: proc.clock });
+  region.log(`an operator gives up ${JSON.stringify(plans)}`);
+  const requests = plans
+    .flatMap(proceedWithoutRequests)
+    .map(({ node, group, op }) => nodes.ask(node, group, op));
+  void Promise.all(requests).then(() => nodes.close());
   return true;
 }
 
@@ -40,21 +46,21 @@ export function proceedWithout(
 export async function forceRecovery(
   region: SimulatedRegion,
   lost: readonly string[],
-): Promise<readonly recovery.Recovered[]> {
-  const life = region.lifeOn('control');
-  const fetchPage = region.pages.fetcherOf(life);
-  const world = { wire: region.network.wireOf(life), clock: life.clock, fetchPage };
-  const seen = await nodeStatuses(region.config, undefined, fetchPage);
-  const { plans, waiting, stuck } = toRecover(region.config, seen);
+): Promise<readonly recovery.RecoveryResult[]> {
+  const proc = region.spawnProcess('control');
+  const fetchPage = region.pages.fetcherOf(proc);
+  const platform = { wire: region.network.wireOf(proc), clock: proc.clock, fetchPage };
+  const statuses = await fetchNodeStatuses(region.config, undefined, fetchPage);
+  const { plans, waiting, stuck } = findGroupsToRecover(region.config, statuses);
   for (const { group, lost: needed } of [...plans, ...waiting]) {
     const unnamed = needed.find((node) => !lost.includes(node));
     if (unnamed !== undefined) return [{ group, why: `--lost must also name ${unnamed}` }];
   }
-  region.say(`an operator forces recovery without ${lost.join(', ')}`);
-  const config = withPlaced(region.config, seen);
+  region.log(`an operator forces recovery without ${lost.join(', ')}`);
+  const config = withRuntimeGroups(region.config, statuses);
   return [
-    ...(await recovery.recover(config, plans, world)),
-    ...(await recovery.proceedWithout(config, waiting, world)),
+    ...(await recovery.recover(config, plans, platform)),
+    ...(await recovery.proceedWithout(config, waiting, platform)),
     ...stuck,
   ];
 }

@@ -7,9 +7,9 @@
  * - No operation runs for a process that has exited.
  */
 import { reserveOf } from '../../src/services/node/disk/diskSpace.ts';
-import type { Disk, DiskFile } from '../../src/world/disk.ts';
+import type { Disk, DiskFile } from '../../src/platform/disk.ts';
 import type { SimulatedDisk, SimulatedFile } from './disk.ts';
-import type { ProcessLife } from './processLife.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
 export interface DiskTimes {
@@ -20,13 +20,13 @@ export interface DiskTimes {
 }
 
 /** The interval at which a stalled sync checks whether it can continue. */
-const stalledUs = 50_000;
+const stallPollUs = 50_000;
 /** Large compared with what a simulation writes between two measurements of free space. */
 const sizeBytes = 1 << 30;
 
 /** The latencies and active faults of one machine's disk, which outlive its processes. */
 export class DiskState {
-  readonly calm: DiskTimes;
+  readonly baseTimes: DiskTimes;
   times: DiskTimes;
   /** Every write fails with ENOSPC. */
   full = false;
@@ -39,113 +39,113 @@ export class DiskState {
   /** The mean time for which the item store stalls a write. */
   meanItemStallUs = 0;
   /** The fraction of operations that fail with EIO. */
-  failing = 0;
+  failureRate = 0;
   /**
    * `next` makes only the next sync fail, and then becomes `failed`. Undefined if no such fault is
    * active.
    */
   failsSync: 'next' | 'failed' | undefined;
   /**
-   * If set, `stop` is called after this many more operations, to crash the machine or the process.
+   * If set, `crash` is called after this many more operations, to crash the machine or the process.
    */
-  stopsAfter: number | undefined;
-  stop: () => void = () => undefined;
+  crashAfterOperations: number | undefined;
+  crash: () => void = () => undefined;
   /** Called before every write. */
-  written: () => void = () => undefined;
+  onWrite: () => void = () => undefined;
   readonly #random: SeededRandom;
 
   constructor(times: DiskTimes, random: SeededRandom) {
-    this.calm = times;
+    this.baseTimes = times;
     this.times = times;
     this.#random = random;
   }
 
   itemStallUs(): number {
-    return this.meanItemStallUs === 0 ? 0 : this.#random.around(this.meanItemStallUs);
+    return this.meanItemStallUs === 0 ? 0 : this.#random.exponential(this.meanItemStallUs);
   }
 
   sync(): void {
     if (this.failsSync !== 'next') return;
     this.failsSync = 'failed';
-    throw failure('EIO', 'i/o error');
+    throw systemError('EIO', 'i/o error');
   }
 
   /** Applies the active faults at the start of an operation. */
-  begin(writes: boolean): void {
-    if (this.stopsAfter !== undefined) {
-      this.stopsAfter -= 1;
-      if (this.stopsAfter < 0) {
-        this.stopsAfter = undefined;
-        this.stop();
+  beginOperation(isWrite: boolean): void {
+    if (this.crashAfterOperations !== undefined) {
+      this.crashAfterOperations -= 1;
+      if (this.crashAfterOperations < 0) {
+        this.crashAfterOperations = undefined;
+        this.crash();
       }
     }
-    if (writes) this.written();
-    if (writes && this.full) throw failure('ENOSPC', 'No space left on device');
-    if (this.#random.chance(this.failing)) throw failure('EIO', 'i/o error');
+    if (isWrite) this.onWrite();
+    if (isWrite && this.full) throw systemError('ENOSPC', 'No space left on device');
+    if (this.#random.chance(this.failureRate)) throw systemError('EIO', 'i/o error');
   }
 }
 
-const failure = (code: string, why: string): Error =>
+const systemError = (code: string, why: string): Error =>
   Object.assign(new Error(`${code}: ${why}`), { code });
 
-export function diskOf(
-  life: ProcessLife,
+export function createProcessDisk(
+  proc: SimulatedProcess,
   disk: SimulatedDisk,
   state: DiskState,
   random: SeededRandom,
 ): Disk {
-  const turn = async (writes = false): Promise<void> => {
-    await life.wait(1 + random.around(state.times.cachedUs));
-    state.begin(writes);
+  const simulateOperation = async (isWrite = false): Promise<void> => {
+    await proc.wait(1 + random.exponential(state.times.cachedUs));
+    state.beginOperation(isWrite);
     // If the process has just crashed, this wait never returns.
-    if (life.ended) await life.wait(1);
+    if (proc.hasExited) await proc.wait(1);
   };
   /** Writes made while a sync is running are not covered by it. */
-  const synced = async (sync: () => (() => void) | Promise<void>): Promise<void> => {
+  const simulateSync = async (sync: () => (() => void) | Promise<void>): Promise<void> => {
     try {
-      await turn();
+      await simulateOperation();
       state.sync();
     } catch (error) {
       // As on Linux, a failed fsync marks the unwritten pages clean, so the next one skips them.
-      disk.lies = true;
+      disk.dropsWritesOnSync = true;
       try {
         await sync();
       } catch {
         // This failure is expected, and the original error is thrown below.
       }
-      disk.lies = false;
+      disk.dropsWritesOnSync = false;
       throw error;
     }
-    const done = await sync();
+    const finishSync = await sync();
     // If the power fails during this wait, any part of the data may survive.
-    await life.wait(1 + random.around(state.times.syncUs));
-    while (state.isStalled) await life.wait(stalledUs);
+    await proc.wait(1 + random.exponential(state.times.syncUs));
+    while (state.isStalled) await proc.wait(stallPollUs);
     const { heldSyncs } = state;
     if (heldSyncs !== undefined) {
-      await new Promise<void>((complete) => heldSyncs.push(() => life.in(1, complete)));
+      await new Promise<void>((complete) => heldSyncs.push(() => proc.schedule(1, complete)));
     }
-    done?.();
+    finishSync?.();
   };
   const fileOf = (file: SimulatedFile): DiskFile => ({
     async write(bytes, position) {
-      await turn(true);
+      await simulateOperation(true);
       return file.write(bytes, position);
     },
     async read(position, length) {
-      await turn();
+      await simulateOperation();
       return file.read(position, length);
     },
     size: () => file.size(),
     async truncate(length) {
-      await turn();
+      await simulateOperation();
       return file.truncate(length);
     },
-    sync: () => synced(() => file.syncing()),
+    sync: () => simulateSync(() => file.startSync()),
     close: () => file.close(),
   });
   return {
     async open(name, mode) {
-      await turn(mode === 'create');
+      await simulateOperation(mode === 'create');
       return fileOf(await disk.open(name, mode));
     },
     space: async () => {
@@ -153,23 +153,23 @@ export function diskOf(
       return { sizeBytes, freeBytes: state.full ? 0 : freeBytes };
     },
     async list() {
-      await turn();
+      await simulateOperation();
       return disk.list();
     },
     async rename(from, to) {
-      await turn();
+      await simulateOperation();
       return disk.rename(from, to);
     },
     async remove(name) {
-      await turn();
+      await simulateOperation();
       return disk.remove(name);
     },
-    syncFolder: () => synced(() => disk.syncFolder()),
+    syncFolder: () => simulateSync(() => disk.syncFolder()),
     async lock(name) {
-      await turn();
+      await simulateOperation();
       const unlock = await disk.lock(name);
       // A lock is released when the process that holds it exits, and not when any other one does.
-      if (unlock !== undefined) life.atEnd(() => void unlock());
+      if (unlock !== undefined) proc.onExit(() => void unlock());
       return unlock;
     },
   };

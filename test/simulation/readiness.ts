@@ -7,30 +7,33 @@ import type { Until } from './events.ts';
 import type { Machine } from './machine.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-export const readyUs = 30_000_000;
+export const readyLimitUs = 30_000_000;
 /** Readiness is polled, because no event announces it. */
-const lookUs = 250_000;
-const none = { reasons: ['it does not run'], notes: [] };
+const pollUs = 250_000;
+const notRunning = { reasons: ['it does not run'], notes: [] };
 
 /** Waits for all nodes to become ready. Returns the reason if one does not. */
-export async function whyUnready(
+export async function checkAllReady(
   region: SimulatedRegion,
   until: Until,
 ): Promise<string | undefined> {
   const unready = (): Machine[] => [...region.machines.values()].filter(({ ready }) => !ready);
   const wait = async (): Promise<void> => {
-    for (let leftUs = readyUs; leftUs > 0 && unready().length > 0; leftUs -= lookUs)
-      await until(lookUs);
+    for (let leftUs = readyLimitUs; leftUs > 0 && unready().length > 0; leftUs -= pollUs)
+      await until(pollUs);
   };
   await wait();
-  for (const { id, harmed, node } of unready()) {
+  for (const { id, isDiskDamaged: harmed, node } of unready()) {
     if (!harmed || (node?.damagedGroups.length ?? 0) > 0) continue;
     // A node cannot repair data loss that it has not detected, so an operator must wipe its disk.
     region.replaceDisk(id);
     await wait();
   }
-  const [one] = unready();
-  if (one === undefined) return undefined;
-  const { reasons, notes } = one.node && one.around ? nodeHealth(one.node, one.around) : none;
-  return `not ready in ${readyUs / 1e6} s: ${one.id}: ${[...reasons, ...notes].join('; ')}`;
+  const [firstUnready] = unready();
+  if (firstUnready === undefined) return undefined;
+  const { reasons, notes } =
+    firstUnready.node && firstUnready.around
+      ? nodeHealth(firstUnready.node, firstUnready.around)
+      : notRunning;
+  return `not ready in ${readyLimitUs / 1e6} s: ${firstUnready.id}: ${[...reasons, ...notes].join('; ')}`;
 }

@@ -2,11 +2,11 @@
  * Creates a table with 20 accounts and point-in-time recovery, and returns helpers for the tests
  * that use it.
  */
-import { bankTable as TableName, booking, createBank } from './bankCalls.ts';
-import type { Calm } from './calmRegion.ts';
+import { bankTable as TableName, booking, createBank } from './bankRequests.ts';
+import type { CalmRegion } from './calmRegion.ts';
 
-export async function recoverableBank({ endpoints, seconds }: Calm) {
-  const ask = endpoints.insist.bind(endpoints);
+export async function recoverableBank({ endpoints, seconds }: CalmRegion) {
+  const ask = endpoints.askUntilDone.bind(endpoints);
   await ask('CreateTable', createBank);
   await ask('UpdateContinuousBackups', {
     TableName,
@@ -20,10 +20,10 @@ export async function recoverableBank({ endpoints, seconds }: Calm) {
   };
   const scan = async (
     name: string,
-    from: object = { ConsistentRead: true },
+    parameters: object = { ConsistentRead: true },
   ): Promise<readonly string[]> => {
     await until('DescribeTable', { TableName: name }, '"TableStatus":"ACTIVE"');
-    const { Items } = await ask('Scan', { TableName: name, ...from });
+    const { Items } = await ask('Scan', { TableName: name, ...parameters });
     return (Items as object[]).map((item) => JSON.stringify(item)).sort();
   };
   const backUp = async (): Promise<{ BackupArn: string }> => {

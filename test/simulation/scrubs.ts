@@ -5,36 +5,36 @@
  * - A scrub reports no damage in the archive or in a replica whose disk is intact.
  * - A replica that the scrub waits for is read exactly at the marked slot.
  */
-import type { Reading } from '../../src/services/replica/copyMark.ts';
+import type { ChecksumResult } from '../../src/services/replica/checksumMarker.ts';
 import { NodeLink } from '../../src/services/requests/nodeLink.ts';
 import type { Answer } from '../../src/services/requests/nodeLink.ts';
 import type { Request } from '../../src/services/requests/requestCodec.ts';
-import { References } from '../../src/services/scrub/references.ts';
-import { Scrubbing } from '../../src/services/scrub/scrubbing.ts';
+import { ReferenceCopies } from '../../src/services/scrub/referenceCopies.ts';
+import { ScrubScheduler } from '../../src/services/scrub/scrubScheduler.ts';
 import { GroupScrubber } from '../../src/services/scrub/scrubGroup.ts';
 import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
 import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
-import type { ProcessLife } from './processLife.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
-export class Scrubs {
+export class ScrubRunner {
   readonly #region: SimulatedRegion;
-  readonly #life: ProcessLife;
+  readonly #proc: SimulatedProcess;
   readonly #links: readonly NodeLink[];
 
   constructor(region: SimulatedRegion) {
     this.#region = region;
-    this.#life = region.lifeOn('control');
-    const { clock } = this.#life;
+    this.#proc = region.spawnProcess('control');
+    const { clock } = this.#proc;
     const { nodes, region: name } = region.config;
-    const wire = region.network.wireOf(this.#life);
+    const wire = region.network.wireOf(this.#proc);
     this.#links = nodes.map(({ id, address }) => {
       const link = new NodeLink({ id, address, region: name, wire, clock, role: 'control' });
       const ask = link.ask.bind(link);
-      link.ask = async (question, timeoutMs) => {
-        const answer = await ask(question, timeoutMs);
-        this.#hear(id, question, answer);
+      link.ask = async (request, timeoutMs) => {
+        const answer = await ask(request, timeoutMs);
+        this.#checkResponse(id, request, answer);
         return answer;
       };
       return link;
@@ -42,13 +42,21 @@ export class Scrubs {
   }
 
   /** Starts the periodic scrub of all groups. */
-  begin(everyMs: number): void {
+  startPeriodic(everyMs: number): void {
     const groups = (): readonly number[] => this.#region.groups;
-    const told = (): void => undefined;
+    const ignore = (): void => undefined;
     const scrubGroup = this.#scrubGroup;
-    const { clock, wallMs } = this.#life;
-    const about = { groups, everyMs, clock, wallMs, archives: true, found: told, failed: told };
-    void new Scrubbing({ ...about, scrubGroup });
+    const { clock, wallMs } = this.#proc;
+    const schedulerOptions = {
+      groups,
+      everyMs,
+      clock,
+      wallMs,
+      hasArchive: true,
+      onFinding: ignore,
+      onFailure: ignore,
+    };
+    void new ScrubScheduler({ ...schedulerOptions, scrubGroup });
   }
 
   /** Scrubs all groups once, now. */
@@ -57,35 +65,43 @@ export class Scrubs {
     return Promise.all(this.#region.groups.map((group) => this.#scrubGroup(group, signal)));
   }
 
-  end(): void {
-    this.#life.end(true);
+  stop(): void {
+    this.#proc.exit(true);
   }
 
   readonly #scrubGroup = async (group: number, signal: AbortSignal): Promise<GroupScrub> => {
-    const archive = new Archive(this.#region.objects.storeOf(this.#life));
-    const references = new References(archive, await memoryEngine(), signal);
-    const { clock } = this.#life;
-    const of = { links: this.#links, clock, signal, archive, rebuiltAt: references.rebuiltAt };
-    const scrubbed = await references.judged(await new GroupScrubber({ ...of, group }).run());
-    this.#judge(scrubbed);
-    return scrubbed;
+    const archive = new Archive(this.#region.objects.storeOf(this.#proc));
+    const references = new ReferenceCopies(archive, await memoryEngine(), signal);
+    const { clock } = this.#proc;
+    const scrubberOptions = {
+      links: this.#links,
+      clock,
+      signal,
+      archive,
+      rebuildAt: references.rebuildAt,
+    };
+    const result = await references.finish(
+      await new GroupScrubber({ ...scrubberOptions, group }).run(),
+    );
+    this.#checkResult(result);
+    return result;
   };
 
-  #judge(scrubbed: GroupScrub): void {
+  #checkResult(result: GroupScrub): void {
     const { machines } = this.#region;
-    const isAnyHarmed = [...machines.values()].some(({ harmed }) => harmed);
-    const wrongly = scrubbed.copies.some(({ state, node }) => {
-      if (state === 'unjudged') return !isAnyHarmed;
-      return state === 'differs' && machines.get(node)?.harmed !== true;
+    const isAnyDiskDamaged = [...machines.values()].some(({ isDiskDamaged: harmed }) => harmed);
+    const hasFalsePositive = result.copies.some(({ state, node }) => {
+      if (state === 'unjudged') return !isAnyDiskDamaged;
+      return state === 'differs' && machines.get(node)?.isDiskDamaged !== true;
     });
-    if (!wrongly && scrubbed.archive.length === 0) return;
-    this.#region.wrong ??= `a scrub reports damage in intact data: ${JSON.stringify(scrubbed)}`;
+    if (!hasFalsePositive && result.archive.length === 0) return;
+    this.#region.failure ??= `a scrub reports damage in intact data: ${JSON.stringify(result)}`;
   }
 
-  #hear(node: string, { group, op }: Omit<Request, 'id'>, answer: Answer): void {
+  #checkResponse(node: string, { group, op }: Omit<Request, 'id'>, answer: Answer): void {
     if (op.kind !== 'checksum' || typeof answer === 'string' || answer.status !== 'ok') return;
-    const reading = JSON.parse(answer.value ?? '') as Reading;
+    const reading = JSON.parse(answer.value ?? '') as ChecksumResult;
     if (reading.kind !== 'dropped' || reading.applied <= op.slot) return;
-    this.#region.wrong ??= `${node} was to be read at slot ${op.slot} of group ${group}, but advanced past it`;
+    this.#region.failure ??= `${node} was to be read at slot ${op.slot} of group ${group}, but advanced past it`;
   }
 }

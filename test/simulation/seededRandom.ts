@@ -29,30 +29,30 @@ export class SeededRandom {
   }
 
   /** A uniform number in [0, 1). */
-  share(): number {
+  fraction(): number {
     return this.next() / 2 ** 32;
   }
 
   below(bound: number): number {
-    return Math.floor(this.share() * bound);
+    return Math.floor(this.fraction() * bound);
   }
 
   /** A uniform integer between the two bounds, inclusive. */
-  between(least: number, most: number): number {
-    return least + this.below(most - least + 1);
+  between(min: number, max: number): number {
+    return min + this.below(max - min + 1);
   }
 
-  chance(share: number): boolean {
-    return this.share() < share;
+  chance(probability: number): boolean {
+    return this.fraction() < probability;
   }
 
-  pick<T>(all: readonly T[]): T {
-    return all[this.below(all.length)]!;
+  pick<T>(choices: readonly T[]): T {
+    return choices[this.below(choices.length)]!;
   }
 
   /** An exponentially distributed integer with the given mean. */
-  around(mean: number): number {
-    return Math.round(-Math.log(1 - this.share()) * mean);
+  exponential(mean: number): number {
+    return Math.round(-Math.log(1 - this.fraction()) * mean);
   }
 
   bytes(length: number): Buffer {

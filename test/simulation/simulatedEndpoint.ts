@@ -5,7 +5,7 @@
  * error `gone`.
  */
 import { apiErrorOf } from '../../src/api/apiErrorOf.ts';
-import { replyTo } from '../../src/api/global/answers.ts';
+import { handleRegionCall } from '../../src/api/global/callHandlers.ts';
 import { TableService } from '../../src/api/tableService.ts';
 import type { TableServiceOptions } from '../../src/api/tableService.ts';
 import type { RegionWire } from '../../src/services/global/regionWire.ts';
@@ -14,46 +14,50 @@ import type { ItemStep } from '../../src/services/transactions/steps.ts';
 import { memoryEngine } from '../../src/storage/items/itemEngine.ts';
 import type { Scratch } from '../../src/storage/items/scratchEngine.ts';
 import { bucketsIn } from './buckets.ts';
-import type { ProcessLife } from './processLife.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 type Json = Readonly<Record<string, unknown>>;
 
-export interface Answered {
+export interface EndpointResponse {
   /** The name of the error, or `gone` if there was no response. */
   readonly error?: string;
   readonly json: Json;
 }
 
 /** The initial number of partitions of a table with dedicated groups. */
-const partsOfTable = 2;
-const gone: Answered = { error: 'gone', json: {} };
+const partitionsPerTable = 2;
+const gone: EndpointResponse = { error: 'gone', json: {} };
 
-async function scratch(): Promise<Scratch> {
+async function createScratchStore(): Promise<Scratch> {
   const engine = await memoryEngine();
   return { engine, close: () => engine.close() };
 }
 
-function holdUp(steps: StepClient, life: ProcessLife, lateUs: (step: ItemStep) => number): void {
+function delaySteps(
+  steps: StepClient,
+  proc: SimulatedProcess,
+  stepDelayUs: (step: ItemStep) => number,
+): void {
   const ofItem = steps.ofItem.bind(steps);
   steps.ofItem = async (step) => {
-    const us = lateUs(step);
-    if (us > 0) await life.wait(us);
+    const us = stepDelayUs(step);
+    if (us > 0) await proc.wait(us);
     return ofItem(step);
   };
 }
 
 export class SimulatedEndpoint {
   /** The first unexpected error. */
-  wrong: string | undefined;
+  failure: string | undefined;
   /** The offset of the endpoint's wall clock. */
   aheadMs = 0;
   /** Extra service options for each process, from the next start on. */
-  more: (
-    life: ProcessLife,
+  extraOptions: (
+    proc: SimulatedProcess,
   ) => Pick<TableServiceOptions, 'admission' | 'report' | 'kinesis' | 'regionMs'> = () => ({});
   /** Returns the delay before a transaction step is sent to its item, from the next start on. */
-  lateUs: ((step: ItemStep) => number) | undefined;
+  stepDelayUs: ((step: ItemStep) => number) | undefined;
   /** The connection to other regions, from the next start on. */
   regions: RegionWire | undefined;
   /** The timeout of requests to the nodes, from the next start on. */
@@ -63,30 +67,32 @@ export class SimulatedEndpoint {
   readonly #region: SimulatedRegion;
   readonly #host: string;
   /** Whether tables get dedicated groups. */
-  readonly #places: boolean;
-  #life: ProcessLife | undefined;
+  readonly #hasDedicatedGroups: boolean;
+  #proc: SimulatedProcess | undefined;
   #service: TableService | undefined;
 
-  constructor(region: SimulatedRegion, host: string, places: boolean) {
+  constructor(region: SimulatedRegion, host: string, hasDedicatedGroups: boolean) {
     this.#region = region;
-    this.#places = places;
+    this.#hasDedicatedGroups = hasDedicatedGroups;
     this.#host = host;
   }
 
   start(): void {
-    const { client, life } = this.#region.clientOn(this.#host, this.timeoutMs);
-    const { clock } = life;
-    const nowMs = (): number => life.wallMs() + this.aheadMs;
+    const { client, proc } = this.#region.clientOn(this.#host, this.timeoutMs);
+    const { clock } = proc;
+    const nowMs = (): number => proc.wallMs() + this.aheadMs;
     const groups = this.#region.config.groups.length;
     const warn = (error: unknown, worker?: string): void => {
-      if (life.ended) return;
+      if (proc.hasExited) return;
       const source = worker === undefined ? this.#host : `${this.#host} (${worker})`;
-      this.wrong ??= `${source}: ${error instanceof Error ? error.stack : String(error)}`;
+      this.failure ??= `${source}: ${error instanceof Error ? error.stack : String(error)}`;
     };
-    this.#life = life;
-    const wake = (): void => this.#region.wakePlacing(life);
-    const own = this.#places && { ownGroups: { onDemand: partsOfTable, wake } };
-    const store = this.#region.objects.storeOf(life);
+    this.#proc = proc;
+    const wake = (): void => this.#region.wakePlacing(proc);
+    const placement = this.#hasDedicatedGroups && {
+      ownGroups: { onDemand: partitionsPerTable, wake },
+    };
+    const store = this.#region.objects.storeOf(proc);
     this.#service = new TableService({
       client,
       groups,
@@ -94,31 +100,32 @@ export class SimulatedEndpoint {
       nowMs,
       host: this.#host,
       warn,
-      archive: { store, buckets: bucketsIn(store), scratch, days: 35 },
-      ...this.more(life),
+      archive: { store, buckets: bucketsIn(store), scratch: createScratchStore, days: 35 },
+      ...this.extraOptions(proc),
       regions: this.regions,
-      ...own,
+      ...placement,
     });
-    if (this.lateUs !== undefined) holdUp(this.context.transactions.steps, life, this.lateUs);
-    if (this.hasWorkers) this.#service.begin();
+    if (this.stepDelayUs !== undefined)
+      delaySteps(this.context.transactions.steps, proc, this.stepDelayUs);
+    if (this.hasWorkers) this.#service.start();
   }
 
   /** Kills the process, leaving its work unfinished. */
   kill(): void {
-    this.#region.say(`the endpoint ${this.#host} is killed`);
-    this.#life?.end(true);
+    this.#region.log(`the endpoint ${this.#host} is killed`);
+    this.#proc?.exit(true);
   }
 
   /** Pauses the process until the returned function is called. */
-  stop(): () => void {
-    const life = this.#life;
-    this.#region.say(`the endpoint ${this.#host} is paused`);
-    life?.stop();
-    return () => life?.goOn();
+  pause(): () => void {
+    const proc = this.#proc;
+    this.#region.log(`the endpoint ${this.#host} is paused`);
+    proc?.pause();
+    return () => proc?.resume();
   }
 
-  get life(): ProcessLife {
-    return this.#life!;
+  get proc(): SimulatedProcess {
+    return this.#proc!;
   }
 
   /** The context of the current process. */
@@ -127,43 +134,46 @@ export class SimulatedEndpoint {
   }
 
   /** Forwards a client's availability report. Rejects if the endpoint does not accept it. */
-  pass(report: object): Promise<unknown> {
-    return new Promise((done, failed) => {
-      if (this.#life?.ended !== false) return failed(new Error('gone'));
-      this.#service!.served!.pass(report as Json, undefined).then(done, failed);
+  forwardReport(report: object): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#proc?.hasExited !== false) return reject(new Error('gone'));
+      this.#service!.availability!.forwardClientReport(report as Json, undefined).then(
+        resolve,
+        reject,
+      );
     });
   }
 
   /** Handles a call from another region. Rejects if the endpoint has exited. */
   reply(call: string): Promise<string> {
-    const [life, service] = [this.#life, this.#service];
-    return new Promise((done, failed) => {
-      const hangUp = (): void => failed(new Error('the endpoint has ended'));
-      if (life === undefined || service === undefined || life.ended) return hangUp();
-      const forget = life.atEnd(hangUp);
-      void replyTo(service.context, call)
-        .then((reply) => done(JSON.stringify(reply)))
-        .then(forget);
+    const [proc, service] = [this.#proc, this.#service];
+    return new Promise((resolve, reject) => {
+      const hangUp = (): void => reject(new Error('the endpoint has ended'));
+      if (proc === undefined || service === undefined || proc.hasExited) return hangUp();
+      const removeListener = proc.onExit(hangUp);
+      void handleRegionCall(service.context, call)
+        .then((reply) => resolve(JSON.stringify(reply)))
+        .then(removeListener);
     });
   }
 
-  ask(operation: string, request: object): Promise<Answered> {
-    const [life, service] = [this.#life, this.#service];
-    if (life === undefined || service === undefined || life.ended) return Promise.resolve(gone);
-    return new Promise((done) => {
-      const forget = life.atEnd(() => done(gone));
+  ask(operation: string, request: object): Promise<EndpointResponse> {
+    const [proc, service] = [this.#proc, this.#service];
+    if (proc === undefined || service === undefined || proc.hasExited) return Promise.resolve(gone);
+    return new Promise((resolve) => {
+      const removeListener = proc.onExit(() => resolve(gone));
       void service
-        .answer(operation, request as Json)
+        .handleRequest(operation, request as Json)
         .then(
-          (json) => done({ json }),
+          (json) => resolve({ json }),
           (thrown: unknown) => {
             const { code, body } = apiErrorOf(thrown, (error) => {
-              this.wrong ??= `${operation}: ${error instanceof Error ? error.stack : String(error)}`;
+              this.failure ??= `${operation}: ${error instanceof Error ? error.stack : String(error)}`;
             });
-            done({ error: code, json: body });
+            resolve({ error: code, json: body });
           },
         )
-        .then(forget);
+        .then(removeListener);
     });
   }
 }

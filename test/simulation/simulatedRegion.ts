@@ -3,8 +3,8 @@
  * a process on its own simulated machine. Tests and faults kill, pause and restart these processes.
  */
 import { statePages } from '../../src/services/node/status/nodePages.ts';
-import { nodeStatuses, placedIn } from '../../src/services/node/status/nodeStatus.ts';
-import { Rejoining } from '../../src/services/node/status/rejoining.ts';
+import { fetchNodeStatuses, runtimeGroupsOf } from '../../src/services/node/status/nodeStatus.ts';
+import { RejoinMonitor } from '../../src/services/node/status/rejoinMonitor.ts';
 import { StorageNode } from '../../src/services/node/storageNode.ts';
 import { regionSchema } from '../../src/services/region/regionConfig.ts';
 import type { RegionConfig } from '../../src/services/region/regionConfig.ts';
@@ -13,22 +13,22 @@ import { Client } from '../../src/services/requests/client.ts';
 import { Archive } from '../../src/storage/archive/archive.ts';
 import { watchedStore } from '../../src/storage/archive/watchedStore.ts';
 import { LogInUse } from '../../src/storage/log/log.ts';
-import { drawFrom } from '../../src/world/random.ts';
+import { setRandomSource } from '../../src/platform/random.ts';
 import { ControlPlane } from './controlPlane.ts';
-import type { Said } from './diagram.ts';
-import { Events } from './events.ts';
-import { falseRecord, lostRecord, unquarantinedGroup } from './logWatch.ts';
+import type { LogLine } from './diagram.ts';
+import { EventQueue } from './events.ts';
+import { checkDurabilityClaims, checkDurableRecords, checkQuarantine } from './logWatch.ts';
 import { Machine } from './machine.ts';
 import { Network } from './network.ts';
 import type { NetworkTimes } from './network.ts';
-import { Objects } from './objects.ts';
-import type { ObjectTimes } from './objects.ts';
-import { whenOpen } from './openLogs.ts';
-import { Pages } from './pages.ts';
-import { diskOf, DiskState } from './processDisk.ts';
+import { SimulatedObjectStore } from './objectStore.ts';
+import type { ObjectTimes } from './objectStore.ts';
+import { onLogOpened } from './openLogs.ts';
+import { SimulatedHttp } from './simulatedHttp.ts';
+import { createProcessDisk, DiskState } from './processDisk.ts';
 import type { DiskTimes } from './processDisk.ts';
-import { ProcessLife } from './processLife.ts';
-import type { MachineClocks } from './processLife.ts';
+import { SimulatedProcess } from './simulatedProcess.ts';
+import type { MachineClocks } from './simulatedProcess.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { SimulatedClient } from './workload.ts';
 
@@ -90,47 +90,47 @@ export function configOf(
 }
 
 /** The delay before a crashed process is restarted. */
-const restartUs = 1_000_000;
+const restartDelayUs = 1_000_000;
 /** A graceful shutdown must complete within this time. */
-const closedUs = 30_000_000;
-const lookUs = 1_000_000;
+const shutdownLimitUs = 30_000_000;
+const pollUs = 1_000_000;
 
 export class SimulatedRegion {
   readonly config: RegionConfig;
   readonly times: RegionTimes;
   readonly hosts: readonly string[];
-  readonly events: Events;
+  readonly events: EventQueue;
   readonly network: Network;
-  readonly objects: Objects;
+  readonly objects: SimulatedObjectStore;
   readonly machines: ReadonlyMap<string, Machine>;
   /** The control planes, which replace failed members. */
   readonly controls: ControlPlane[] = [];
   /** The event log, for diagnosing failures. */
-  readonly said: Said[] = [];
+  readonly logLines: LogLine[] = [];
   /** The first failure found, such as a node that crashed although its disk was intact. */
-  wrong: string | undefined;
-  readonly pages: Pages;
+  failure: string | undefined;
+  readonly pages: SimulatedHttp;
   readonly #random: SeededRandom;
-  readonly #lives: ProcessLife[] = [];
-  readonly #restore: () => void;
-  #startsOfAll = 0;
+  readonly #processes: SimulatedProcess[] = [];
+  readonly #restoreRandomness: () => void;
+  #startAllCount = 0;
 
   /**
-   * If `isWide` is set, the region has a spare storage node. Several regions can share one `events`
+   * If `hasSpareNode` is set, the region has a spare storage node. Several regions can share one `events`
    * queue.
    */
-  constructor(seed: number, times: RegionTimes, isWide = false, events = new Events()) {
+  constructor(seed: number, times: RegionTimes, hasSpareNode = false, events = new EventQueue()) {
     this.events = events;
-    const names = new SeededRandom(seed, 1);
-    this.#restore = drawFrom((length) => names.bytes(length));
+    const idRandom = new SeededRandom(seed, 1);
+    this.#restoreRandomness = setRandomSource((length) => idRandom.bytes(length));
     this.#random = new SeededRandom(seed, 2);
-    this.hosts = isWide ? [...hosts, spareNode] : hosts;
+    this.hosts = hasSpareNode ? [...hosts, spareNode] : hosts;
     this.config = configOf(times, this.hosts);
     this.times = times;
     this.network = new Network(this.events, new SeededRandom(seed, 3), times.network);
     this.network.traps.nodes = new Set(this.hosts);
-    this.objects = new Objects(new SeededRandom(seed, 4), times.objects);
-    this.pages = new Pages(this.network);
+    this.objects = new SimulatedObjectStore(new SeededRandom(seed, 4), times.objects);
+    this.pages = new SimulatedHttp(this.network);
     this.machines = new Map(
       this.hosts.map((id, i) => {
         const state = new DiskState(times.disk, new SeededRandom(seed, 10 + i));
@@ -148,7 +148,7 @@ export class SimulatedRegion {
    * no leader.
    */
   get leader(): string {
-    const running = [...this.machines.values()].filter(({ runs }) => runs);
+    const running = [...this.machines.values()].filter(({ isRunning: runs }) => runs);
     const states = running.flatMap(({ id, node }) => {
       const state = node?.replicas.get(1)?.state;
       return state?.phase === 'leader' ? [{ id, round: state.ballot.round }] : [];
@@ -157,56 +157,62 @@ export class SimulatedRegion {
     return last?.id ?? storageNodes[0];
   }
 
-  lifeOn(
+  spawnProcess(
     host: string,
     clocks: MachineClocks = { rate: 1, stoodStillUs: 0, setUs: 0 },
-  ): ProcessLife {
-    const life = new ProcessLife(host, this.events, this.#random, clocks);
-    this.#lives.push(life);
-    return life;
+  ): SimulatedProcess {
+    const proc = new SimulatedProcess(host, this.events, this.#random, clocks);
+    this.#processes.push(proc);
+    return proc;
   }
 
   /** Starts the node's process, without waiting for it to become ready. */
   start(id: string): void {
     const machine = this.machine(id);
-    if (machine.closing) machine.life!.atEnd(() => this.events.in(1, () => this.start(id)));
-    if (machine.runs || machine.isAway) return;
+    if (machine.closing) machine.proc!.onExit(() => this.events.schedule(1, () => this.start(id)));
+    if (machine.isRunning || machine.isKeptDown) return;
     this.network.off.delete(id);
-    const life = this.lifeOn(id, machine.clocks);
-    machine.life = life;
+    const proc = this.spawnProcess(id, machine.clocks);
+    machine.proc = proc;
     machine.node = undefined;
-    this.#run(machine, life).catch((error: unknown) => this.#failed(machine, life, error));
+    this.#run(machine, proc).catch((error: unknown) =>
+      this.#handleFatalError(machine, proc, error),
+    );
   }
 
   /**
    * Starts a node after a delay. `startAll` cancels this, because a node that is down after that
    * call was stopped on purpose.
    */
-  startIn(inUs: number, id: string): void {
-    const starts = this.#startsOfAll;
-    this.events.in(inUs, () => {
-      if (this.#startsOfAll === starts) this.start(id);
+  startIn(delayUs: number, id: string): void {
+    const starts = this.#startAllCount;
+    this.events.schedule(delayUs, () => {
+      if (this.#startAllCount === starts) this.start(id);
     });
   }
 
   startAll(): void {
-    this.#startsOfAll += 1;
+    this.#startAllCount += 1;
     for (const host of this.hosts) this.start(host);
   }
 
-  async #run(machine: Machine, life: ProcessLife): Promise<void> {
-    const node = await this.#open(machine, life, !machine.hasBegun);
-    machine.hasBegun = true;
+  async #run(machine: Machine, proc: SimulatedProcess): Promise<void> {
+    const node = await this.#open(machine, proc, !machine.hasStarted);
+    machine.hasStarted = true;
     const region = machine.config ?? this.config;
-    const [wire, { clock }] = [this.network.wireOf(life), life];
-    const about = { region, node: machine.id, replicas: node.replicas, wire, clock };
-    const connected = () => node.answeringPeers;
-    const ask = this.pages.fetcherOf(life);
+    const [wire, { clock }] = [this.network.wireOf(proc), proc];
+    const rejoinOptions = { region, node: machine.id, replicas: node.replicas, wire, clock };
+    const connected = () => node.responsivePeers;
+    const fetchJson = this.pages.fetcherOf(proc);
     const placed = async () =>
       this.controls.some(({ isPlacing }) => isPlacing)
-        ? placedIn(region, await nodeStatuses(region, undefined, ask))
+        ? runtimeGroupsOf(region, await fetchNodeStatuses(region, undefined, fetchJson))
         : [];
-    const rejoining = new Rejoining({ ...about, connected, placed });
+    const rejoining = new RejoinMonitor({
+      ...rejoinOptions,
+      connected,
+      fetchRuntimeGroups: placed,
+    });
     machine.node = node;
     machine.around = {
       others: region.nodes.length - 1,
@@ -214,44 +220,44 @@ export class SimulatedRegion {
         return rejoining.lacking;
       },
     };
-    this.pages.open(life, node.entry.http, statePages(node, machine.around));
+    this.pages.open(proc, node.entry.http, statePages(node, machine.around));
   }
 
   #open(
     machine: Machine,
-    life: ProcessLife,
+    proc: SimulatedProcess,
     fresh: boolean,
     state = machine.state,
   ): Promise<StorageNode> {
-    const { id, disk, tables } = machine;
-    const wire = this.network.wireOf(life);
-    const { clock, wallMs } = life;
+    const { id, disk, itemEngine: tables } = machine;
+    const wire = this.network.wireOf(proc);
+    const { clock, wallMs } = proc;
     const region = machine.config ?? this.config;
-    const store = watchedStore(this.objects.storeOf(life), clock);
+    const store = watchedStore(this.objects.storeOf(proc), clock);
     const random = this.#random;
-    const own = diskOf(life, disk, state, random);
-    whenOpen(own, (log) => {
+    const processDisk = createProcessDisk(proc, disk, state, random);
+    onLogOpened(processDisk, (log) => {
       machine.log = log;
-      const lost = lostRecord(machine, log);
+      const lost = checkDurableRecords(machine, log);
       const groups = region.groups.map(({ number }) => number);
-      this.wrong ??= lost ?? unquarantinedGroup(machine, log, groups);
+      this.failure ??= lost ?? checkQuarantine(machine, log, groups);
     });
     return StorageNode.start({
       ...{ region, node: id, fresh, wire, clock, wallMs },
-      disk: own,
+      disk: processDisk,
       itemsFolder: undefined,
       limits: this.times.limits,
-      engine: () => tables.open(life, state, random),
-      stopped: (error) => this.#failed(machine, life, error),
+      engine: () => tables.open(proc, state, random),
+      stopped: (error) => this.#handleFatalError(machine, proc, error),
       restart: (why) => {
-        if (machine.life !== life) return;
-        this.say(`${id} restarts: ${why}`);
+        if (machine.proc !== proc) return;
+        this.log(`${id} restarts: ${why}`);
         if (this.close(id)) this.start(id);
       },
-      refused: (why) => this.say(`${id} rejects another node: ${why}`),
+      refused: (why) => this.log(`${id} rejects another node: ${why}`),
       damaged: (group, error) => {
-        this.say(`${id}: group ${group} is damaged: ${error.message}`);
-        machine.damaged.add(group);
+        this.log(`${id}: group ${group} is damaged: ${error.message}`);
+        machine.damagedGroups.add(group);
       },
       archive: { to: new Archive(store), failing: () => undefined, stalled: () => store.stalled },
     });
@@ -262,55 +268,61 @@ export class SimulatedRegion {
    */
   startTwice(id: string): boolean {
     const machine = this.machine(id);
-    if (!machine.runs || machine.node === undefined) return false;
-    const life = this.lifeOn(id, machine.clocks);
-    const first = machine.life;
-    const state = new DiskState(machine.state.calm, this.#random);
-    state.written = () => {
-      if (first?.ended === false) this.wrong ??= `a second process writes to the folder of ${id}`;
+    if (!machine.isRunning || machine.node === undefined) return false;
+    const proc = this.spawnProcess(id, machine.clocks);
+    const first = machine.proc;
+    const state = new DiskState(machine.state.baseTimes, this.#random);
+    state.onWrite = () => {
+      if (first?.hasExited === false)
+        this.failure ??= `a second process writes to the folder of ${id}`;
     };
-    machine.intruders.add(life);
-    life.atEnd(() => {
-      machine.intruders.delete(life);
-      machine.takenUs = this.events.nowUs;
+    machine.duplicateProcesses.add(proc);
+    proc.onExit(() => {
+      machine.duplicateProcesses.delete(proc);
+      machine.lastDuplicateExitUs = this.events.nowUs;
     });
-    const end = (): void => life.end(true);
-    this.#open(machine, life, false, state).then(() => {
-      if (first?.ended === false) this.wrong ??= `${id} runs twice`;
-      end();
-    }, end);
+    const dispose = (): void => proc.exit(true);
+    this.#open(machine, proc, false, state).then(() => {
+      if (first?.hasExited === false) this.failure ??= `${id} runs twice`;
+      dispose();
+    }, dispose);
     return true;
   }
 
-  say(what: string): void {
-    this.said.push({ atUs: this.events.nowUs, what });
+  log(message: string): void {
+    this.logLines.push({ atUs: this.events.nowUs, what: message });
   }
 
   /** Handles a fatal error: the process exits and is restarted, as an init system would do. */
-  #failed(machine: Machine, life: ProcessLife, error: unknown): void {
-    if (life.ended) return;
-    this.say(`${machine.id} cannot continue: ${String(error)}`);
+  #handleFatalError(machine: Machine, proc: SimulatedProcess, error: unknown): void {
+    if (proc.hasExited) return;
+    this.log(`${machine.id} cannot continue: ${String(error)}`);
     this.kill(machine.id);
-    const wasTaken = machine.intruders.size > 0 || machine.takenUs >= life.beganUs;
-    const isTaken = error instanceof LogInUse && wasTaken;
-    const { failing, full, failsSync } = machine.state;
-    const isPassing =
-      failing > 0 || full || failsSync !== undefined || isTaken || machine.isFlipped;
-    machine.isFlipped = false;
-    if (!isPassing && machine.harmed) {
-      this.say(`${machine.id} is wiped`);
+    const hadDuplicate =
+      machine.duplicateProcesses.size > 0 || machine.lastDuplicateExitUs >= proc.startedUs;
+    const isLockedByDuplicate = error instanceof LogInUse && hadDuplicate;
+    const { failureRate: failing, full, failsSync } = machine.state;
+    const isTransient =
+      failing > 0 ||
+      full ||
+      failsSync !== undefined ||
+      isLockedByDuplicate ||
+      machine.hasFlippedBit;
+    machine.hasFlippedBit = false;
+    if (!isTransient && machine.isDiskDamaged) {
+      this.log(`${machine.id} is wiped`);
       machine.wipe();
-    } else if (!isPassing) {
-      this.wrong ??= `${machine.id} cannot continue: ${error instanceof Error ? error.stack : String(error)}`;
+    } else if (!isTransient) {
+      this.failure ??= `${machine.id} cannot continue: ${error instanceof Error ? error.stack : String(error)}`;
     }
-    this.events.in(restartUs, () => {
-      if (machine.life === life) this.start(machine.id);
+    this.events.schedule(restartDelayUs, () => {
+      if (machine.proc === proc) this.start(machine.id);
     });
   }
 
   /** Stops, wipes and restarts a node, as an operator would. */
   replaceDisk(id: string): void {
-    this.say(`${id} is wiped`);
+    this.log(`${id} is wiped`);
     this.kill(id);
     this.machine(id).wipe();
     this.start(id);
@@ -321,10 +333,11 @@ export class SimulatedRegion {
    * one. As when an operator wipes a disk, all nodes must be ready, so no other disk can be damaged
    * until they are ready again.
    */
-  mayHarm(id: string): boolean {
+  tryAllowDiskDamage(id: string): boolean {
     const all = [...this.machines.values()];
-    if (!all.every(({ ready, harmsLater }) => ready && !harmsLater)) return false;
-    for (const machine of all) machine.harmed = machine.id === id;
+    if (!all.every(({ ready, isSilentlyLosingWrites: harmsLater }) => ready && !harmsLater))
+      return false;
+    for (const machine of all) machine.isDiskDamaged = machine.id === id;
     return true;
   }
 
@@ -334,63 +347,63 @@ export class SimulatedRegion {
    */
   close(id: string): boolean {
     const machine = this.machine(id);
-    const { node, life } = machine;
-    if (node === undefined || life === undefined || life.ended || machine.closing) return false;
+    const { node, proc } = machine;
+    if (node === undefined || proc === undefined || proc.hasExited || machine.closing) return false;
     machine.closing = true;
-    let leftUs = closedUs;
-    const look = (): void => {
-      if (life.ended) return;
+    let leftUs = shutdownLimitUs;
+    const checkDeadline = (): void => {
+      if (proc.hasExited) return;
       // Time during which the process is paused does not count.
-      if (!life.stopped) leftUs -= lookUs;
-      if (leftUs <= 0) this.wrong ??= `${id} does not shut down in ${closedUs / 1e6} s`;
-      else this.events.in(lookUs, look);
+      if (!proc.isPaused) leftUs -= pollUs;
+      if (leftUs <= 0) this.failure ??= `${id} does not shut down in ${shutdownLimitUs / 1e6} s`;
+      else this.events.schedule(pollUs, checkDeadline);
     };
-    this.events.in(lookUs, look);
-    const closed = (): void => {
-      if (machine.life === life) this.kill(id);
+    this.events.schedule(pollUs, checkDeadline);
+    const onClosed = (): void => {
+      if (machine.proc === proc) this.kill(id);
     };
-    life.atEnd(() => (machine.closing = false));
+    proc.onExit(() => (machine.closing = false));
     // An error during shutdown repeats one that has already been reported.
-    node.close().then(closed, closed);
+    node.close().then(onClosed, onClosed);
     return true;
   }
 
   /** Kills the process. Its machine stays up and keeps its page cache. */
   kill(id: string): void {
     const machine = this.machine(id);
-    machine.life?.end(true);
+    machine.proc?.exit(true);
   }
 
   /** Cuts the machine's power. Unsynced data may or may not survive. */
   powerOff(id: string, survives = (): boolean => this.#random.chance(0.5)): void {
     const machine = this.machine(id);
-    for (const life of [machine.life, ...machine.intruders]) life?.end(false);
+    for (const proc of [machine.proc, ...machine.duplicateProcesses]) proc?.exit(false);
     this.network.off.add(id);
-    this.wrong ??= falseRecord(machine);
-    machine.disk = machine.disk.crashed(survives);
-    machine.tables.stopped(this.#random);
+    this.failure ??= checkDurabilityClaims(machine);
+    machine.disk = machine.disk.afterCrash(survives);
+    machine.itemEngine.losePower(this.#random);
   }
 
   /** Starts the control planes. */
-  startHealers(): void {
-    for (const { failedMs } of this.times.healers) this.#startHealer(failedMs);
+  startControlPlanes(): void {
+    for (const { failedMs } of this.times.healers) this.#startControlPlane(failedMs);
   }
 
-  #startHealer(failedMs: number | undefined): void {
-    const life = this.lifeOn('control');
-    const [wire, pages] = [this.network.wireOf(life), this.pages];
-    const log = (what: string): void => this.say(what);
-    const about = { region: this.config, wire, pages, failedMs, log };
-    this.controls.push(new ControlPlane(life, about));
+  #startControlPlane(failedMs: number | undefined): void {
+    const proc = this.spawnProcess('control');
+    const [wire, pages] = [this.network.wireOf(proc), this.pages];
+    const log = (message: string): void => this.log(message);
+    const controlOptions = { region: this.config, wire, pages, failedMs, log };
+    this.controls.push(new ControlPlane(proc, controlOptions));
   }
 
   /**
-   * Asks a control plane, on behalf of the process `by`, to reconcile the dedicated groups of
+   * Asks a control plane, on behalf of the process `caller`, to reconcile the dedicated groups of
    * tables.
    */
-  wakePlacing(by: ProcessLife): void {
-    const ask = this.pages.fetcherOf(by);
-    ask(this.config.control, '/placing').catch(() => undefined);
+  wakePlacing(caller: SimulatedProcess): void {
+    const fetchJson = this.pages.fetcherOf(caller);
+    fetchJson(this.config.control, '/placing').catch(() => undefined);
   }
 
   /** The numbers of all existing groups. */
@@ -403,16 +416,16 @@ export class SimulatedRegion {
 
   /** Creates a client in a new process. `config` is the client's view of the region. */
   clientOn(host: string, timeoutMs: number, config = this.config): SimulatedClient {
-    const life = this.lifeOn(host);
+    const proc = this.spawnProcess(host);
     const { nodes, groups, region } = config;
-    const wire = this.network.wireOf(life);
-    const options = { region, timeoutMs, wire, clock: life.clock };
-    return { client: new Client(nodes, groups.length, options), life, timeoutMs };
+    const wire = this.network.wireOf(proc);
+    const options = { region, timeoutMs, wire, clock: proc.clock };
+    return { client: new Client(nodes, groups.length, options), proc, timeoutMs };
   }
 
   /** Terminates all processes, and restores the real source of randomness. */
-  end(): void {
-    for (const life of this.#lives) life.end(false);
-    this.#restore();
+  dispose(): void {
+    for (const proc of this.#processes) proc.exit(false);
+    this.#restoreRandomness();
   }
 }

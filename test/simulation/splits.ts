@@ -1,14 +1,14 @@
 /**
  * Splits the groups of a table in a simulated region at random key hashes while a workload runs.
  */
-import { placeAfter } from '../../src/storage/placement.ts';
+import { keyHashAtFraction } from '../../src/storage/placement.ts';
 import { SeededRandom } from './seededRandom.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
 
 const splitsMax = 8;
 const pausesUs = [200_000, 1_000_000, 5_000_000] as const;
 /** Split points are chosen from this many equal parts of the key hash space. */
-const shares = 1_000;
+const splitPointCount = 1_000;
 
 export interface SplitsOptions {
   readonly region: SimulatedRegion;
@@ -20,16 +20,16 @@ export interface SplitsOptions {
 }
 
 /** Attempts a split at a random key hash, and returns whether it succeeded. */
-export function splitAnywhere(
+export function splitAtRandom(
   region: SimulatedRegion,
   random: SeededRandom,
   table: string,
 ): Promise<boolean> {
-  const at = placeAfter(random.between(1, shares - 1), shares);
+  const at = keyHashAtFraction(random.between(1, splitPointCount - 1), splitPointCount);
   return random.pick(region.controls).split(table, at);
 }
 
-export async function splitNowAndThen({
+export async function splitRepeatedly({
   region,
   seed,
   table,
@@ -39,11 +39,11 @@ export async function splitNowAndThen({
   const random = new SeededRandom(seed, 9);
   const meanUs = isRapid ? pausesUs[0] : random.pick(pausesUs);
   const wait = (): Promise<void> =>
-    new Promise((done) => region.events.in(random.around(meanUs), done));
+    new Promise((resolve) => region.events.schedule(random.exponential(meanUs), resolve));
   for (let splits = 0; splits < splitsMax;) {
     await wait();
     if (isOver()) break;
-    if (await splitAnywhere(region, random, table)) splits += 1;
+    if (await splitAtRandom(region, random, table)) splits += 1;
   }
-  while (!(await region.controls[0]!.endSplits(table))) await wait();
+  while (!(await region.controls[0]!.finishSplits(table))) await wait();
 }

@@ -1,7 +1,7 @@
 /** A client that reads a whole stream as AWS documents it, with each shard after its parent. */
 type Json = Readonly<Record<string, unknown>>;
 
-export interface Changed<Item> {
+export interface ChangeRecord<Item> {
   readonly eventID: string;
   readonly eventName: string;
   readonly dynamodb: { readonly Keys: Item; readonly OldImage?: Item; readonly NewImage?: Item };
@@ -13,7 +13,7 @@ interface Shard {
 }
 
 export class StreamReader<Item> {
-  readonly records: Changed<Item>[] = [];
+  readonly records: ChangeRecord<Item>[] = [];
   readonly #ask: (operation: string, request: object) => Promise<Json>;
   readonly #arn: string;
   /**
@@ -28,7 +28,7 @@ export class StreamReader<Item> {
     this.#arn = arn;
   }
 
-  #isRead(shard: string): boolean {
+  #isFinished(shard: string): boolean {
     return this.#iterators.has(shard) && this.#iterators.get(shard) === undefined;
   }
 
@@ -36,25 +36,28 @@ export class StreamReader<Item> {
    * Reads one page from each shard whose parent is finished, newest shard first. Returns false if
    * there was nothing new.
    */
-  async round(Limit: number): Promise<boolean> {
+  async poll(Limit: number): Promise<boolean> {
     const { StreamDescription } = await this.#ask('DescribeStream', { StreamArn: this.#arn });
-    let isMore = false;
+    let hasProgressed = false;
     for (const { ShardId, ParentShardId } of (
       StreamDescription as { Shards: Shard[] }
     ).Shards.toReversed()) {
-      if (this.#isRead(ShardId) || (ParentShardId !== undefined && !this.#isRead(ParentShardId)))
+      if (
+        this.#isFinished(ShardId) ||
+        (ParentShardId !== undefined && !this.#isFinished(ParentShardId))
+      )
         continue;
       const first = { StreamArn: this.#arn, ShardId, ShardIteratorType: 'TRIM_HORIZON' };
       const ShardIterator =
         this.#iterators.get(ShardId) ??
         (await this.#ask('GetShardIterator', first))['ShardIterator'];
       const page = await this.#ask('GetRecords', { ShardIterator, Limit });
-      const records = page['Records'] as Changed<Item>[];
+      const records = page['Records'] as ChangeRecord<Item>[];
       this.records.push(...records);
       this.#iterators.set(ShardId, page['NextShardIterator']);
-      isMore ||= records.length > 0 || this.#isRead(ShardId);
+      hasProgressed ||= records.length > 0 || this.#isFinished(ShardId);
     }
-    return isMore;
+    return hasProgressed;
   }
 
   /**
@@ -69,11 +72,13 @@ export class StreamReader<Item> {
         return `a stream record has the old image ${before}, but the previous new image was ${items.get(key)}`;
       items.set(key, JSON.stringify(dynamodb.NewImage));
     }
-    const told = [...items.values()].filter(Boolean).sort().join();
-    const there = table
+    const fromStream = [...items.values()].filter(Boolean).sort().join();
+    const fromTable = table
       .map((item) => JSON.stringify(item))
       .sort()
       .join();
-    return told === there ? undefined : `the stream ends with ${told}, and the table has ${there}`;
+    return fromStream === fromTable
+      ? undefined
+      : `the stream ends with ${fromStream}, and the table has ${fromTable}`;
   }
 }

@@ -2,7 +2,7 @@
  * Translates the calls of the table model into DynamoDB requests, and their responses into the
  * model's results.
  */
-import { done, itemsText, itemText } from './tableModel.ts';
+import { succeeded, itemsText, itemText } from './tableModel.ts';
 import type { Call, Item } from './tableModel.ts';
 
 type Json = Readonly<Record<string, unknown>>;
@@ -24,28 +24,28 @@ export const itemOf = ({ s, g, n, v }: Attributes): Item => ({
 
 export const itemsOf = ({ Items }: Json): readonly Item[] => (Items as Attributes[]).map(itemOf);
 
-const oneItem = (json: unknown): string =>
+const formatOptionalItem = (json: unknown): string =>
   itemText(json === undefined ? undefined : itemOf(json as Attributes));
 
-function conditionOf(seen: string | null | undefined): Json {
-  if (seen === undefined) return {};
-  if (seen === null) return { ConditionExpression: 'attribute_not_exists(k)' };
-  return { ConditionExpression: 'v = :v', ExpressionAttributeValues: { ':v': { S: seen } } };
+function conditionOf(expected: string | null | undefined): Json {
+  if (expected === undefined) return {};
+  if (expected === null) return { ConditionExpression: 'attribute_not_exists(k)' };
+  return { ConditionExpression: 'v = :v', ExpressionAttributeValues: { ':v': { S: expected } } };
 }
 
-interface Asked {
+interface PreparedRequest {
   readonly operation: string;
   readonly request: Json;
-  readonly told: (answer: Json) => string;
+  readonly resultOf: (answer: Json) => string;
 }
 
-export function askedFor(k: string, call: Call, isConsistent: boolean): Asked {
+export function requestFor(k: string, call: Call, isConsistent: boolean): PreparedRequest {
   const keyOf = (s: number): Json => ({ TableName, Key: { k: { S: k }, s: { N: String(s) } } });
   switch (call.kind) {
     case 'put': {
       const Item = attributesOf(k, call.item);
       const request = { TableName, Item, ...conditionOf(call.seen) };
-      return { operation: 'PutItem', request, told: () => done };
+      return { operation: 'PutItem', request, resultOf: () => succeeded };
     }
     case 'update': {
       const { s, g, v } = call.item;
@@ -58,22 +58,30 @@ export function askedFor(k: string, call: Call, isConsistent: boolean): Asked {
           ...(g !== undefined && { ':g': { S: g } }),
         },
       };
-      return { operation: 'UpdateItem', request, told: ({ Attributes: all }) => oneItem(all) };
+      return {
+        operation: 'UpdateItem',
+        request,
+        resultOf: ({ Attributes: all }) => formatOptionalItem(all),
+      };
     }
     case 'delete': {
       const request = { ...keyOf(call.s), ReturnValues: 'ALL_OLD' };
-      return { operation: 'DeleteItem', request, told: ({ Attributes: all }) => oneItem(all) };
+      return {
+        operation: 'DeleteItem',
+        request,
+        resultOf: ({ Attributes: all }) => formatOptionalItem(all),
+      };
     }
     case 'get': {
       const request = { ...keyOf(call.s), ConsistentRead: isConsistent };
-      return { operation: 'GetItem', request, told: ({ Item }) => oneItem(Item) };
+      return { operation: 'GetItem', request, resultOf: ({ Item }) => formatOptionalItem(Item) };
     }
     case 'scan': {
       const request = {
         ...{ TableName, ConsistentRead: isConsistent, FilterExpression: 'k = :k' },
         ExpressionAttributeValues: { ':k': { S: k } },
       };
-      return { operation: 'Scan', request, told: (answer) => itemsText(itemsOf(answer)) };
+      return { operation: 'Scan', request, resultOf: (answer) => itemsText(itemsOf(answer)) };
     }
     case 'query': {
       const request = {
@@ -82,7 +90,7 @@ export function askedFor(k: string, call: Call, isConsistent: boolean): Asked {
         KeyConditionExpression: 'k = :k',
         ExpressionAttributeValues: { ':k': { S: k } },
       };
-      return { operation: 'Query', request, told: (answer) => itemsText(itemsOf(answer)) };
+      return { operation: 'Query', request, resultOf: (answer) => itemsText(itemsOf(answer)) };
     }
   }
 }
@@ -92,33 +100,33 @@ const type = (AttributeName: string, AttributeType: string): Json => ({
   AttributeName,
   AttributeType,
 });
-const whole = { Projection: { ProjectionType: 'ALL' } };
+const projectAll = { Projection: { ProjectionType: 'ALL' } };
 
 export const table: Json = {
   ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
   AttributeDefinitions: [type('k', 'S'), type('s', 'N'), type('n', 'N'), type('g', 'S')],
   KeySchema: [key('k', 'HASH'), key('s', 'RANGE')],
   LocalSecondaryIndexes: [
-    { IndexName: 'local', KeySchema: [key('k', 'HASH'), key('n', 'RANGE')], ...whole },
+    { IndexName: 'local', KeySchema: [key('k', 'HASH'), key('n', 'RANGE')], ...projectAll },
   ],
-  GlobalSecondaryIndexes: [{ IndexName: 'global', KeySchema: [key('g', 'HASH')], ...whole }],
+  GlobalSecondaryIndexes: [{ IndexName: 'global', KeySchema: [key('g', 'HASH')], ...projectAll }],
 };
 
 /** The index that is repeatedly created and deleted while the table is being written. */
 export const laterIndex = 'later';
-export const makeLater: Json = {
+export const createLaterIndex: Json = {
   TableName,
   AttributeDefinitions: [type('g', 'S'), type('n', 'N')],
   GlobalSecondaryIndexUpdates: [
     {
       Create: {
-        ...{ IndexName: laterIndex, ...whole },
+        ...{ IndexName: laterIndex, ...projectAll },
         KeySchema: [key('g', 'HASH'), key('n', 'RANGE')],
       },
     },
   ],
 };
-export const deleteLater: Json = {
+export const deleteLaterIndex: Json = {
   TableName,
   GlobalSecondaryIndexUpdates: [{ Delete: { IndexName: laterIndex } }],
 };

@@ -40,42 +40,42 @@ export const itemsText = (items: readonly Item[]): string => items.map(itemText)
 const without = (items: Items, s: number): Items =>
   Object.fromEntries(Object.entries(items).filter(([each]) => each !== String(s)));
 
-interface Done {
+interface CallOutcome {
   readonly items: Items;
   /** The result that the client receives. */
-  readonly told: string;
+  readonly response: string;
 }
 
-export const failed = 'the condition does not hold';
-export const done = 'done';
+export const conditionFailed = 'the condition does not hold';
+export const succeeded = 'done';
 
-export function called(items: Items, call: Call): Done {
+export function applyCall(items: Items, call: Call): CallOutcome {
   switch (call.kind) {
     case 'put': {
       const { item, seen } = call;
-      const isRight = seen === undefined || (items[item.s]?.v ?? null) === seen;
-      return isRight
-        ? { items: { ...items, [item.s]: item }, told: done }
-        : { items, told: failed };
+      const isConditionTrue = seen === undefined || (items[item.s]?.v ?? null) === seen;
+      return isConditionTrue
+        ? { items: { ...items, [item.s]: item }, response: succeeded }
+        : { items, response: conditionFailed };
     }
     case 'update': {
       const item = { ...call.item, n: (items[call.item.s]?.n ?? 0) + 1 };
-      return { items: { ...items, [item.s]: item }, told: itemText(item) };
+      return { items: { ...items, [item.s]: item }, response: itemText(item) };
     }
     case 'delete':
-      return { items: without(items, call.s), told: itemText(items[call.s]) };
+      return { items: without(items, call.s), response: itemText(items[call.s]) };
     case 'get':
-      return { items, told: itemText(items[call.s]) };
+      return { items, response: itemText(items[call.s]) };
     case 'scan':
-      return called(items, { kind: 'query', by: 's', isReverse: false });
+      return applyCall(items, { kind: 'query', by: 's', isReverse: false });
     case 'query': {
       const all = Object.values(items).sort((a, b) => a[call.by] - b[call.by] || a.s - b.s);
-      return { items, told: itemsText(call.isReverse ? all.reverse() : all) };
+      return { items, response: itemsText(call.isReverse ? all.reverse() : all) };
     }
   }
 }
 
-const reads = ['get', 'query', 'scan'];
+const readOperations = ['get', 'query', 'scan'];
 
 /**
  * The model for the linearizability checker. An operation's key is a partition key, and its value
@@ -86,9 +86,9 @@ export const partitionModel: Model<Items> = {
   operations: ['put', 'update', 'delete', 'get', 'query', 'scan'],
   init: {},
   step(items, { value, result, status }: Operation) {
-    const { items: after, told } = called(items, value as Call);
-    return status === 'info' || told === result ? after : undefined;
+    const { items: after, response } = applyCall(items, value as Call);
+    return status === 'info' || response === result ? after : undefined;
   },
   partition: ({ key }) => key,
-  pure: ({ op, result }) => reads.includes(op) || result === failed,
+  pure: ({ op, result }) => readOperations.includes(op) || result === conditionFailed,
 };

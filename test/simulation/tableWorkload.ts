@@ -11,15 +11,15 @@ import { checkLinearizable } from 'bisim/history';
 import type { Operation } from 'bisim/history';
 import { SeededRandom } from './seededRandom.ts';
 import { Endpoints, retryUs } from './endpoints.ts';
-import { changeLater, raceWithLater } from './laterIndex.ts';
+import { changeLaterIndex, raceWithIndexCreation } from './laterIndex.ts';
 import type { SimulatedRegion } from './simulatedRegion.ts';
-import { splitNowAndThen } from './splits.ts';
-import { askedFor, itemsOf, laterIndex, table, TableName } from './tableCalls.ts';
-import { failed, itemText, partitionModel } from './tableModel.ts';
+import { splitRepeatedly } from './splits.ts';
+import { requestFor, itemsOf, laterIndex, table, TableName } from './tableCalls.ts';
+import { conditionFailed, itemText, partitionModel } from './tableModel.ts';
 import type { Call, Item } from './tableModel.ts';
 import type { TrafficWatch } from './traffic/trafficWatch.ts';
 
-const partitionsAtOnce = 3;
+const activePartitionKeys = 3;
 /**
  * A partition key is replaced by a new one after this many calls, or this many with an unknown
  * outcome. That keeps the linearizability check tractable.
@@ -27,16 +27,16 @@ const partitionsAtOnce = 3;
 const callsMax = 80;
 const unknownMax = 5;
 const sortKeys = 3;
-const groupsOfIndex = ['x', 'y', undefined];
-const clientsCount = 5;
+const globalIndexKeys = ['x', 'y', undefined];
+const clientCount = 5;
 /** The fraction of seeds in which the table has dedicated groups. */
-const ownShare = 0.5;
+const dedicatedGroupsShare = 0.5;
 /** The mean pause between a client's calls. */
-const restUs = 100_000;
+const meanPauseUs = 100_000;
 /** After the faults end, the indexes must match their table within this time. */
-const evenUs = 60_000_000;
+const convergenceLimitUs = 60_000_000;
 /** Delayed index updates arrive within this time, after which the indexes must still match. */
-const lateUs = 10_000_000;
+const lateUpdateUs = 10_000_000;
 
 export interface TableWorkloadOptions {
   readonly region: SimulatedRegion;
@@ -58,7 +58,7 @@ interface Partition {
   unknown: number;
 }
 
-interface Called {
+interface PlannedCall {
   readonly partition: Partition;
   readonly call: Call;
   readonly isStale: boolean;
@@ -66,79 +66,80 @@ interface Called {
 
 export class TableWorkload {
   readonly history: Operation[] = [];
-  readonly #o: TableWorkloadOptions;
+  readonly #options: TableWorkloadOptions;
   readonly #random: SeededRandom;
   readonly endpoints: Endpoints;
   readonly #partitions: Partition[] = [];
   #written = 0;
   #keys = 0;
 
-  constructor(o: TableWorkloadOptions) {
-    this.#o = o;
-    this.#random = new SeededRandom(o.seed, 7);
-    const places = o.splits || new SeededRandom(o.seed, 8).chance(ownShare);
-    this.endpoints = new Endpoints({ ...o, random: this.#random, places });
+  constructor(options: TableWorkloadOptions) {
+    this.#options = options;
+    this.#random = new SeededRandom(options.seed, 7);
+    const hasDedicatedGroups =
+      options.splits || new SeededRandom(options.seed, 8).chance(dedicatedGroupsShare);
+    this.endpoints = new Endpoints({ ...options, random: this.#random, hasDedicatedGroups });
   }
 
   start(): void {
     const { endpoints } = this;
-    endpoints.begin();
-    endpoints.endNowAndThen(5_000_000);
+    endpoints.start();
+    endpoints.killRepeatedly(5_000_000);
     endpoints.run(async () => {
-      await endpoints.insist('CreateTable', table, { already: 'ResourceInUse' });
-      for (let i = 0; i < clientsCount; i += 1) endpoints.run(() => this.#client(`t${i}`));
-      const isOver = (): boolean => endpoints.isEnded;
-      if (this.#o.splits)
-        endpoints.run(() => splitNowAndThen({ ...this.#o, table: TableName, isOver }));
+      await endpoints.askUntilDone('CreateTable', table, { already: 'ResourceInUse' });
+      for (let i = 0; i < clientCount; i += 1) endpoints.run(() => this.#runClient(`t${i}`));
+      const isOver = (): boolean => endpoints.areClientsStopped;
+      if (this.#options.splits)
+        endpoints.run(() => splitRepeatedly({ ...this.#options, table: TableName, isOver }));
       await this.#changeIndexes();
     });
   }
 
   /** Repeatedly creates and deletes an index while the table is being written. */
   async #changeIndexes(): Promise<void> {
-    for (let isThere = false; !this.endpoints.isEnded; isThere = !isThere) {
-      await this.endpoints.wait(this.#random.around(2_000_000));
-      await changeLater(this.endpoints, isThere ? 'delete' : 'make');
+    for (let hasIndex = false; !this.endpoints.areClientsStopped; hasIndex = !hasIndex) {
+      await this.endpoints.wait(this.#random.exponential(2_000_000));
+      await changeLaterIndex(this.endpoints, hasIndex ? 'delete' : 'make');
     }
   }
 
-  async #client(name: string): Promise<void> {
+  async #runClient(name: string): Promise<void> {
     const random = this.#random;
     const seen = new Map<string, string | null>();
     for (let round = 0; ; round += 1) {
-      await this.endpoints.wait(1 + random.around(restUs));
-      if (this.endpoints.isEnded) return;
-      const partition = this.#partition();
+      await this.endpoints.wait(1 + random.exponential(meanPauseUs));
+      if (this.endpoints.areClientsStopped) return;
+      const partition = this.#choosePartition();
       const { k } = partition;
       if (random.chance(0.1)) {
         await this.#readGlobal();
         continue;
       }
       const s = random.below(sortKeys);
-      const call = this.#draw(s, seen.get(`${k} ${s}`));
+      const call = this.#randomCall(s, seen.get(`${k} ${s}`));
       const isRead = call.kind === 'get' || call.kind === 'query';
       const isStale = isRead && random.chance(0.3);
-      const told = await this.#call(`${name}.${round}`, { partition, call, isStale });
-      if (call.kind !== 'get' || told === undefined) continue;
-      seen.set(`${k} ${s}`, told === 'none' ? null : told.split(':')[3]!);
+      const result = await this.#call(`${name}.${round}`, { partition, call, isStale });
+      if (call.kind !== 'get' || result === undefined) continue;
+      seen.set(`${k} ${s}`, result === 'none' ? null : result.split(':')[3]!);
     }
   }
 
-  #partition(): Partition {
-    const at = this.#random.below(partitionsAtOnce);
-    const now = this.#partitions[at];
-    if (now === undefined || now.calls >= callsMax || now.unknown >= unknownMax)
+  #choosePartition(): Partition {
+    const at = this.#random.below(activePartitionKeys);
+    const current = this.#partitions[at];
+    if (current === undefined || current.calls >= callsMax || current.unknown >= unknownMax)
       this.#partitions[at] = { k: `k${(this.#keys += 1)}`, calls: 0, unknown: 0 };
     const partition = this.#partitions[at]!;
     partition.calls += 1;
     return partition;
   }
 
-  #draw(s: number, seen: string | null | undefined): Call {
+  #randomCall(s: number, seen: string | null | undefined): Call {
     const random = this.#random;
     const item = (): Item => {
       this.#written += 1;
-      return { s, g: random.pick(groupsOfIndex), n: random.below(3), v: `v${this.#written}` };
+      return { s, g: random.pick(globalIndexKeys), n: random.below(3), v: `v${this.#written}` };
     };
     const kind = random.below(10);
     if (kind < 2) return { kind: 'put', item: item() };
@@ -156,25 +157,28 @@ export class TableWorkload {
   /**
    * Performs a call and records it in the history. Returns its result, or undefined if it got none.
    */
-  async #call(process: string, { partition, call, isStale }: Called): Promise<string | undefined> {
-    const { events } = this.#o.region;
+  async #call(
+    process: string,
+    { partition, call, isStale }: PlannedCall,
+  ): Promise<string | undefined> {
+    const { events } = this.#options.region;
     const { k } = partition;
-    const { operation, request, told } = askedFor(k, call, !isStale);
+    const { operation, request, resultOf } = requestFor(k, call, !isStale);
     // A stale read may return any earlier state, so it is recorded as invoked at time 0.
     const invoke = isStale ? 0 : events.nowUs;
-    const own = { process, op: call.kind, key: k, value: call, invoke };
-    const at = this.history.push({ ...own, status: 'info', return: null }) - 1;
+    const invocation = { process, op: call.kind, key: k, value: call, invoke };
+    const at = this.history.push({ ...invocation, status: 'info', return: null }) - 1;
     const { error, json } = await this.endpoints.ask(operation, request);
     if (error === 'ConditionalCheckFailed' || error === 'ServiceUnavailable')
       this.#checkNoEffect(call, error);
-    const result = error === undefined ? told(json) : failed;
+    const result = error === undefined ? resultOf(json) : conditionFailed;
     if (error === undefined || error === 'ConditionalCheckFailed') {
-      this.history[at] = { ...own, status: 'ok', result, return: events.nowUs };
+      this.history[at] = { ...invocation, status: 'ok', result, return: events.nowUs };
       return result;
     }
-    this.endpoints.expect(operation, error, json);
+    this.endpoints.expectTransient(operation, error, json);
     if (error === 'ServiceUnavailable')
-      this.history[at] = { ...own, status: 'fail', return: events.nowUs };
+      this.history[at] = { ...invocation, status: 'fail', return: events.nowUs };
     else partition.unknown += 1;
     return undefined;
   }
@@ -188,7 +192,7 @@ export class TableWorkload {
     const { v } = call.item;
     // A change contains its values in the stored form, whose length prefix keeps v1 from matching
     // v12.
-    if (this.#o.traffic?.mayTakeEffect(`s${v.length}:${v}`) === true)
+    if (this.#options.traffic?.mayTakeEffect(`s${v.length}:${v}`) === true)
       this.endpoints.fail(
         `the write of ${v} is answered by ${error}, but an attempt of it was not rejected`,
       );
@@ -202,32 +206,34 @@ export class TableWorkload {
       ExpressionAttributeValues: { ':g': { S: g } },
     };
     const { error, json } = await this.endpoints.ask('Query', request);
-    if (error !== undefined) return this.endpoints.expect('Query', error, json);
+    if (error !== undefined) return this.endpoints.expectTransient('Query', error, json);
     const writes = new Map<string, Omit<Item, 'n'>>();
     for (const { value } of this.history)
       if (typeof value === 'object' && value !== null && 'item' in value)
         writes.set((value as { item: Item }).item.v, (value as { item: Item }).item);
-    const strange = itemsOf(json).find((item) => {
+    const unexplained = itemsOf(json).find((item) => {
       const write = writes.get(item.v);
       return write?.s !== item.s || write.g !== g || item.g !== g;
     });
-    if (strange !== undefined)
-      this.endpoints.fail(`the global index has an entry that was never written: ${itemText(strange)}`);
+    if (unexplained !== undefined)
+      this.endpoints.fail(
+        `the global index has an entry that was never written: ${itemText(unexplained)}`,
+      );
   }
 
   async #scan(IndexName?: string): Promise<readonly string[]> {
     const isGlobal = IndexName !== undefined && IndexName !== 'local';
     const request = { TableName, ...(IndexName && { IndexName }), ConsistentRead: !isGlobal };
-    return itemsOf(await this.endpoints.insist('Scan', request))
+    return itemsOf(await this.endpoints.askUntilDone('Scan', request))
       .filter(({ g }) => !isGlobal || g !== undefined)
       .map(itemText)
       .sort();
   }
 
   /** Describes how an index differs from the table. Returns undefined if all indexes match. */
-  async #uneven(): Promise<string | undefined> {
-    const described = await this.endpoints.insist('DescribeTable', { TableName });
-    const { GlobalSecondaryIndexes } = described['Table'] as Record<string, unknown>;
+  async #findIndexMismatch(): Promise<string | undefined> {
+    const description = await this.endpoints.askUntilDone('DescribeTable', { TableName });
+    const { GlobalSecondaryIndexes } = description['Table'] as Record<string, unknown>;
     const all = GlobalSecondaryIndexes as { IndexName: string; IndexStatus: string }[];
     const busy = all.find(({ IndexStatus }) => IndexStatus !== 'ACTIVE');
     if (busy !== undefined) return `${busy.IndexName} is ${busy.IndexStatus}`;
@@ -235,10 +241,10 @@ export class TableWorkload {
     if (all.some(({ IndexName }) => IndexName === laterIndex)) await this.endpoints.wait(1_500_000);
     const items = await this.#scan();
     for (const name of ['local', ...all.map(({ IndexName }) => IndexName)]) {
-      const right = items.filter((text) => name === 'local' || text.split(':')[1] !== '');
+      const expected = items.filter((text) => name === 'local' || text.split(':')[1] !== '');
       const entries = await this.#scan(name);
-      if (entries.join() !== right.join())
-        return `${name} has ${entries.join()}, and the table ${right.join()}`;
+      if (entries.join() !== expected.join())
+        return `${name} has ${entries.join()}, and the table ${expected.join()}`;
     }
     return undefined;
   }
@@ -246,25 +252,25 @@ export class TableWorkload {
   /**
    * Waits for the indexes to converge, and returns the difference that remains at the time limit.
    */
-  async #stillUneven(): Promise<string | undefined> {
-    const { events } = this.#o.region;
-    const endUs = events.nowUs + evenUs;
-    let why = await this.#uneven();
+  async #waitForIndexes(): Promise<string | undefined> {
+    const { events } = this.#options.region;
+    const endUs = events.nowUs + convergenceLimitUs;
+    let why = await this.#findIndexMismatch();
     while (why !== undefined && events.nowUs < endUs) {
       await this.endpoints.wait(retryUs);
-      why = await this.#uneven();
+      why = await this.#findIndexMismatch();
     }
-    return why && `indexes do not match the table within ${evenUs / 1e6} s: ${why}`;
+    return why && `indexes do not match the table within ${convergenceLimitUs / 1e6} s: ${why}`;
   }
 
-  async #raced(isBrokenOff: boolean): Promise<string | undefined> {
+  async #checkIndexRace(isInterrupted: boolean): Promise<string | undefined> {
     const { endpoints } = this;
-    await changeLater(endpoints, 'delete');
-    const left = await this.#stillUneven();
-    if (left !== undefined) return left;
-    const name = isBrokenOff ? 'broken off' : 'raced';
-    await raceWithLater({ endpoints, random: this.#random, name, isBrokenOff });
-    return this.#stillUneven();
+    await changeLaterIndex(endpoints, 'delete');
+    const mismatch = await this.#waitForIndexes();
+    if (mismatch !== undefined) return mismatch;
+    const name = isInterrupted ? 'broken off' : 'raced';
+    await raceWithIndexCreation({ endpoints, random: this.#random, name, isInterrupted });
+    return this.#waitForIndexes();
   }
 
   /**
@@ -272,12 +278,12 @@ export class TableWorkload {
    * partition key to the history.
    */
   async checkConvergence(): Promise<string | undefined> {
-    let wrong = await this.#stillUneven();
-    for (const isBrokenOff of this.#o.aimed ? [false, true] : [])
-      wrong ??= await this.#raced(isBrokenOff);
-    if (wrong !== undefined) return wrong;
-    await this.endpoints.wait(lateUs);
-    const why = await this.#uneven();
+    let problem = await this.#waitForIndexes();
+    for (const isInterrupted of this.#options.aimed ? [false, true] : [])
+      problem ??= await this.#checkIndexRace(isInterrupted);
+    if (problem !== undefined) return problem;
+    await this.endpoints.wait(lateUpdateUs);
+    const why = await this.#findIndexMismatch();
     if (why !== undefined) return `indexes no longer match the table: ${why}`;
     await Promise.all(Array.from({ length: this.#keys }, (_, i) => this.#readLast(`k${i + 1}`)));
     return undefined;
@@ -289,8 +295,12 @@ export class TableWorkload {
    */
   async #readLast(k: string): Promise<void> {
     const call = { kind: 'query', by: 's', isReverse: false } as const;
-    const called = { partition: { k, calls: 0, unknown: 0 }, call, isStale: false };
-    for (let round = 0; (await this.#call(`last.${k}.${round}`, called)) === undefined; round += 1)
+    const plannedCall = { partition: { k, calls: 0, unknown: 0 }, call, isStale: false };
+    for (
+      let round = 0;
+      (await this.#call(`last.${k}.${round}`, plannedCall)) === undefined;
+      round += 1
+    )
       await this.endpoints.wait(retryUs);
   }
 

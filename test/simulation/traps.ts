@@ -3,12 +3,12 @@
  * scheduled by time alone would seldom coincide with a message that is sent once a minute.
  */
 import type { Command } from '../../src/protocol/replication/commandLog.ts';
-import { contentOf, readMessage } from '../../src/services/replica/messageCodec.ts';
+import { readFrameKind, readMessage } from '../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../src/services/replica/messageCodec.ts';
 import { readRequest } from '../../src/services/requests/requestCodec.ts';
 import { stepsKey } from '../../src/services/transactions/steps.ts';
 import { rangeKey } from '../../src/storage/placement.ts';
-import { ByteReader } from '../../src/world/bytes.ts';
+import { ByteReader } from '../../src/platform/bytes.ts';
 
 export const trapTypes = [
   ...(['prepare', 'promise', 'join', 'accept', 'accepted', 'commit', 'relinquish'] as const),
@@ -19,7 +19,7 @@ export const trapTypes = [
 /** A trap with this node id fires for whichever node meets its trigger first. */
 export const anyNode = 'any';
 
-const entries = {
+const entryPredicates = {
   change: (command: Command) => command.kind === 'reconfigure',
   split: (command: Command) => command.kind === 'write' && command.key === rangeKey,
   steps: (command: Command) => command.kind === 'write' && command.key === stepsKey,
@@ -32,7 +32,7 @@ export interface Trigger {
    * - `reconfigure`: a control plane's request for such a change.
    * - `split` and `steps`: the log entries of a split and of transaction steps.
    */
-  readonly type: GroupMessage['type'] | keyof typeof entries | 'reconfigure';
+  readonly type: GroupMessage['type'] | keyof typeof entryPredicates | 'reconfigure';
   /**
    * True to fire when the node sends the message. False to fire when it has received the message
    * but not yet read it.
@@ -43,25 +43,26 @@ export interface Trigger {
 interface Trap extends Trigger {
   readonly node: string;
   /** Called when the trap fires, with the remote host and the host that met the trigger. */
-  readonly spring: (remote: string, host: string) => void;
+  readonly fire: (remote: string, host: string) => void;
 }
 
-const isOf = (message: GroupMessage, type: Trigger['type']): boolean =>
-  type in entries
-    ? message.type === 'accept' && entries[type as keyof typeof entries](message.command)
+const matchesType = (message: GroupMessage, type: Trigger['type']): boolean =>
+  type in entryPredicates
+    ? message.type === 'accept' &&
+      entryPredicates[type as keyof typeof entryPredicates](message.command)
     : message.type === type;
 
 /** Whether a frame contains a message of this type. Handshakes and lease frames never do. */
-function holds(frame: Buffer, type: Trigger['type']): boolean {
+function frameContains(frame: Buffer, type: Trigger['type']): boolean {
   // Nodes also send each other requests, which fail to parse here. Capturing a stack trace for each
   // would cost more than all of the parsing.
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = 0;
   try {
-    const from = new ByteReader(frame);
-    if (type === 'reconfigure') return readRequest(from).op.kind === type;
-    if (contentOf(from) !== 'messages') return false;
-    while (from.left > 0) if (isOf(readMessage(from).message, type)) return true;
+    const reader = new ByteReader(frame);
+    if (type === 'reconfigure') return readRequest(reader).op.kind === type;
+    if (readFrameKind(reader) !== 'messages') return false;
+    while (reader.remaining > 0) if (matchesType(readMessage(reader).message, type)) return true;
     return false;
   } catch {
     return false;
@@ -70,7 +71,7 @@ function holds(frame: Buffer, type: Trigger['type']): boolean {
   }
 }
 
-interface Passing {
+interface FrameRoute {
   readonly host: string;
   /** The host at the other end. */
   readonly remote: string;
@@ -89,13 +90,13 @@ export class Traps {
   nodes: ReadonlySet<string> = new Set();
 
   /** Called when a frame leaves a host or arrives at one. */
-  passed({ host, remote }: Passing, sends: boolean, frame: Buffer): void {
+  inspect({ host, remote }: FrameRoute, sends: boolean, frame: Buffer): void {
     if (this.#armed.size === 0 || !this.nodes.has(remote)) return;
     for (const trap of this.#armed) {
       const isHere = trap.node === anyNode ? this.nodes.has(host) : trap.node === host;
-      if (!isHere || trap.sends !== sends || !holds(frame, trap.type)) continue;
+      if (!isHere || trap.sends !== sends || !frameContains(frame, trap.type)) continue;
       this.#armed.delete(trap);
-      trap.spring(remote, host);
+      trap.fire(remote, host);
       // Other traps of this kind wait for later frames, so that their faults do not all coincide.
       if (trap.node === anyNode) return;
     }

@@ -2,11 +2,11 @@
  * Runs seeds until one fails or a budget of CPU seconds is used up. mutants.ts starts it with three
  * arguments: the first seed, the budget, and the name of the workload.
  */
-import { storm } from './storm.ts';
-import type { StormOptions } from './stormOptions.ts';
+import { runSimulation } from './simulation.ts';
+import type { SimulationOptions } from './simulationOptions.ts';
 
 const [first, seconds] = process.argv.slice(2, 4).map(Number) as [number, number];
-const workloads: Readonly<Record<string, Partial<StormOptions>>> = {
+const workloads: Readonly<Record<string, Partial<SimulationOptions>>> = {
   replication: { held: true, aimed: true },
   membership: { held: true, aimed: true },
   never: { aimed: true },
@@ -15,7 +15,7 @@ const workloads: Readonly<Record<string, Partial<StormOptions>>> = {
   disasters: { disasters: true },
 };
 const options = workloads[process.argv[4] ?? ''];
-const used = (): number => {
+const cpuSeconds = (): number => {
   const { user, system } = process.cpuUsage();
   return (user + system) / 1e6;
 };
@@ -23,11 +23,13 @@ let seed = first;
 let failure: string | undefined;
 // At least one seed runs, because startup alone exceeds the budget of a single-seed run.
 do {
-  failure = await storm({ seed, ...options }).then(
+  failure = await runSimulation({ seed, ...options }).then(
     (result) => result.failure,
     (error: unknown) => String(error),
   );
   seed += 1;
-} while (failure === undefined && used() < seconds);
-process.stdout.write(JSON.stringify({ seed: seed - 1, failure, seconds: Math.round(used()) }));
+} while (failure === undefined && cpuSeconds() < seconds);
+process.stdout.write(
+  JSON.stringify({ seed: seed - 1, failure, seconds: Math.round(cpuSeconds()) }),
+);
 process.exit();

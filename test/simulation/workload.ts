@@ -7,8 +7,8 @@ import { checkLinearizable, kv } from 'bisim/history';
 import type { Operation } from 'bisim/history';
 import { OutcomeUnknown, Unavailable } from '../../src/services/requests/client.ts';
 import type { Client } from '../../src/services/requests/client.ts';
-import type { Events } from './events.ts';
-import type { ProcessLife } from './processLife.ts';
+import type { EventQueue } from './events.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
 import type { SeededRandom } from './seededRandom.ts';
 
 /** The client operations that the workload needs, wherever the keys are stored. */
@@ -16,13 +16,13 @@ export type KeyClient = Pick<Client, 'get' | 'eventualGet' | 'put' | 'putIf' | '
 
 export interface SimulatedClient {
   readonly client: Client;
-  readonly life: ProcessLife;
+  readonly proc: SimulatedProcess;
   /** The timeout of each call. */
   readonly timeoutMs: number;
 }
 
 export interface WorkloadOptions {
-  readonly events: Events;
+  readonly events: EventQueue;
   readonly random: SeededRandom;
   readonly keys: readonly string[];
   /** The mean pause between a client's calls. */
@@ -37,16 +37,16 @@ export interface WorkloadOptions {
   readonly deletes?: number;
 }
 
-const textOf = (value: string | null): string | null => value?.trimEnd() ?? null;
+const unpadded = (value: string | null): string | null => value?.trimEnd() ?? null;
 
 /**
  * A client's estimate of a node's clock can be this old: up to a minute before the call, plus the
  * ten seconds that the call may take.
  */
-const toldUs = 70_000_000;
+const clockEstimateAgeUsMax = 70_000_000;
 /** The allowance for a late write, in addition to what a slow clock has lost in that time. */
 const graceUs = 2_000_000;
-const repeated = [null, '', 'a'];
+const repeatedValues = [null, '', 'a'];
 
 type Call = Pick<Operation, 'op' | 'key' | 'value' | 'eventual'>;
 type Outcome = Pick<Operation, 'status' | 'result'>;
@@ -54,45 +54,45 @@ type Outcome = Pick<Operation, 'status' | 'result'>;
 export class Workload {
   readonly history: Operation[] = [];
   /** The first violation that a client has observed. */
-  wrong: string | undefined;
-  readonly #o: WorkloadOptions;
+  failure: string | undefined;
+  readonly #options: WorkloadOptions;
   /** For each unique value, the time at which its writer times out. */
-  readonly #waitedFor = new Map<string, number>();
+  readonly #deadlines = new Map<string, number>();
   readonly #chosen = new Set<string>();
   readonly #timeouts = new Map<KeyClient, number>();
   #written = 0;
   #running = 0;
-  #ended = false;
+  #isStopped = false;
 
-  constructor(o: WorkloadOptions) {
-    this.#o = o;
+  constructor(options: WorkloadOptions) {
+    this.#options = options;
   }
 
   /** Called when a leader accepts a write. That must not happen after its client has timed out. */
-  taken(value: string | null): void {
-    const untilUs = this.#waitedFor.get(textOf(value) ?? '');
+  onAccepted(value: string | null): void {
+    const untilUs = this.#deadlines.get(unpadded(value) ?? '');
     if (untilUs === undefined) return;
-    const { events, rates = [] } = this.#o;
+    const { events, rates = [] } = this.#options;
     const lateUs = events.nowUs - untilUs;
-    const driftUs = (1 - Math.min(1, ...rates)) * Math.min(events.nowUs, toldUs);
+    const driftUs = (1 - Math.min(1, ...rates)) * Math.min(events.nowUs, clockEstimateAgeUsMax);
     if (lateUs <= graceUs + driftUs) return;
-    this.wrong ??= `'${textOf(value)}' is written ${lateUs / 1e6} s after its client has stopped waiting`;
+    this.failure ??= `'${unpadded(value)}' is written ${lateUs / 1e6} s after its client has stopped waiting`;
   }
 
   /**
    * Called when a write is chosen. A unique value is chosen at most once, whichever idempotency
    * tokens its attempts had.
    */
-  chosen(value: string | null): void {
-    const text = textOf(value) ?? '';
-    if (!this.#waitedFor.has(text)) return;
-    if (this.#chosen.has(text)) this.wrong ??= `'${text}' is written twice`;
+  onChosen(value: string | null): void {
+    const text = unpadded(value) ?? '';
+    if (!this.#deadlines.has(text)) return;
+    if (this.#chosen.has(text)) this.failure ??= `'${text}' is written twice`;
     this.#chosen.add(text);
   }
 
   /** Stops the clients from starting new calls. */
-  end(): void {
-    this.#ended = true;
+  stop(): void {
+    this.#isStopped = true;
   }
 
   /** The number of clients that have not finished. */
@@ -108,105 +108,110 @@ export class Workload {
     const limits = { explainMs: 1_000, limitMs: 60_000 };
     const { verdict, reason, operationsInvolved } = checkLinearizable(this.history, kv, limits);
     if (verdict === 'ok') return undefined;
-    const lastUs = Math.max(0, ...(operationsInvolved ?? []).map((o) => o.return ?? o.invoke));
+    const lastUs = Math.max(
+      0,
+      ...(operationsInvolved ?? []).map((operation) => operation.return ?? operation.invoke),
+    );
     return { why: `the history is not linearizable: ${verdict}: ${reason ?? ''}`, lastUs };
   }
 
-  /** Runs one client until `end` is called. */
+  /** Runs one client until `stop` is called. */
   async run(
     name: string,
     client: KeyClient,
-    { life, timeoutMs }: Omit<SimulatedClient, 'client'>,
+    { proc, timeoutMs }: Omit<SimulatedClient, 'client'>,
   ): Promise<void> {
     this.#timeouts.set(client, timeoutMs);
-    const { random, keys, restUs } = this.#o;
+    const { random, keys, restUs } = this.#options;
     const seen = new Map<string, string | null>();
     this.#running += 1;
     for (let round = 0; ; round += 1) {
-      await life.wait(1 + random.around(restUs));
-      if (this.#ended) break;
-      const by = `${name}.${round}`;
+      await proc.wait(1 + random.exponential(restUs));
+      if (this.#isStopped) break;
+      const caller = `${name}.${round}`;
       const key = random.pick(keys);
       const kind = random.below(10);
-      if (kind < 3) await this.put(by, client, key);
-      else if (kind < 6) await this.putIf(by, client, key, seen.get(key) ?? null);
-      else if (kind < 7) await this.eventualGet(by, client, key);
+      if (kind < 3) await this.put(caller, client, key);
+      else if (kind < 6) await this.putIf(caller, client, key, seen.get(key) ?? null);
+      else if (kind < 7) await this.eventualGet(caller, client, key);
       else {
-        const { status, result } = await this.get(by, client, key);
+        const { status, result } = await this.get(caller, client, key);
         if (status === 'ok') seen.set(key, result as string | null);
       }
     }
     this.#running -= 1;
   }
 
-  get(by: string, client: KeyClient, key: string): Promise<Outcome> {
-    return this.call(by, { op: 'get', key }, () => client.get(key).then(textOf));
+  get(caller: string, client: KeyClient, key: string): Promise<Outcome> {
+    return this.call(caller, { op: 'get', key }, () => client.get(key).then(unpadded));
   }
 
-  eventualGet(by: string, client: KeyClient, key: string): Promise<Outcome> {
-    return this.call(by, { op: 'get', key, eventual: true }, () =>
-      client.eventualGet(key).then(textOf),
+  eventualGet(caller: string, client: KeyClient, key: string): Promise<Outcome> {
+    return this.call(caller, { op: 'get', key, eventual: true }, () =>
+      client.eventualGet(key).then(unpadded),
     );
   }
 
-  put(by: string, client: KeyClient, key: string): Promise<Outcome> {
-    const value = this.#next();
-    this.#waits(client, value);
+  put(caller: string, client: KeyClient, key: string): Promise<Outcome> {
+    const value = this.#nextValue();
+    this.#recordDeadline(client, value);
     if (value === null)
-      return this.call(by, { op: 'delete', key }, () => client.delete(key).then(() => null));
-    const filled = this.#filled(value);
-    return this.call(by, { op: 'put', key, value }, () => client.put(key, filled).then(() => null));
-  }
-
-  putIf(by: string, client: KeyClient, key: string, seen: string | null): Promise<Outcome> {
-    const value = this.#next();
-    const change = [seen, value];
-    this.#waits(client, value);
-    const [filled, expected] = [value && this.#filled(value), seen && this.#filled(seen)];
-    return this.call(by, { op: 'cas', key, value: change }, () =>
-      client.putIf(key, filled, expected),
+      return this.call(caller, { op: 'delete', key }, () => client.delete(key).then(() => null));
+    const padded = this.#pad(value);
+    return this.call(caller, { op: 'put', key, value }, () =>
+      client.put(key, padded).then(() => null),
     );
   }
 
-  #waits(client: KeyClient, value: string | null): void {
-    const timeoutMs = this.#timeouts.get(client);
-    if (value === null || value === '' || this.#o.repeats || timeoutMs === undefined) return;
-    this.#waitedFor.set(value, this.#o.events.nowUs + timeoutMs * 1_000);
+  putIf(caller: string, client: KeyClient, key: string, seen: string | null): Promise<Outcome> {
+    const value = this.#nextValue();
+    const change = [seen, value];
+    this.#recordDeadline(client, value);
+    const [padded, expected] = [value && this.#pad(value), seen && this.#pad(seen)];
+    return this.call(caller, { op: 'cas', key, value: change }, () =>
+      client.putIf(key, padded, expected),
+    );
   }
 
-  #filled(value: string): string {
-    return value === '' ? value : value.padEnd(this.#o.valueBytes);
+  #recordDeadline(client: KeyClient, value: string | null): void {
+    const timeoutMs = this.#timeouts.get(client);
+    if (value === null || value === '' || this.#options.repeats || timeoutMs === undefined) return;
+    this.#deadlines.set(value, this.#options.events.nowUs + timeoutMs * 1_000);
+  }
+
+  #pad(value: string): string {
+    return value === '' ? value : value.padEnd(this.#options.valueBytes);
   }
 
   /**
    * Returns the next value to write, or null for a delete. Occasionally it is the empty string,
    * which is easily confused with no value.
    */
-  #next(): string | null {
-    const { random, repeats, deletes = 0 } = this.#o;
-    if (repeats) return random.pick(repeated);
+  #nextValue(): string | null {
+    const { random, repeats, deletes = 0 } = this.#options;
+    if (repeats) return random.pick(repeatedValues);
     if (deletes > 0 && random.chance(deletes)) return null;
     if (random.chance(0.02)) return '';
     return `v${(this.#written += 1)}`;
   }
 
-  async call(process: string, call: Call, act: () => Promise<unknown>): Promise<Outcome> {
-    const { events } = this.#o;
+  async call(process: string, call: Call, perform: () => Promise<unknown>): Promise<Outcome> {
+    const { events } = this.#options;
     const invoke = events.nowUs;
     const at = this.history.length;
     // The call is recorded first, so that it is in the history even if it never returns.
     this.history.push({ process, ...call, status: 'info', invoke, return: null });
-    const outcome = await act().then(
+    const outcome = await perform().then(
       (result): Outcome => ({ status: 'ok', result: result ?? null }),
       (error: unknown): Outcome => {
         if (error instanceof OutcomeUnknown) return { status: 'info' };
         if (error instanceof Unavailable) return { status: 'fail' };
-        this.wrong ??= `${process}: ${call.op} of ${String(call.key)}: ${String(error)}`;
+        this.failure ??= `${process}: ${call.op} of ${String(call.key)}: ${String(error)}`;
         return { status: 'info' };
       },
     );
-    const end = outcome.status === 'info' ? null : events.nowUs;
-    this.history[at] = { process, ...call, ...outcome, invoke, return: end };
+    const returnedUs = outcome.status === 'info' ? null : events.nowUs;
+    this.history[at] = { process, ...call, ...outcome, invoke, return: returnedUs };
     return outcome;
   }
 }

@@ -13,7 +13,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, describe, expect, it } from 'vitest';
 import { Archive } from '../../src/storage/archive/archive.ts';
 import {
-  archivedName,
+  archiveSegmentName,
   archiveManifestKind,
   encodeArchiveManifest,
   manifestName,
@@ -21,18 +21,18 @@ import {
 import { archiveKind, encodeSegment } from '../../src/storage/archive/archiveSegment.ts';
 import { writePrefix } from '../../src/storage/fileFormat.ts';
 import type { FileKind } from '../../src/storage/fileFormat.ts';
-import { itemKey, sealItem, encodeFacts } from '../../src/storage/items/itemCodec.ts';
+import { itemKey, sealItem, encodeGroupMetadata } from '../../src/storage/items/itemCodec.ts';
 import { diskEngine } from '../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../src/storage/items/itemStore.ts';
 import { LogFile } from '../../src/storage/log/logFile.ts';
 import { encodeManifest, manifestKind } from '../../src/storage/log/logManifest.ts';
 import { diskStore } from '../../src/storage/archive/objectStore.ts';
-import { encodeCover, encodeRepair, encodeVerdict } from '../../src/storage/log/ownRecords.ts';
+import { encodeCover, encodeRepair, encodeVerdict } from '../../src/storage/log/internalRecords.ts';
 import { recordBytes, writeRecord } from '../../src/storage/log/record.ts';
 import { encodeSegmentHeader, segmentKind, segmentName } from '../../src/storage/log/segment.ts';
-import { realDisk } from '../../src/world/disk.ts';
+import { realDisk } from '../../src/platform/disk.ts';
 import { archived, itemWrites, logEntries } from './golden/content.ts';
-import { entryOf, groups, options, Recovered } from './log/logModel.ts';
+import { entryOf, groups, options, RecoveredEntries } from './log/logModel.ts';
 
 const golden = join(dirname(fileURLToPath(import.meta.url)), 'golden');
 const root = mkdtempSync(join(tmpdir(), 'triad-golden-'));
@@ -41,9 +41,9 @@ afterAll(() => rmSync(root, { recursive: true }));
 const formats = readdirSync(golden).filter((name) => name.startsWith('format-'));
 
 /** Returns a writable copy of golden files. */
-function copyOf(format: string, what: string): string {
-  const copy = mkdtempSync(join(root, `${what}-`));
-  cpSync(join(golden, format, what), copy, { recursive: true });
+function copyOf(format: string, component: string): string {
+  const copy = mkdtempSync(join(root, `${component}-`));
+  cpSync(join(golden, format, component), copy, { recursive: true });
   return copy;
 }
 
@@ -55,11 +55,11 @@ const contents = (folder: string): string[] =>
 describe.each(formats)('files of %s', (format) => {
   it('reads a log with entries, a repaired record and a group that was reset', async () => {
     const disk = await realDisk(copyOf(format, 'log'));
-    const recovered = new Recovered();
+    const recovered = new RecoveredEntries();
     const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-    expect([log.mode, log.mended, log.segments.length]).toEqual(['up', [], 3]);
-    expect(groups.map((group) => recovered.of(group))).toEqual([4, 3, 8]);
-    expect([recovered.wrong, log.known]).toEqual([0, logEntries.length + 4]);
+    expect([log.mode, log.repaired, log.segments.length]).toEqual(['up', [], 3]);
+    expect(groups.map((group) => recovered.lastSlotOf(group))).toEqual([4, 3, 8]);
+    expect([recovered.invalidCount, log.known]).toEqual([0, logEntries.length + 4]);
     await log.append(entryOf(0, 5, 100));
     await log.close();
   });
@@ -80,7 +80,7 @@ describe.each(formats)('files of %s', (format) => {
 
   it('reads an archive', async () => {
     const archive = new Archive(diskStore(await realDisk(copyOf(format, 'archive'))));
-    expect([await archive.through(5), await archive.verify(5)]).toEqual([4, []]);
+    expect([await archive.lastSegmentSlot(5), await archive.verify(5)]).toEqual([4, []]);
     const found = [];
     for await (const entry of archive.entries(5, 1, 4))
       found.push({ ...entry, body: String(entry.body) });
@@ -112,7 +112,7 @@ describe('what is written', () => {
       repair: encodeRepair({ position: 3, entry: entryOf(1, 2, 8) }),
       cover: encodeCover({ group: 4, position: 6 }),
       item: Buffer.concat([key, sealItem(key, Buffer.from('v'))]),
-      facts: encodeFacts(7, { state: 'live', applied: 12 }),
+      facts: encodeGroupMetadata(7, { state: 'live', applied: 12 }),
       archiveSegment: encodeSegment(5, archived),
       archiveManifest: encodeArchiveManifest(5, [{ first: 1, last: 4, digest: 'ab'.repeat(32) }]),
     };
@@ -122,7 +122,7 @@ describe('what is written', () => {
 });
 
 describe('a file of a newer format', () => {
-  const newer = (path: string, { magic, format }: FileKind): void => {
+  const bumpFormat = (path: string, { magic, format }: FileKind): void => {
     const bytes = readFileSync(path);
     writePrefix(bytes, { magic, format: format + 1 });
     writeFileSync(path, bytes);
@@ -134,10 +134,10 @@ describe('a file of a newer format', () => {
   ])('%s of a log is rejected, and nothing is modified', async (_, name, kind) => {
     const folder = copyOf('format-1', 'log');
     const last = readdirSync(folder)
-      .filter((one) => one.endsWith('.wal'))
+      .filter((file) => file.endsWith('.wal'))
       .sort()
       .at(-1);
-    newer(join(folder, name ?? last ?? segmentName(1)), kind);
+    bumpFormat(join(folder, name ?? last ?? segmentName(1)), kind);
     const before = contents(folder);
     const opening = LogFile.open(await realDisk(folder), options);
     await expect(opening).rejects.toThrow(/has format 2; this version only reads up to 1/);
@@ -146,13 +146,13 @@ describe('a file of a newer format', () => {
 
   it('is rejected in an archive', async () => {
     const folder = copyOf('format-1', 'archive');
-    newer(join(folder, archivedName(5, 3, 4)), archiveKind);
+    bumpFormat(join(folder, archiveSegmentName(5, 3, 4)), archiveKind);
     const archive = new Archive(diskStore(await realDisk(folder)));
     const read = async (): Promise<void> => {
       for await (const _ of archive.entries(5, 1, 4)) continue;
     };
     await expect(read()).rejects.toThrow(/damaged|format 2/);
-    newer(join(folder, manifestName(5)), archiveManifestKind);
-    await expect(archive.through(5)).rejects.toThrow(/has format 4/);
+    bumpFormat(join(folder, manifestName(5)), archiveManifestKind);
+    await expect(archive.lastSegmentSlot(5)).rejects.toThrow(/has format 4/);
   });
 });

@@ -7,29 +7,29 @@ import { writePrefix } from '../../src/storage/fileFormat.ts';
 import {
   identityKind,
   identityNames,
-  newHistory,
+  newHistoryId,
   readIdentity,
   writeIdentity,
 } from '../../src/storage/identity.ts';
 import type { Identity } from '../../src/storage/identity.ts';
-import type { Disk } from '../../src/world/disk.ts';
-import { memoryDisk } from '../../src/world/memoryDisk.ts';
+import type { Disk } from '../../src/platform/disk.ts';
+import { memoryDisk } from '../../src/platform/memoryDisk.ts';
 import { readWhole, replaceFile } from '../../src/storage/wholeFile.ts';
 
 const identity: Identity = {
-  ...{ region: 'shop', node: 'n1', history: newHistory(), placement: 'crc32', grantMs: 2_100 },
+  ...{ region: 'shop', node: 'n1', history: newHistoryId(), placement: 'crc32', grantMs: 2_100 },
   groups: ['n1-1 on n1 (storage)'],
 };
 
-async function flip(disk: Disk, name: string, at: number): Promise<void> {
+async function flipBit(disk: Disk, name: string, offset: number): Promise<void> {
   const file = await disk.open(name, 'existing');
-  const [byte = 0] = await file.read(at, 1);
-  await file.write(Buffer.of(byte ^ 0x10), at);
+  const [byte = 0] = await file.read(offset, 1);
+  await file.write(Buffer.of(byte ^ 0x10), offset);
   await file.close();
 }
 
 /** A golden file of each format, in base64. Never regenerate these. */
-const kept = {
+const goldenFiles = {
   1:
     'dHJpYWRpZG4BAAAA+Wlp20Q6YxJ7InJlZ2lvbiI6InNob3AiLCJub2RlIjoibjEiLCJoaXN0b3J5IjoiMDEyMzQ1' +
     'Njc4OWFiY2RlZjAxMjM0NTY3IiwiZ3JvdXBzIjpbIm4xLTEgb24gbjEgKHN0b3JhZ2UpIl0sInBsYWNlbWVudCI6' +
@@ -48,8 +48,8 @@ describe('the identity of a data directory', () => {
     };
     const second = { ...first, disk: '0123456789ab', bears: true };
     for (const [bytes, expected] of [
-      [kept[1], first],
-      [kept[2], second],
+      [goldenFiles[1], first],
+      [goldenFiles[2], second],
     ] as const) {
       const disk = memoryDisk();
       await replaceFile(disk, identityNames[0], Buffer.from(bytes, 'base64'));
@@ -73,15 +73,15 @@ describe('the identity of a data directory', () => {
       const disk = memoryDisk();
       await writeIdentity(disk, identity);
       const { length = 0 } = (await readWhole(disk, name)) ?? {};
-      for (let at = 0; at < length; at += 1) {
-        await flip(disk, name, at);
+      for (let offset = 0; offset < length; offset += 1) {
+        await flipBit(disk, name, offset);
         expect(await readIdentity(disk)).toEqual(identity);
-        await flip(disk, name, at);
+        await flipBit(disk, name, offset);
       }
     }
     const disk = memoryDisk();
     await writeIdentity(disk, identity);
-    for (const name of identityNames) await flip(disk, name, 40);
+    for (const name of identityNames) await flipBit(disk, name, 40);
     expect(await readIdentity(disk)).toBeUndefined();
   });
 

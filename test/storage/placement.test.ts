@@ -1,25 +1,25 @@
 /** The placement of items in tables that have their own groups. */
 import { expect, it } from 'vitest';
 import {
-  evenParts,
+  evenBoundaries,
   keyInGroup,
   itemGroupOf,
   partitionPrefix,
-  placeOfKey,
+  keyHashOfKey,
 } from '../../src/storage/placement.ts';
 
 const id = '0123456789abcdef';
 
 it.each([1, 2, 3, 7, 64])('spreads partition keys evenly over %i parts', (count) => {
-  const parts = evenParts(count).map((from, group) => ({ from, group }));
-  const found = parts.map(() => 0);
-  const all = 2_000 * count;
-  for (let i = 0; i < all; i += 1) {
-    const place = placeOfKey(partitionPrefix(id, `S${i}`));
-    found[parts.findLast(({ from }) => from <= place)!.group]! += 1;
+  const parts = evenBoundaries(count).map((from, group) => ({ from, group }));
+  const counts = parts.map(() => 0);
+  const keyCount = 2_000 * count;
+  for (let i = 0; i < keyCount; i += 1) {
+    const keyHash = keyHashOfKey(partitionPrefix(id, `S${i}`));
+    counts[parts.findLast(({ from }) => from <= keyHash)!.group]! += 1;
   }
   expect(parts.map(({ from }) => from)).toEqual(parts.map(({ from }) => from).sort());
-  for (const each of found) expect(Math.abs(each / 2_000 - 1)).toBeLessThan(0.15);
+  for (const partCount of counts) expect(Math.abs(partCount / 2_000 - 1)).toBeLessThan(0.15);
 });
 
 it('routes a group-local key to its group, whatever the name of the key', () => {

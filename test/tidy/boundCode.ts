@@ -44,7 +44,7 @@ function isShadowed(node: ts.Identifier): boolean {
   const binds = ({ name }: { name: ts.BindingName }): boolean =>
     ts.isIdentifier(name)
       ? name.text === node.text
-      : name.elements.some((each) => ts.isBindingElement(each) && binds(each));
+      : name.elements.some((element) => ts.isBindingElement(element) && binds(element));
   const declares = (scope: ts.Node): boolean => {
     if (ts.isFunctionLike(scope)) return scope.parameters.some(binds);
     if (!ts.isBlock(scope)) return false;

@@ -44,14 +44,14 @@ export function readRepository(root: string): FileSet {
   const files = new Map<string, string>();
   for (const path of paths.sort()) {
     if (!/\.(tsx?|js|tla|cfg|json|md|txt)$/.test(path)) continue;
-    const text = readOrNothing(join(root, path));
+    const text = readIfExists(join(root, path));
     if (text !== undefined) files.set(path, text);
   }
   return files;
 }
 
 // Returns undefined for a file that git still lists but that was deleted from the working tree.
-function readOrNothing(path: string): string | undefined {
+function readIfExists(path: string): string | undefined {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -100,9 +100,9 @@ export function exportsOf(
       const reExport = statement.moduleSpecifier !== undefined;
       if (!statement.exportClause) found.push({ name: '*', kind: 'value', reExport });
       else if (ts.isNamedExports(statement.exportClause)) {
-        for (const one of statement.exportClause.elements) {
-          const kind = statement.isTypeOnly || one.isTypeOnly ? 'type' : 'value';
-          found.push({ name: one.name.text, kind, reExport });
+        for (const element of statement.exportClause.elements) {
+          const kind = statement.isTypeOnly || element.isTypeOnly ? 'type' : 'value';
+          found.push({ name: element.name.text, kind, reExport });
         }
       }
     } else if (ts.isExportAssignment(statement)) {
@@ -121,8 +121,8 @@ function declaredExports(
     return [{ name: 'default', kind: 'value', reExport: false }];
   }
   if (ts.isVariableStatement(statement)) {
-    return statement.declarationList.declarations.map((one) => ({
-      name: one.name.getText(),
+    return statement.declarationList.declarations.map((declaration) => ({
+      name: declaration.name.getText(),
       kind: 'value' as const,
       reExport: false,
     }));

@@ -6,17 +6,17 @@ import type { FileSet, Violation } from './fileSet.ts';
 
 type TitlesByFile = Readonly<Record<string, readonly string[]>>;
 
-const list = 'test/tidy/hardRules.json';
+const listPath = 'test/tidy/hardRules.json';
 const rulesCount = 9;
 
 export function hardRulesNameTests(files: FileSet): Violation[] {
-  const tests = JSON.parse(files.get(list) ?? '{}') as Record<number, TitlesByFile>;
-  return Array.from({ length: rulesCount }, (_, at) => at + 1)
-    .flatMap((rule) => problems(rule, tests[rule] ?? {}, files))
-    .map((message) => ({ path: list, message }));
+  const tests = JSON.parse(files.get(listPath) ?? '{}') as Record<number, TitlesByFile>;
+  return Array.from({ length: rulesCount }, (_, index) => index + 1)
+    .flatMap((rule) => findProblems(rule, tests[rule] ?? {}, files))
+    .map((message) => ({ path: listPath, message }));
 }
 
-function problems(rule: number, tests: TitlesByFile, files: FileSet): string[] {
+function findProblems(rule: number, tests: TitlesByFile, files: FileSet): string[] {
   if (Object.values(tests).flat().length === 0) return [`rule ${rule} names no test`];
   return Object.entries(tests).flatMap(([path, titles]) => {
     const text = files.get(path);

@@ -6,7 +6,7 @@ import { dirname, extname, join, relative } from 'node:path/posix';
 import type { FileSet, Violation } from './fileSet.ts';
 
 /** The extensions that the file set contains. Links to other kinds of files cannot be checked. */
-const known = ['.ts', '.tsx', '.js', '.tla', '.cfg', '.json', '.md'];
+const knownExtensions = ['.ts', '.tsx', '.js', '.tla', '.cfg', '.json', '.md'];
 
 const withoutCode = (page: string): string => page.replace(/^```[^]*?^```/gm, '');
 
@@ -37,30 +37,30 @@ function citedSourcesOf(path: string, page: string): readonly string[] {
   return [...spans].map(([, source = '']) => relative(dirname(path), source));
 }
 
-function whyBroken(files: FileSet, from: string, link: string): string | undefined {
+function findLinkProblem(files: FileSet, from: string, link: string): string | undefined {
   const [target = '', anchor] = link.split('#');
   const path = target === '' ? from : join(dirname(from), target).replace(/\/$/, '');
   const text = files.get(path);
   if (text !== undefined) {
-    const isThere = anchor === undefined || anchorsOf(text).includes(anchor);
-    return isThere ? undefined : `${path} has no such heading`;
+    const hasAnchor = anchor === undefined || anchorsOf(text).includes(anchor);
+    return hasAnchor ? undefined : `${path} has no such heading`;
   }
   // A path without an extension is a folder, unless it is capitalized like `Containerfile`.
   const isUnknown =
-    extname(path) === '' ? /\/[A-Z]\w+$/.test(path) : !known.includes(extname(path));
+    extname(path) === '' ? /\/[A-Z]\w+$/.test(path) : !knownExtensions.includes(extname(path));
   if (isUnknown) return undefined;
-  const isFolder = [...files.keys()].some((each) => each.startsWith(`${path}/`));
+  const isFolder = [...files.keys()].some((file) => file.startsWith(`${path}/`));
   return isFolder ? undefined : `there is no ${path}`;
 }
 
-export function linksLeadSomewhere(files: FileSet): Violation[] {
+export function linksResolve(files: FileSet): Violation[] {
   const pages = [...files].filter(([path]) =>
     /^(README|CONTRIBUTING|CHANGELOG|docs\/.+)\.md$/.test(path),
   );
   return pages.flatMap(([path, text]) => {
     return [...relativeLinksOf(text), ...citedSourcesOf(path, text)].flatMap((link) => {
-      const why = whyBroken(files, path, link);
-      return why === undefined ? [] : [{ path, message: `links to ${link}: ${why}` }];
+      const problem = findLinkProblem(files, path, link);
+      return problem === undefined ? [] : [{ path, message: `links to ${link}: ${problem}` }];
     });
   });
 }

@@ -6,10 +6,10 @@ import { describe, expect, it } from 'vitest';
 import { boundCodeRunsInProduction } from './boundCode.ts';
 import type { FileSet, Rule } from './fileSet.ts';
 import { hardRulesNameTests } from './hardRules.ts';
-import { linksLeadSomewhere } from './links.ts';
-import * as oneHop from './oneHop.ts';
-import { roomsFollowTheirOrder } from './roomOrder.ts';
-import * as rooms from './rooms.ts';
+import { linksResolve } from './links.ts';
+import * as specNaming from './specNaming.ts';
+import { directoriesFollowLayers } from './directoryLayers.ts';
+import * as importRules from './importRules.ts';
 import { noRuntimeCycles, runtimeImportsFollowLayers } from './runtimeImports.ts';
 import * as specs from './specs.ts';
 import * as style from './style.ts';
@@ -67,13 +67,13 @@ const withLocker = (body: string): FileSet =>
 const withMutant = (change: Partial<typeof mutant>): FileSet =>
   repository({ 'specs/lock/mutants.json': JSON.stringify([{ ...mutant, ...change }]) });
 
-const lock: oneHop.SpecNames = {
+const lock: specNaming.SpecNames = {
   module: 'Lock',
   actions: ['Acquire'],
   operators: ['Acquire', 'Quorum'],
 };
-const hop =
-  (rule: typeof oneHop.codeNamesFollowSpec): Rule =>
+const forLockSpec =
+  (rule: typeof specNaming.codeNamesFollowSpec): Rule =>
   (files) =>
     rule(files, 'src/protocol/lock', lock);
 
@@ -108,15 +108,15 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'onlyKnownTopLevelFolders',
-    rooms.onlyKnownTopLevelFolders,
+    importRules.onlyKnownTopLevelFolders,
     { 'a new folder': repository({ 'lib/x.ts': '' }) },
   ],
   [
     'importsFollowTheArchitecture',
-    rooms.importsFollowTheArchitecture,
+    importRules.importsFollowTheArchitecture,
     {
-      'protocol imports world': repository({
-        'src/protocol/x.ts': "import { a } from '../world/clock.ts';\n",
+      'protocol imports platform': repository({
+        'src/protocol/x.ts': "import { a } from '../platform/clock.ts';\n",
       }),
       'a type-only import': repository({
         'src/item/x.ts': "import type { A } from '../api/a.ts';\n",
@@ -138,18 +138,20 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'packagesAreDeclared',
-    rooms.packagesAreDeclared,
+    importRules.packagesAreDeclared,
     {
       'an undeclared package': repository({ 'conformance/x.ts': "import ts from 'typescript';\n" }),
       'node: in a pure directory': repository({
         'src/protocol/x.ts': "import { readFileSync } from 'node:fs';\n",
       }),
-      'a package in a pure directory': repository({ 'src/item/x.ts': "import { z } from 'zod';\n" }),
+      'a package in a pure directory': repository({
+        'src/item/x.ts': "import { z } from 'zod';\n",
+      }),
     },
   ],
   [
     'noMutualImports',
-    rooms.noTwoWayPair,
+    importRules.noMutualImports,
     {
       'two directories of the toolkit': repository({
         'conformance/tlc/x.ts': "import { a } from '../spec/y.ts';\n",
@@ -159,7 +161,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'directoriesFollowLayers',
-    roomsFollowTheirOrder,
+    directoriesFollowLayers,
     {
       'a directory that imports a higher layer': repository({
         'conformance/tlc/x.ts': "import { a } from '../spec/y.ts';\n",
@@ -189,7 +191,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
         'src/api/operation/x.ts': "import { a } from '../http/y.ts';",
       }),
       'an exempt feature imports the dispatcher': repository({
-        'src/api/global/legacy.ts': "import { a } from '../answer.ts';",
+        'src/api/global/legacy.ts': "import { a } from '../dispatch.ts';",
       }),
       'disk code imports hosting': repository({
         'src/services/node/disk/x.ts': "import { a } from '../hosting/y.ts';",
@@ -200,7 +202,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ['pagesHaveText', style.pagesHaveText, { 'an empty page': repository({ 'docs/x.md': '\n' }) }],
   [
     'linksResolve',
-    linksLeadSomewhere,
+    linksResolve,
     {
       'a missing file': repository({ 'docs/x.md': '[it](../src/protocol/key.ts)\n' }),
       'a missing cited source': repository({ 'docs/x.md': '`src/protocol/key.ts`\n' }),
@@ -230,7 +232,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'pureDirectoriesArePure',
-    style.pureRoomsArePure,
+    style.pureDirectoriesArePure,
     Object.fromEntries(
       [
         'Date.now()',
@@ -315,7 +317,7 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'codeNamesFollowSpec',
-    hop(oneHop.codeNamesFollowSpec),
+    forLockSpec(specNaming.codeNamesFollowSpec),
     {
       'an action without code': repository({
         'src/protocol/lock.ts': 'export const init = 1;\nexport const invariants = {};\n',
@@ -335,12 +337,12 @@ const planted: [string, Rule, Record<string, FileSet>][] = [
   ],
   [
     'actionsHaveDescribeBlocks',
-    hop(oneHop.actionsAreDescribed),
+    forLockSpec(specNaming.actionsHaveDescribeBlocks),
     { 'no describe': repository({ 'test/protocol/lock.test.ts': "it('acquires', () => {});\n" }) },
   ],
   [
     'bindingKeysFollowSpec',
-    hop(oneHop.bindingKeysFollowSpec),
+    forLockSpec(specNaming.bindingKeysFollowSpec),
     {
       'no binding': without('test/conformance/lock.ts'),
       'a missing key': repository({ 'test/conformance/lock.ts': 'const actions = {};\n' }),
@@ -370,27 +372,28 @@ describe('the tidy rules', () => {
       'src/protocol/lock/queue.ts': 'export const shift = 1;\n',
       'src/protocol/lock.ts': `import { shift } from './lock/queue.ts';\n${clean['src/protocol/lock.ts'] ?? ''}`,
     });
-    expect(oneHop.codeNamesFollowSpec(files, 'src/protocol/lock', lock)).toEqual([]);
+    expect(specNaming.codeNamesFollowSpec(files, 'src/protocol/lock', lock)).toEqual([]);
   });
 
   it('reports a hard rule without a test, and a listed test that does not exist', () => {
     const valid = { 'a.test.ts': ['holds'] };
     const others = Object.fromEntries([1, 2, 3, 4, 5, 6, 7, 8].map((rule) => [rule, valid]));
-    const files = (last?: object): FileSet =>
+    const files = (lastRuleTests?: object): FileSet =>
       new Map([
-        ['test/tidy/hardRules.json', JSON.stringify({ ...others, 9: last })],
+        ['test/tidy/hardRules.json', JSON.stringify({ ...others, 9: lastRuleTests })],
         ['a.test.ts', "it('holds', check);"],
       ]);
-    const said = (last?: object): string[] => hardRulesNameTests(files(last)).map((v) => v.message);
-    expect(said(valid)).toEqual([]);
-    expect(said()).toEqual(['rule 9 names no test']);
-    expect(said({ 'a.test.ts': [] })).toEqual(['rule 9 names no test']);
-    expect(said({ 'b.test.ts': ['holds'] })).toEqual(['rule 9: there is no b.test.ts']);
-    expect(said({ 'a.test.ts': ['hold'] })).toEqual(['rule 9: a.test.ts has no test "hold"']);
+    const messages = (lastRuleTests?: object): string[] =>
+      hardRulesNameTests(files(lastRuleTests)).map((violation) => violation.message);
+    expect(messages(valid)).toEqual([]);
+    expect(messages()).toEqual(['rule 9 names no test']);
+    expect(messages({ 'a.test.ts': [] })).toEqual(['rule 9 names no test']);
+    expect(messages({ 'b.test.ts': ['holds'] })).toEqual(['rule 9: there is no b.test.ts']);
+    expect(messages({ 'a.test.ts': ['hold'] })).toEqual(['rule 9: a.test.ts has no test "hold"']);
   });
 
   it('finds the modules that have code in the table of specs/README.md', () => {
-    expect(oneHop.modulesWithCode(repository())).toEqual([
+    expect(specNaming.modulesWithCode(repository())).toEqual([
       { spec: 'specs/lock/Lock.tla', stem: 'src/protocol/lock' },
     ]);
   });

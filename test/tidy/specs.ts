@@ -63,14 +63,14 @@ export function cfgsAreExplicit(files: FileSet): Violation[] {
     const needed = [/^\s*SPECIFICATION\b/m, /^\s*CHECK_DEADLOCK\b/m, /^\s*(INVARIANT|PROPERT)/m];
     for (const [index, pattern] of needed.entries()) {
       if (pattern.test(text)) continue;
-      const what = ['SPECIFICATION', 'CHECK_DEADLOCK', 'INVARIANTS or PROPERTIES'][index] ?? '';
-      violations.push({ path, message: `does not state ${what}` });
+      const keyword = ['SPECIFICATION', 'CHECK_DEADLOCK', 'INVARIANTS or PROPERTIES'][index] ?? '';
+      violations.push({ path, message: `does not state ${keyword}` });
     }
   }
   return violations;
 }
 
-function table<T>(files: FileSet, path: string, violations: Violation[]): T | undefined {
+function readManifest<T>(files: FileSet, path: string, violations: Violation[]): T | undefined {
   const text = files.get(path);
   if (text === undefined) return undefined;
   try {
@@ -86,7 +86,7 @@ function modelsAndProofs(files: FileSet, path: string, violations: Violation[]):
     models = [],
     proofs = [],
     combinations = [],
-  } = table<{ models?: ModelRow[]; proofs?: ProofRow[]; combinations?: ProofRow[] }>(
+  } = readManifest<{ models?: ModelRow[]; proofs?: ProofRow[]; combinations?: ProofRow[] }>(
     files,
     path,
     violations,
@@ -103,15 +103,15 @@ export function modelsAreComplete(files: FileSet): Violation[] {
   for (const path of files.keys()) {
     if (!/^specs\/.*\/models\.json$/.test(path)) continue;
     const models = modelsAndProofs(files, path, violations);
-    const room = dirname(path);
-    const cfgs = new Set(models.map(({ cfg }) => join(room, cfg)));
+    const directory = dirname(path);
+    const cfgs = new Set(models.map(({ cfg }) => join(directory, cfg)));
     for (const row of models) {
-      for (const needed of [join(room, row.cfg), moduleOf(files, room, row)]) {
+      for (const needed of [join(directory, row.cfg), moduleOf(files, directory, row)]) {
         if (!files.has(needed)) violations.push({ path, message: `${needed} does not exist` });
       }
     }
     for (const file of files.keys()) {
-      if (dirname(file) !== room || !file.endsWith('.cfg') || cfgs.has(file)) continue;
+      if (dirname(file) !== directory || !file.endsWith('.cfg') || cfgs.has(file)) continue;
       violations.push({ path: file, message: `is in no row of ${path}` });
     }
   }
@@ -135,10 +135,10 @@ export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const path of files.keys()) {
     if (!/^specs\/.*\/models\.json$/.test(path)) continue;
-    const room = dirname(path);
+    const directory = dirname(path);
     for (const row of modelsAndProofs(files, path, violations)) {
-      if (!extendsModule(files, moduleOf(files, room, row), 'Replication')) continue;
-      const cfg = join(room, row.cfg);
+      if (!extendsModule(files, moduleOf(files, directory, row), 'Replication')) continue;
+      const cfg = join(directory, row.cfg);
       if (parseCfg(files.get(cfg) ?? '').properties.includes('KeyValueStoreSpec')) continue;
       violations.push({ path: cfg, message: 'does not list KeyValueStoreSpec under PROPERTIES' });
     }
@@ -147,10 +147,12 @@ export function replicationModelsCheckRefinement(files: FileSet): Violation[] {
 }
 
 /** Several cfgs may share one module: `MCLock-Two` is then a model of MCLock.tla. */
-export function moduleOf(files: FileSet, room: string, { module, model }: ModelRow): string {
-  const own = join(room, `${module ?? model}.tla`);
-  const shared = join(room, `${model.split('-')[0] ?? model}.tla`);
-  return module === undefined && !files.has(own) && files.has(shared) ? shared : own;
+export function moduleOf(files: FileSet, directory: string, { module, model }: ModelRow): string {
+  const ownModule = join(directory, `${module ?? model}.tla`);
+  const sharedModule = join(directory, `${model.split('-')[0] ?? model}.tla`);
+  return module === undefined && !files.has(ownModule) && files.has(sharedModule)
+    ? sharedModule
+    : ownModule;
 }
 
 /**
@@ -160,7 +162,7 @@ export function mutantsApply(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const path of files.keys()) {
     if (!/^specs\/.*\/mutants\.json$/.test(path)) continue;
-    const mutants = table<MutantRow[]>(files, path, violations) ?? [];
+    const mutants = readManifest<MutantRow[]>(files, path, violations) ?? [];
     const modelsPath = join(dirname(path), 'models.json');
     const models = modelsAndProofs(files, modelsPath, violations);
     const names = new Set(models.flatMap(({ model, cfg }) => [model, cfg.replace(/\.cfg$/, '')]));
@@ -184,8 +186,8 @@ function mutantProblems(
   const key = `${mutant.id} ${mutant.file}`;
   if (seen.has(key)) problems.push('is listed twice');
   seen.add(key);
-  for (const named of [mutant.killedBy, mutant.control]) {
-    if (!models.has(named)) problems.push(`no model is called ${named}`);
+  for (const modelName of [mutant.killedBy, mutant.control]) {
+    if (!models.has(modelName)) problems.push(`no model is called ${modelName}`);
   }
   const isCode = mutant.file.endsWith('.ts');
   if (isCode && mutant.property !== 'replay' && mutant.property !== 'history') {

@@ -7,7 +7,7 @@ import { parseCfg } from '../../conformance/spec/cfg.ts';
 import type { FileSet } from './fileSet.ts';
 import type { Instance } from './modelBounds.ts';
 import { boundsOf, sizeOf } from './modelBounds.ts';
-import { lowerFirst } from './oneHop.ts';
+import { lowerFirst } from './specNaming.ts';
 import { moduleOf } from './specs.ts';
 
 interface ModelRow {
@@ -60,9 +60,9 @@ export function specsPage(files: FileSet): string {
     const folder = dirname(path);
     const rows = JSON.parse(text) as { models: ModelRow[]; proofs?: ProofRow[] };
     for (const row of rows.models.filter(({ mode }) => mode === 'check' || mode === 'liveness'))
-      models.push(declared(files, moduleOf(files, folder, row), row));
+      models.push(loadDeclaration(files, moduleOf(files, folder, row), row));
     for (const row of rows.proofs ?? [])
-      proofs.push(declared(files, join(folder, `${row.module}.tla`), row));
+      proofs.push(loadDeclaration(files, join(folder, `${row.module}.tla`), row));
   }
   const specs = [...new Set(models.map(({ spec }) => spec))].sort();
   const sections = [
@@ -78,7 +78,7 @@ export function specsPage(files: FileSet): string {
   return `${sections.join('\n\n')}\n`;
 }
 
-function declared<Row extends { readonly cfg: string }>(
+function loadDeclaration<Row extends { readonly cfg: string }>(
   files: FileSet,
   root: string,
   row: Row,
@@ -113,8 +113,12 @@ function proofCells({ row, spec, cfg, definitions }: Declared<ProofRow>): string
   return [link(spec, row.name), list(row.properties ?? cfg.invariants), list(row.any), list(fixed)];
 }
 
-function modelCells(files: FileSet, spec: string, all: readonly Declared<ModelRow>[]): string[] {
-  const models = all.filter((model) => model.spec === spec);
+function modelCells(
+  files: FileSet,
+  spec: string,
+  allModels: readonly Declared<ModelRow>[],
+): string[] {
+  const models = allModels.filter((model) => model.spec === spec);
   const passing = models.filter(({ row }) => row.expect?.verdict !== 'violation');
   const violations = models
     .filter((model) => !passing.includes(model))
@@ -135,7 +139,7 @@ function modelCells(files: FileSet, spec: string, all: readonly Declared<ModelRo
 
 /** The replayed code of the specs that have no namesake in src/protocol. */
 const codeElsewhere: Readonly<Record<string, readonly string[]>> = {
-  ChildPlacement: ['src/services/metadata/children.ts'],
+  ChildPlacement: ['src/services/metadata/childGroups.ts'],
   IndexBackfill: ['src/api/indexes/'],
   IndexFeed: ['src/api/indexes/'],
   IndexSplit: ['src/api/indexes/'],

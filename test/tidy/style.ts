@@ -5,7 +5,7 @@
 import ts from 'typescript';
 import type { FileSet, Violation } from './fileSet.ts';
 import { exportsOf, isCode, parse } from './fileSet.ts';
-import { roomOf } from './rooms.ts';
+import { directoryOf } from './importRules.ts';
 
 /** An accidentally emptied page would still pass the link check. */
 export function pagesHaveText(files: FileSet): Violation[] {
@@ -40,10 +40,10 @@ export function onlyEntriesAreBarrels(files: FileSet): Violation[] {
       continue;
     }
     const exported = exportsOf(path, text);
-    const passedOn = exported.filter(({ reExport }) => reExport);
-    const everything = passedOn.some(({ name }) => name === '*');
-    if (everything || (passedOn.length > 0 && passedOn.length === exported.length)) {
-      violations.push({ path, message: "only re-exports other files" });
+    const reExports = exported.filter(({ reExport }) => reExport);
+    const hasExportStar = reExports.some(({ name }) => name === '*');
+    if (hasExportStar || (reExports.length > 0 && reExports.length === exported.length)) {
+      violations.push({ path, message: 'only re-exports other files' });
     }
   }
   return violations;
@@ -71,15 +71,16 @@ const impureNames = new Set([
 ]);
 
 /** Pure code must receive time, randomness and effects as arguments, never through globals. */
-export function pureRoomsArePure(files: FileSet): Violation[] {
+export function pureDirectoriesArePure(files: FileSet): Violation[] {
   const violations: Violation[] = [];
   for (const [path, text] of files) {
-    const room = roomOf(path);
-    if (!isCode(path) || !path.startsWith('src/') || !['protocol', 'item'].includes(room)) continue;
+    const directory = directoryOf(path);
+    if (!isCode(path) || !path.startsWith('src/') || !['protocol', 'item'].includes(directory))
+      continue;
     const source = parse(path, text);
     const declared = declaredNames(source);
     const visit = (node: ts.Node): void => {
-      const name = impurity(node);
+      const name = impureFeatureOf(node);
       if (name && !declared.has(name)) {
         const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
         violations.push({ path, message: `line ${line} uses ${name} in a pure directory` });
@@ -104,7 +105,7 @@ function declaredNames(source: ts.SourceFile): Set<string> {
   return names;
 }
 
-function impurity(node: ts.Node): string | undefined {
+function impureFeatureOf(node: ts.Node): string | undefined {
   if (ts.isAwaitExpression(node)) return 'await';
   if (node.kind === ts.SyntaxKind.AsyncKeyword) return 'async';
   if (ts.isCallExpression(node) && node.expression.kind === ts.SyntaxKind.ImportKeyword) {
@@ -117,17 +118,17 @@ function impurity(node: ts.Node): string | undefined {
       ? 'Math.random'
       : undefined;
   }
-  if (ts.isQualifiedName(parent) || namesAMember(parent, node)) return undefined;
+  if (ts.isQualifiedName(parent) || isMemberName(parent, node)) return undefined;
   return impureNames.has(node.text) ? node.text : undefined;
 }
 
 // Matches member names, as in `{ process: 1 }`, `interface Call { process: number }` and classes.
-function namesAMember(parent: ts.Node, node: ts.Identifier): boolean {
-  const member =
+function isMemberName(parent: ts.Node, node: ts.Identifier): boolean {
+  const isMember =
     ts.isPropertyAssignment(parent) ||
     ts.isPropertySignature(parent) ||
     ts.isPropertyDeclaration(parent) ||
     ts.isMethodDeclaration(parent) ||
     ts.isMethodSignature(parent);
-  return member && (parent as ts.NamedDeclaration).name === node;
+  return isMember && (parent as ts.NamedDeclaration).name === node;
 }

@@ -12,52 +12,55 @@ import { subcommandsFor } from '../../conformance/commands/subcommands.ts';
 import { getJar } from '../../conformance/tlc/jar.ts';
 import {
   badInputProject,
-  endings,
-  everything,
+  extensions,
+  listProjectFiles,
   foreignTrace,
   jvmsOf,
-  type Role,
+  type FileKind,
 } from './badInputProject.ts';
-import { commandHere } from './commandHere.ts';
-import { ended, refuseOldBuild, type CliResult, type ToyProject } from './toyProject.ts';
+import { runInProcess } from './runInProcess.ts';
+import { waitForExit, assertBuildIsFresh, type CliResult, type ToyProject } from './toyProject.ts';
 
 const history = 'it\'s a "dir"/history.jsonl';
-const stack = /^\s+at .*\(?.*:\d+:\d+\)?$/m;
+const stackTracePattern = /^\s+at .*\(?.*:\d+:\d+\)?$/m;
 let toy: ToyProject;
 let jar = '';
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   jar = (await getJar()).path;
   toy = badInputProject();
 }, 300_000);
 afterAll(() => toy.remove());
 
 const run = (args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<CliResult> =>
-  commandHere(toy, args, { TLA2TOOLS_JAR: jar, GITHUB_ACTIONS: '', ...environment });
+  runInProcess(toy, args, { TLA2TOOLS_JAR: jar, GITHUB_ACTIONS: '', ...environment });
 
-interface Expected {
+interface ExpectedFailure {
   readonly codes: readonly number[];
   readonly says?: RegExp;
 }
 
 /** Runs the command, and checks everything that must hold for any bad input. */
-async function refused(args: readonly string[], { codes, says }: Expected): Promise<CliResult> {
-  const before = everything(toy);
+async function expectRefusal(
+  args: readonly string[],
+  { codes, says: messagePattern }: ExpectedFailure,
+): Promise<CliResult> {
+  const before = listProjectFiles(toy);
   const result = await run(args);
-  const said = result.stdout + result.stderr;
-  expect(codes, said).toContain(result.exitCode);
+  const output = result.stdout + result.stderr;
+  expect(codes, output).toContain(result.exitCode);
   // `doctor` prints a list of findings with a remedy below each, instead of a "next:" line.
-  expect(said).toMatch(/^\s*next: \S+|^WRONG .*\n(?: {8,}.*\n)+/m);
-  if (says !== undefined) expect(said).toMatch(says);
-  expect(said).not.toMatch(stack);
-  expect(said).not.toMatch(/[\u0000-\u0008\u000b-\u001f]/);
-  expect(everything(toy)).toEqual(before);
+  expect(output).toMatch(/^\s*next: \S+|^WRONG .*\n(?: {8,}.*\n)+/m);
+  if (messagePattern !== undefined) expect(output).toMatch(messagePattern);
+  expect(output).not.toMatch(stackTracePattern);
+  expect(output).not.toMatch(/[\u0000-\u0008\u000b-\u001f]/);
+  expect(listProjectFiles(toy)).toEqual(before);
   expect(readdirSync(toy.temporary)).toEqual([]);
   return result;
 }
 
 /** Every command-line argument that takes a file. */
-const places: [string, Role, (path: string) => string[]][] = [
+const fileArguments: [string, FileKind, (path: string) => string[]][] = [
   ['check SPEC', 'spec', (path) => ['check', '--', path]],
   ['check --config', 'cfg', (path) => ['check', 'specs/Register.tla', '--config', path]],
   ['prove SPEC', 'spec', (path) => ['prove', '--invariant=TypeOK', '--', path]],
@@ -94,26 +97,31 @@ const places: [string, Role, (path: string) => string[]][] = [
 
 it('covers every command that takes a file', async () => {
   const withoutFiles = ['completion', 'fetch', 'init', 'schema', 'worker'];
-  const tried = places.map(([, , args]) => args('x')[0] ?? '');
-  const verbs = Object.keys(await subcommandsFor(undefined));
-  expect([...new Set([...tried, ...withoutFiles])].sort()).toEqual(verbs.sort());
+  const tried = fileArguments.map(([, , args]) => args('x')[0] ?? '');
+  const commands = Object.keys(await subcommandsFor(undefined));
+  expect([...new Set([...tried, ...withoutFiles])].sort()).toEqual(commands.sort());
 });
 
 // An empty ITF trace or recording may exit with 1: checking nothing is a failure, not a usage
 // error.
-const emptyCodes = (role: Role): number[] =>
+const exitCodesForEmptyFile = (role: FileKind): number[] =>
   role === 'itf' || role === 'recording' ? [1, 2] : [2];
 
-describe.each(places)('%s', (_title, role, args) => {
-  const ending = endings[role];
-  it('refuses a missing file', () => refused(args(`bad/missing${ending}`), { codes: [2] }));
-  it('refuses a folder', () => refused(args(`bad/folder${ending}`), { codes: [2] }));
+describe.each(fileArguments)('%s', (_title, role, args) => {
+  const extension = extensions[role];
+  it('refuses a missing file', () =>
+    expectRefusal(args(`bad/missing${extension}`), { codes: [2] }));
+  it('refuses a folder', () => expectRefusal(args(`bad/folder${extension}`), { codes: [2] }));
   it('refuses an empty file', () => {
-    return refused(args(`bad/empty${ending}`), { codes: emptyCodes(role) });
+    return expectRefusal(args(`bad/empty${extension}`), { codes: exitCodesForEmptyFile(role) });
   });
-  it('refuses random bytes', () => refused(args(`bad/noise${ending}`), { codes: [2] }), 300_000);
+  it(
+    'refuses random bytes',
+    () => expectRefusal(args(`bad/noise${extension}`), { codes: [2] }),
+    300_000,
+  );
   it('treats -x as a file name', () => {
-    return refused(args(`-x${ending}`), { codes: [2], says: /-x/ });
+    return expectRefusal(args(`-x${extension}`), { codes: [2], says: /-x/ });
   });
 });
 
@@ -137,7 +145,7 @@ describe('an invalid command line', () => {
     ['replay', 'test/running.ts', '--mode', 'sideways'],
     ['linearize'],
   ]) {
-    it(`suggests a next step: ${args.join(' ')}`, () => refused(args, { codes: [2] }));
+    it(`suggests a next step: ${args.join(' ')}`, () => expectRefusal(args, { codes: [2] }));
   }
 });
 
@@ -158,20 +166,23 @@ describe('a path with spaces and quotes', () => {
 });
 
 it('linearize refuses a fault list that is missing or malformed', async () => {
-  const drawn = ['linearize', history, '--html', 'bad/empty.jsonl', '--faults'];
-  await refused([...drawn, 'bad/missing.jsonl'], { codes: [2] });
-  await refused([...drawn, 'bad/noise.jsonl'], { codes: [2] });
+  const command = ['linearize', history, '--html', 'bad/empty.jsonl', '--faults'];
+  await expectRefusal([...command, 'bad/missing.jsonl'], { codes: [2] });
+  await expectRefusal([...command, 'bad/noise.jsonl'], { codes: [2] });
 });
 
 describe('a spec in a form that TLC cannot read', () => {
-  const wide = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
+  const toUtf16 = (text: string): Buffer => Buffer.from(`\ufeff${text}`, 'utf16le');
   it.each([
-    ['saved as UTF-16', wide],
+    ['saved as UTF-16', toUtf16],
     ['compressed with gzip', gzipSync],
-  ])('is reported as %s', async (says, save) => {
+  ])('is reported as %s', async (messagePattern, encode) => {
     const text = readFileSync(join(toy.root, 'specs/Register.tla'), 'utf8');
-    writeFileSync(join(toy.root, 'bad/Other.tla'), save(text));
-    await refused(['check', 'bad/Other.tla'], { codes: [2], says: new RegExp(says) });
+    writeFileSync(join(toy.root, 'bad/Other.tla'), encode(text));
+    await expectRefusal(['check', 'bad/Other.tla'], {
+      codes: [2],
+      says: new RegExp(messagePattern),
+    });
   });
   it('is reported as a missing module if it is a folder named like one', async () => {
     mkdirSync(join(toy.root, 'bad/beside/Other.tla'), { recursive: true });
@@ -180,7 +191,7 @@ describe('a spec in a form that TLC cannot read', () => {
       '---- MODULE Lone ----\nEXTENDS Other\n====\n',
     );
     writeFileSync(join(toy.root, 'bad/beside/Lone.cfg'), '');
-    await refused(['types', 'bad/beside/Lone.tla'], { codes: [2], says: /for module Other/ });
+    await expectRefusal(['types', 'bad/beside/Lone.tla'], { codes: [2], says: /for module Other/ });
   });
 });
 
@@ -196,43 +207,46 @@ describe('input that belongs to another spec', () => {
     ['coverage', 'test/running.ts'],
     ['validate', 'test/running.ts', foreignTrace],
   ]) {
-    it(`${args[0]} refuses the cfg`, () => refused([...args, ...other], { codes: [2] }));
+    it(`${args[0]} refuses the cfg`, () => expectRefusal([...args, ...other], { codes: [2] }));
   }
   it('replay refuses the trace', () => {
-    return refused(['replay', 'test/running.ts', '--trace', foreignTrace], { codes: [1, 2] });
+    return expectRefusal(['replay', 'test/running.ts', '--trace', foreignTrace], { codes: [1, 2] });
   });
   it('coverage refuses the trace', () => {
-    return refused(['coverage', 'test/running.ts', '--trace', foreignTrace], { codes: [1, 2] });
+    return expectRefusal(['coverage', 'test/running.ts', '--trace', foreignTrace], {
+      codes: [1, 2],
+    });
   });
   it('validate refuses the trace', () => {
-    return refused(['validate', 'test/running.ts', foreignTrace], { codes: [1, 2] });
+    return expectRefusal(['validate', 'test/running.ts', foreignTrace], { codes: [1, 2] });
   });
 });
 
 describe('a binding', () => {
-  for (const verb of [['replay'], ['validate'], ['mutate'], ['coverage']]) {
-    it(`that throws on import is refused by ${verb[0]}`, () => {
-      const files = verb[0] === 'validate' ? [foreignTrace] : [];
-      return refused([...verb, 'test/throwsOnLoad.ts', ...files], {
+  for (const command of [['replay'], ['validate'], ['mutate'], ['coverage']]) {
+    it(`that throws on import is refused by ${command[0]}`, () => {
+      const files = command[0] === 'validate' ? [foreignTrace] : [];
+      return expectRefusal([...command, 'test/throwsOnLoad.ts', ...files], {
         codes: [2],
         says: /on loading/,
       });
     });
   }
 
-  const violated = async (path: string, says: RegExp): Promise<void> => {
+  const expectViolation = async (path: string, messagePattern: RegExp): Promise<void> => {
     const { exitCode, stdout, stderr } = await run(['replay', path]);
     expect(exitCode, stdout + stderr).toBe(1);
-    expect(stdout).toMatch(says);
-    expect(stdout + stderr).not.toMatch(stack);
+    expect(stdout).toMatch(messagePattern);
+    expect(stdout + stderr).not.toMatch(stackTracePattern);
     expect(readdirSync(toy.temporary)).toEqual([]);
   };
-  it('whose action throws fails its replay', () => violated('test/throws.ts', /in an action/));
+  it('whose action throws fails its replay', () =>
+    expectViolation('test/throws.ts', /in an action/));
   it('whose subject never responds fails at the step timeout', () => {
-    return violated('test/silent.ts', /did not answer|no answer|400 ms/i);
+    return expectViolation('test/silent.ts', /did not answer|no answer|400 ms/i);
   });
   it('whose subject reports a step before performing it fails', () => {
-    return violated('test/outOfOrder.ts', /Apply/);
+    return expectViolation('test/outOfOrder.ts', /Apply/);
   });
   it('without a fault passes the same replay', async () => {
     const { exitCode, stdout, stderr } = await run(['replay', 'test/running.ts']);
@@ -242,16 +256,16 @@ describe('a binding', () => {
 
 it('concurrent runs in one folder do not interfere', async () => {
   const args = ['check', 'specs/MCRegister.tla', '--json', '--no-cache'];
-  const both = await Promise.all([toy.run(args, { TLA2TOOLS_JAR: jar }), run(args)]);
-  const counts = both.map(({ stdout }) => (JSON.parse(stdout) as { distinct: number }).distinct);
-  expect(both.map(({ exitCode }) => exitCode)).toEqual([0, 0]);
+  const results = await Promise.all([toy.run(args, { TLA2TOOLS_JAR: jar }), run(args)]);
+  const counts = results.map(({ stdout }) => (JSON.parse(stdout) as { distinct: number }).distinct);
+  expect(results.map(({ exitCode }) => exitCode)).toEqual([0, 0]);
   expect(counts).toEqual([22, 22]);
   expect(readdirSync(toy.temporary)).toEqual([]);
 });
 
 describe('an unwritable folder', () => {
   const mounts: string[] = [];
-  const mounted = (name: string, options: string): string | undefined => {
+  const mountTmpfs = (name: string, options: string): string | undefined => {
     const folder = join(toy.root, name);
     mkdirSync(folder, { recursive: true });
     try {
@@ -264,25 +278,25 @@ describe('an unwritable folder', () => {
   };
   afterAll(() => mounts.forEach((folder) => execFileSync('umount', [folder])));
 
-  const writing = (folder: string): string[][] => [
+  const commandsWritingTo = (folder: string): string[][] => [
     ['check', 'specs/MCRegister.tla', '--reporter', `html=${folder}/report.html`],
     ['types', 'specs/Register.tla', '--config', 'specs/MCRegister.cfg', '--out', `${folder}/t.ts`],
     ['graph', 'specs/MCRegister.tla', '--out', `${folder}/graph.dot`],
     ['simulate', 'specs/MCRegister.tla', '--out', `${folder}/traces`],
     ['init', `${folder}/new`],
   ];
-  for (const [what, options] of [
+  for (const [condition, options] of [
     ['read-only', 'ro'],
     ['full', 'size=4k,nr_inodes=1'],
   ] as const) {
-    it(`is reported as an environment error: ${what}`, async ({ skip }) => {
-      const folder = mounted(what, options);
+    it(`is reported as an environment error: ${condition}`, async ({ skip }) => {
+      const folder = mountTmpfs(condition, options);
       if (folder === undefined) return skip('mounting a disk requires root');
-      for (const args of writing(folder)) {
+      for (const args of commandsWritingTo(folder)) {
         const { exitCode, stdout, stderr } = await run(args);
         expect(exitCode, `${args.join(' ')}\n${stdout}${stderr}`).toBe(3);
         expect(stderr).toMatch(/^next: \S+/m);
-        expect(stderr).not.toMatch(stack);
+        expect(stderr).not.toMatch(stackTracePattern);
         expect(readdirSync(folder), args.join(' ')).toEqual([]);
         expect(readdirSync(toy.temporary)).toEqual([]);
       }
@@ -290,7 +304,7 @@ describe('an unwritable folder', () => {
   }
 
   it('is reported if it is the temporary directory', async ({ skip }) => {
-    const folder = mounted('small', 'size=16k');
+    const folder = mountTmpfs('small', 'size=16k');
     if (folder === undefined) return skip('mounting a disk requires root');
     const full = { TMPDIR: folder };
     const { exitCode, stdout, stderr } = await run(
@@ -303,10 +317,13 @@ describe('an unwritable folder', () => {
 });
 
 describe('Ctrl-C', () => {
-  const interrupted = async (args: readonly string[], java: NodeJS.ProcessEnv): Promise<void> => {
+  const expectCleanInterrupt = async (
+    args: readonly string[],
+    java: NodeJS.ProcessEnv,
+  ): Promise<void> => {
     const cache = { BISIM_CACHE: join(toy.root, 'cache/empty') };
     const child = toy.start([...args, '--json'], { TLA2TOOLS_JAR: jar, ...cache, ...java });
-    const result = ended(child);
+    const result = waitForExit(child);
     await vi.waitFor(() => expect(jvmsOf(toy.temporary).length).toBeGreaterThan(0), {
       timeout: 60_000,
       interval: 50,
@@ -316,13 +333,13 @@ describe('Ctrl-C', () => {
     expect(exitCode, stderr).toBe(130);
     const report = JSON.parse(stdout) as { verdict: string; kind?: string };
     expect([report.verdict, report.kind]).toContain('interrupted');
-    expect(stderr).not.toMatch(stack);
+    expect(stderr).not.toMatch(stackTracePattern);
     expect(jvmsOf(toy.temporary)).toEqual([]);
     expect(readdirSync(toy.temporary)).toEqual([]);
   };
 
   it('stops a running TLC search with exit code 130, leaving no JVM or folder behind', () => {
-    return interrupted(['check', 'specs/Endless.tla'], {});
+    return expectCleanInterrupt(['check', 'specs/Endless.tla'], {});
   });
 
   const spec = 'specs/Endless.tla';
@@ -338,7 +355,7 @@ describe('Ctrl-C', () => {
     ['validate', 'test/running.ts', 'bad/one.ndjson'],
   ]) {
     it(`stops ${args.join(' ')} in the same way`, () => {
-      return interrupted(args, { JAVA_HOME: join(toy.root, 'endless') });
+      return expectCleanInterrupt(args, { JAVA_HOME: join(toy.root, 'endless') });
     });
   }
 });

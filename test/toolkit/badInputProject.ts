@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { toyFiles, ToyProject } from './toyProject.ts';
 
-const long = process.env['BISIM_LONG'] === '1';
+const isLong = process.env['BISIM_LONG'] === '1';
 /** 1 GB in the long tier. */
-export const noiseBytes = long ? 1 << 30 : 20 << 20;
+export const noiseBytes = isLong ? 1 << 30 : 20 << 20;
 
-const endless = `---- MODULE Endless ----
+const endlessSpec = `---- MODULE Endless ----
 EXTENDS Naturals
 VARIABLE count
 Init == count = 0
@@ -22,7 +22,7 @@ CountInv == count >= 0
 ====
 `;
 
-const started = (
+const runningBindingSource = (
   body: string,
 ): string => `import { answer, apply, invoke } from '../src/register.ts';
 type State = { value: string; call: Record<string, string> };
@@ -44,17 +44,17 @@ ${body}
 };
 `;
 
-const plain = {
+const correctActions = {
   Invoke: '    Invoke: (s: Subject, { c }: { c: string }) => step(s, invoke(s.state, c)),',
   Apply: '    Apply: (s: Subject, { c }: { c: string }) => step(s, apply(s.state, c)),',
   Answer: '    Answer: (s: Subject, { c }: { c: string }) => step(s, answer(s.state, c)),',
 };
-const actions = (change: Partial<typeof plain> = {}): string =>
-  started(Object.values({ ...plain, ...change }).join('\n'));
+const actions = (change: Partial<typeof correctActions> = {}): string =>
+  runningBindingSource(Object.values({ ...correctActions, ...change }).join('\n'));
 
 const files = {
   'specs/Other.cfg': 'SPECIFICATION Spec\nCONSTANTS Acceptors = {a1}\nINVARIANT Agreement\n',
-  'specs/Endless.tla': endless,
+  'specs/Endless.tla': endlessSpec,
   'specs/Endless.cfg': 'SPECIFICATION Spec\nINVARIANT CountInv\nCHECK_DEADLOCK FALSE\n',
   'it\'s a "dir"/Register.tla': toyFiles['specs/Register.tla'],
   'it\'s a "dir"/Register.cfg': toyFiles['specs/MCRegister.cfg'],
@@ -95,7 +95,7 @@ else setInterval(() => {}, 1_000_000);
 `;
 
 /** The file extension for each kind of argument. */
-export const endings = {
+export const extensions = {
   spec: '.tla',
   cfg: '.cfg',
   code: '.ts',
@@ -105,17 +105,17 @@ export const endings = {
   result: '.json',
 } as const;
 
-export type Role = keyof typeof endings;
+export type FileKind = keyof typeof extensions;
 
 export function badInputProject(): ToyProject {
   const toy = new ToyProject({ ...files, 'specs/models.json': { models: [] } });
   mkdirSync(join(toy.root, 'bad'));
   toy.write({ 'endless/bin/java': endlessJava });
   chmodSync(join(toy.root, 'endless/bin/java'), 0o755);
-  for (const ending of Object.values(endings)) {
-    mkdirSync(join(toy.root, `bad/folder${ending}`));
-    toy.write({ [`bad/empty${ending}`]: '', [`-x${ending}`]: 'x' });
-    writeNoise(join(toy.root, `bad/noise${ending}`), noiseBytes);
+  for (const extension of Object.values(extensions)) {
+    mkdirSync(join(toy.root, `bad/folder${extension}`));
+    toy.write({ [`bad/empty${extension}`]: '', [`-x${extension}`]: 'x' });
+    writeNoise(join(toy.root, `bad/noise${extension}`), noiseBytes);
   }
   return toy;
 }
@@ -126,9 +126,9 @@ export function badInputProject(): ToyProject {
 function writeNoise(path: string, bytes: number): void {
   const block = Buffer.alloc(1 << 20);
   let seed = 12_345;
-  for (let at = 0; at < block.length; at += 1) {
+  for (let index = 0; index < block.length; index += 1) {
     seed = (Math.imul(seed, 1_103_515_245) + 12_345) & 0x7fffffff;
-    block[at] = seed >> 16;
+    block[index] = seed >> 16;
   }
   const file = openSync(path, 'w');
   for (let written = 0; written < bytes; written += block.length) writeSync(file, block);
@@ -136,7 +136,7 @@ function writeNoise(path: string, bytes: number): void {
 }
 
 /** Lists all files in the project, except its cache and temporary files. */
-export function everything({ root }: ToyProject): string[] {
+export function listProjectFiles({ root }: ToyProject): string[] {
   const paths = readdirSync(root, { recursive: true }).map(String);
   return paths.filter((path) => !/^(cache|tmp)(\/|$)/.test(path)).sort();
 }

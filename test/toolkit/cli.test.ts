@@ -2,24 +2,24 @@
 import { execFileSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { refuseOldBuild, ToyProject } from './toyProject.ts';
+import { assertBuildIsFresh, ToyProject } from './toyProject.ts';
 
 let toy: ToyProject;
 beforeAll(() => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   toy = new ToyProject();
 });
 afterAll(() => toy.remove());
 
 describe('bisim', () => {
   it('prints help for itself and its commands, with an example', async () => {
-    const general = await toy.run(['--help']);
-    expect([general.exitCode, general.stderr]).toEqual([0, '']);
-    expect(general.stdout).toContain('verify');
-    const verb = await toy.run(['verify', '--help']);
-    expect(verb.exitCode).toBe(0);
-    expect(verb.stdout).toMatch(/Example: bisim verify/);
-    expect(verb.stdout).toContain('--no-cache');
+    const generalHelp = await toy.run(['--help']);
+    expect([generalHelp.exitCode, generalHelp.stderr]).toEqual([0, '']);
+    expect(generalHelp.stdout).toContain('verify');
+    const commandHelp = await toy.run(['verify', '--help']);
+    expect(commandHelp.exitCode).toBe(0);
+    expect(commandHelp.stdout).toMatch(/Example: bisim verify/);
+    expect(commandHelp.stdout).toContain('--no-cache');
   });
 
   it('prints its version', async () => {
@@ -38,8 +38,8 @@ describe('bisim', () => {
   it('keeps its exit code if the reader of its output closes the pipe early', () => {
     const cli = fileURLToPath(new URL('../../dist/conformance/cli.js', import.meta.url));
     const piped = `"$0" "$1" schema | true; echo "\${PIPESTATUS[0]}"`;
-    const said = execFileSync('bash', ['-c', piped, process.execPath, cli], { encoding: 'utf8' });
-    expect(said).toBe('0\n');
+    const output = execFileSync('bash', ['-c', piped, process.execPath, cli], { encoding: 'utf8' });
+    expect(output).toBe('0\n');
   });
 
   it.each(['SIGINT', 'SIGTERM'])('reports a %s that arrives during startup', async (name) => {

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { configSchema, findConfig, loadConfig } from '../../conformance/config.ts';
 import { loadProject } from '../../conformance/model/project.ts';
-import { modelRow } from '../../conformance/model/tables.ts';
+import { modelRow } from '../../conformance/model/manifests.ts';
 
 let root = '';
 beforeEach(() => {
@@ -82,8 +82,8 @@ describe('a project', () => {
       (await load(change)).models[0]?.hash;
     const before = await hashOf({});
     const spec = { 'specs/Lock.tla': '---- MODULE Lock ----\nVARIABLE x\n====\n' };
-    const other = { 'specs/Unrelated.tla': '---- MODULE Unrelated ----\n====\n' };
-    expect(await hashOf(other)).toBe(before);
+    const unrelated = { 'specs/Unrelated.tla': '---- MODULE Unrelated ----\n====\n' };
+    expect(await hashOf(unrelated)).toBe(before);
     expect(await hashOf(spec)).not.toBe(before);
     expect(await hashOf({ 'specs/MCLock.cfg': 'SPECIFICATION Spec \n' })).not.toBe(before);
   });
@@ -101,7 +101,7 @@ describe('a project', () => {
   });
 });
 
-const refused: [string, Record<string, unknown>, string][] = [
+const invalidProjects: [string, Record<string, unknown>, string][] = [
   ['the key rooms is missing', { 'bisim.config.ts': 'export default {};\n' }, 'rooms'],
   ['a key is misspelt', { 'bisim.config.ts': config([{ spec: 'specs' }]) }, 'spec'],
   ['the config does not parse', { 'bisim.config.ts': 'export default {{;\n' }, 'cannot be loaded'],
@@ -144,14 +144,14 @@ const refused: [string, Record<string, unknown>, string][] = [
 ];
 
 describe('a project is refused, with a next step, if', () => {
-  for (const [title, change, words] of refused) {
+  for (const [title, change, message] of invalidProjects) {
     it(title, async () => {
       const error: unknown = await load(change).then(
         () => undefined,
         (thrown: unknown) => thrown,
       );
       expect(error).toMatchObject({ name: 'UsageError', next: expect.any(String) as string });
-      expect((error as Error).message).toContain(words);
+      expect((error as Error).message).toContain(message);
     });
   }
 
@@ -169,30 +169,31 @@ describe('docs/bisim/reference/config.md', () => {
    * Maps each field to its documented default: the last cell of its row in the table with this
    * heading.
    */
-  const rows = (head: string): Record<string, string> => {
-    const [, table = ''] = page.split(new RegExp(`^\\| ${head} .*$`, 'm'));
+  const documentedDefaults = (heading: string): Record<string, string> => {
+    const [, table = ''] = page.split(new RegExp(`^\\| ${heading} .*$`, 'm'));
     const lines = table.split('\n\n')[0]!.matchAll(/^\| `(\w+)` .*\| (.*?) +\|$/gm);
-    return Object.fromEntries([...lines].map(([, name, left]) => [name!, left!]));
+    return Object.fromEntries([...lines].map(([, name, defaultText]) => [name!, defaultText!]));
   };
 
   it.each([
     ['Field', configSchema, { rooms: [{ specs: 'specs' }] }],
     ['Entry field', configSchema.shape.rooms.element, { specs: 'specs' }],
     ['Model field', modelRow, { model: 'Lock', cfg: 'Lock.cfg', mode: 'check' }],
-  ])('lists each %s with its default', (head, schema, needed) => {
-    const told = rows(head);
-    expect(Object.keys(told).sort()).toEqual(Object.keys(schema.shape).sort());
-    const read = schema.parse(needed) as Record<string, unknown>;
-    for (const [name, left] of Object.entries(told)) {
-      if (name in needed) expect(left, name).toBe('required');
-      else if (name in read) expect(left, name).toBe(`\`${JSON.stringify(read[name])}\``);
-      else expect(left, name).not.toBe('required');
+  ])('lists each %s with its default', (heading, schema, requiredFields) => {
+    const documented = documentedDefaults(heading);
+    expect(Object.keys(documented).sort()).toEqual(Object.keys(schema.shape).sort());
+    const parsed = schema.parse(requiredFields) as Record<string, unknown>;
+    for (const [name, defaultText] of Object.entries(documented)) {
+      if (name in requiredFields) expect(defaultText, name).toBe('required');
+      else if (name in parsed)
+        expect(defaultText, name).toBe(`\`${JSON.stringify(parsed[name])}\``);
+      else expect(defaultText, name).not.toBe('required');
     }
   });
 
   it('shows a valid config', () => {
     const [, text = ''] = /```ts\n([^]*?)```/.exec(page) ?? [];
-    const given: unknown = new Function(`return ${/defineConfig\(([^]*)\);/.exec(text)?.[1]}`)();
-    expect(configSchema.safeParse(given).error).toBeUndefined();
+    const example: unknown = new Function(`return ${/defineConfig\(([^]*)\);/.exec(text)?.[1]}`)();
+    expect(configSchema.safeParse(example).error).toBeUndefined();
   });
 });

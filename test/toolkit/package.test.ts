@@ -22,7 +22,7 @@ import { packTarball } from '../../conformance/commands/init/tarball.ts';
 import { subcommandsFor } from '../../conformance/commands/subcommands.ts';
 import { packedLinks, publicExports } from './packedDocs.ts';
 import { hasJava } from './tlcPresent.ts';
-import { refuseOldBuild } from './toyProject.ts';
+import { assertBuildIsFresh } from './toyProject.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
 const bin = (name: string): string => join(repository, 'node_modules/.bin', name);
@@ -39,12 +39,12 @@ let tarball = '';
 let production = '';
 
 /** Keeps npm quiet, and makes it use cached packages instead of fetching them again. */
-const quiet = {
+const npmEnvironment = {
   ...{ CI: '1', NO_COLOR: '1', npm_config_prefer_offline: 'true' },
   ...{ npm_config_audit: 'false', npm_config_fund: 'false', npm_config_update_notifier: 'false' },
 };
 
-interface Ran {
+interface ProcessResult {
   readonly exit: number | null;
   readonly out: string;
   readonly err: string;
@@ -56,23 +56,23 @@ const onlineInstall = `npm() {
   else command npm "$@"; fi
 }`;
 
-function run(command: string, args: readonly string[], cwd: string): Ran {
+function run(command: string, args: readonly string[], cwd: string): ProcessResult {
   const { status, stdout, stderr } = spawnSync(command, args, {
     cwd,
-    env: { ...process.env, ...quiet },
+    env: { ...process.env, ...npmEnvironment },
     encoding: 'utf8',
   });
   return { exit: status, out: stdout, err: stderr };
 }
 
-const bisim = (...args: string[]): Ran =>
+const bisim = (...args: string[]): ProcessResult =>
   run(join(production, 'node_modules/.bin/bisim'), args, production);
 
 function megabytes(path: string): number {
-  const bytes = (at: string): number => {
-    const found = statSync(at, { throwIfNoEntry: false });
-    if (found?.isDirectory() !== true) return found?.size ?? 0;
-    return readdirSync(at).reduce((sum, name) => sum + bytes(join(at, name)), 0);
+  const bytes = (entryPath: string): number => {
+    const stats = statSync(entryPath, { throwIfNoEntry: false });
+    if (stats?.isDirectory() !== true) return stats?.size ?? 0;
+    return readdirSync(entryPath).reduce((sum, name) => sum + bytes(join(entryPath, name)), 0);
   };
   return bytes(path) / 2 ** 20;
 }
@@ -101,7 +101,7 @@ function isBundleStale(): boolean {
 }
 
 beforeAll(() => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   folder = mkdtempSync(join(tmpdir(), 'bisim-package-'));
   // `npm test` has bundled already, and concurrent tests run those files.
   if (isBundleStale()) execFileSync('npm', ['run', 'bundle'], { cwd: repository });
@@ -129,7 +129,7 @@ describe('the packed package', () => {
   it('is at most 60 MB, and contains no sources, source maps or build info', () => {
     expect(megabytes(join(production, 'node_modules'))).toBeLessThanOrEqual(60);
     const listed = execFileSync('tar', ['-tzf', tarball], { encoding: 'utf8' }).trim().split('\n');
-    const meant = [
+    const allowedPaths = [
       /^(package\.json|(README|CHANGELOG|CONTRIBUTING)\.md|LICENSE|specs\/README\.md)$/,
       /^docs\/([\w/-]+\.(md|png|svg)|triad\/operating\/[\w@.-]+)$/,
       /^dist\/(browser|conformance|quick|src)\/.*\.(js|d\.ts)$/,
@@ -137,10 +137,10 @@ describe('the packed package', () => {
       /^dist\/(quick|quick-triad|quick-triad\/cli)\/LICENSES\.txt$/,
       /^(specs|src\/recorded)\/\w+\/\w+\.(tla|cfg)$/,
     ];
-    const strange = listed
+    const unexpected = listed
       .map((path) => path.slice('package/'.length))
-      .filter((path) => !meant.some((each) => each.test(path)));
-    expect(strange).toEqual([]);
+      .filter((path) => !allowedPaths.some((pattern) => pattern.test(path)));
+    expect(unexpected).toEqual([]);
   });
 
   it('has no dead link in its documentation', () => {
@@ -184,17 +184,26 @@ describe('the packed package', () => {
     expect(bisim('--help').out).toContain('verify');
     expect(bisim('--version').out.trim()).toBe('0.2.0');
     expect(JSON.parse(bisim('schema').out)).toHaveProperty('$schema');
-    const names =
+    const importEntriesScript =
       "Promise.all(['bisim', 'bisim/client', 'bisim/history', 'bisim/recorder'].map((name) => import(name))).then((all) => console.log(all.map((entry) => Object.keys(entry).length > 3).join()))";
-    expect(run(process.execPath, ['--input-type=module', '-e', names], production).out.trim()).toBe(
-      'true,true,true,true',
+    expect(
+      run(
+        process.execPath,
+        ['--input-type=module', '-e', importEntriesScript],
+        production,
+      ).out.trim(),
+    ).toBe('true,true,true,true');
+    const availabilityScript =
+      "import('bisim/availability').then((entry) => console.log(Object.keys(entry)))";
+    expect(run(process.execPath, ['-e', availabilityScript], production).out).toContain(
+      'reportAvailability',
     );
-    const reports = "import('bisim/availability').then((entry) => console.log(Object.keys(entry)))";
-    expect(run(process.execPath, ['-e', reports], production).out).toContain('reportAvailability');
     // The process must also exit by itself once the server is closed.
-    const serves =
+    const testServerScript =
       "import('bisim/triad').then((triad) => triad.startTestServer()).then((server) => server.close().then(() => console.log(server.endpoint)))";
-    expect(run(process.execPath, ['-e', serves], production).out).toContain('http://127.0.0.1:');
+    expect(run(process.execPath, ['-e', testServerScript], production).out).toContain(
+      'http://127.0.0.1:',
+    );
     const triad = join(production, 'node_modules/.bin/triad');
     expect(run(triad, ['--help'], production).out).toContain('Run a complete region');
   });
@@ -228,11 +237,11 @@ describe('the packed package', () => {
     const get = '{"process":1,"op":"get","key":"k","result":2,"invoke":2,"return":3,"status":"ok"}';
     writeFileSync(join(production, 'good.jsonl'), `${put}\n`);
     writeFileSync(join(production, 'bad.jsonl'), `${put}\n${get}\n`);
-    const telling = `import { register } from 'node:module';
+    const loadLogger = `import { register } from 'node:module';
       const hooks = "import { writeSync } from 'node:fs'; export const load = (url, context, next) =>" +
         "(url.startsWith('file:') && writeSync(2, 'loads ' + url + '\\\\n'), next(url, context));";
       register('data:text/javascript,' + encodeURIComponent(hooks));`;
-    const hook = `data:text/javascript,${encodeURIComponent(telling)}`;
+    const hook = `data:text/javascript,${encodeURIComponent(loadLogger)}`;
     const cli = join(production, 'node_modules/bisim/dist/conformance/cli.js');
     const good = run(
       process.execPath,
@@ -374,7 +383,7 @@ describe('the tarball that init adds to a project', () => {
 });
 
 describe('the guide', () => {
-  const blocks = (page: string): string =>
+  const shellBlocks = (page: string): string =>
     [
       ...readFileSync(join(repository, 'docs/bisim', page), 'utf8').matchAll(
         /^```sh\n([^]*?)^```/gm,
@@ -389,7 +398,7 @@ describe('the guide', () => {
       const project = join(folder, 'my-protocol');
       mkdirSync(project);
       cpSync(tarball, join(project, 'bisim-0.2.0.tgz'));
-      const script = `set -euo pipefail\n${onlineInstall}\n${blocks('ten-minutes.md')}\n${blocks('rejected-trace.md')}`;
+      const script = `set -euo pipefail\n${onlineInstall}\n${shellBlocks('ten-minutes.md')}\n${shellBlocks('rejected-trace.md')}`;
       const { exit, out, err } = run('bash', ['-c', script], project);
       expect(exit, `${out}\n${err}`).toBe(0);
       expect(out).toContain('nothing is missing (exit 0)');
@@ -402,7 +411,7 @@ describe('the guide', () => {
       expect(out.trim().endsWith('rejected')).toBe(true);
       expect(out).toContain('16 of 16 mutants');
       expect(out).toContain('specs/Lock.types.ts: 2 constants, 2 variables, 3 actions');
-      staleTypes(project);
+      expectStaleTypesDetected(project);
     },
     guideMs,
   );
@@ -411,10 +420,10 @@ describe('the guide', () => {
    * In the project that the guide created, checks that the suite and `doctor` both detect stale
    * generated types.
    */
-  function staleTypes(project: string): void {
+  function expectStaleTypesDetected(project: string): void {
     const types = join(project, 'specs/Lock.types.ts');
-    const made = readFileSync(types, 'utf8');
-    writeFileSync(types, `${made}export const more = 1;\n`);
+    const generated = readFileSync(types, 'utf8');
+    writeFileSync(types, `${generated}export const more = 1;\n`);
     const tests = run('npx', ['vitest', 'run'], project);
     expect(tests.err).toMatch(/specs\/Lock\.types\.ts is up to date with the spec/);
     expect(tests.err).toContain(
@@ -423,7 +432,7 @@ describe('the guide', () => {
     const doctor = run('npx', ['bisim', 'doctor', '--offline'], project);
     const stale: unknown = expect.stringMatching(/STALE +specs\/Lock\.types/);
     expect([doctor.exit, doctor.out]).toEqual([1, stale]);
-    writeFileSync(types, made);
+    writeFileSync(types, generated);
   }
 
   it.skipIf(!hasJava)(
@@ -435,8 +444,10 @@ describe('the guide', () => {
         readFileSync(join(project, '.github/workflows/conformance.yml'), 'utf8'),
       ].join('\n');
       const fenced = pages.replaceAll(/`npx[^`\n]*`/g, '');
-      const given = [...fenced.matchAll(/npx bisim [^#`\n]*/g)].map(([text]) => text.trim());
-      const commands = [...new Set(given)].map((text) => text.replace('${{ matrix.shard }}', '1'));
+      const documented = [...fenced.matchAll(/npx bisim [^#`\n]*/g)].map(([text]) => text.trim());
+      const commands = [...new Set(documented)].map((text) =>
+        text.replace('${{ matrix.shard }}', '1'),
+      );
       expect(commands.length).toBeGreaterThan(3);
       const script = ['export GITHUB_ACTIONS=true', ...commands].join('\n');
       const { exit, out, err } = run('bash', ['-euc', script], project);

@@ -12,7 +12,7 @@ import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
 import { shellWord } from '../../conformance/sources/shellWord.ts';
 import { entryPoints, repository, runVitest, suiteText } from './parityEntryPoints.ts';
 import type { EntryPoint, Observation, Project } from './parityEntryPoints.ts';
-import { hasJava, presentJar } from './tlcPresent.ts';
+import { hasJava, testJar } from './tlcPresent.ts';
 import { externalToolkit } from './toyProject.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
@@ -70,21 +70,21 @@ interface Row {
 
 const verdictExits = { ok: 0, violation: 1, invalid: 2, inconclusive: 4 } as const;
 
-const replayers = ['replay', 'mutate', 'verify', 'vitest', 'library'] as const;
-const searchers = ['check', 'graph', ...replayers] as const;
-const all = [...searchers, 'simulate', 'types', 'validate', 'explore'] as const;
+const replayingEntries = ['replay', 'mutate', 'verify', 'vitest', 'library'] as const;
+const searchingEntries = ['check', 'graph', ...replayingEntries] as const;
+const allEntries = [...searchingEntries, 'simulate', 'types', 'validate', 'explore'] as const;
 
 /**
  * Returns four rows for stateful code, which is attached as a running binding or through an
  * adapter.
  */
 function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[]): Row[] {
-  const row = (title: string, more: Partial<Row>): Row => ({
+  const row = (title: string, overrides: Partial<Row>): Row => ({
     title: `${code} code that ${title}`,
     code,
     verdict: 'violation',
     appliesTo: entries,
-    ...more,
+    ...overrides,
   });
   return [
     row('conforms', { verdict: 'ok' }),
@@ -107,37 +107,37 @@ function statefulRows(code: 'running' | 'adapter', entries: readonly EntryPoint[
 }
 
 const rows: readonly Row[] = [
-  { title: 'code that conforms', verdict: 'ok', appliesTo: all },
+  { title: 'code that conforms', verdict: 'ok', appliesTo: allEntries },
   {
     title: 'code that lacks a guard',
     raise: 'level + 1',
     run: ['Raise', 'Raise', 'Raise', 'Raise'],
     verdict: 'violation',
     says: ['Raise', 'level < 3'],
-    appliesTo: [...replayers, 'validate'],
+    appliesTo: [...replayingEntries, 'validate'],
   },
   {
     title: 'code that misses a step',
     raise: 'level < 2 ? level + 1 : undefined',
     verdict: 'violation',
     says: ['Raise', 'not enabled in the code'],
-    appliesTo: [...replayers, 'explore'],
+    appliesTo: [...replayingEntries, 'explore'],
   },
   {
     title: 'code that throws',
     raise: `level === 2 ? jam() : ${raise}`,
     verdict: 'violation',
     says: ['Raise', 'the dial is jammed'],
-    appliesTo: [...replayers, 'explore'],
+    appliesTo: [...replayingEntries, 'explore'],
   },
   {
     title: 'code that never returns',
     raise: `level === 2 ? spin() : ${raise}`,
     verdict: 'inconclusive',
     says: ['last started: Raise'],
-    appliesTo: replayers,
+    appliesTo: replayingEntries,
   },
-  ...statefulRows('running', [...replayers, 'explore']),
+  ...statefulRows('running', [...replayingEntries, 'explore']),
   ...statefulRows('adapter', ['replay', 'verify', 'vitest', 'explore']),
   {
     title: 'running code that never returns',
@@ -146,7 +146,7 @@ const rows: readonly Row[] = [
     verdict: 'inconclusive',
     says: ['last started: Raise'],
     // `mutate` gives unchanged running code ten minutes.
-    appliesTo: replayers.filter((entry) => entry !== 'mutate'),
+    appliesTo: replayingEntries.filter((entry) => entry !== 'mutate'),
     long: true,
   },
   {
@@ -154,7 +154,7 @@ const rows: readonly Row[] = [
     spec: ['Reset == level = 3', 'Reset == level = 4'],
     verdict: 'ok',
     says: ['Reset', /never (enabled|taken)/],
-    appliesTo: ['check', ...replayers],
+    appliesTo: ['check', ...replayingEntries],
   },
   {
     title: 'edges that the code cannot reach',
@@ -169,14 +169,14 @@ const rows: readonly Row[] = [
     cfg: 'INVARIANT Low',
     verdict: 'violation',
     says: ['Low'],
-    appliesTo: [...searchers, 'simulate', 'validate', 'explore'],
+    appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
   },
   {
     title: 'a deadlock',
     spec: ['Raise \\/ Lower \\/ Reset', 'Raise \\/ (level < 3 /\\ Lower) \\/ (FALSE /\\ Reset)'],
     verdict: 'violation',
     says: [/deadlock|no successor/i],
-    appliesTo: [...searchers, 'explore'],
+    appliesTo: [...searchingEntries, 'explore'],
     long: true,
   },
   {
@@ -184,25 +184,25 @@ const rows: readonly Row[] = [
     cfg: 'PROPERTY AtRest',
     verdict: 'ok',
     says: ['AtRest', 'initial state'],
-    appliesTo: searchers,
+    appliesTo: searchingEntries,
   },
-  { title: 'POSTCONDITION', cfg: 'POSTCONDITION Post', verdict: 'ok', appliesTo: all },
+  { title: 'POSTCONDITION', cfg: 'POSTCONDITION Post', verdict: 'ok', appliesTo: allEntries },
   {
     title: 'a false POSTCONDITION',
     cfg: 'POSTCONDITION Never',
     verdict: 'violation',
     says: ['Never'],
-    appliesTo: searchers,
+    appliesTo: searchingEntries,
     long: true,
   },
-  { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: all, long: true },
-  { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: all, long: true },
+  { title: 'ALIAS', cfg: 'ALIAS Shown', verdict: 'ok', appliesTo: allEntries, long: true },
+  { title: '_PERIODIC', cfg: '_PERIODIC Report', verdict: 'ok', appliesTo: allEntries, long: true },
   {
     title: 'an override within a module',
     spec: ['Post ==', 'B == INSTANCE Bounds\nThree == 3\nFits == level \\in B!Allowed\nPost =='],
     cfg: 'CONSTANT Top <- [Bounds]Three\nINVARIANT Fits',
     verdict: 'ok',
-    appliesTo: all,
+    appliesTo: allEntries,
     long: true,
   },
   {
@@ -210,14 +210,14 @@ const rows: readonly Row[] = [
     cfg: 'CONSTANT Low <- [Dial]InRange\nINVARIANT Low',
     verdict: 'violation',
     says: ['Low'],
-    appliesTo: [...searchers, 'simulate', 'validate', 'explore'],
+    appliesTo: [...searchingEntries, 'simulate', 'validate', 'explore'],
   },
   {
     title: 'an override within a module, which applies inside an invariant',
     spec: ['Post ==', 'Safe == Low\nPost =='],
     cfg: 'CONSTANT Low <- [Dial]Post InRange <- [Dial]Never\nINVARIANT Safe',
     verdict: 'ok',
-    appliesTo: all,
+    appliesTo: allEntries,
     long: true,
   },
   {
@@ -225,7 +225,7 @@ const rows: readonly Row[] = [
     spec: ['Post ==', 'Searching == [](level < 9 => [](TLCGet("queue") >= 0))\nPost =='],
     cfg: 'PROPERTY Searching',
     verdict: 'ok',
-    appliesTo: searchers,
+    appliesTo: searchingEntries,
     long: true,
   },
   {
@@ -233,14 +233,14 @@ const rows: readonly Row[] = [
     spec: ['level > 0 /\\', 'level > 0) /\\'],
     verdict: 'invalid',
     says: [/Dial\.tla(:|, line )6\b/],
-    appliesTo: all,
+    appliesTo: allEntries,
   },
   {
     title: 'an expression that cannot be evaluated',
     spec: ['level > 0 /\\', '1 \\div (level - 1) < 9 /\\ level > 0 /\\'],
     verdict: 'invalid',
     says: [/Dial\.tla(:|, line )6\b/],
-    appliesTo: [...searchers, 'simulate'],
+    appliesTo: [...searchingEntries, 'simulate'],
     long: true,
   },
   {
@@ -248,23 +248,23 @@ const rows: readonly Row[] = [
     cfg: 'CHECK_DEADLOCK TRUE\nINVARAINT Low',
     verdict: 'invalid',
     says: [/Dial\.cfg(:|, line )4\b/, 'INVARAINT'],
-    appliesTo: all,
+    appliesTo: allEntries,
   },
   {
     title: 'an unknown name in the cfg',
     cfg: 'INVARIANT Missing',
     verdict: 'invalid',
     says: [/Dial\.cfg(:|, line )3\b/, 'Missing'],
-    appliesTo: all,
+    appliesTo: allEntries,
   },
 ];
 
-function expectedExit({ title, verdict, raise: isOfCode }: Row, entry: EntryPoint): number {
+function expectedExit({ title, verdict, raise: isCodeFault }: Row, entry: EntryPoint): number {
   const isGate = entry === 'verify' || entry === 'vitest';
   const untested = ['an action that is never enabled', 'edges that the code cannot reach'];
   if (isGate && untested.includes(title)) return 1;
   if (entry === 'vitest') return verdict === 'ok' ? 0 : 1;
-  const needsPass = entry === 'mutate' || (!isOfCode && ['replay', 'library'].includes(entry));
+  const needsPass = entry === 'mutate' || (!isCodeFault && ['replay', 'library'].includes(entry));
   if (needsPass && verdict === 'violation') return 2;
   return verdictExits[verdict];
 }
@@ -287,10 +287,10 @@ function filesOf(row: Row, project: Project): Record<string, string> {
   const recording = [{ bisim: 'trace', version: 1, process: 'dial' }, ...events];
   const pureFields = `init: () => ${row.start ?? 0}, view: (level) => ({ level }), actions: code.steps`;
   const runningFields = '...code, observe: (state) => state';
-  const room = { specs: 'specs', ...(exec ? { exec } : { binding: 'binding.ts' }) };
+  const specDirectory = { specs: 'specs', ...(exec ? { exec } : { binding: 'binding.ts' }) };
   return {
     'package.json': '{"type":"module"}',
-    'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [room] })};`,
+    'bisim.config.ts': `export default ${JSON.stringify({ timeoutMs: timeout * 1_000, rooms: [specDirectory] })};`,
     'specs/Dial.tla': dial.replace(find, replacement),
     'specs/Bounds.tla': bounds,
     'specs/Dial.cfg': `SPECIFICATION Spec\nINVARIANT InRange\n${row.cfg ?? ''}\n`,
@@ -328,10 +328,10 @@ function filesOf(row: Row, project: Project): Record<string, string> {
 }
 
 describe.skipIf(!hasJava)('every entry point gives the same result', () => {
-  const chosen = rows.filter(({ long }) => isLong || long !== true);
+  const selectedRows = rows.filter(({ long }) => isLong || long !== true);
   const projects = new Map<Row, Project>();
   let folder = '';
-  let byVitest: Promise<Map<string, Observation>> | undefined;
+  let vitestResults: Promise<Map<string, Observation>> | undefined;
 
   beforeAll(async () => {
     folder = realpathSync(mkdtempSync(join(tmpdir(), 'bisim-parity-')));
@@ -343,9 +343,9 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     symlinkSync(join(repository, 'node_modules'), join(folder, 'node_modules'));
     const config = externalToolkit.replace('{', '{ isolate: false, maxWorkers: 1,');
     writeFileSync(join(folder, 'vitest.config.mjs'), `export default { ${config} };`);
-    vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+    vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
     vi.stubEnv('BISIM_CACHE', cache);
-    for (const [index, row] of chosen.entries()) {
+    for (const [index, row] of selectedRows.entries()) {
       const root = join(folder, `row${index}`);
       // Earlier rows have cached this row's graph, so the short limit applies only to running the
       // code.
@@ -370,15 +370,15 @@ describe.skipIf(!hasJava)('every entry point gives the same result', () => {
     const project = projects.get(row)!;
     if (entry !== 'vitest') return entryPoints[entry](project);
     const suites = [...projects].filter(([{ appliesTo }]) => appliesTo.includes('vitest'));
-    byVitest ??= runVitest(
+    vitestResults ??= runVitest(
       folder,
-      suites.map(([, each]) => each),
+      suites.map(([, suiteProject]) => suiteProject),
     );
-    return (await byVitest).get(project.root)!;
+    return (await vitestResults).get(project.root)!;
   }
 
   // Vitest comes last, when the other entry points have filled the cache.
-  const cells = chosen.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
+  const cells = selectedRows.flatMap((row) => row.appliesTo.map((entry) => ({ row, entry })));
   cells.sort((a, b) => Number(a.entry === 'vitest') - Number(b.entry === 'vitest'));
   for (const { row, entry } of cells) {
     it(`${row.title}: ${entry}`, async () => {

@@ -11,8 +11,8 @@ import { replayBinding } from '../../conformance/index.ts';
 import { bindingFiles } from '../../conformance/model/bindingFiles.ts';
 import { taskError } from '../../conformance/model/taskError.ts';
 import { exitCodes } from '../../conformance/report/exitCodes.ts';
-import { commandHere } from './commandHere.ts';
-import { ended } from './toyProject.ts';
+import { runInProcess } from './runInProcess.ts';
+import { waitForExit } from './toyProject.ts';
 
 export const repository = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -40,10 +40,10 @@ const command =
   async (project: Project): Promise<Observation> => {
     const { exec, timeout } = project;
     const code = exec === undefined ? [binding] : [spec, '--exec', exec];
-    const given = args.flatMap((arg) =>
+    const expandedArgs = args.flatMap((arg) =>
       arg === binding ? code : arg.replace('SECONDS', `${timeout}`),
     );
-    const { exitCode, stdout, stderr } = await commandHere(project, given);
+    const { exitCode, stdout, stderr } = await runInProcess(project, expandedArgs);
     return { exitCode, text: stdout + stderr };
   };
 
@@ -51,7 +51,7 @@ const command =
  * Converts an exception from the library into the exit code and message that a command would
  * report.
  */
-async function orError(work: () => Promise<Observation>): Promise<Observation> {
+async function catchAsObservation(work: () => Promise<Observation>): Promise<Observation> {
   try {
     return await work();
   } catch (error) {
@@ -66,7 +66,7 @@ function stringsOf(value: unknown): string[] {
 }
 
 function library({ root, timeout }: Project): Promise<Observation> {
-  return orError(async () => {
+  return catchAsObservation(async () => {
     const warnings: string[] = [];
     const { report } = await replayBinding(await bindingFiles({ path: binding, from: root }), {
       from: root,
@@ -84,14 +84,15 @@ function library({ root, timeout }: Project): Promise<Observation> {
  * code.
  */
 function explore({ root: cwd, exec }: Project): Promise<Observation> {
-  return orError(async () => {
+  return catchAsObservation(async () => {
     const { signal } = new AbortController();
     const targets = await openTargets([exec === undefined ? binding : spec], { cwd, exec });
     const session = await Session.open({ ...targets, cwd, signal, watches: [] });
     try {
       let search = await session.search({ from: 0 });
       while (search.status === 'running') search = await session.search({ from: 0 });
-      const problems = search.status === 'found' ? [search.note ?? ''] : await turnUp(session);
+      const problems =
+        search.status === 'found' ? [search.note ?? ''] : await raiseUntilProblem(session);
       return { exitCode: problems.length === 0 ? 0 : 1, text: problems.join('\n') };
     } finally {
       await session.close();
@@ -99,7 +100,7 @@ function explore({ root: cwd, exec }: Project): Promise<Observation> {
   });
 }
 
-async function turnUp(session: Session): Promise<string[]> {
+async function raiseUntilProblem(session: Session): Promise<string[]> {
   const { sources } = await session.overview({});
   for (let node = 0; ;) {
     const { actions, codeOnly } = await session.view({ node, limit: 1 });
@@ -144,7 +145,7 @@ export async function runVitest(
       killSignal: 'SIGKILL',
     },
   );
-  await ended(child);
+  await waitForExit(child);
   const { testResults } = JSON.parse(readFileSync(output, 'utf8')) as VitestReport;
   const observed = projects.map(({ root }, index) => {
     const { status, message, assertionResults } = testResults.find(

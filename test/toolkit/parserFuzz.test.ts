@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { FrameReader } from '../../conformance/tlc/frames.ts';
-import { TlcReader } from '../../conformance/tlc/reading.ts';
+import { TlcReader } from '../../conformance/tlc/outputParser.ts';
 import { SanyWarnings } from '../../conformance/tlc/sanyMessages.ts';
 import { ValueTable } from '../../conformance/value/table.ts';
 import { fuzzParser, targets } from './parserFuzz.ts';
@@ -15,18 +15,22 @@ const seed = Number(process.env['BISIM_SEED'] ?? (isLong ? process.pid : 1));
 
 describe('a corrupted input', () => {
   for (const [name, target] of Object.entries(targets)) {
-    it(`is parsed or rejected quickly by the parser of ${name} (seed ${seed})`, { timeout: 14_400_000 }, () => {
-      const { inputs, refused, slowest, broken } = fuzzParser(target, runs, seed);
-      if (isLong) {
-        process.stdout.write(`${name}: ${inputs} inputs, ${refused} refused, seed ${seed}, `);
-        process.stdout.write(`slowest ${slowest.ms} ms (input ${slowest.seed})\n`);
-      }
-      expect(broken).toEqual([]);
-      expect(inputs).toBe(runs);
-      // If a target rejects no input or every input, the fuzzer is not exercising it.
-      if (name !== 'TLC output') expect(refused).toBeGreaterThan(runs / 10);
-      expect(refused).toBeLessThan(runs);
-    });
+    it(
+      `is parsed or rejected quickly by the parser of ${name} (seed ${seed})`,
+      { timeout: 14_400_000 },
+      () => {
+        const { inputs, refused, slowest, failures: broken } = fuzzParser(target, runs, seed);
+        if (isLong) {
+          process.stdout.write(`${name}: ${inputs} inputs, ${refused} refused, seed ${seed}, `);
+          process.stdout.write(`slowest ${slowest.ms} ms (input ${slowest.seed})\n`);
+        }
+        expect(broken).toEqual([]);
+        expect(inputs).toBe(runs);
+        // If a target rejects no input or every input, the fuzzer is not exercising it.
+        if (name !== 'TLC output') expect(refused).toBeGreaterThan(runs / 10);
+        expect(refused).toBeLessThan(runs);
+      },
+    );
   }
 });
 
@@ -47,9 +51,9 @@ function errorCodeOf(read: () => unknown): string {
 }
 
 describe('regressions found by fuzzing', () => {
-  const output = (code: number, severity: number, text: string): void => {
+  const parseOutput = (code: number, severity: number, text: string): void => {
     const reader = new TlcReader();
-    const frames = new FrameReader((event) => reader.take(event));
+    const frames = new FrameReader((event) => reader.handleEvent(event));
     frames.push(
       Buffer.from(`@!@!@STARTMSG ${code}:${severity} @!@!@\n${text}\n@!@!@ENDMSG ${code} @!@!@\n`),
     );
@@ -57,17 +61,17 @@ describe('regressions found by fuzzing', () => {
     reader.finish(0);
   };
 
-  const warning = (text: string): void => {
+  const parseWarning = (text: string): void => {
     const warnings = new SanyWarnings();
     warnings.line(text);
     expect(warnings.read()).toEqual([text]);
   };
 
   for (const [title, run] of [
-    ['a line of digits', () => output(2200, 0, '9'.repeat(300_000))],
-    ['a warning of one long word', () => warning('9'.repeat(100_000))],
-    ['a line of opening brackets', () => output(2217, 4, `1: <A${'('.repeat(300_000)}`)],
-    ['coverage of opening brackets', () => output(2772, 0, `<A${'('.repeat(300_000)}`)],
+    ['a line of digits', () => parseOutput(2200, 0, '9'.repeat(300_000))],
+    ['a warning of one long word', () => parseWarning('9'.repeat(100_000))],
+    ['a line of opening brackets', () => parseOutput(2217, 4, `1: <A${'('.repeat(300_000)}`)],
+    ['coverage of opening brackets', () => parseOutput(2772, 0, `<A${'('.repeat(300_000)}`)],
   ] as const) {
     it(`parses ${title} in TLC's output quickly`, () => {
       expect(cpuSeconds(run)).toBeLessThan(1);

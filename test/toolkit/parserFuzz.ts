@@ -15,7 +15,7 @@ import { HistoryFileError, LineReader } from '../../conformance/history/file/lin
 import { EventReader } from '../../conformance/recording/eventReader.ts';
 import { UsageError } from '../../conformance/sources/usageError.ts';
 import { FrameReader } from '../../conformance/tlc/frames.ts';
-import { TlcReader } from '../../conformance/tlc/reading.ts';
+import { TlcReader } from '../../conformance/tlc/outputParser.ts';
 import { ValueTable } from '../../conformance/value/table.ts';
 import { ValueError } from '../../conformance/value/valueError.ts';
 import { randomFrom, type Random } from './history/generator.ts';
@@ -32,10 +32,10 @@ const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString('utf8');
 const isGraphError = (error: unknown): boolean => error instanceof GraphError;
 
 function inChunks(bytes: Uint8Array, random: Random, push: (chunk: Uint8Array) => void): void {
-  for (let at = 0; at < bytes.length;) {
-    const end = at + 1 + (random(4) === 0 ? random(16) : random(bytes.length));
-    push(bytes.slice(at, end));
-    at = end;
+  for (let offset = 0; offset < bytes.length;) {
+    const end = offset + 1 + (random(4) === 0 ? random(16) : random(bytes.length));
+    push(bytes.slice(offset, end));
+    offset = end;
   }
 }
 
@@ -51,16 +51,19 @@ class SharedTable {
     return this.table;
   }
 }
-const forValues = new SharedTable();
-const forTraces = new SharedTable();
+const valueTables = new SharedTable();
+const traceTables = new SharedTable();
 
 function readValue(bytes: Uint8Array): void {
-  const table = forValues.next();
+  const table = valueTables.next();
   try {
     const id = table.parseBytes(bytes, 0, bytes.length);
-    const again = new ValueTable();
+    const freshTable = new ValueTable();
     const canonical = table.format(id);
-    if (table.parse(canonical) !== id || again.format(again.parse(canonical)) !== canonical) {
+    if (
+      table.parse(canonical) !== id ||
+      freshTable.format(freshTable.parse(canonical)) !== canonical
+    ) {
       throw new Error(`${canonical} reads back as another value`);
     }
   } finally {
@@ -70,9 +73,10 @@ function readValue(bytes: Uint8Array): void {
 }
 
 function readItfFile(bytes: Uint8Array): void {
-  const trace = readItf(text(bytes), { values: forTraces.next(), modelValues: ['Null'] });
+  const trace = readItf(text(bytes), { values: traceTables.next(), modelValues: ['Null'] });
   const written = writeItf(trace);
-  if (writeItf(readItf(written)) !== written) throw new Error(`the trace does not round-trip: ${written}`);
+  if (writeItf(readItf(written)) !== written)
+    throw new Error(`the trace does not round-trip: ${written}`);
 }
 
 function readDump(bytes: Uint8Array, random: Random): void {
@@ -83,7 +87,7 @@ function readDump(bytes: Uint8Array, random: Random): void {
 
 function readOutput(bytes: Uint8Array, random: Random): void {
   const reader = new TlcReader();
-  const frames = new FrameReader((event) => reader.take(event));
+  const frames = new FrameReader((event) => reader.handleEvent(event));
   inChunks(bytes, random, (chunk) => frames.push(chunk));
   frames.end();
   const { verdict } = reader.finish(random(2) === 0 ? 0 : 12);
@@ -105,7 +109,7 @@ function readRecordingLines(bytes: Uint8Array): void {
   const lines = text(bytes).split('\n');
   const last = lines.pop() ?? '';
   for (const line of lines) reader.line(line);
-  if (last !== '') reader.last(last);
+  if (last !== '') reader.readLastLine(last);
   reader.end();
   reader.recording();
 }
@@ -126,7 +130,7 @@ export const targets: Readonly<Record<string, FuzzTarget>> = {
   'ITF traces': { valid: inputs.itfFile, read: readItfFile, isRefusal: isGraphError },
   'NDJSON traces': {
     valid: inputs.ndjsonText,
-    read: (bytes) => void readNdjsonTraces(text(bytes), { values: forTraces.next() }),
+    read: (bytes) => void readNdjsonTraces(text(bytes), { values: traceTables.next() }),
     isRefusal: isGraphError,
   },
   'NDJSON histories': {
@@ -141,37 +145,38 @@ export const targets: Readonly<Record<string, FuzzTarget>> = {
   },
 };
 
-export interface ParserFuzz {
+export interface FuzzResult {
   readonly inputs: number;
   readonly refused: number;
   /** The slowest input, with its CPU time in milliseconds. */
   readonly slowest: { readonly ms: number; readonly seed: number };
   /** Describes the first few inputs that violated an invariant. */
-  readonly broken: readonly string[];
+  readonly failures: readonly string[];
 }
 
 const hangMs = 1_000;
 
-export function fuzzParser(target: FuzzTarget, runs: number, seed: number): ParserFuzz {
+export function fuzzParser(target: FuzzTarget, runs: number, seed: number): FuzzResult {
   let refused = 0;
   let slowest = { ms: 0, seed };
-  const broken: string[] = [];
-  for (let i = 0; i < runs && broken.length < 5; i++) {
-    const own = (Math.imul(seed, 1_000_003) + i) | 0;
-    const { bytes, random, isDamaged } = inputOf(target, own);
+  const failures: string[] = [];
+  for (let i = 0; i < runs && failures.length < 5; i++) {
+    const inputSeed = (Math.imul(seed, 1_000_003) + i) | 0;
+    const { bytes, random, isDamaged } = inputOf(target, inputSeed);
     const before = process.cpuUsage();
     try {
       target.read(bytes, random);
     } catch (error) {
       refused++;
-      const isWrong = !target.isRefusal(error) || !isDamaged;
-      if (isWrong) broken.push(`input ${own}: ${String((error as Error).stack).slice(0, 1_500)}`);
+      const isUnexpected = !target.isRefusal(error) || !isDamaged;
+      if (isUnexpected)
+        failures.push(`input ${inputSeed}: ${String((error as Error).stack).slice(0, 1_500)}`);
     }
     const { user } = process.cpuUsage(before);
-    if (user / 1_000 > slowest.ms) slowest = { ms: user / 1_000, seed: own };
-    if (user / 1_000 > hangMs) broken.push(`input ${own} took ${user / 1_000} ms`);
+    if (user / 1_000 > slowest.ms) slowest = { ms: user / 1_000, seed: inputSeed };
+    if (user / 1_000 > hangMs) failures.push(`input ${inputSeed} took ${user / 1_000} ms`);
   }
-  return { inputs: runs, refused, slowest, broken };
+  return { inputs: runs, refused, slowest, failures };
 }
 
 /** Generates the input for a seed. It is deterministic, so that a finding can be reproduced. */
@@ -182,8 +187,8 @@ export function inputOf(
   const random = randomFrom(seed);
   const valid = target.valid(random);
   const isDamaged = random(20) > 0;
-  const made = isDamaged ? inputs.damaged(random, valid, target.valid(random)) : valid;
-  const bytes = new Uint8Array(Buffer.from(made, 'utf8'));
+  const input = isDamaged ? inputs.corrupt(random, valid, target.valid(random)) : valid;
+  const bytes = new Uint8Array(Buffer.from(input, 'utf8'));
   // Sometimes also overwrite a raw byte, which may make the input invalid UTF-8.
   if (isDamaged && random(8) === 0 && bytes.length > 0) bytes[random(bytes.length)] = random(256);
   return { bytes, random, isDamaged };

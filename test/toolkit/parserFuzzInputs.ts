@@ -11,8 +11,8 @@ const atoms = ['a1', 'Null', 'TRUE', 'FALSE', '0', '-7', '42', '"a"', '"q\\"u\\\
 
 /** Generates a value as TLC prints it. */
 export function valueText(random: Random, depth = 3): string {
-  const many = (make: () => string, joint: string): string =>
-    Array.from({ length: 1 + random(3) }, make).join(joint);
+  const many = (make: () => string, separator: string): string =>
+    Array.from({ length: 1 + random(3) }, make).join(separator);
   const inner = (): string => valueText(random, depth - 1);
   switch (depth === 0 ? 0 : random(6)) {
     case 1:
@@ -184,7 +184,7 @@ export function recordingText(random: Random): string {
   return ['{"bisim":"trace","version":1,"process":"p"}', ...lines, ''].join('\n');
 }
 
-const pieces = [
+const fragments = [
   ...['{', '}', '[', ']', '<<', '>>', '(', ')', '"', '\\', ',', ':>', '@@', '|->', ' ', '\n', '\r'],
   ...[
     '0',
@@ -227,40 +227,40 @@ const openings = [
 const digits = (random: Random): string => '9'.repeat(pick(random, [1, 16, 17, 400, 20_000]));
 
 /** Applies one to four corruptions. `other` is a text to splice fragments from. */
-export function damaged(random: Random, text: string, other: string): string {
-  let now = text;
-  for (let times = 1 + random(4); times > 0; times--) now = damagedOnce(random, now, other);
-  return now;
+export function corrupt(random: Random, text: string, other: string): string {
+  let result = text;
+  for (let times = 1 + random(4); times > 0; times--) result = corruptOnce(random, result, other);
+  return result;
 }
 
-function damagedOnce(random: Random, text: string, other: string): string {
+function corruptOnce(random: Random, text: string, other: string): string {
   const at = random(text.length + 1);
   const to = at + random(Math.min(40, text.length - at + 1));
-  const put = (piece: string, from = at, until = at): string =>
-    text.slice(0, from) + piece + text.slice(until);
+  const splice = (fragment: string, from = at, until = at): string =>
+    text.slice(0, from) + fragment + text.slice(until);
   // Deep nesting is expensive, so it is rare, but still occurs several hundred times in a million
   // inputs.
   const kind = random(3_000) === 0 ? 8 : random(8);
   switch (kind) {
     case 0:
-      return put(String.fromCharCode(random(random(4) === 0 ? 65_536 : 128)), at, at + 1);
+      return splice(String.fromCharCode(random(random(4) === 0 ? 65_536 : 128)), at, at + 1);
     case 1:
       return text.slice(0, at);
     case 2:
-      return put('', at, to);
+      return splice('', at, to);
     case 3:
-      return put(text.slice(at, to).repeat(1 + random(3)));
+      return splice(text.slice(at, to).repeat(1 + random(3)));
     case 4:
-      return put(other.slice(random(other.length), random(other.length)));
+      return splice(other.slice(random(other.length), random(other.length)));
     case 5:
-      return put(digits(random), at, random(2) === 0 ? at : to);
+      return splice(digits(random), at, random(2) === 0 ? at : to);
     case 6:
       return text.replace(/\d+/, () => digits(random));
     case 8: {
       const depth = pick(random, [900, 1_100, 5_000, 100_000]);
-      return put(pick(random, openings).repeat(depth));
+      return splice(pick(random, openings).repeat(depth));
     }
     default:
-      return put(pick(random, pieces));
+      return splice(pick(random, fragments));
   }
 }

@@ -11,6 +11,6 @@ export const hasJava = await findJava().then(
 );
 
 /** Returns the TLC jar that the tests run, fetching it on first use. */
-export const presentJar = (): Promise<Jar> => getJar();
+export const testJar = (): Promise<Jar> => getJar();
 
 export const specs = fileURLToPath(new URL('./specs/', import.meta.url));

@@ -18,7 +18,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { VerifyReport } from '../../conformance/report/schemas/verifyReport.ts';
-import { filesBelow } from '../../conformance/sources/contentHash.ts';
+import { listFilesUnder } from '../../conformance/sources/contentHash.ts';
 import { cacheFolder } from '../../conformance/sources/cacheFolder.ts';
 
 const repository = fileURLToPath(new URL('../..', import.meta.url));
@@ -135,13 +135,13 @@ export class ToyProject {
   readonly cache: string;
 
   /** The project gets its own cache unless `cache` names one to share. */
-  constructor(change: Readonly<Record<string, Content>> = {}, cache?: string) {
+  constructor(overrides: Readonly<Record<string, Content>> = {}, cache?: string) {
     this.root = mkdtempSync(join(tmpdir(), 'bisim-toy-'));
     this.temporary = join(this.root, 'tmp');
     this.cache = cache ?? join(this.root, 'cache');
     mkdirSync(this.temporary);
     if (cache === undefined) this.#shareClasses();
-    this.write({ ...toyFiles, ...change });
+    this.write({ ...toyFiles, ...overrides });
   }
 
   /**
@@ -181,7 +181,7 @@ export class ToyProject {
   }
 
   async run(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Promise<CliResult> {
-    return ended(this.start(args, environment));
+    return waitForExit(this.start(args, environment));
   }
 
   /** Runs `verify --json` and parses its report. */
@@ -200,7 +200,7 @@ export interface CliResult {
   readonly stderr: string;
 }
 
-export function ended(child: ChildProcess): Promise<CliResult> {
+export function waitForExit(child: ChildProcess): Promise<CliResult> {
   return new Promise((resolve, reject) => {
     const [out, err]: [Buffer[], Buffer[]] = [[], []];
     child.stdout?.on('data', (chunk: Buffer) => out.push(chunk));
@@ -214,11 +214,11 @@ export function ended(child: ChildProcess): Promise<CliResult> {
 }
 
 /** Throws if the build is stale. The tests run the built command line, and would test old code. */
-export function refuseOldBuild(): void {
+export function assertBuildIsFresh(): void {
   const folder = join(repository, 'conformance');
   const stamp = join(repository, 'dist/conformance/.tsbuildinfo');
   const builtAt = existsSync(cli) && existsSync(stamp) ? statSync(stamp).mtimeMs : 0;
-  const sources = filesBelow(folder, (path) => path.endsWith('.ts'));
+  const sources = listFilesUnder(folder, (path) => path.endsWith('.ts'));
   const newer = sources.filter((path) => statSync(path).mtimeMs > builtAt);
   if (newer.length > 0) throw new Error(`run npm run build first: ${newer.join(', ')} changed`);
 }

@@ -4,7 +4,7 @@
  * queue predicts nothing. TLC 1.7 reports only once a minute, so between reports only the elapsed
  * time changes.
  */
-import { grouped } from '../../report/columns.ts';
+import { formatInteger } from '../../report/columns.ts';
 import { makeProgress, type Progress, type ProgressOptions } from '../../report/progress.ts';
 import type { TlcProgress } from '../../tlc/result.ts';
 
@@ -18,7 +18,7 @@ const tickMs = 1_000;
 const samplesMax = 4;
 
 /** Estimates the remaining time from the latest rate at which the queue shrank. */
-export function estimate(samples: readonly Sample[]): string {
+export function formatEstimate(samples: readonly Sample[]): string {
   const last = samples.at(-1);
   const before = samples.at(-2);
   if (last === undefined || before === undefined) return 'no estimate yet';
@@ -28,18 +28,18 @@ export function estimate(samples: readonly Sample[]): string {
   if (last.queue === 0) return 'no estimate';
   if (last.queue >= before.queue) return 'no estimate (the queue grows)';
   const perSecond = (before.queue - last.queue) / Math.max(0.001, last.at - before.at);
-  return `about ${duration(last.queue / perSecond)} left`;
+  return `about ${formatElapsed(last.queue / perSecond)} left`;
 }
 
-export function duration(wholeSeconds: number): string {
-  const rounded = Math.round(wholeSeconds);
+export function formatElapsed(totalSeconds: number): string {
+  const rounded = Math.round(totalSeconds);
   if (rounded < 100) return `${rounded} s`;
   const minutes = Math.round(rounded / 60);
   return minutes < 100 ? `${minutes} min` : `${(minutes / 60).toFixed(1)} h`;
 }
 
 /** States per second between the last two samples, or since the start. */
-function rate(samples: readonly Sample[]): number {
+function statesPerSecond(samples: readonly Sample[]): number {
   const last = samples.at(-1);
   if (last === undefined) return 0;
   const before = samples.at(-2) ?? { generated: 0, at: 0 };
@@ -48,21 +48,21 @@ function rate(samples: readonly Sample[]): number {
 
 export function progressText(samples: readonly Sample[], elapsed: number): string {
   const last = samples.at(-1);
-  const clock = duration(elapsed);
-  if (last === undefined) return clock;
-  const speed = `${grouped(Math.round(rate(samples)))} states/s`;
+  const elapsedText = formatElapsed(elapsed);
+  if (last === undefined) return elapsedText;
+  const speed = `${formatInteger(Math.round(statesPerSecond(samples)))} states/s`;
   if (last.phase === 'simulation') {
-    return `${grouped(last.generated)} states of random behaviours, ${speed}, ${clock}`;
+    return `${formatInteger(last.generated)} states of random behaviours, ${speed}, ${elapsedText}`;
   }
-  const facts = [
-    `depth ${grouped(last.depth)}`,
-    `${grouped(last.distinct)} distinct`,
+  const parts = [
+    `depth ${formatInteger(last.depth)}`,
+    `${formatInteger(last.distinct)} distinct`,
     speed,
-    `${grouped(last.queue)} on the queue`,
-    last.phase === 'liveness' ? 'checking liveness' : estimate(samples),
-    clock,
+    `${formatInteger(last.queue)} on the queue`,
+    last.phase === 'liveness' ? 'checking liveness' : formatEstimate(samples),
+    elapsedText,
   ];
-  return facts.join(', ');
+  return parts.join(', ');
 }
 
 interface RunProgress {
@@ -75,20 +75,22 @@ export interface ChecksProgress {
   end(): void;
 }
 
-export function checksProgress(o: ProgressOptions & { now?: () => number }): ChecksProgress {
-  const progress = makeProgress(o);
-  const live = o.sink.isTTY === true && !o.environment['CI'];
-  const now = o.now ?? ((): number => performance.now());
+export function createChecksProgress(
+  options: ProgressOptions & { now?: () => number },
+): ChecksProgress {
+  const progress = makeProgress(options);
+  const live = options.sink.isTTY === true && !options.environment['CI'];
+  const now = options.now ?? ((): number => performance.now());
   return {
-    start: (name) => follow(progress, name, live, now),
+    start: (name) => trackRun(progress, name, live, now),
     end: () => progress.end(),
   };
 }
 
-function follow(progress: Progress, name: string, live: boolean, now: () => number): RunProgress {
-  const began = now();
+function trackRun(progress: Progress, name: string, live: boolean, now: () => number): RunProgress {
+  const startedAt = now();
   const samples: Sample[] = [];
-  const elapsed = (): number => (now() - began) / 1000;
+  const elapsed = (): number => (now() - startedAt) / 1000;
   const show = (): void => progress.detail(name, progressText(samples, elapsed()));
   progress.started(name);
   const timer = live ? setInterval(show, tickMs) : undefined;

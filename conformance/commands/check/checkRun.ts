@@ -7,16 +7,20 @@ import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import type { ChecksProgress } from './checkProgress.ts';
 import { exitCodeOf } from './oneModel.ts';
 
-export interface RunFacts {
+export interface RunSettings {
   readonly cwd: string;
   readonly mode: CheckRun['mode'];
   /** Whether the report includes per-expression coverage, which is large. */
   readonly expressions: boolean;
 }
 
-export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts): CheckRun {
+export function toCheckRun(
+  result: ModelResult,
+  options: CheckOptions,
+  settings: RunSettings,
+): CheckRun {
   const { tlc, jar, verdict, kind } = result;
-  const { named = result.model.files } = o;
+  const { named: originalFiles = result.model.files } = options;
   const steps = tlc.coverage.filter(({ initial }) => initial === undefined);
   return {
     verdict,
@@ -29,13 +33,13 @@ export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts):
     initial: tlc.initial,
     depth: atLeastZero(tlc.depth),
     queue: atLeastZero(tlc.queue),
-    trace: result.trace.map(stepOf),
+    trace: result.trace.map(toReportStep),
     lasso: tlc.lasso ?? null,
-    back: backOf(result),
+    back: lassoBackStep(result),
     further: tlc.further.map(({ property, trace, ...rest }) => ({
       ...rest,
       property: property ?? null,
-      trace: trace.map(stepOf),
+      trace: trace.map(toReportStep),
     })),
     actions: steps.map(({ action, location, distinct, generated }) => ({
       action,
@@ -44,17 +48,17 @@ export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts):
       generated,
     })),
     neverTaken: steps.filter(({ generated }) => generated === 0).map(({ action }) => action),
-    expressions: facts.expressions ? [...tlc.expressions] : [],
+    expressions: settings.expressions ? [...tlc.expressions] : [],
     prints: [...tlc.prints],
     warnings: [...tlc.warnings],
     notes: [...jar.notes, ...result.notes],
     jar: jar.path,
     tlc: { version: tlc.version, sha256: jar.sha256, source: jar.source },
-    spec: relative(facts.cwd, named.module),
-    cfg: relative(facts.cwd, named.cfg),
-    workers: tlc.workers ?? o.workers ?? 1,
-    mode: facts.mode,
-    exhaustive: verdict === 'ok' && tlc.queue <= 0 && searchesAll(result, facts),
+    spec: relative(settings.cwd, originalFiles.module),
+    cfg: relative(settings.cwd, originalFiles.cfg),
+    workers: tlc.workers ?? options.workers ?? 1,
+    mode: settings.mode,
+    exhaustive: verdict === 'ok' && tlc.queue <= 0 && isExhaustiveSearch(result, settings),
     ...(result.secondOpinion && { secondOpinion: result.secondOpinion }),
     decidedBy: result.decidedBy,
     cached: result.cached,
@@ -63,16 +67,16 @@ export function checkRun(result: ModelResult, o: CheckOptions, facts: RunFacts):
   };
 }
 
-function searchesAll({ model: { cfg } }: ModelResult, { mode }: RunFacts): boolean {
+function isExhaustiveSearch({ model: { cfg } }: ModelResult, { mode }: RunSettings): boolean {
   const bounds = [...cfg.constraints, ...cfg.actionConstraints];
   return mode !== 'simulate' && mode !== 'dfid' && bounds.length === 0;
 }
 
-function stepOf({ action = 'Init', args, state }: TlcTraceStep): CheckRun['trace'][number] {
+function toReportStep({ action = 'Init', args, state }: TlcTraceStep): CheckRun['trace'][number] {
   return { action, ...(args === undefined ? {} : { args: [...args] }), state };
 }
 
-function backOf({ tlc: { back } }: ModelResult): CheckRun['back'] {
+function lassoBackStep({ tlc: { back } }: ModelResult): CheckRun['back'] {
   if (back?.action === undefined) return null;
   const { action, args } = back;
   return { action, ...(args === undefined ? {} : { args: [...args] }) };
@@ -80,7 +84,7 @@ function backOf({ tlc: { back } }: ModelResult): CheckRun['back'] {
 
 const atLeastZero = (count: number): number => Math.max(0, count);
 
-export interface Checked {
+export interface CompletedCheck {
   readonly run: CheckRun;
   readonly result: ModelResult;
 }
@@ -90,44 +94,48 @@ export interface Checked {
  * finished.
  */
 export async function runChecks(
-  all: readonly (CheckOptions & { readonly files: SpecFiles })[],
-  facts: RunFacts,
-  o: { sideBySide: number; progress: ChecksProgress },
-): Promise<readonly Checked[]> {
-  const answers: Checked[] = [];
+  checks: readonly (CheckOptions & { readonly files: SpecFiles })[],
+  settings: RunSettings,
+  scheduling: { concurrency: number; progress: ChecksProgress },
+): Promise<readonly CompletedCheck[]> {
+  const completed: CompletedCheck[] = [];
   const errors: unknown[] = [];
   let next = 0;
-  const lane = async (): Promise<void> => {
-    for (let at = next++; at < all.length; at = next++) {
-      const options = all[at]!;
-      const progress = o.progress.start(options.files.name);
-      let said = 'error';
+  const runWorker = async (): Promise<void> => {
+    for (let at = next++; at < checks.length; at = next++) {
+      const options = checks[at]!;
+      const progress = scheduling.progress.start(options.files.name);
+      let status = 'error';
       try {
         const result = await checkModel(options.files, {
           ...options,
           onProgress: (p) => progress.report(p),
         });
-        answers[at] = { result, run: checkRun(result, options, facts) };
-        said = result.verdict;
+        completed[at] = { result, run: toCheckRun(result, options, settings) };
+        status = result.verdict;
       } catch (error) {
         errors.push(error);
       }
-      progress.end(said);
+      progress.end(status);
     }
   };
-  await Promise.all(Array.from({ length: Math.min(o.sideBySide, all.length) }, lane));
+  await Promise.all(
+    Array.from({ length: Math.min(scheduling.concurrency, checks.length) }, runWorker),
+  );
   if (errors.length > 0) throw errors[0];
-  return answers;
+  return completed;
 }
 
-const badness: readonly CheckRun['verdict'][] = ['ok', 'unknown', 'error', 'violation'];
+const verdictsBySeverity: readonly CheckRun['verdict'][] = ['ok', 'unknown', 'error', 'violation'];
 
 /**
  * Returns the run with the most severe verdict. A violation ranks highest, because it is certain
  * whatever the other runs found.
  */
-export function worst(runs: readonly Checked[]): Checked {
-  return runs.reduce((bad, run) =>
-    badness.indexOf(run.run.verdict) > badness.indexOf(bad.run.verdict) ? run : bad,
+export function mostSevereCheck(runs: readonly CompletedCheck[]): CompletedCheck {
+  return runs.reduce((mostSevere, run) =>
+    verdictsBySeverity.indexOf(run.run.verdict) > verdictsBySeverity.indexOf(mostSevere.run.verdict)
+      ? run
+      : mostSevere,
   );
 }

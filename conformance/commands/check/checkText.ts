@@ -4,12 +4,12 @@ import { basename } from 'node:path';
 import { behaviourText } from '../../report/behaviourText.ts';
 import { nextStep } from '../../report/nextStep.ts';
 import { printedText } from '../../report/tlcOutputText.ts';
-import { columns, grouped, seconds } from '../../report/columns.ts';
+import { formatColumns, formatInteger, formatSeconds } from '../../report/columns.ts';
 import type { CheckRun } from '../../report/schemas/checkReport.ts';
 import { secondOpinionText } from '../../report/secondOpinionText.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { toBehaviourView } from '../../report/behaviourView.ts';
 import type { ModelInput } from '../../check/modelInput.ts';
-import { missingModule } from '../../tlc/missingModule.ts';
+import { missingModuleHint } from '../../tlc/missingModule.ts';
 import { isUntranslated } from '../../sources/pluscal.ts';
 import { shellWord } from '../../sources/shellWord.ts';
 import type { ModelResult } from '../../check/checkModel.ts';
@@ -17,19 +17,19 @@ import type { ModelResult } from '../../check/checkModel.ts';
 const expressionsMax = 400;
 /** The number of further counterexamples that are printed in full. */
 const furtherMax = 3;
-const sourceMax = 60;
+const sourceLengthMax = 60;
 
 export function checkText(run: CheckRun, result: ModelResult): string {
   const { tlc, parameterNames } = result;
-  const lines = [headline(run), `  ${counts(run)}`];
+  const lines = [headline(run), `  ${formatCounts(run)}`];
   if (run.secondOpinion) lines.push(`  ${secondOpinionText(run.secondOpinion)}`);
-  if (tlc.verdict !== 'ok') lines.push('', behaviourText(shownBehaviour(tlc, { parameterNames })));
+  if (tlc.verdict !== 'ok') lines.push('', behaviourText(toBehaviourView(tlc, { parameterNames })));
   for (const [index, each] of tlc.further.entries()) {
     const { property, message, trace } = each;
-    const shown = { verdict: 'violation', ...each } as const;
-    const whole = behaviourText(shownBehaviour(shown, { parameterNames }));
-    const short = `also: ${property ?? message}, after ${trace.length} states (--json has them)`;
-    lines.push('', index < furtherMax ? whole : short);
+    const violation = { verdict: 'violation', ...each } as const;
+    const fullText = behaviourText(toBehaviourView(violation, { parameterNames }));
+    const summary = `also: ${property ?? message}, after ${trace.length} states (--json has them)`;
+    lines.push('', index < furtherMax ? fullText : summary);
   }
   if (run.prints?.length) lines.push('', printedText(run.prints).trimEnd());
   lines.push(...coverageLines(run), ...expressionLines(run, result.model));
@@ -40,7 +40,7 @@ export function checkText(run: CheckRun, result: ModelResult): string {
       `  on your code: bisim replay BINDING --config ${shellWord(run.cfg)} --trace ${shellWord(saved)}`,
     );
   if (tlc.verdict === 'error' || tlc.verdict === 'unknown')
-    lines.push('', `next: ${nextOf(run, result)}`);
+    lines.push('', `next: ${formatAdvice(run, result)}`);
   for (const warning of run.warnings) lines.push(`warning: ${warning}`);
   if (run.warnings.some((warning) => /PlusCal algorithm .*has changed/.test(warning)))
     lines.push('note: --translate checks the algorithm as it is now');
@@ -52,8 +52,8 @@ export function checkText(run: CheckRun, result: ModelResult): string {
  * Returns advice on what to do next. For limits it names this command's flags, because the config's
  * settings do not apply here.
  */
-function nextOf({ kind, message, spec }: CheckRun, { model, next }: ModelResult): string {
-  const missing = missingModule(message ?? '');
+function formatAdvice({ kind, message, spec }: CheckRun, { model, next }: ModelResult): string {
+  const missing = missingModuleHint(message ?? '');
   if (missing !== undefined) return missing;
   if (isUntranslated(readFileSync(model.files.module, 'utf8'))) {
     return `${basename(spec)} holds a PlusCal algorithm that was never translated: add --translate.`;
@@ -66,43 +66,43 @@ function nextOf({ kind, message, spec }: CheckRun, { model, next }: ModelResult)
 }
 
 function headline({ cfg, verdict, kind, property }: CheckRun): string {
-  const what = [kind, property].filter((part) => part !== null).join(' ');
-  return `${cfg}: ${verdict}${what === '' ? '' : ` (${what})`}`;
+  const detail = [kind, property].filter((part) => part !== null).join(' ');
+  return `${cfg}: ${verdict}${detail === '' ? '' : ` (${detail})`}`;
 }
 
-function counts(run: CheckRun): string {
+function formatCounts(run: CheckRun): string {
   const { distinct, generated, depth, queue, mode } = run;
   const workers = run.workers === 1 ? '1 worker' : `${run.workers} workers`;
-  const unknown = run.verdict === 'unknown' && generated === 0 && run.decidedBy !== 'engine';
+  const hasNoCounts = run.verdict === 'unknown' && generated === 0 && run.decidedBy !== 'engine';
   const states = [
-    ...(mode === 'simulate' ? [] : [`${grouped(distinct)} distinct states`]),
-    `${grouped(generated)} generated`,
-    ...(mode === 'simulate' ? [] : [`depth ${grouped(depth)}`]),
+    ...(mode === 'simulate' ? [] : [`${formatInteger(distinct)} distinct states`]),
+    `${formatInteger(generated)} generated`,
+    ...(mode === 'simulate' ? [] : [`depth ${formatInteger(depth)}`]),
   ];
-  const facts = [
-    ...(unknown ? ['ended before TLC reported any progress'] : states),
-    ...(queue > 0 ? [`${grouped(queue)} left on the queue`] : []),
-    `${seconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
+  const parts = [
+    ...(hasNoCounts ? ['ended before TLC reported any progress'] : states),
+    ...(queue > 0 ? [`${formatInteger(queue)} left on the queue`] : []),
+    `${formatSeconds(run.seconds)} s${run.cached ? ' when it ran (cached; --no-cache repeats it)' : ''}`,
     run.decidedBy === 'engine' ? 'built-in engine' : `TLC ${run.tlc.version}, ${workers}`,
   ];
-  return facts.join(', ');
+  return parts.join(', ');
 }
 
 function coverageLines({ verdict, actions, neverTaken, mode }: CheckRun): string[] {
   if (actions.length === 0) return [];
   // Only a breadth-first search knows which states are new.
-  const isNew = mode === 'check';
+  const countsNewStates = mode === 'check';
   const rows = actions.map(({ action, generated, distinct }) => [
     action,
-    grouped(generated),
-    ...(isNew ? [grouped(distinct)] : []),
+    formatInteger(generated),
+    ...(countsNewStates ? [formatInteger(distinct)] : []),
   ]);
   // These counts differ from the graph's edges: a step that two disjuncts generate counts twice, as
   // in TLC's total.
-  const head = ['action', 'generated', ...(isNew ? ['new states'] : [])];
-  const table = columns([head, ...rows], { right: [1, 2] });
-  const when = verdict === 'ok' ? 'never taken' : 'not taken before that';
-  const missing = neverTaken.length === 0 ? [] : [`${when}: ${neverTaken.join(', ')}`];
+  const head = ['action', 'generated', ...(countsNewStates ? ['new states'] : [])];
+  const table = formatColumns([head, ...rows], { right: [1, 2] });
+  const heading = verdict === 'ok' ? 'never taken' : 'not taken before that';
+  const missing = neverTaken.length === 0 ? [] : [`${heading}: ${neverTaken.join(', ')}`];
   return ['', ...table, ...missing];
 }
 
@@ -119,22 +119,22 @@ function expressionLines({ expressions }: CheckRun, model: ModelInput): string[]
       source(file)
         [line - 1]?.slice(column - 1)
         .trim() ?? '';
-    const shown = text.length > sourceMax ? `${text.slice(0, sourceMax - 1)}…` : text;
-    return [`${indent}${file}:${line}:${column}`, grouped(count), shown];
+    const shown = text.length > sourceLengthMax ? `${text.slice(0, sourceLengthMax - 1)}…` : text;
+    return [`${indent}${file}:${line}:${column}`, formatInteger(count), shown];
   };
-  const never = expressions.filter(({ count }) => count === 0);
-  const head = `${grouped(expressions.length)} expressions, ${grouped(never.length)} never evaluated`;
-  const table = (rows: string[][]): string[] => columns(rows, { right: [1] });
+  const neverEvaluated = expressions.filter(({ count }) => count === 0);
+  const head = `${formatInteger(expressions.length)} expressions, ${formatInteger(neverEvaluated.length)} never evaluated`;
+  const table = (rows: string[][]): string[] => formatColumns(rows, { right: [1] });
   const shown = expressions.slice(0, expressionsMax);
   const rest = expressions.length - shown.length;
   return [
     '',
-    `${head}${never.length > 0 ? ':' : ''}`,
-    ...table(never.slice(0, expressionsMax).map((each) => row(each))),
+    `${head}${neverEvaluated.length > 0 ? ':' : ''}`,
+    ...table(neverEvaluated.slice(0, expressionsMax).map((each) => row(each))),
     '',
     'how often each was evaluated:',
     ...table(shown.map((each) => row(each, '  '.repeat(each.depth)))),
-    ...(rest > 0 ? [`  and ${grouped(rest)} more (--json has them)`] : []),
+    ...(rest > 0 ? [`  and ${formatInteger(rest)} more (--json has them)`] : []),
   ];
 }
 
@@ -143,13 +143,13 @@ function expressionLines({ expressions }: CheckRun, model: ModelInput): string[]
  * have no lines.
  */
 function sourceLines({ closure }: ModelInput): (file: string) => readonly string[] {
-  const read = new Map<string, readonly string[]>();
+  const linesByFile = new Map<string, readonly string[]>();
   return (file) => {
-    const known = read.get(file);
-    if (known !== undefined) return known;
+    const cachedLines = linesByFile.get(file);
+    if (cachedLines !== undefined) return cachedLines;
     const path = closure.find((each) => basename(each) === file);
     const lines = path === undefined ? [] : readFileSync(path, 'utf8').split('\n');
-    read.set(file, lines);
+    linesByFile.set(file, lines);
     return lines;
   };
 }

@@ -49,12 +49,12 @@ function* chunks(pieces: Iterable<string>): Generator<string> {
   yield chunk;
 }
 
-interface Texts {
+interface GraphTexts {
   readonly state: (node: number) => StateText;
   readonly labels: readonly { readonly action: string; readonly args: readonly string[] }[];
 }
 
-function textsOf(graph: StateGraph): Texts {
+function formatGraph(graph: StateGraph): GraphTexts {
   const { values, labels } = graph;
   return {
     state: (node) => stateText(graph, node),
@@ -75,25 +75,25 @@ function* edgesOf(graph: StateGraph): Generator<[from: number, to: number, label
 
 const writers = {
   *'.dot'(graph: StateGraph): Generator<string> {
-    const { state, labels } = textsOf(graph);
+    const { state, labels } = formatGraph(graph);
     const initial = new Set(graph.initial);
     yield 'digraph states {\n  node [shape=box, fontname=monospace];\n';
     for (let node = 0; node < graph.nodeCount; node += 1) {
       const lines = Object.entries(state(node)).map(([name, value]) => `${name} = ${value}`);
       const filled = initial.has(node) ? ', style=filled' : '';
       // In DOT, \l ends a left-aligned line. The values are escaped before it is inserted.
-      yield `  ${node} [label="${lines.map(quoted).join('\\l')}\\l"${filled}];\n`;
+      yield `  ${node} [label="${lines.map(escapeDot).join('\\l')}\\l"${filled}];\n`;
     }
     for (const [from, to, label] of edgesOf(graph)) {
       const { action, args } = labels[label]!;
       const text = args.length === 0 ? action : `${action}(${args.join(', ')})`;
-      yield `  ${from} -> ${to} [label="${quoted(text)}"];\n`;
+      yield `  ${from} -> ${to} [label="${escapeDot(text)}"];\n`;
     }
     yield '}\n';
   },
 
   *'.json'(graph: StateGraph): Generator<string> {
-    const { state, labels } = textsOf(graph);
+    const { state, labels } = formatGraph(graph);
     yield `{"schema":"bisim.stategraph.1","variables":${JSON.stringify(graph.variables)}`;
     yield `,"initial":${JSON.stringify([...graph.initial])},"labels":${JSON.stringify(labels)}`;
     yield ',"states":[';
@@ -110,7 +110,7 @@ const writers = {
   },
 
   *'.ndjson'(graph: StateGraph): Generator<string> {
-    const { state, labels } = textsOf(graph);
+    const { state, labels } = formatGraph(graph);
     const initial = new Set(graph.initial);
     for (let id = 0; id < graph.nodeCount; id += 1) {
       const line = { state: id, initial: initial.has(id), values: state(id) };
@@ -122,5 +122,5 @@ const writers = {
   },
 };
 
-const quoted = (text: string): string =>
+const escapeDot = (text: string): string =>
   text.replaceAll('\\', '\\\\').replaceAll('"', '\\"').replace(/\s+/g, ' ');

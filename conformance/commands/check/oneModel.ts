@@ -3,12 +3,17 @@
  * report cases.
  */
 import { totalmem } from 'node:os';
-import { checkModel, exitOf, type CheckOptions, type ModelResult } from '../../check/checkModel.ts';
+import {
+  checkModel,
+  exitCategory,
+  type CheckOptions,
+  type ModelResult,
+} from '../../check/checkModel.ts';
 import { specFiles, type SpecFiles } from '../../model/specFiles.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { ReportCase } from '../../report/outcome.ts';
-import type { ShownBehaviour } from '../../report/reportPage.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import type { BehaviourView } from '../../report/reportPage.ts';
+import { toBehaviourView } from '../../report/behaviourView.ts';
 import { defaultLimits } from '../../runtime/limits.ts';
 import type { TlcKind, TlcVerdict } from '../../tlc/result.ts';
 import type { CommandEnvironment } from '../command.ts';
@@ -20,9 +25,9 @@ const megabyte = 2 ** 20;
 export const defaultMemoryMb = (runs = 1): number => Math.floor(totalmem() / 4 / megabyte / runs);
 
 export const exitCodeOf = (verdict: TlcVerdict, kind: TlcKind | null): number =>
-  exitCodes[exitOf(verdict, kind)];
+  exitCodes[exitCategory(verdict, kind)];
 
-export function filesOf(
+export function resolveModelFiles(
   spec: string,
   cfg: string | undefined,
   { library: libraries = [], community }: Pick<GraphFlags, 'library' | 'community'>,
@@ -49,10 +54,10 @@ export function checkWithFlags(
   });
 }
 
-export const counterexampleOf = ({ tlc, parameterNames }: ModelResult): ShownBehaviour =>
-  shownBehaviour(tlc, { parameterNames });
+export const counterexampleOf = ({ tlc, parameterNames }: ModelResult): BehaviourView =>
+  toBehaviourView(tlc, { parameterNames });
 
-interface Reported {
+interface ReportSummary {
   readonly spec: string;
   readonly cfg: string;
   readonly verdict: TlcVerdict;
@@ -61,7 +66,7 @@ interface Reported {
   readonly warnings?: readonly string[] | undefined;
 }
 
-export function reportCase(report: Reported, details: string): ReportCase {
+export function reportCase(report: ReportSummary, details: string): ReportCase {
   const { spec, cfg, verdict, message, seconds, warnings = [] } = report;
   return {
     group: spec,

@@ -6,20 +6,20 @@ import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { CheckOptions, ModelResult } from '../../check/checkModel.ts';
 import { distributedSearch } from '../../check/distributedSearch.ts';
 import type { ModelInput } from '../../check/modelInput.ts';
-import { outFolder } from '../../check/outFolder.ts';
+import { ensureOutputFolder } from '../../check/outFolder.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
-import { translated } from '../../model/translated.ts';
+import { translatePlusCal } from '../../model/translatePlusCal.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
-import { grouped, seconds } from '../../report/columns.ts';
+import { formatInteger, formatSeconds } from '../../report/columns.ts';
 import { originOf } from '../../report/failureOrigin.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
-import type { ReportPage, ShownBehaviour } from '../../report/reportPage.ts';
+import type { ReportPage, BehaviourView } from '../../report/reportPage.ts';
 import type { CheckReport, CheckRun } from '../../report/schemas/checkReport.ts';
 import { secondOpinionText } from '../../report/secondOpinionText.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { toBehaviourView } from '../../report/behaviourView.ts';
 import { defaultLimits } from '../../runtime/limits.ts';
 import { Cache } from '../../sources/cache.ts';
 import { UsageError } from '../../sources/usageError.ts';
@@ -29,47 +29,49 @@ import type { TlcResult } from '../../tlc/result.ts';
 import type { TlcOptions } from '../../tlc/run.ts';
 import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
-import { checksProgress } from './checkProgress.ts';
-import { runChecks, worst, type Checked } from './checkRun.ts';
+import { createChecksProgress } from './checkProgress.ts';
+import { runChecks, mostSevereCheck, type CompletedCheck } from './checkRun.ts';
 import { checkText } from './checkText.ts';
-import { counterexampleOf, defaultMemoryMb, filesOf, reportCase } from './oneModel.ts';
+import { counterexampleOf, defaultMemoryMb, resolveModelFiles, reportCase } from './oneModel.ts';
 import { requireHost } from './runWorker.ts';
 
 const memoryMbMin = 512;
 /** One day, so that an unattended search does not run forever. */
-const timeoutSecondsDefault = defaultLimits.searchTimeoutMs / 1_000;
+const defaultTimeoutSeconds = defaultLimits.searchTimeoutMs / 1_000;
 
 export async function runCheck(
   spec: string,
   flags: CheckFlags,
-  around: CommandEnvironment,
+  context: CommandEnvironment,
 ): Promise<Outcome> {
-  refuseTogether(flags);
-  const named = flags.config ?? [undefined];
-  const files = await Promise.all(named.map((cfg) => filesOf(spec, cfg, flags, around.cwd)));
-  const workers = workersOf(flags.workers);
-  const sideBySide = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
-  const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(sideBySide));
-  const copies = await copiesOf(files, flags, around.signal);
+  rejectConflictingFlags(flags);
+  const cfgPaths = flags.config ?? [undefined];
+  const files = await Promise.all(
+    cfgPaths.map((cfg) => resolveModelFiles(spec, cfg, flags, context.cwd)),
+  );
+  const workers = workerCount(flags.workers);
+  const concurrency = Math.max(1, Math.min(files.length, Math.floor(cores() / workers)));
+  const memoryMb = flags.memory ?? Math.max(memoryMbMin, defaultMemoryMb(concurrency));
+  const copies = await translateIfRequested(files, flags, context.signal);
   const options = copies.files.map((each, at) => ({
-    ...optionsOf(flags, around, memoryMb),
+    ...toCheckOptions(flags, context, memoryMb),
     files: each,
     named: files[at]!,
   }));
   const mode = modeName(flags);
   const expressions = flags.coverage === true;
-  const progress = checksProgress({
-    sink: around.progress,
-    environment: around.environment,
+  const progress = createChecksProgress({
+    sink: context.progress,
+    environment: context.environment,
     total: options.length,
   });
   try {
-    const facts = { cwd: around.cwd, mode, expressions };
-    const found = await runChecks(options, facts, { sideBySide, progress });
+    const settings = { cwd: context.cwd, mode, expressions };
+    const found = await runChecks(options, settings, { concurrency, progress });
     const { save } = flags;
-    return outcomeOf(
+    return buildCheckOutcome(
       spec,
-      save === undefined ? found : await saveCounterexamples(found, { save, cwd: around.cwd }),
+      save === undefined ? found : await saveCounterexamples(found, { save, cwd: context.cwd }),
       // The explorer cannot open a translation that exists only in a temporary copy.
       flags.translate && !flags.writeTranslation ? [] : files,
     );
@@ -83,19 +85,19 @@ export async function runCheck(
  * Returns the files unchanged, or with their PlusCal algorithm translated if the flags request
  * that.
  */
-async function copiesOf(
+async function translateIfRequested(
   files: readonly SpecFiles[],
   { translate, writeTranslation: write = false, jar }: CheckFlags,
   signal: AbortSignal,
 ): Promise<{ files: readonly SpecFiles[]; remove: () => Promise<void> }> {
   const [first, ...others] = files;
-  const isAsked = translate === true || write;
-  if (!isAsked || first === undefined) return { files, remove: () => Promise.resolve() };
-  return translated([first, ...others], { write, signal, ...(jar && { jar: { jar } }) });
+  const shouldTranslate = translate === true || write;
+  if (!shouldTranslate || first === undefined) return { files, remove: () => Promise.resolve() };
+  return translatePlusCal([first, ...others], { write, signal, ...(jar && { jar: { jar } }) });
 }
 
 const cores = (): number => availableParallelism();
-const workersOf = (workers: CheckFlags['workers']): number =>
+const workerCount = (workers: CheckFlags['workers']): number =>
   workers === 'auto' ? cores() : (workers ?? 1);
 
 function modeName({ simulate, dfid, distributed }: CheckFlags): CheckRun['mode'] {
@@ -104,40 +106,43 @@ function modeName({ simulate, dfid, distributed }: CheckFlags): CheckRun['mode']
   return dfid === undefined ? 'check' : 'dfid';
 }
 
-function refuseTogether(flags: CheckFlags): void {
+function rejectConflictingFlags(flags: CheckFlags): void {
   const { simulate, dfid, workers, checkpoint, recover, config, distributed } = flags;
-  const refuse = (message: string, next: string): never => {
+  const reject = (message: string, next: string): never => {
     throw new UsageError('flags', message, next);
   };
-  if (simulate && dfid !== undefined) refuse('--simulate and --dfid are two searches', 'Take one.');
+  if (simulate && dfid !== undefined) reject('--simulate and --dfid are two searches', 'Take one.');
   if (dfid !== undefined && (workers ?? 1) !== 1) {
-    refuse('TLC searches depth first with one worker only', 'Leave --workers out.');
+    reject('TLC searches depth first with one worker only', 'Leave --workers out.');
   }
   if (checkpoint !== undefined && recover === undefined) {
-    refuse('--checkpoint needs a folder to write to', 'Add --recover FOLDER.');
+    reject('--checkpoint needs a folder to write to', 'Add --recover FOLDER.');
   }
   if (recover !== undefined && (simulate || dfid !== undefined)) {
-    refuse('only a breadth-first search has checkpoints', 'Leave --recover out.');
+    reject('only a breadth-first search has checkpoints', 'Leave --recover out.');
   }
-  const local = simulate ?? dfid ?? workers ?? recover ?? flags.coverage;
-  if (distributed !== undefined && (local !== undefined || flags.continue)) {
-    refuse(
+  const localOnlyFlag = simulate ?? dfid ?? workers ?? recover ?? flags.coverage;
+  if (distributed !== undefined && (localOnlyFlag !== undefined || flags.continue)) {
+    reject(
       '--distributed is a breadth-first search by processes of one worker each',
       'Leave out --workers, --simulate, --dfid, --recover, --continue and --coverage.',
     );
   }
   if (distributed === 0 && flags.host === undefined) {
-    refuse('remote workers need an address to connect to', 'Add --host with a name of this machine.');
+    reject(
+      'remote workers need an address to connect to',
+      'Add --host with a name of this machine.',
+    );
   }
   if (distributed !== undefined && (config?.length ?? 0) > 1) {
-    refuse('a distributed search takes one cfg at a time', 'Give --config once.');
+    reject('a distributed search takes one cfg at a time', 'Give --config once.');
   }
   if (recover !== undefined && (config?.length ?? 0) > 1) {
-    refuse('one folder holds the checkpoints of one cfg', 'Run one cfg at a time.');
+    reject('one folder holds the checkpoints of one cfg', 'Run one cfg at a time.');
   }
 }
 
-function optionsOf(
+function toCheckOptions(
   flags: CheckFlags,
   { signal, cwd, environment, progress }: CommandEnvironment,
   memoryMb: number,
@@ -157,8 +162,8 @@ function optionsOf(
     environment,
     allowWrites: flags.allowWrites === true,
     alias: flags.save === undefined,
-    timeoutMs: (flags.timeout ?? timeoutSecondsDefault) * 1000,
-    ...(flags.workers === undefined ? {} : { workers: workersOf(flags.workers) }),
+    timeoutMs: (flags.timeout ?? defaultTimeoutSeconds) * 1000,
+    ...(flags.workers === undefined ? {} : { workers: workerCount(flags.workers) }),
     ...(flags.liveness === undefined ? {} : { liveness: flags.liveness }),
     ...(flags.continue ? { continueAfter: true } : {}),
     ...(flags.deadlock === undefined ? {} : { deadlock: flags.deadlock }),
@@ -184,42 +189,42 @@ function distributedRun(
 ): NonNullable<CheckOptions['run']> {
   return distributedSearch({
     workers,
-    onNews: (text) => progress.write(`${text}\n`),
+    onStatus: (text) => progress.write(`${text}\n`),
     ...(host === undefined ? {} : { host: requireHost(host) }),
     ...(port === undefined ? {} : { port }),
   });
 }
 
-export function outcomeOf(
+export function buildCheckOutcome(
   spec: string,
-  all: readonly Checked[],
+  checks: readonly CompletedCheck[],
   files: readonly SpecFiles[] = [],
 ): Outcome {
-  const { run } = worst(all);
+  const { run } = mostSevereCheck(checks);
   const report: CheckReport = {
     schema: 'bisim.check.1',
     ...run,
-    ...(all.length === 1 ? {} : { runs: all.map((each) => each.run) }),
+    ...(checks.length === 1 ? {} : { runs: checks.map((each) => each.run) }),
   };
   return {
     exitCode: run.exitCode,
     report,
-    text: all.map((each) => checkText(each.run, each.result)).join('\n'),
-    cases: all.map((each) => caseOf(spec, each)),
-    page: pageOf(all, run.verdict, files),
+    text: checks.map((each) => checkText(each.run, each.result)).join('\n'),
+    cases: checks.map((each) => toReportCase(spec, each)),
+    page: buildPage(checks, run.verdict, files),
   };
 }
 
-function caseOf(spec: string, { run, result }: Checked): ReportCase {
+function toReportCase(spec: string, { run, result }: CompletedCheck): ReportCase {
   const details = run.verdict === 'ok' ? '' : behaviourText(counterexampleOf(result));
-  return { ...reportCase({ ...run, spec }, details), ...placeOf(run, result.model) };
+  return { ...reportCase({ ...run, spec }, details), ...errorLocation(run, result.model) };
 }
 
 /**
  * Locates an error, which may be in a module that the spec extends, or in one of TLC's standard
  * modules.
  */
-function placeOf({ spec, location }: CheckRun, { closure, files }: ModelInput): Place {
+function errorLocation({ spec, location }: CheckRun, { closure, files }: ModelInput): FileLocation {
   if (location === null) return { file: spec };
   const { file, line } = location;
   if (file === basename(spec)) return { file: spec, line };
@@ -228,17 +233,17 @@ function placeOf({ spec, location }: CheckRun, { closure, files }: ModelInput): 
   return { file: join(dirname(spec), relative(dirname(resolve(files.module)), path)), line };
 }
 
-type Place = Pick<ReportCase, 'file' | 'line'>;
+type FileLocation = Pick<ReportCase, 'file' | 'line'>;
 
-const shownFurther = ({ tlc, parameterNames }: ModelResult): ShownBehaviour[] =>
-  tlc.further.map((each) => shownBehaviour({ verdict: 'violation', ...each }, { parameterNames }));
+const furtherCounterexamples = ({ tlc, parameterNames }: ModelResult): BehaviourView[] =>
+  tlc.further.map((each) => toBehaviourView({ verdict: 'violation', ...each }, { parameterNames }));
 
-function pageOf(
-  all: readonly Checked[],
+function buildPage(
+  checks: readonly CompletedCheck[],
   verdict: CheckReport['verdict'],
   files: readonly SpecFiles[],
 ): ReportPage {
-  const models = all.map(({ run }) => ({
+  const models = checks.map(({ run }) => ({
     name: run.cfg,
     verdict: run.verdict,
     distinct: run.distinct,
@@ -247,41 +252,44 @@ function pageOf(
     replayed: 0,
     seconds: run.seconds,
   }));
-  const counterexamples = all.flatMap(({ run, result }, i) => {
+  const counterexamples = checks.flatMap(({ run, result }, i) => {
     if (run.verdict === 'ok') return [];
     const origin = files[i] && originOf(files[i]);
-    return [counterexampleOf(result), ...shownFurther(result)].map((each) => ({ ...each, origin }));
+    return [counterexampleOf(result), ...furtherCounterexamples(result)].map((each) => ({
+      ...each,
+      origin,
+    }));
   });
   return {
-    title: `check ${all[0]?.run.spec ?? ''}`,
+    title: `check ${checks[0]?.run.spec ?? ''}`,
     verdict,
-    facts: factsOf(all),
+    facts: pageFacts(checks),
     models,
     counterexamples,
   };
 }
 
-function factsOf(all: readonly Checked[]): ReportPage['facts'] {
-  const [first] = all;
+function pageFacts(checks: readonly CompletedCheck[]): ReportPage['facts'] {
+  const [first] = checks;
   if (first === undefined) return [];
   const { tlc, mode, workers } = first.run;
-  const sum = (of: (run: CheckRun) => number): number =>
-    all.reduce((total, { run }) => total + of(run), 0);
+  const sum = (select: (run: CheckRun) => number): number =>
+    checks.reduce((total, { run }) => total + select(run), 0);
   return [
     ['TLC', tlc.version],
-    ...all
+    ...checks
       .filter(({ run }) => run.decidedBy === 'engine')
       .map(({ run }): [string, string] => [`${run.cfg} checked by`, 'the engine alone']),
-    ...all.flatMap(({ run }): [string, string][] =>
+    ...checks.flatMap(({ run }): [string, string][] =>
       run.secondOpinion
         ? [[`Second opinion on ${run.cfg}`, secondOpinionText(run.secondOpinion)]]
         : [],
     ),
     ['Mode', mode],
     ['Workers', String(workers)],
-    ['Distinct states', grouped(sum((run) => run.distinct))],
-    ['Generated', grouped(sum((run) => run.generated))],
-    ['Seconds', seconds(sum((run) => run.seconds))],
+    ['Distinct states', formatInteger(sum((run) => run.distinct))],
+    ['Generated', formatInteger(sum((run) => run.generated))],
+    ['Seconds', formatSeconds(sum((run) => run.seconds))],
   ];
 }
 
@@ -291,24 +299,25 @@ function factsOf(all: readonly Checked[]): ReportPage['facts'] {
  * cannot represent, gets a note instead.
  */
 async function saveCounterexamples(
-  all: readonly Checked[],
+  checks: readonly CompletedCheck[],
   { save, cwd }: { readonly save: string; readonly cwd: string },
-): Promise<Checked[]> {
+): Promise<CompletedCheck[]> {
   const folder = resolve(cwd, save);
-  await outFolder(folder);
-  const kept: Checked[] = [];
-  for (const each of all) {
+  await ensureOutputFolder(folder);
+  const updated: CompletedCheck[] = [];
+  for (const each of checks) {
     const { run, result } = each;
     const files = result.tlc.verdict === 'violation' ? await writeTraces(each, folder) : undefined;
     const saved = files?.map((path) => relative(cwd, path)) ?? [];
-    const none = 'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
-    const notes = files?.length === 0 ? [...run.notes, none] : run.notes;
-    kept.push({ result, run: { ...run, notes, saved } });
+    const unsavedNote =
+      'no counterexample was saved: it is incomplete, or has a value that a trace file cannot represent';
+    const notes = files?.length === 0 ? [...run.notes, unsavedNote] : run.notes;
+    updated.push({ result, run: { ...run, notes, saved } });
   }
-  return kept;
+  return updated;
 }
 
-async function writeTraces({ result, run }: Checked, folder: string): Promise<string[]> {
+async function writeTraces({ result, run }: CompletedCheck, folder: string): Promise<string[]> {
   const { tlc, parameterNames } = result;
   const found: Pick<TlcResult, 'kind' | 'property' | 'message' | 'trace' | 'lasso'>[] = [
     tlc,
@@ -317,19 +326,19 @@ async function writeTraces({ result, run }: Checked, folder: string): Promise<st
   const written: string[] = [];
   for (const each of found) {
     const { property, kind = 'violation', message = kind } = each;
-    const trace = isWhole(each.trace) ? counterexampleTrace(each) : undefined;
+    const trace = isCompleteTrace(each.trace) ? counterexampleTrace(each) : undefined;
     if (trace === undefined) continue;
     const cfg = basename(run.cfg, '.cfg');
     const name = `${cfg}-${property ?? kind}`.replaceAll(/[^\w.-]+/g, '-').replace(/^[-.]+/, '');
     const description = `${property ?? kind}: ${message.split('\n')[0]}`;
     const facts = { source: run.spec, cfg: run.cfg, description };
     const { loop } = trace;
-    const o = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
-    for (const [end, text] of [
-      ['.itf.json', writeItf(trace, o)],
-      ['.ndjson', writeNdjsonTrace(trace, o)],
+    const options = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
+    for (const [extension, text] of [
+      ['.itf.json', writeItf(trace, options)],
+      ['.ndjson', writeNdjsonTrace(trace, options)],
     ] as const) {
-      const path = join(folder, `${name}${end}`);
+      const path = join(folder, `${name}${extension}`);
       await writeAtomically(path, text);
       written.push(path);
     }
@@ -338,4 +347,4 @@ async function writeTraces({ result, run }: Checked, folder: string): Promise<st
 }
 
 /** A distributed search may lose the first states of a trace. Its first step then has an action. */
-const isWhole = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;
+const isCompleteTrace = (trace: TlcResult['trace']): boolean => trace?.[0]?.action === undefined;

@@ -6,13 +6,13 @@ import { featuresOf } from '../../tlc/features.ts';
 import { getJar } from '../../tlc/jar.ts';
 
 export async function runFetch(
-  { jar: named }: { readonly jar?: string },
+  { jar: jarPath }: { readonly jar?: string },
   { signal }: { signal: AbortSignal },
 ): Promise<Outcome> {
-  const jar = await getJar({ signal, ...(named === undefined ? {} : { jar: named }) });
+  const jar = await getJar({ signal, ...(jarPath === undefined ? {} : { jar: jarPath }) });
   const { path, version, sha256, source } = jar;
   const features = Object.entries(featuresOf(jar))
-    .filter(([, has]) => has)
+    .filter(([, isSupported]) => isSupported)
     .map(([name]) => name);
   const notes = [...jar.notes];
   const report: FetchReport = {

@@ -7,52 +7,58 @@ import type { StateGraph } from '../../graph/graph.ts';
 import { graphSummary, type GraphSummary } from '../../graph/graphSummary.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
-import { columns, grouped, seconds } from '../../report/columns.ts';
-import { drawnGraph } from '../../report/drawnGraph.ts';
+import { formatColumns, formatInteger, formatSeconds } from '../../report/columns.ts';
+import { toGraphView } from '../../report/graphView.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import { printedText, warningText } from '../../report/tlcOutputText.ts';
 import type { GraphReport } from '../../report/schemas/graphReport.ts';
 import { Cache } from '../../sources/cache.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { GraphFlags } from '../graph.ts';
-import { checksProgress } from './checkProgress.ts';
-import { checkWithFlags, counterexampleOf, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
+import { createChecksProgress } from './checkProgress.ts';
+import {
+  checkWithFlags,
+  counterexampleOf,
+  exitCodeOf,
+  resolveModelFiles,
+  reportCase,
+} from './oneModel.ts';
 import { requireGraphFormat, writeGraphFile } from './graphFile.ts';
 
 export async function runGraph(
   spec: string,
   flags: GraphFlags,
-  around: CommandEnvironment,
+  context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { cwd, environment } = around;
+  const { cwd, environment } = context;
   if (flags.out !== undefined) requireGraphFormat(flags.out);
-  const files = await filesOf(spec, flags.config, flags, cwd);
-  const progress = checksProgress({ sink: around.progress, environment, total: 1 });
+  const files = await resolveModelFiles(spec, flags.config, flags, cwd);
+  const progress = createChecksProgress({ sink: context.progress, environment, total: 1 });
   const run = progress.start(files.name);
-  let found: ModelResult | undefined;
+  let result: ModelResult | undefined;
   try {
-    found = await checkWithFlags(files, flags, around, {
+    result = await checkWithFlags(files, flags, context, {
       output: 'graph',
       onProgress: (reported) => run.report(reported),
       ...(flags.cache && { cache: new Cache() }),
     });
   } finally {
-    run.end(found?.verdict ?? 'error');
+    run.end(result?.verdict ?? 'error');
     progress.end();
   }
-  const graph = found.graph();
+  const graph = result.graph();
   const out = flags.out === undefined ? null : resolve(cwd, flags.out);
-  if (out !== null && graph) await writeGraphFile(out, graph, found.key);
-  return outcomeOf(found, graph, files, { cwd, out });
+  if (out !== null && graph) await writeGraphFile(out, graph, result.key);
+  return buildOutcome(result, graph, files, { cwd, out });
 }
 
-function outcomeOf(
-  found: ModelResult,
+function buildOutcome(
+  result: ModelResult,
   graph: StateGraph | undefined,
   files: SpecFiles,
   { cwd, out }: { cwd: string; out: string | null },
 ): Outcome {
-  const { tlc, warnings, boundedLeaves = false } = found;
+  const { tlc, warnings, boundedLeaves = false } = result;
   const summary = graph ? graphSummary(graph) : undefined;
   const { verdict, kind, message } = graphVerdict(tlc, graph);
   const report: GraphReport = {
@@ -68,15 +74,15 @@ function outcomeOf(
     prints: [...tlc.prints],
     warnings: [...warnings],
     jar: tlc.jar,
-    cached: found.cached,
+    cached: result.cached,
     seconds: tlc.seconds,
   };
-  const said = summary
+  const resultText = summary
     ? summaryText(report, summary)
-    : `${report.cfg}: ${verdict}\n${behaviourText(counterexampleOf(found))}\n`;
-  const text = `${said}${printedText(tlc.prints)}${warningText(warnings)}`;
+    : `${report.cfg}: ${verdict}\n${behaviourText(counterexampleOf(result))}\n`;
+  const text = `${resultText}${printedText(tlc.prints)}${warningText(warnings)}`;
   return {
-    exitCode: exitCodeOf(verdict, found.kind),
+    exitCode: exitCodeOf(verdict, result.kind),
     report,
     text,
     cases: [reportCase(report, text)],
@@ -84,24 +90,24 @@ function outcomeOf(
       title: `graph ${report.spec}`,
       verdict,
       facts: [],
-      ...(graph ? { graphs: [drawnGraph(files.name, graph)] } : {}),
-      ...(graph ? {} : { counterexamples: [counterexampleOf(found)] }),
+      ...(graph ? { graphs: [toGraphView(files.name, graph)] } : {}),
+      ...(graph ? {} : { counterexamples: [counterexampleOf(result)] }),
     },
   };
 }
 
-function summaryText(report: GraphReport, s: GraphSummary): string {
+function summaryText(report: GraphReport, summary: GraphSummary): string {
   const leaves = report.summary?.boundedLeaves ? 'leaves or deadlocks' : 'deadlocks';
   const degree = ({ min, mean, max }: GraphSummary['out']): string =>
     `${min} to ${max}, mean ${mean}`;
-  const rows = s.actions.map(({ action, edges }) => [action, grouped(edges)]);
+  const rows = summary.actions.map(({ action, edges }) => [action, formatInteger(edges)]);
   return [
-    `${report.cfg}: ${grouped(s.states)} states, ${grouped(s.edges)} edges, depth ${s.depth}`,
-    `  ${s.initial} initial, ${grouped(s.deadlocks)} ${leaves}, ${grouped(s.loops)} loops`,
-    `  out-degree ${degree(s.out)}; in-degree ${degree(s.in)}`,
-    `  ${seconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
+    `${report.cfg}: ${formatInteger(summary.states)} states, ${formatInteger(summary.edges)} edges, depth ${summary.depth}`,
+    `  ${summary.initial} initial, ${formatInteger(summary.deadlocks)} ${leaves}, ${formatInteger(summary.loops)} loops`,
+    `  out-degree ${degree(summary.out)}; in-degree ${degree(summary.in)}`,
+    `  ${formatSeconds(report.seconds)} s${report.cached ? ' when it ran (cached)' : ''}`,
     '',
-    ...columns([['action', 'edges'], ...rows], { right: [1] }),
+    ...formatColumns([['action', 'edges'], ...rows], { right: [1] }),
     ...(report.message === null ? [] : ['', report.message]),
     ...(report.out === null ? [] : ['', `written: ${report.out}`]),
     '',

@@ -4,7 +4,7 @@
  */
 import { join, relative, resolve } from 'node:path';
 import type { ModelResult } from '../../check/checkModel.ts';
-import { outFolder } from '../../check/outFolder.ts';
+import { ensureOutputFolder } from '../../check/outFolder.ts';
 import { stateText } from '../../graph/graph.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
 import { writeNdjsonTrace } from '../../graph/traces/ndjsonTrace.ts';
@@ -20,59 +20,65 @@ import { Cache } from '../../sources/cache.ts';
 import { writeAtomically } from '../../sources/writeAtomically.ts';
 import type { CommandEnvironment } from '../command.ts';
 import type { SimulateFlags } from '../simulate.ts';
-import { checkWithFlags, counterexampleOf, exitCodeOf, filesOf, reportCase } from './oneModel.ts';
+import {
+  checkWithFlags,
+  counterexampleOf,
+  exitCodeOf,
+  resolveModelFiles,
+  reportCase,
+} from './oneModel.ts';
 
 export async function runSimulate(
   spec: string,
   flags: SimulateFlags,
-  around: CommandEnvironment,
+  context: CommandEnvironment,
 ): Promise<Outcome> {
-  const { cwd, progress } = around;
+  const { cwd, progress } = context;
   const { config, num, depth, seed } = flags;
-  const files = await filesOf(spec, config, flags, cwd);
-  const found = await checkWithFlags(files, flags, around, {
+  const files = await resolveModelFiles(spec, config, flags, cwd);
+  const result = await checkWithFlags(files, flags, context, {
     output: 'traces',
     mode: { simulate: { num, depth, seed } },
     cache: new Cache({ warn: () => undefined }),
   });
-  const written = await write(found, files, flags, cwd);
+  const written = await writeTraceFiles(result, files, flags, cwd);
   // Write to stderr, because the behaviours themselves may be on stdout.
-  progress.write(`${printedText(found.tlc.prints)}${warningText(found.warnings)}`);
-  return outcomeOf(found, files, flags, { cwd, written });
+  progress.write(`${printedText(result.tlc.prints)}${warningText(result.warnings)}`);
+  return buildOutcome(result, files, flags, { cwd, written });
 }
 
-async function write(
-  found: ModelResult,
+async function writeTraceFiles(
+  result: ModelResult,
   { module, cfg, name }: SpecFiles,
   { out, seed }: SimulateFlags,
   cwd: string,
 ): Promise<string[]> {
-  if (out === undefined || found.traces.length === 0) return [];
+  if (out === undefined || result.traces.length === 0) return [];
   const folder = resolve(cwd, out);
-  await outFolder(folder);
-  const digits = String(found.traces.length).length;
+  await ensureOutputFolder(folder);
+  const digits = String(result.traces.length).length;
   const facts = {
     source: relative(cwd, module),
     cfg: relative(cwd, cfg),
     seed: `${seed}`,
   };
   const written: string[] = [];
-  for (const [index, trace] of found.traces.entries()) {
+  for (const [index, trace] of result.traces.entries()) {
     const number = String(index + 1).padStart(digits, '0');
     const path = join(folder, `${name}-${seed}-${number}.itf.json`);
-    await writeAtomically(path, writeItf(trace, { facts, parameterNames: found.parameterNames }));
+    await writeAtomically(path, writeItf(trace, { facts, parameterNames: result.parameterNames }));
     written.push(relative(cwd, path));
   }
   return written;
 }
 
-function outcomeOf(
-  found: ModelResult,
+function buildOutcome(
+  result: ModelResult,
   files: SpecFiles,
   flags: SimulateFlags,
   { cwd, written }: { cwd: string; written: readonly string[] },
 ): Outcome {
-  const { tlc, traces, verdict, kind, property } = found;
+  const { tlc, traces, verdict, kind, property } = result;
   const report: SimulateReport = {
     schema: 'bisim.simulate.1',
     verdict,
@@ -85,26 +91,28 @@ function outcomeOf(
     behaviours: traces.length,
     states: traces.reduce((sum, { length }) => sum + length, 0),
     files: [...written],
-    traces: flags.out === undefined && tlc.verdict === 'ok' ? traces.map(stepsOf) : [],
+    traces: flags.out === undefined && tlc.verdict === 'ok' ? traces.map(toReportSteps) : [],
     prints: [...tlc.prints],
-    warnings: [...found.warnings],
+    warnings: [...result.warnings],
     jar: tlc.jar,
     seconds: tlc.seconds,
   };
   if (tlc.trace)
-    report.traces.push(found.trace.map(({ args = [], ...step }) => ({ ...step, args: [...args] })));
-  const text = textOf(found, report, flags);
+    report.traces.push(
+      result.trace.map(({ args = [], ...step }) => ({ ...step, args: [...args] })),
+    );
+  const text = formatResult(result, report, flags);
   return {
     exitCode: exitCodeOf(verdict, kind),
     report,
     text,
-    ...(tlc.trace && { page: counterexamplePage(found, files, report) }),
+    ...(tlc.trace && { page: counterexamplePage(result, files, report) }),
     cases: [reportCase(report, text)],
   };
 }
 
 function counterexamplePage(
-  found: ModelResult,
+  result: ModelResult,
   files: SpecFiles,
   { spec, cfg, seed, verdict }: SimulateReport,
 ): ReportPage {
@@ -115,26 +123,26 @@ function counterexamplePage(
       ['Model', cfg],
       ['Seed', String(seed)],
     ],
-    counterexamples: [{ ...counterexampleOf(found), origin: originOf(files) }],
+    counterexamples: [{ ...counterexampleOf(result), origin: originOf(files) }],
   };
 }
 
-function textOf(found: ModelResult, report: SimulateReport, { out }: SimulateFlags): string {
+function formatResult(result: ModelResult, report: SimulateReport, { out }: SimulateFlags): string {
   if (report.verdict !== 'ok') {
-    const said =
-      report.kind === 'empty' ? (report.message ?? '') : behaviourText(counterexampleOf(found));
-    return `${report.cfg}: ${report.verdict}\n${said}\n`;
+    const failureText =
+      report.kind === 'empty' ? (report.message ?? '') : behaviourText(counterexampleOf(result));
+    return `${report.cfg}: ${report.verdict}\n${failureText}\n`;
   }
   if (out === undefined) {
-    return found.traces
-      .map((trace) => writeNdjsonTrace(trace, { parameterNames: found.parameterNames }))
+    return result.traces
+      .map((trace) => writeNdjsonTrace(trace, { parameterNames: result.parameterNames }))
       .join('');
   }
   const { behaviours, states, seed } = report;
   return `${behaviours} behaviours of ${states} states (seed ${seed}) in ${out}\n`;
 }
 
-function stepsOf(trace: Trace): SimulateReport['traces'][number] {
+function toReportSteps(trace: Trace): SimulateReport['traces'][number] {
   const { values, labels } = trace;
   return Array.from({ length: trace.length }, (_, k) => {
     const label = labels[k - 1];

@@ -5,17 +5,17 @@
  */
 import { readFileSync, watch, type FSWatcher } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { TlcAsked } from '../../check/divergence.ts';
-import { safetyOf, type Safety, differenceOf } from '../../check/safety.ts';
+import type { TlcRequest } from '../../check/divergence.ts';
+import { checkSafety, type SafetyResult, describeDisagreement } from '../../check/safety.ts';
 import { withExploreCommands } from '../../explore/results/exploreCommands.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
-import { grouped, seconds } from '../../report/columns.ts';
+import { formatInteger, formatSeconds } from '../../report/columns.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import type { CheckReport } from '../../report/schemas/checkReport.ts';
-import { showError } from '../../report/showError.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { formatError } from '../../report/formatError.ts';
+import { toBehaviourView } from '../../report/behaviourView.ts';
 import { hashParts } from '../../sources/contentHash.ts';
 import { specClosure } from '../../sources/specClosure.ts';
 import { UsageError } from '../../sources/usageError.ts';
@@ -24,41 +24,47 @@ import type { CheckFlags } from '../check.ts';
 import type { CommandEnvironment } from '../command.ts';
 import { delayOptimization } from '../v8Tuning.ts';
 import { runCheck } from './runCheck.ts';
-import { filesOf } from './oneModel.ts';
+import { resolveModelFiles } from './oneModel.ts';
 
 delayOptimization();
 
-interface WatchSurroundings extends CommandEnvironment {
+interface WatchContext extends CommandEnvironment {
   readonly print: (text: string) => void;
 }
 
 /** The engine's time limit. After that long, a quick preliminary result is pointless. */
-const engineMs = 60_000;
-const engineMb = 1_024;
+const engineTimeoutMs = 60_000;
+const engineMemoryMb = 1_024;
 
 /** Runs until the context's signal is aborted. */
 export async function runWatch(
   spec: string,
   flags: CheckFlags,
-  around: WatchSurroundings,
+  context: WatchContext,
 ): Promise<Outcome> {
-  refuseTogether(flags);
-  const find = (): Promise<readonly SpecFiles[]> => allFiles(spec, flags, around.cwd);
+  rejectConflictingFlags(flags);
+  const findFiles = (): Promise<readonly SpecFiles[]> => resolveAllFiles(spec, flags, context.cwd);
   for (let change: FileChange | undefined; ;) {
-    change = await fileChange(find, around.signal, change);
-    const signal = AbortSignal.any([around.signal, change.signal]);
+    change = await watchForChange(findFiles, context.signal, change);
+    const signal = AbortSignal.any([context.signal, change.signal]);
     try {
-      await answer(spec, flags, { ...around, signal });
+      await checkOnce(spec, flags, { ...context, signal });
     } catch (error) {
-      if (!signal.aborted) around.print(showError(taskError('check', error), false));
+      if (!signal.aborted) context.print(formatError(taskError('check', error), false));
     }
-    if (!signal.aborted) around.print('watching for changes; press Ctrl-C to stop\n\n');
+    if (!signal.aborted) context.print('watching for changes; press Ctrl-C to stop\n\n');
     await change.seen;
-    around.signal.throwIfAborted();
+    context.signal.throwIfAborted();
   }
 }
 
-function refuseTogether({ simulate, dfid, distributed, recover, translate }: CheckFlags): void {
+function rejectConflictingFlags({
+  simulate,
+  dfid,
+  distributed,
+  recover,
+  translate,
+}: CheckFlags): void {
   if ((simulate ?? dfid ?? distributed ?? recover ?? translate) === undefined) return;
   throw new UsageError(
     'flags',
@@ -67,31 +73,41 @@ function refuseTogether({ simulate, dfid, distributed, recover, translate }: Che
   );
 }
 
-const allFiles = (spec: string, flags: CheckFlags, from: string): Promise<readonly SpecFiles[]> =>
-  Promise.all((flags.config ?? [undefined]).map((cfg) => filesOf(spec, cfg, flags, from)));
+const resolveAllFiles = (
+  spec: string,
+  flags: CheckFlags,
+  from: string,
+): Promise<readonly SpecFiles[]> =>
+  Promise.all(
+    (flags.config ?? [undefined]).map((cfg) => resolveModelFiles(spec, cfg, flags, from)),
+  );
 
-async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings): Promise<void> {
-  const { signal, print } = around;
-  const said = new Map<string, { files: SpecFiles; safety: Safety }>();
-  for (const files of await allFiles(spec, flags, around.cwd)) {
-    const begun = performance.now();
-    const safety = await byEngine(files, flags, signal);
+async function checkOnce(spec: string, flags: CheckFlags, context: WatchContext): Promise<void> {
+  const { signal, print } = context;
+  const engineResults = new Map<string, { files: SpecFiles; safety: SafetyResult }>();
+  for (const files of await resolveAllFiles(spec, flags, context.cwd)) {
+    const startedAt = performance.now();
+    const safety = await checkWithEngine(files, flags, signal);
     signal.throwIfAborted();
-    said.set(basename(files.cfg), { files, safety });
-    print(engineText(basename(files.cfg), safety, (performance.now() - begun) / 1_000));
+    engineResults.set(basename(files.cfg), { files, safety });
+    print(formatEngineResult(basename(files.cfg), safety, (performance.now() - startedAt) / 1_000));
   }
-  const { report, text } = withExploreCommands(await runCheck(spec, flags, around), around);
+  const { report, text } = withExploreCommands(await runCheck(spec, flags, context), context);
   signal.throwIfAborted();
-  const { runs, ...only } = report as CheckReport;
+  const { runs, ...singleRun } = report as CheckReport;
   // If the engine decided instead of TLC, the text says so itself.
-  const isByTlc = (runs ?? [only]).every(({ decidedBy }) => decidedBy !== 'engine');
+  const isByTlc = (runs ?? [singleRun]).every(({ decidedBy }) => decidedBy !== 'engine');
   print(`\n${isByTlc ? 'TLC' : 'Result'}:\n${text}`);
-  for (const run of runs ?? [only]) {
-    const own = said.get(basename(run.cfg));
-    if (own?.safety.found === undefined) continue;
-    const other = await differenceOf(own.safety, run, askedOf(own.files, flags, signal));
+  for (const run of runs ?? [singleRun]) {
+    const engineResult = engineResults.get(basename(run.cfg));
+    if (engineResult?.safety.found === undefined) continue;
+    const disagreement = await describeDisagreement(
+      engineResult.safety,
+      run,
+      graphRequest(engineResult.files, flags, signal),
+    );
     signal.throwIfAborted();
-    if (other !== undefined) print(`${other}\n`);
+    if (disagreement !== undefined) print(`${disagreement}\n`);
   }
 }
 
@@ -99,36 +115,46 @@ async function answer(spec: string, flags: CheckFlags, around: WatchSurroundings
  * The TLC request that locates a disagreement. It only needs the graph, because TLC's verdict on
  * properties and deadlock is already known.
  */
-function askedOf(files: SpecFiles, { jar }: CheckFlags, signal: AbortSignal): TlcAsked {
+function graphRequest(files: SpecFiles, { jar }: CheckFlags, signal: AbortSignal): TlcRequest {
   const { module, libraryPaths } = files;
   const cfg = formatCfg({ ...readCfg(files.cfg), properties: [] });
-  const limits = { timeoutMs: engineMs, memoryMb: engineMb, signal };
+  const limits = { timeoutMs: engineTimeoutMs, memoryMb: engineMemoryMb, signal };
   return { module, libraryPaths, cfg, deadlock: false, ...limits, ...(jar && { jar: { jar } }) };
 }
 
 /** Runs the engine's safety check with the same settings that TLC will get. */
-async function byEngine(files: SpecFiles, flags: CheckFlags, signal: AbortSignal): Promise<Safety> {
+async function checkWithEngine(
+  files: SpecFiles,
+  flags: CheckFlags,
+  signal: AbortSignal,
+): Promise<SafetyResult> {
   const { deadlock, jar, liveness, allowOverrides } = flags;
   if (allowOverrides) return { left: 'the engine runs no Java code', temporal: [] };
-  return safetyOf({
+  return checkSafety({
     files,
     deadlock,
     jar: jar ? { jar } : undefined,
     isWithoutProperties: liveness === 'off',
-    timeoutMs: engineMs,
-    memoryMb: engineMb,
+    timeoutMs: engineTimeoutMs,
+    memoryMb: engineMemoryMb,
     signal,
   });
 }
 
-function engineText(cfg: string, { found, left, temporal }: Safety, took: number): string {
-  if (found === undefined) return `${cfg}: left to TLC: ${left}\n`;
+function formatEngineResult(
+  cfg: string,
+  { found, left: skipReason, temporal }: SafetyResult,
+  elapsedSeconds: number,
+): string {
+  if (found === undefined) return `${cfg}: left to TLC: ${skipReason}\n`;
   const { verdict, distinct, generated, depth } = found;
-  const what = verdict === 'ok' ? 'safe' : 'violation';
-  const counts = `${grouped(distinct)} distinct states, ${grouped(generated)} generated, depth ${grouped(depth)}`;
-  const lines = [`${cfg}: ${what}, according to the engine (${counts}, ${seconds(took)} s); TLC follows`];
+  const status = verdict === 'ok' ? 'safe' : 'violation';
+  const counts = `${formatInteger(distinct)} distinct states, ${formatInteger(generated)} generated, depth ${formatInteger(depth)}`;
+  const lines = [
+    `${cfg}: ${status}, according to the engine (${counts}, ${formatSeconds(elapsedSeconds)} s); TLC follows`,
+  ];
   if (temporal.length > 0) lines.push(`  not checked by the engine: ${temporal.join(', ')}`);
-  if (verdict !== 'ok') lines.push('', behaviourText(shownBehaviour(found)));
+  if (verdict !== 'ok') lines.push('', behaviourText(toBehaviourView(found)));
   return `${lines.join('\n')}\n`;
 }
 
@@ -145,9 +171,9 @@ export interface FileChange {
 }
 
 /** Editors save in several steps, so the files are read only after this long without events. */
-const restMs = 50;
+const debounceMs = 50;
 
-function textOf(path: string): string {
+function readTextOrEmpty(path: string): string {
   try {
     return readFileSync(path, 'utf8');
   } catch {
@@ -155,31 +181,36 @@ function textOf(path: string): string {
   }
 }
 
-const pathsOf = (all: readonly SpecFiles[]): readonly string[] =>
-  all.flatMap(({ module, libraryPaths, cfg }) => [...specClosure(module, libraryPaths).files, cfg]);
+const pathsOf = (models: readonly SpecFiles[]): readonly string[] =>
+  models.flatMap(({ module, libraryPaths, cfg }) => [
+    ...specClosure(module, libraryPaths).files,
+    cfg,
+  ]);
 
 /**
  * Hashes the watched files. Returns undefined while one is missing, because some editors save by
  * deleting and recreating the file.
  */
-async function contentOf(find: () => Promise<readonly SpecFiles[]>): Promise<string | undefined> {
+async function hashWatchedFiles(
+  findFiles: () => Promise<readonly SpecFiles[]>,
+): Promise<string | undefined> {
   try {
-    return hashParts(pathsOf(await find()).flatMap((path) => [path, textOf(path)]));
+    return hashParts(pathsOf(await findFiles()).flatMap((path) => [path, readTextOrEmpty(path)]));
   } catch {
     return undefined;
   }
 }
 
-const foldersOf = (all: readonly SpecFiles[]): ReadonlySet<string> =>
+const foldersOf = (models: readonly SpecFiles[]): ReadonlySet<string> =>
   new Set(
-    all.flatMap(({ module, cfg, libraryPaths }) => [
+    models.flatMap(({ module, cfg, libraryPaths }) => [
       dirname(module),
       dirname(cfg),
       ...libraryPaths,
     ]),
   );
 
-function watchersOf(folders: ReadonlySet<string>, onEvent: () => void): readonly FSWatcher[] {
+function watchFolders(folders: ReadonlySet<string>, onEvent: () => void): readonly FSWatcher[] {
   const watchers: FSWatcher[] = [];
   try {
     for (const folder of folders) watchers.push(watch(folder, onEvent));
@@ -195,39 +226,39 @@ function watchersOf(folders: ReadonlySet<string>, onEvent: () => void): readonly
  * Starts watching for the next change. Throws if the files cannot be watched, or cannot be found on
  * the first call. On later calls they may be missing briefly, while an editor saves them.
  */
-export async function fileChange(
-  find: () => Promise<readonly SpecFiles[]>,
-  ending: AbortSignal,
-  last?: FileChange,
+export async function watchForChange(
+  findFiles: () => Promise<readonly SpecFiles[]>,
+  stopSignal: AbortSignal,
+  previous?: FileChange,
 ): Promise<FileChange> {
-  const folders = await find().then(foldersOf, (error: unknown) => {
-    if (last === undefined) throw error;
-    return last.folders;
+  const folders = await findFiles().then(foldersOf, (error: unknown) => {
+    if (previous === undefined) throw error;
+    return previous.folders;
   });
   const changed = new AbortController();
-  let rest: NodeJS.Timeout | undefined;
-  const look = async (): Promise<void> => {
-    const now = await contentOf(find);
-    if (now !== undefined && now !== (await before)) changed.abort();
+  let debounceTimer: NodeJS.Timeout | undefined;
+  const compareWithBaseline = async (): Promise<void> => {
+    const currentHash = await hashWatchedFiles(findFiles);
+    if (currentHash !== undefined && currentHash !== (await baselineHash)) changed.abort();
   };
-  const watchers = watchersOf(folders, () => {
-    clearTimeout(rest);
-    rest = setTimeout(() => void look(), restMs);
+  const watchers = watchFolders(folders, () => {
+    clearTimeout(debounceTimer);
+    debounceTimer = setTimeout(() => void compareWithBaseline(), debounceMs);
   });
-  const before = contentOf(find);
+  const baselineHash = hashWatchedFiles(findFiles);
   const { signal } = changed;
   const seen = new Promise<void>((settle) => {
-    const end = (): void => {
-      clearTimeout(rest);
-      ending.removeEventListener('abort', end);
+    const stopWatching = (): void => {
+      clearTimeout(debounceTimer);
+      stopSignal.removeEventListener('abort', stopWatching);
       for (const each of watchers) each.close();
       settle();
     };
-    signal.addEventListener('abort', end, { once: true });
-    ending.addEventListener('abort', end, { once: true });
-    if (ending.aborted) end();
+    signal.addEventListener('abort', stopWatching, { once: true });
+    stopSignal.addEventListener('abort', stopWatching, { once: true });
+    if (stopSignal.aborted) stopWatching();
   });
   // Take the baseline first, so the caller never reads contents older than it.
-  await before;
+  await baselineHash;
   return { signal, seen, folders };
 }

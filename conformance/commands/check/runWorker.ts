@@ -11,12 +11,12 @@ import { getJar } from '../../tlc/jar.ts';
 import type { WorkerFlags } from '../worker.ts';
 import { defaultMemoryMb } from './oneModel.ts';
 
-const secondsDefault = defaultLimits.searchTimeoutMs / 1_000;
+const defaultTimeoutSeconds = defaultLimits.searchTimeoutMs / 1_000;
 /** TLC prints this repeatedly while it waits for the server, so repeats are suppressed. */
-const waiting = /unreachable|not ready yet/;
+const waitingPattern = /unreachable|not ready yet/;
 
 /** TLC exits with 0 even after these errors. */
-const failing = /^Error: (?:TLC threw an unexpected exception|Failed to start worker)/;
+const failurePattern = /^Error: (?:TLC threw an unexpected exception|Failed to start worker)/;
 
 /** Accepts only a host name or address, so that Java cannot mistake the argument for an option. */
 export function requireHost(host: string): string {
@@ -39,7 +39,7 @@ export async function runWorker(
       : flags.workers;
   const port = flags.port ?? portDefault;
   const jar = await getJar({ signal, ...(flags.jar === undefined ? {} : { jar: flags.jar }) });
-  let last = '';
+  let lastLine = '';
   let failed = false;
   const run = await joinServer({
     host: requireHost(host),
@@ -48,20 +48,20 @@ export async function runWorker(
     jar,
     signal,
     memoryMb: flags.memory ?? defaultMemoryMb(),
-    timeoutMs: (flags.timeout ?? secondsDefault) * 1000,
-    onNews(text) {
+    timeoutMs: (flags.timeout ?? defaultTimeoutSeconds) * 1000,
+    onStatus(text) {
       for (const line of text.split('\n').filter((each) => each.trim() !== '')) {
-        failed ||= failing.test(line);
-        if (line !== last && !(waiting.test(line) && waiting.test(last))) {
+        failed ||= failurePattern.test(line);
+        if (line !== lastLine && !(waitingPattern.test(line) && waitingPattern.test(lastLine))) {
           progress.write(`${line}\n`);
         }
-        last = line;
+        lastLine = line;
       }
     },
   });
   const { seconds } = run;
   const verdict = verdictOf(run.end, failed ? undefined : run.exitCode, signal.aborted);
-  const message = run.stderr.trim().split('\n').at(-1) || last;
+  const message = run.stderr.trim().split('\n').at(-1) || lastLine;
   const report: WorkerReport = {
     schema: 'bisim.worker.1',
     verdict,
@@ -72,10 +72,10 @@ export async function runWorker(
     message,
     seconds,
   };
-  return outcomeOf(report);
+  return buildOutcome(report);
 }
 
-function outcomeOf(report: WorkerReport): Outcome {
+function buildOutcome(report: WorkerReport): Outcome {
   const { verdict, host, port, seconds } = report;
   const message = {
     ok: 'the search is done',
@@ -90,10 +90,10 @@ function outcomeOf(report: WorkerReport): Outcome {
     seconds,
     message,
   };
-  return { exitCode: exitOf[verdict], report, text: `${message}\n`, cases: [result] };
+  return { exitCode: exitCodeByVerdict[verdict], report, text: `${message}\n`, cases: [result] };
 }
 
-const exitOf = {
+const exitCodeByVerdict = {
   ok: exitCodes.ok,
   unknown: exitCodes.inconclusive,
   error: exitCodes.environment,

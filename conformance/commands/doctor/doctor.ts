@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { findConfig, loadConfig } from '../../config.ts';
 import { loadProject, type Project } from '../../model/project.ts';
-import { typescriptOf } from '../../mutate/typescriptParser.ts';
+import { loadTypescriptParser } from '../../mutate/typescriptParser.ts';
 import { findSolver, pinnedZ3Version } from '../../prove/solver/findSolver.ts';
 import { exitCodes, type ExitCode } from '../../report/exitCodes.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
@@ -16,7 +16,7 @@ import { makeFolder } from '../../sources/makeFolder.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { readSpec } from '../../spec/declarations.ts';
 import { getJar } from '../../tlc/jar.ts';
-import { askJar } from '../../tlc/jarVersion.ts';
+import { queryJarVersion } from '../../tlc/jarVersion.ts';
 import { findJava, javaMajorMin } from '../../tlc/java.ts';
 import { staleTypes } from '../../types/staleTypes.ts';
 
@@ -41,19 +41,19 @@ interface Finding {
 }
 
 /** Turns the result of `probe`, or the error that it throws, into a finding. */
-async function finding(
+async function runProbe(
   name: string,
-  failing: 'missing' | 'wrong' | 'absent',
-  look: () => Promise<string> | string,
+  stateOnFailure: 'missing' | 'wrong' | 'absent',
+  probe: () => Promise<string> | string,
 ): Promise<Finding> {
   try {
-    return { name, state: 'ok', found: await look() };
+    return { name, state: 'ok', found: await probe() };
   } catch (error) {
     const { message } = error instanceof Error ? error : new Error(String(error));
     const { next } = error as { next?: unknown };
     return {
       name,
-      state: failing,
+      state: stateOnFailure,
       found: message,
       ...(typeof next === 'string' && { next }),
     };
@@ -70,15 +70,15 @@ export interface DoctorOptions {
   readonly jar?: string;
 }
 
-export async function doctor(o: DoctorOptions): Promise<Outcome> {
-  const machine = await machineFindings(o);
+export async function doctor(options: DoctorOptions): Promise<Outcome> {
+  const machine = await machineFindings(options);
   const tlc = machine.some(({ name, state }) => name === 'TLC' && state === 'ok');
-  const project = await projectFindings({ ...o, tlc });
-  return outcomeOf([...machine, ...project]);
+  const project = await projectFindings({ ...options, tlc });
+  return buildOutcome([...machine, ...project]);
 }
 
 /** The machine's problems take precedence, because they can hide the project's. */
-export function exitOf(findings: readonly Finding[]): ExitCode {
+export function exitCodeForFindings(findings: readonly Finding[]): ExitCode {
   const has = (wanted: FindingState): boolean => findings.some(({ state }) => state === wanted);
   if (has('missing')) return exitCodes.environment;
   if (has('wrong')) return exitCodes.usage;
@@ -93,22 +93,22 @@ const marks: Record<FindingState, string> = {
   stale: 'STALE',
 };
 
-function outcomeOf(findings: readonly Finding[]): Outcome {
-  const exitCode = exitOf(findings);
+function buildOutcome(findings: readonly Finding[]): Outcome {
+  const exitCode = exitCodeForFindings(findings);
   const verdict =
     exitCode === exitCodes.ok ? 'ok' : exitCode === exitCodes.violation ? 'violation' : 'error';
   const report: DoctorReport = { schema: 'bisim.doctor.1', verdict, findings: [...findings] };
-  const wide = Math.max(...findings.map(({ name }) => name.length));
+  const nameWidth = Math.max(...findings.map(({ name }) => name.length));
   const lines = findings.flatMap(({ name, state, found, next }) => [
-    `${marks[state].padEnd(8)}${name.padEnd(wide + 2)}${found.replaceAll('\n', `\n${' '.repeat(wide + 10)}`)}`,
-    ...(next === undefined ? [] : [`${' '.repeat(wide + 10)}${next}`]),
+    `${marks[state].padEnd(8)}${name.padEnd(nameWidth + 2)}${found.replaceAll('\n', `\n${' '.repeat(nameWidth + 10)}`)}`,
+    ...(next === undefined ? [] : [`${' '.repeat(nameWidth + 10)}${next}`]),
   ]);
-  const end = exitCode === exitCodes.ok ? 'nothing is missing' : 'see the lines in capitals';
-  const text = `${lines.join('\n')}\n\n${end} (exit ${exitCode})\n`;
-  return { exitCode, report, text, cases: findings.map(caseOf) };
+  const summary = exitCode === exitCodes.ok ? 'nothing is missing' : 'see the lines in capitals';
+  const text = `${lines.join('\n')}\n\n${summary} (exit ${exitCode})\n`;
+  return { exitCode, report, text, cases: findings.map(toReportCase) };
 }
 
-function caseOf({ name, state, found, next }: Finding): ReportCase {
+function toReportCase({ name, state, found, next }: Finding): ReportCase {
   const verdict = state === 'ok' ? 'passed' : state === 'absent' ? 'skipped' : 'failed';
   const message = found.split('\n')[0] ?? '';
   return { group: 'doctor', name, verdict, message, ...(next !== undefined && { details: next }) };
@@ -117,19 +117,21 @@ function caseOf({ name, state, found, next }: Finding): ReportCase {
 const nodeMin = [20, 19] as const;
 
 /** The machine needs Node, Java, TLC's jar and writable directories. */
-async function machineFindings(o: DoctorOptions): Promise<Finding[]> {
-  const node = await finding('Node', 'missing', () => nodeVersion(process.versions.node));
-  const java = await finding('Java', 'missing', async () => {
-    const { version, path } = await findJava({ environment: o.environment });
+async function machineFindings(options: DoctorOptions): Promise<Finding[]> {
+  const node = await runProbe('Node', 'missing', () => nodeVersion(process.versions.node));
+  const java = await runProbe('Java', 'missing', async () => {
+    const { version, path } = await findJava({ environment: options.environment });
     return `${version} at ${path}`;
   });
   const found: Finding[] = [node, java];
-  found.push(...(await jarFindings(o, java.state === 'ok')));
-  found.push(await finding('Z3', 'absent', () => z3Version(o.cwd)));
+  found.push(...(await jarFindings(options, java.state === 'ok')));
+  found.push(await runProbe('Z3', 'absent', () => z3Version(options.cwd)));
   found.push(
-    await finding('cache', 'missing', () => writable(cacheFolder('results', o.environment))),
+    await runProbe('cache', 'missing', () =>
+      requireWritable(cacheFolder('results', options.environment)),
+    ),
   );
-  found.push(await finding('temporary files', 'missing', () => writable(tmpdir())));
+  found.push(await runProbe('temporary files', 'missing', () => requireWritable(tmpdir())));
   return found;
 }
 
@@ -147,32 +149,32 @@ export function nodeVersion(version: string): string {
   throw new UsageError('old-node', `Node ${version} is too old`, next);
 }
 
-async function jarFindings(o: DoctorOptions, java: boolean): Promise<Finding[]> {
+async function jarFindings(options: DoctorOptions, java: boolean): Promise<Finding[]> {
   let path: string | undefined;
-  const jar = await finding('TLC jar', 'missing', async () => {
-    const { jar: named, environment, offline, signal } = o;
-    const got = await getJar({
-      ...(named !== undefined && { jar: named }),
+  const jar = await runProbe('TLC jar', 'missing', async () => {
+    const { jar: jarPath, environment, offline, signal } = options;
+    const resolved = await getJar({
+      ...(jarPath !== undefined && { jar: jarPath }),
       ...(offline && { skip: ['release', 'maven'] as const }),
       environment,
       signal,
     });
-    path = got.path;
-    return [`${got.path} (${got.source})`, ...got.notes].join('; ');
+    path = resolved.path;
+    return [`${resolved.path} (${resolved.source})`, ...resolved.notes].join('; ');
   });
   if (path === undefined) return [jar];
   if (!java) return [jar, { name: 'TLC', state: 'absent', found: 'not run: there is no Java' }];
-  const asked = path;
-  const tlc = await finding('TLC', 'missing', async () => {
-    const version = await askJar(asked, o.environment);
+  const resolvedPath = path;
+  const tlc = await runProbe('TLC', 'missing', async () => {
+    const version = await queryJarVersion(resolvedPath, options.environment);
     if (version !== undefined) return version.line;
     const next = `Use Java ${javaMajorMin} or newer and a jar of TLC: bisim fetch gets one.`;
-    throw new UsageError('no-tlc', `${asked} does not report a TLC version`, next);
+    throw new UsageError('no-tlc', `${resolvedPath} does not report a TLC version`, next);
   });
   return [jar, tlc];
 }
 
-function writable(folder: string): string {
+function requireWritable(folder: string): string {
   const file = join(folder, `.bisim-${randomUUID()}`);
   try {
     makeFolder(folder);
@@ -193,33 +195,33 @@ interface ProjectOptions extends DoctorOptions {
 }
 
 /** The config and the bindings must load, the specs must parse, and generated types must be current. */
-async function projectFindings(o: ProjectOptions): Promise<Finding[]> {
-  const path = configPath(o);
+async function projectFindings(options: ProjectOptions): Promise<Finding[]> {
+  const path = configPath(options);
   if (typeof path !== 'string') return [path];
   let project: Project | undefined;
-  const config = await finding('config', 'wrong', async () => {
+  const config = await runProbe('config', 'wrong', async () => {
     project = await loadProject(await loadConfig(path));
     const { models, mutants } = project;
-    return `${relative(o.cwd, path)}: ${models.length} models, ${mutants.length} mutants`;
+    return `${relative(options.cwd, path)}: ${models.length} models, ${mutants.length} mutants`;
   });
-  const specs = project === undefined ? [] : await specFindings(project, o);
+  const specs = project === undefined ? [] : await specFindings(project, options);
   const root = dirname(path);
   return [config, ...specs, ...(await packageFindings(root)), ...(await typesFindings(root))];
 }
 
 /** Checks the optional packages that only some commands need. */
 async function packageFindings(root: string): Promise<Finding[]> {
-  const from = createRequire(join(root, 'package.json'));
+  const projectRequire = createRequire(join(root, 'package.json'));
   return [
-    await finding('vitest', 'absent', () => {
+    await runProbe('vitest', 'absent', () => {
       try {
-        return (from('vitest/package.json') as { version: string }).version;
+        return (projectRequire('vitest/package.json') as { version: string }).version;
       } catch (cause) {
         const next = 'bisim/vitest needs it: npm install --save-dev vitest';
         throw new UsageError('no-vitest', 'not installed', next, cause);
       }
     }),
-    await finding('TypeScript', 'absent', () => typescriptOf(root).version),
+    await runProbe('TypeScript', 'absent', () => loadTypescriptParser(root).version),
   ];
 }
 
@@ -233,24 +235,24 @@ function configPath({ cwd, config }: ProjectOptions): string | Finding {
   }
 }
 
-async function specFindings(project: Project, o: ProjectOptions): Promise<Finding[]> {
+async function specFindings(project: Project, options: ProjectOptions): Promise<Finding[]> {
   const modules = [
     ...new Set(
       [...project.models, ...project.proofs, ...project.combinations].map(({ module }) => module),
     ),
   ];
-  if (!o.tlc) {
+  if (!options.tlc) {
     const found = `${modules.length} not parsed: that needs Java and TLC`;
     return [{ name: 'specs', state: 'absent', found }];
   }
   const { libraries: libraryPaths, root } = project;
-  const jar = o.jar === undefined ? {} : { jar: { jar: o.jar } };
+  const jar = options.jar === undefined ? {} : { jar: { jar: options.jar } };
   const findings: Finding[] = [];
   for (const module of modules) {
-    if (o.signal.aborted) break;
+    if (options.signal.aborted) break;
     const name = relative(root, module);
     findings.push(
-      await finding(name, 'wrong', async () => {
+      await runProbe(name, 'wrong', async () => {
         const { variables, operators } = await readSpec({ module, libraryPaths, ...jar });
         return `parses: ${variables.length} variables, ${operators.length} operators`;
       }),

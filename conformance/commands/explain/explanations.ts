@@ -23,7 +23,7 @@ import type { ReplayReport } from '../../report/schemas/replayReport.ts';
 import type { SimulateReport } from '../../report/schemas/simulateReport.ts';
 import type { ValidateReport } from '../../report/schemas/validateReport.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { toBehaviourView } from '../../report/behaviourView.ts';
 import { shellWord } from '../../sources/shellWord.ts';
 import { rejectionLines, type Rejection } from '../../validate/rejection.ts';
 import type { TlcKind, TlcTraceStep, TlcVerdict } from '../../tlc/result.ts';
@@ -33,46 +33,46 @@ type Explanation = Pick<ExplainReport, 'summary' | 'findings' | 'next'>;
 const findingsMax = 10;
 
 /** `report` must be valid in the command's schema, which `readResult` has checked. */
-export function explanationOf(verb: ReportingCommand, report: object): Explanation {
-  const explained = explain(verb, report);
+export function explainSavedReport(commandName: ReportingCommand, report: object): Explanation {
+  const explained = explain(commandName, report);
   const { findings } = explained;
-  const more = findings.length - findingsMax;
-  if (more <= 0) return explained;
+  const omittedCount = findings.length - findingsMax;
+  if (omittedCount <= 0) return explained;
   return {
     ...explained,
     findings: findings.slice(0, findingsMax),
-    next: [...explained.next, `The result contains ${more} more.`],
+    next: [...explained.next, `The result contains ${omittedCount} more.`],
   };
 }
 
-function explain(verb: ReportingCommand, report: object): Explanation {
-  switch (verb) {
+function explain(commandName: ReportingCommand, report: object): Explanation {
+  switch (commandName) {
     case 'check':
-      return ofCheck(report as CheckReport);
+      return explainCheck(report as CheckReport);
     case 'prove':
       return explainProof(report as ProveReport);
     case 'simulate':
-      return ofSimulate(report as SimulateReport);
+      return explainSimulate(report as SimulateReport);
     case 'replay':
-      return ofReplay(report as ReplayReport);
+      return explainReplay(report as ReplayReport);
     case 'validate':
-      return ofValidate(report as ValidateReport);
+      return explainValidate(report as ValidateReport);
     case 'linearize':
-      return ofLinearize(report as LinearizeReport);
+      return explainLinearize(report as LinearizeReport);
     case 'mutate':
-      return ofMutate(report as MutateReport);
+      return explainMutate(report as MutateReport);
     case 'verify':
-      return ofVerify(report as VerifyReport);
+      return explainVerify(report as VerifyReport);
     case 'error':
-      return ofError(report as ErrorReport);
+      return explainError(report as ErrorReport);
     case 'doctor':
-      return ofDoctor(report as DoctorReport);
+      return explainDoctor(report as DoctorReport);
     default:
-      return ofAny(verb, report);
+      return explainOther(commandName, report);
   }
 }
 
-const verdicts: Readonly<Record<string, string>> = {
+const verdictDescriptions: Readonly<Record<string, string>> = {
   ok: 'it conforms',
   violation: 'it does not conform',
   error: 'it could not be checked: the input is invalid',
@@ -81,18 +81,18 @@ const verdicts: Readonly<Record<string, string>> = {
   interrupted: 'it was interrupted',
 };
 
-const inWords = (verdict: string): string => verdicts[verdict] ?? verdict;
+const describeVerdict = (verdict: string): string => verdictDescriptions[verdict] ?? verdict;
 
-function ofCheck(report: CheckReport): Explanation {
+function explainCheck(report: CheckReport): Explanation {
   const runs: readonly CheckRun[] = report.runs ?? [report];
   const failed = runs.filter(({ verdict }) => verdict !== 'ok');
   const findings = failed.flatMap((run): Finding[] => {
-    const repeat = command('check', run.spec, ['--config', run.cfg]);
+    const repeat = repeatCommand('check', run.spec, ['--config', run.cfg]);
     const title = `${run.property ?? run.kind ?? run.verdict} in ${run.cfg}`;
-    const first = { title, text: behaviourOf(run, run.trace), repeat };
+    const first = { title, text: formatCounterexample(run, run.trace), repeat };
     const further = run.further.map((each) => ({
       title: `${each.property ?? each.kind} in ${run.cfg}`,
-      text: behaviourOf({ ...each, verdict: 'violation', lasso: null }, each.trace),
+      text: formatCounterexample({ ...each, verdict: 'violation', lasso: null }, each.trace),
       repeat,
     }));
     return [first, ...further];
@@ -105,7 +105,7 @@ function ofCheck(report: CheckReport): Explanation {
     .flatMap(({ neverTaken, cfg }) =>
       neverTaken.map((action) => `${action} is never taken in ${cfg}: is a guard too strong?`),
     );
-  return { summary: `${inWords(report.verdict)} (${searched})`, findings, next: unreached };
+  return { summary: `${describeVerdict(report.verdict)} (${searched})`, findings, next: unreached };
 }
 
 function explainProof(report: ProveReport): Explanation {
@@ -117,34 +117,34 @@ function explainProof(report: ProveReport): Explanation {
   return { summary: `it is ${proofSummary(report)}`, findings, next };
 }
 
-function ofSimulate(report: SimulateReport): Explanation {
+function explainSimulate(report: SimulateReport): Explanation {
   const { verdict, behaviours, traces, spec, cfg, seed } = report;
-  const repeat = command('simulate', spec, ['--config', cfg, '--seed', String(seed)]);
+  const repeat = repeatCommand('simulate', spec, ['--config', cfg, '--seed', String(seed)]);
   const [trace = []] = traces;
   const title = report.property ?? report.kind ?? verdict;
-  const text = behaviourOf({ ...report, lasso: null }, trace);
+  const text = formatCounterexample({ ...report, lasso: null }, trace);
   const findings = verdict === 'ok' ? [] : [{ title, text, repeat }];
-  return { summary: `${inWords(verdict)} (${behaviours} behaviours)`, findings, next: [] };
+  return { summary: `${describeVerdict(verdict)} (${behaviours} behaviours)`, findings, next: [] };
 }
 
-function ofReplay(report: ReplayReport): Explanation {
+function explainReplay(report: ReplayReport): Explanation {
   const { verdict, failures, edges, replayed, binding, model, knownBad } = report;
   const findings = failures.map(({ kind, summary, text, repeat }) => ({
     title: `${kind}: ${summary}`,
     text,
     repeat,
   }));
-  const blind = knownBad.filter(({ rejected }) => !rejected);
+  const missedFaults = knownBad.filter(({ rejected }) => !rejected);
   const covered = report.guided ? guidedSummary(report.guided) : `${replayed} of ${edges} edges`;
-  const summary = `${inWords(verdict)}: ${binding} against ${model}, ${covered}`;
+  const summary = `${describeVerdict(verdict)}: ${binding} against ${model}, ${covered}`;
   const reason = report.reason === null || failures.length > 0 ? [] : [report.reason];
-  const next = blind.map(
+  const next = missedFaults.map(
     ({ check, what }) => `The check ${check} missed an injected fault: ${what}.`,
   );
   return { summary, findings, next: [...reason, ...next] };
 }
 
-function ofValidate(report: ValidateReport): Explanation {
+function explainValidate(report: ValidateReport): Explanation {
   const { verdict, traces, matched, events, spec, cfg } = report;
   const failed = traces.filter((trace) => trace.verdict !== 'accepted');
   const findings = failed.map((trace) => ({
@@ -154,13 +154,13 @@ function ofValidate(report: ValidateReport): Explanation {
       ...trace.notes,
       ...(trace.rejection ? rejectionLines(trace.rejection as Rejection) : []),
     ].join('\n'),
-    repeat: command('validate', 'BINDING', [trace.name, '--config', cfg]),
+    repeat: repeatCommand('validate', 'BINDING', [trace.name, '--config', cfg]),
   }));
-  const summary = `${inWords(verdict)}: ${matched} of ${events} events are steps of ${spec}`;
+  const summary = `${describeVerdict(verdict)}: ${matched} of ${events} events are steps of ${spec}`;
   return { summary, findings, next: [...report.problems] };
 }
 
-function ofLinearize(report: LinearizeReport): Explanation {
+function explainLinearize(report: LinearizeReport): Explanation {
   const failed = report.files.filter(({ verdict }) => verdict !== 'ok');
   const findings = failed.map((each) => ({
     title: `${each.file} is ${each.verdict === 'unknown' ? 'undecided' : 'wrong'}`,
@@ -171,74 +171,74 @@ function ofLinearize(report: LinearizeReport): Explanation {
     repeat: report.repeat,
   }));
   const { operations, model, consistency, verdict } = report;
-  const what = `${operations} operations against ${model}, ${consistency}`;
-  return { summary: `${inWords(verdict)} (${what})`, findings, next: [] };
+  const scope = `${operations} operations against ${model}, ${consistency}`;
+  return { summary: `${describeVerdict(verdict)} (${scope})`, findings, next: [] };
 }
 
-function ofMutate(report: MutateReport): Explanation {
+function explainMutate(report: MutateReport): Explanation {
   const { binding, killed, judged, equivalent, outside, holes, seed } = report;
   const findings = report.mutants
     .filter(({ verdict }) => verdict === 'hole')
     .map(({ id, operator, file, line, inside, before, after, reason }) => ({
       title: `${id} survived: ${operator} in ${inside}`,
       text: [`at ${file}:${line}`, `  - ${before}`, `  + ${after}`, reason].join('\n'),
-      repeat: command('mutate', binding, ['--only', inside, '--seed', String(seed)]),
+      repeat: repeatCommand('mutate', binding, ['--only', inside, '--seed', String(seed)]),
     }));
   const rest = `${equivalent} equivalent, ${outside} outside the model, ${holes} holes`;
   return { summary: `${killed} of ${judged} mutants were killed; ${rest}`, findings, next: [] };
 }
 
-function ofVerify(report: VerifyReport): Explanation {
-  const ofModels = report.models
+function explainVerify(report: VerifyReport): Explanation {
+  const modelFindings = report.models
     .filter(({ problems }) => problems.length > 0)
     .map(({ name, problems }) => ({
       title: `the model ${name}`,
       text: problems.join('\n'),
-      repeat: `${command('verify', undefined, ['--only', name])} --no-cache`,
+      repeat: `${repeatCommand('verify', undefined, ['--only', name])} --no-cache`,
     }));
-  const ofMutants = report.mutants.list
+  const mutantFindings = report.mutants.list
     .filter(({ verdict }) => verdict === 'survived' || verdict === 'error')
     .map(({ id, title, model, file, reason }) => ({
       title: `the mutant ${id} (${title}) of ${file}`,
       text: reason,
-      repeat: command('verify', undefined, ['--only', model]),
+      repeat: repeatCommand('verify', undefined, ['--only', model]),
     }));
-  const told = [...ofModels, ...ofMutants].map(({ text }) => text).join('\n');
+  const reportedText = [...modelFindings, ...mutantFindings].map(({ text }) => text).join('\n');
   const others = report.problems
-    .filter((problem) => !told.includes(problem))
+    .filter((problem) => !reportedText.includes(problem))
     .map((text) => ({ title: text.split('\n', 1)[0] ?? '', text, repeat: null }));
   const next = report.skipped.map(({ what, reason }) => `Skipped: ${what} (${reason}).`);
   const { length } = report.models;
-  const summary = `${inWords(report.verdict)} (${length} models, ${report.edges} edges replayed)`;
-  return { summary, findings: [...ofModels, ...ofMutants, ...others], next };
+  const summary = `${describeVerdict(report.verdict)} (${length} models, ${report.edges} edges replayed)`;
+  return { summary, findings: [...modelFindings, ...mutantFindings, ...others], next };
 }
 
-function ofError({ verb, message, next, exitCode }: ErrorReport): Explanation {
-  const finding = { title: `${verb} failed to run`, text: message, repeat: null };
-  const because = exitCode === 3 ? 'a prerequisite is missing' : 'the input is invalid';
-  const summary = exitCode === 130 ? 'it was interrupted' : `nothing was checked: ${because}`;
+function explainError({ verb: commandName, message, next, exitCode }: ErrorReport): Explanation {
+  const finding = { title: `${commandName} failed to run`, text: message, repeat: null };
+  const cause = exitCode === 3 ? 'a prerequisite is missing' : 'the input is invalid';
+  const summary = exitCode === 130 ? 'it was interrupted' : `nothing was checked: ${cause}`;
   return { summary, findings: [finding], next: next === undefined ? [] : [next] };
 }
 
-function ofDoctor({ findings, verdict }: DoctorReport): Explanation {
-  const wrong = findings.filter(({ state }) => state !== 'ok' && state !== 'absent');
+function explainDoctor({ findings, verdict }: DoctorReport): Explanation {
+  const failed = findings.filter(({ state }) => state !== 'ok' && state !== 'absent');
   return {
-    summary: wrong.length === 0 ? 'nothing is missing' : inWords(verdict),
-    findings: wrong.map(({ name, found }) => ({
+    summary: failed.length === 0 ? 'nothing is missing' : describeVerdict(verdict),
+    findings: failed.map(({ name, found }) => ({
       title: name,
       text: found,
       repeat: 'bisim doctor',
     })),
-    next: wrong.flatMap(({ next }) => (next === undefined ? [] : [next])),
+    next: failed.flatMap(({ next }) => (next === undefined ? [] : [next])),
   };
 }
 
 /** The fallback for commands that rarely fail: reports the verdict, and the message or reason. */
-function ofAny(verb: string, report: object): Explanation {
+function explainOther(commandName: string, report: object): Explanation {
   const { verdict, message, reason } = report as Record<string, unknown>;
-  const said = [message, reason].filter((each) => typeof each === 'string');
-  const findings = said.map((text) => ({ title: verb, text, repeat: null }));
-  return { summary: inWords(String(verdict)), findings, next: [] };
+  const messages = [message, reason].filter((each) => typeof each === 'string');
+  const findings = messages.map((text) => ({ title: commandName, text, repeat: null }));
+  return { summary: describeVerdict(String(verdict)), findings, next: [] };
 }
 
 /** The fields that all reports of TLC runs share. */
@@ -252,14 +252,14 @@ interface TlcReport {
 }
 
 /** Formats the counterexample of a report as text. */
-function behaviourOf(report: TlcReport, trace: CheckRun['trace']): string {
+function formatCounterexample(report: TlcReport, trace: CheckRun['trace']): string {
   const { verdict, kind, property, message, lasso, back } = report;
   const steps = trace.map(({ action, args = [], state }, index): TlcTraceStep => {
     // Reports give the initial state an action name.
     return { ...((index > 0 || action !== 'Init') && { action }), args, state };
   });
   return behaviourText(
-    shownBehaviour({
+    toBehaviourView({
       verdict,
       ...(kind === null ? {} : { kind: kind as TlcKind }),
       ...(property === null ? {} : { property }),
@@ -272,9 +272,18 @@ function behaviourOf(report: TlcReport, trace: CheckRun['trace']): string {
 }
 
 /** Builds the shell command that repeats a run. */
-function command(verb: string, subject: string | undefined, rest: readonly string[] = []): string {
+function repeatCommand(
+  commandName: string,
+  subject: string | undefined,
+  rest: readonly string[] = [],
+): string {
   // A path that begins with a dash would be parsed as a flag.
-  const own = subject?.startsWith('-') === true ? `./${subject}` : subject;
-  const words = ['bisim', verb, ...(own === undefined ? [] : [own]), ...rest];
+  const safeSubject = subject?.startsWith('-') === true ? `./${subject}` : subject;
+  const words = [
+    'bisim',
+    commandName,
+    ...(safeSubject === undefined ? [] : [safeSubject]),
+    ...rest,
+  ];
   return words.map(shellWord).join(' ');
 }

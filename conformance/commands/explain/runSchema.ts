@@ -5,20 +5,25 @@ import type { Outcome } from '../../report/outcome.ts';
 import { isReportingCommand, reportingCommands, reportSchema } from '../../report/reportSchemas.ts';
 import { UsageError } from '../../sources/usageError.ts';
 
-export async function runSchema(verb = 'verify', list: boolean): Promise<Outcome> {
+export async function runSchema(commandName = 'verify', list: boolean): Promise<Outcome> {
   if (list) {
     const report = { schema: 'bisim.schema.1', verdict: 'ok', verbs: reportingCommands } as const;
     return { exitCode: exitCodes.ok, report, text: `${reportingCommands.join('\n')}\n`, cases: [] };
   }
-  if (!isReportingCommand(verb)) {
+  if (!isReportingCommand(commandName)) {
     throw new UsageError(
       'no-schema',
-      `unknown schema ${JSON.stringify(verb)}`,
+      `unknown schema ${JSON.stringify(commandName)}`,
       `Use one of ${reportingCommands.join(', ')}.`,
     );
   }
-  const jsonSchema = z.toJSONSchema(await reportSchema(verb));
-  const report = { schema: 'bisim.schema.1', verdict: 'ok', verb, jsonSchema } as const;
+  const jsonSchema = z.toJSONSchema(await reportSchema(commandName));
+  const report = {
+    schema: 'bisim.schema.1',
+    verdict: 'ok',
+    verb: commandName,
+    jsonSchema,
+  } as const;
   const text = `${JSON.stringify(jsonSchema, null, 2)}\n`;
   return { exitCode: exitCodes.ok, report, text, cases: [] };
 }

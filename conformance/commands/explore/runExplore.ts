@@ -10,7 +10,7 @@ import { exitCodes } from '../../report/exitCodes.ts';
 import { makeProgress } from '../../report/progress.ts';
 import { writeReport } from '../../report/reportFile.ts';
 import type { ExploreReport } from '../../report/schemas/exploreReport.ts';
-import { showError } from '../../report/showError.ts';
+import { formatError } from '../../report/formatError.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { CommandContext, CommandOutcome } from '../command.ts';
 import type { ExploreFlags } from '../explore.ts';
@@ -22,7 +22,7 @@ export async function runExplore(
 ): Promise<CommandOutcome> {
   const { cwd, signal, environment, progress: sink } = context;
   const { out, jar, community, seed, watch: watches = [] } = flags;
-  checkOut(flags);
+  validateOutFlag(flags);
   const log = (text: string): void => void sink.write(text);
   const next = 'Correct it and save; the previous model stays open.';
   const progress = makeProgress({ sink, environment, total: 1 });
@@ -37,7 +37,7 @@ export async function runExplore(
       seed,
       watches,
       onOutput: flags.debug ? log : undefined,
-      onReload: (message) => log(message ? showError({ message, next }, false) : 'reloaded\n'),
+      onReload: (message) => log(message ? formatError({ message, next }, false) : 'reloaded\n'),
     };
     return await (out === undefined ? serve(options, flags, context) : writePage(out, options));
   } finally {
@@ -45,7 +45,7 @@ export async function runExplore(
   }
 }
 
-function checkOut({ out, exec, port }: ExploreFlags): void {
+function validateOutFlag({ out, exec, port }: ExploreFlags): void {
   if (out === undefined) return;
   if (exec !== undefined || port !== undefined) {
     const flag = exec === undefined ? '--port' : '--exec';
@@ -78,7 +78,7 @@ async function serve(
       await session.close();
     };
     const text = `Exploring ${title} at ${url}\nPress Ctrl-C to stop.\n`;
-    return { ...outcomeOf({ model: title, url, file: null }, text), keepRunning };
+    return { ...buildOutcome({ model: title, url, file: null }, text), keepRunning };
   } catch (error) {
     await session.close();
     throw error;
@@ -100,10 +100,10 @@ async function writePage(out: string, options: SessionOptions): Promise<CommandO
     file,
     await offlinePage({ loaded, title, scenarios, ...(binding && { binding: target.path }) }),
   );
-  return outcomeOf({ model: title, url: null, file }, `Wrote ${out}\n`);
+  return buildOutcome({ model: title, url: null, file }, `Wrote ${out}\n`);
 }
 
-function outcomeOf(
+function buildOutcome(
   fields: Omit<ExploreReport, 'schema' | 'verdict'>,
   text: string,
 ): CommandOutcome {

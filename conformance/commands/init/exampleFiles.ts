@@ -219,36 +219,36 @@ export const exampleFiles: Readonly<Record<string, string>> = {
   'bisim.config.ts': config,
 };
 
-export interface SurroundingFile {
+export interface ToolConfigFile {
   readonly path: string;
   readonly text: string;
   /** If any of these files exists, it is kept and this file is not written. */
-  readonly instead: readonly string[];
+  readonly equivalents: readonly string[];
   /** The advice to print in that case. */
   readonly note: string;
 }
 
-const configsOf = (name: string): string[] =>
-  ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'].map((ending) => `${name}.config.${ending}`);
+const configFileNames = (name: string): string[] =>
+  ['ts', 'mts', 'cts', 'js', 'mjs', 'cjs'].map((extension) => `${name}.config.${extension}`);
 
 /** Tool configuration files, which most existing projects already have. */
-export const surroundingFiles: readonly SurroundingFile[] = [
+export const toolConfigFiles: readonly ToolConfigFile[] = [
   {
     path: 'vitest.config.mts',
     text: vitestConfig,
-    instead: [...configsOf('vitest'), ...configsOf('vite')],
+    equivalents: [...configFileNames('vitest'), ...configFileNames('vite')],
     note: 'add bisimPlugin() of bisim/vitest to its plugins, so that watch mode sees changed specs',
   },
   {
     path: 'tsconfig.json',
     text: json(tsconfig),
-    instead: ['tsconfig.json'],
+    equivalents: ['tsconfig.json'],
     note: 'the example uses .ts imports; tsc needs allowImportingTsExtensions with noEmit for that',
   },
   {
     path: '.gitignore',
     text: ['node_modules/', '.bisim-cache/', 'reports/', ''].join('\n'),
-    instead: ['.gitignore'],
+    equivalents: ['.gitignore'],
     note: 'add .bisim-cache/ and reports/ to it',
   },
 ];

@@ -15,13 +15,13 @@ import { exitCodes } from '../../report/exitCodes.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 import { asyncFiles } from './asyncExample.ts';
-import { exampleFiles, surroundingFiles } from './exampleFiles.ts';
+import { exampleFiles, toolConfigFiles } from './exampleFiles.ts';
 import { pluscalFiles } from './pluscalExample.ts';
 import {
-  missingParts,
+  setupCommands,
   needsToolkit,
   newManifest,
-  packageManagerOf,
+  detectPackageManager,
   workflow,
   workflowPath,
 } from './projectSetup.ts';
@@ -39,44 +39,46 @@ export interface InitOptions {
 
 const examples = { pure: exampleFiles, pluscal: pluscalFiles, async: asyncFiles };
 
-export function init({ folder: given, cwd, version, kind = 'pure' }: InitOptions): Outcome {
-  const folder = resolve(cwd, given);
+export function init({ folder: target, cwd, version, kind = 'pure' }: InitOptions): Outcome {
+  const folder = resolve(cwd, target);
   requireFolder(folder);
   const manifest = join(folder, 'package.json');
-  const fresh = !exists(manifest);
-  const manager = packageManagerOf(folder);
+  const isNewProject = !exists(manifest);
+  const manager = detectPackageManager(folder);
   const tarball = `vendor/bisim-${version}.tgz`;
   const toolkit = `file:${tarball}`;
   const example = {
     ...examples[kind],
     [workflowPath]: workflow(manager),
-    ...(fresh && manager.files),
+    ...(isNewProject && manager.files),
     ...(needsToolkit(manifest) && { [tarball]: packToolkit() }),
   };
-  refuseExisting(folder, Object.keys(example));
-  const kept = surroundingFiles.filter(({ instead }) =>
-    instead.some((path) => exists(join(folder, path))),
+  rejectExistingFiles(folder, Object.keys(example));
+  const alreadyConfigured = toolConfigFiles.filter(({ equivalents }) =>
+    equivalents.some((path) => exists(join(folder, path))),
   );
   const files = {
-    ...(fresh && { 'package.json': newManifest(folder, toolkit) }),
+    ...(isNewProject && { 'package.json': newManifest(folder, toolkit) }),
     ...example,
     ...Object.fromEntries(
-      surroundingFiles.filter((each) => !kept.includes(each)).map(({ path, text }) => [path, text]),
+      toolConfigFiles
+        .filter((each) => !alreadyConfigured.includes(each))
+        .map(({ path, text }) => [path, text]),
     ),
   };
   writeAll(folder, files);
   const next = [
-    ...entering(folder, cwd),
-    ...(fresh ? [`${manager.name} install`] : missingParts(manifest, toolkit, manager)),
+    ...cdCommands(folder, cwd),
+    ...(isNewProject ? [`${manager.name} install`] : setupCommands(manifest, toolkit, manager)),
     `${manager.name} test`,
     `${manager.exec} bisim verify`,
   ];
-  const notes = kept.map(({ instead, note }) => {
-    const there = instead.find((path) => exists(join(folder, path))) ?? '';
-    return `${there} is kept: ${note}`;
+  const notes = alreadyConfigured.map(({ equivalents, note }) => {
+    const existingFile = equivalents.find((path) => exists(join(folder, path))) ?? '';
+    return `${existingFile} is kept: ${note}`;
   });
   if (tarball in files) notes.push(`Commit ${tarball} and the lockfile: CI installs from them.`);
-  return outcomeOf({ folder, written: Object.keys(files), notes, next });
+  return buildInitOutcome({ folder, written: Object.keys(files), notes, next });
 }
 
 function packToolkit(): Buffer {
@@ -85,7 +87,7 @@ function packToolkit(): Buffer {
   throw new UsageError('no-package', 'this copy of bisim has no package.json', 'Reinstall bisim.');
 }
 
-export function refuseExisting(folder: string, paths: readonly string[]): void {
+export function rejectExistingFiles(folder: string, paths: readonly string[]): void {
   const existing = paths.filter((path) => exists(join(folder, path)));
   if (existing.length === 0) return;
   throw new UsageError(
@@ -115,7 +117,7 @@ export function writeAll(folder: string, files: Readonly<Record<string, string |
         const next = 'Run only one bisim init at a time.';
         throw new UsageError('exists', `${path} was created by another process`, next, cause);
       }
-      takeBack(written, folders);
+      rollBack(written, folders);
       const next = 'Give a writable folder on a disk with free space. Nothing was left there.';
       throw new EnvironmentError('disk', `${path} cannot be written: ${message}`, next, cause);
     }
@@ -126,7 +128,7 @@ export function writeAll(folder: string, files: Readonly<Record<string, string |
 const missingFolders = (path: string): string[] =>
   existsSync(path) || dirname(path) === path ? [] : [path, ...missingFolders(dirname(path))];
 
-function takeBack(files: readonly string[], folders: readonly string[]): void {
+function rollBack(files: readonly string[], folders: readonly string[]): void {
   for (const file of files) rmSync(file, { force: true });
   for (const folder of folders) {
     try {
@@ -137,14 +139,14 @@ function takeBack(files: readonly string[], folders: readonly string[]): void {
   }
 }
 
-interface Written {
+interface InitResult {
   readonly folder: string;
   readonly written: readonly string[];
   readonly notes: readonly string[];
   readonly next: readonly string[];
 }
 
-export function outcomeOf({ folder, written, notes, next }: Written): Outcome {
+export function buildInitOutcome({ folder, written, notes, next }: InitResult): Outcome {
   const text = [
     `wrote to ${folder}:`,
     ...written.map((path) => `  ${path}`),
@@ -174,17 +176,17 @@ export function exists(path: string): boolean {
  * missing ones are created later.
  */
 export function requireFolder(folder: string): void {
-  let at = folder;
-  while (!existsSync(at) && at !== dirname(at)) at = dirname(at);
-  if (statSync(at).isDirectory()) return;
+  let ancestor = folder;
+  while (!existsSync(ancestor) && ancestor !== dirname(ancestor)) ancestor = dirname(ancestor);
+  if (statSync(ancestor).isDirectory()) return;
   throw new UsageError(
     'no-folder',
-    `${at} is not a folder`,
+    `${ancestor} is not a folder`,
     'Give a folder, or one that can be made.',
   );
 }
 
-export function entering(folder: string, cwd: string): string[] {
+export function cdCommands(folder: string, cwd: string): string[] {
   const path = relative(cwd, folder);
   return path === '' ? [] : [`cd ${/^[\w./-]+$/.test(path) ? path : JSON.stringify(path)}`];
 }

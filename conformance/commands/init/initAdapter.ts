@@ -10,7 +10,14 @@ import { java } from './adapters/java.ts';
 import { python } from './adapters/python.ts';
 import { rust } from './adapters/rust.ts';
 import { specFiles } from './exampleFiles.ts';
-import { entering, exists, outcomeOf, refuseExisting, requireFolder, writeAll } from './init.ts';
+import {
+  cdCommands,
+  exists,
+  buildInitOutcome,
+  rejectExistingFiles,
+  requireFolder,
+  writeAll,
+} from './init.ts';
 
 export const adapterExamples = { go, python, rust, java } satisfies Record<string, AdapterExample>;
 
@@ -28,19 +35,19 @@ const config = (command: string): string => `export default {
 };
 `;
 
-export function initAdapter({ folder: given, cwd, language }: InitAdapterOptions): Outcome {
-  const folder = resolve(cwd, given);
+export function initAdapter({ folder: target, cwd, language }: InitAdapterOptions): Outcome {
+  const folder = resolve(cwd, target);
   requireFolder(folder);
-  const { command, files: own, unlessPresent = {} } = adapterExamples[language];
-  const example = { ...specFiles, ...own, 'bisim.config.ts': config(command) };
-  refuseExisting(folder, Object.keys(example));
+  const { command, files: languageFiles, unlessPresent = {} } = adapterExamples[language];
+  const example = { ...specFiles, ...languageFiles, 'bisim.config.ts': config(command) };
+  rejectExistingFiles(folder, Object.keys(example));
   const absent = Object.entries(unlessPresent).filter(([path]) => !exists(join(folder, path)));
   const files = { ...example, ...Object.fromEntries(absent) };
   writeAll(folder, files);
   const next = [
-    ...entering(folder, cwd),
+    ...cdCommands(folder, cwd),
     `bisim replay specs/Lock.tla --exec "${command}"`,
     'bisim verify',
   ];
-  return outcomeOf({ folder, written: Object.keys(files), notes: [], next });
+  return buildInitOutcome({ folder, written: Object.keys(files), notes: [], next });
 }

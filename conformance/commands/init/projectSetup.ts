@@ -46,7 +46,7 @@ function pnpm(version: string): PackageManager {
  * Detects the package manager. A package-lock.json means npm; otherwise it is pnpm if pnpm started
  * this process or has a lockfile in `folder`.
  */
-export function packageManagerOf(folder: string): PackageManager {
+export function detectPackageManager(folder: string): PackageManager {
   if (existsSync(join(folder, 'package-lock.json'))) return npm;
   const major = /^pnpm\/(\d+)/.exec(process.env['npm_config_user_agent'] ?? '')?.[1];
   if (major !== undefined) return pnpm(major);
@@ -85,28 +85,32 @@ export function needsToolkit(manifest: string): boolean {
 /**
  * Returns the commands that add the missing dependencies and scripts to an existing package.json.
  */
-export function missingParts(manifest: string, toolkit: string, manager: PackageManager): string[] {
+export function setupCommands(
+  manifest: string,
+  toolkit: string,
+  manager: PackageManager,
+): string[] {
   const { scripts = {}, ...packages } = readManifest(manifest);
-  const known = { ...packages.dependencies, ...packages.devDependencies };
+  const installed = { ...packages.dependencies, ...packages.devDependencies };
   const wanted = { vitest: 'vitest', typescript: `typescript@${typescriptRange}` };
-  const lacks = Object.entries(wanted)
-    .filter(([name]) => !Object.hasOwn(known, name))
+  const missingPackages = Object.entries(wanted)
+    .filter(([name]) => !Object.hasOwn(installed, name))
     .map(([, range]) => range);
-  if (needsToolkit(manifest)) lacks.unshift(toolkit);
-  const placeholder = /no test specified/.test(scripts['test'] ?? 'no test specified');
+  if (needsToolkit(manifest)) missingPackages.unshift(toolkit);
+  const lacksTestScript = /no test specified/.test(scripts['test'] ?? 'no test specified');
   return [
-    ...(lacks.length > 0 ? [`${manager.add} ${lacks.join(' ')}`] : []),
-    ...(placeholder ? ['npm pkg set scripts.test="vitest run"'] : []),
+    ...(missingPackages.length > 0 ? [`${manager.add} ${missingPackages.join(' ')}`] : []),
+    ...(lacksTestScript ? ['npm pkg set scripts.test="vitest run"'] : []),
     ...(scripts['verify'] === undefined ? ['npm pkg set scripts.verify="bisim verify"'] : []),
   ];
 }
 
-type Named = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
 function readManifest(path: string): {
-  scripts?: Named;
-  dependencies?: Named;
-  devDependencies?: Named;
+  scripts?: StringMap;
+  dependencies?: StringMap;
+  devDependencies?: StringMap;
 } {
   try {
     return (JSON.parse(readFileSync(path, 'utf8')) ?? {}) as ReturnType<typeof readManifest>;

@@ -1,7 +1,7 @@
 /** Implements `bisim mutate`: converts the flags to options, and the report to an outcome. */
 import { availableParallelism } from 'node:os';
 import { bindingFiles } from '../../model/bindingFiles.ts';
-import { columns } from '../../report/columns.ts';
+import { formatColumns } from '../../report/columns.ts';
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { MutantRow, MutateReport } from '../../report/schemas/mutateReport.ts';
 import type { Outcome, ReportCase } from '../../report/outcome.ts';
@@ -49,42 +49,42 @@ export async function runMutate(
       onWarning: (text) =>
         progress ? progress.note(`warning: ${text}`) : void sink.write(`warning: ${text}\n`),
     });
-    return outcomeOf(report, path);
+    return buildOutcome(report, path);
   } finally {
     progress?.end();
   }
 }
 
-const codes: Readonly<Record<MutateReport['verdict'], number>> = {
+const exitCodeByVerdict: Readonly<Record<MutateReport['verdict'], number>> = {
   ok: exitCodes.ok,
   violation: exitCodes.violation,
   unknown: exitCodes.inconclusive,
   interrupted: exitCodes.interrupted,
 };
 
-function outcomeOf(report: MutateReport, path: string): Outcome {
+function buildOutcome(report: MutateReport, path: string): Outcome {
   const cases = report.mutants.map((row): ReportCase => {
     const { id, file, line, verdict, reason, seconds } = row;
-    const passed = verdict === 'hole' ? 'failed' : verdict === 'unknown' ? 'error' : 'passed';
-    const message = `${said(row)}: ${reason}`;
+    const caseVerdict = verdict === 'hole' ? 'failed' : verdict === 'unknown' ? 'error' : 'passed';
+    const message = `${formatVerdict(row)}: ${reason}`;
     return {
       group: `mutants of ${report.binding}`,
       name: id,
-      verdict: passed,
+      verdict: caseVerdict,
       seconds,
       message,
       file,
       line,
-      details: `${changed(row)}\nagain: bisim mutate ${shellWord(path)} --only ${shellWord(id)}`,
+      details: `${formatDiff(row)}\nagain: bisim mutate ${shellWord(path)} --only ${shellWord(id)}`,
     };
   });
-  const exitCode = codes[report.verdict];
-  return { exitCode, report, text: textOf(report), cases, page: pageOf(report) };
+  const exitCode = exitCodeByVerdict[report.verdict];
+  return { exitCode, report, text: formatReport(report), cases, page: buildPage(report) };
 }
 
-const said = ({ verdict, by }: MutantRow): string =>
+const formatVerdict = ({ verdict, by }: MutantRow): string =>
   verdict === 'killed' ? `killed by ${by}` : verdict;
-const changed = ({ before, after }: MutantRow): string => `- ${before}\n+ ${after}`;
+const formatDiff = ({ before, after }: MutantRow): string => `- ${before}\n+ ${after}`;
 const percent = (score: number | null): string =>
   score === null ? 'none' : `${(Math.floor(score * 1_000) / 10).toFixed(1)} %`;
 
@@ -95,12 +95,12 @@ const titles = {
   equivalent: 'Equivalent in this model: no state, step or result differs',
 } as const;
 
-function textOf(report: MutateReport): string {
+function formatReport(report: MutateReport): string {
   const { binding, model, possible, judged, killed, holes, equivalent, outside, mutants } = report;
   const lines = [
     `${binding} on ${model}: score ${percent(report.score)} (${killed} killed, ${holes} holes)`,
     `${judged} of ${possible} mutants in ${report.seconds.toFixed(1)} s; ${equivalent} equivalent, ${outside} outside the model's bounds`,
-    ...judges(mutants),
+    ...checkerSummary(mutants),
     ...killTable(mutants),
   ];
   for (const [verdict, title] of Object.entries(titles)) {
@@ -110,7 +110,7 @@ function textOf(report: MutateReport): string {
     for (const row of rows) {
       lines.push(`  ${row.id} (${row.inside}): ${row.reason}`);
       lines.push(
-        ...changed(row)
+        ...formatDiff(row)
           .split('\n')
           .map((line) => `    ${line}`),
       );
@@ -120,10 +120,10 @@ function textOf(report: MutateReport): string {
 }
 
 /** Reports how many spec mutants each model checker evaluated. */
-function judges(mutants: readonly MutantRow[]): string[] {
-  const by = (who: MutantRow['judgedBy']): number =>
-    mutants.filter(({ judgedBy }) => judgedBy === who).length;
-  const [engine, tlc] = [by('engine'), by('tlc')];
+function checkerSummary(mutants: readonly MutantRow[]): string[] {
+  const countJudgedBy = (checker: MutantRow['judgedBy']): number =>
+    mutants.filter(({ judgedBy }) => judgedBy === checker).length;
+  const [engine, tlc] = [countJudgedBy('engine'), countJudgedBy('tlc')];
   return engine + tlc === 0 ? [] : [`Spec mutants: ${engine} judged by the engine, ${tlc} by TLC`];
 }
 
@@ -132,21 +132,21 @@ function killTable(mutants: readonly MutantRow[]): string[] {
   const counts = new Map<string, Map<string, number>>();
   for (const row of mutants) {
     const name = `${row.kind} ${row.operator}`;
-    const of = counts.get(name) ?? new Map<string, number>();
-    of.set(said(row), (of.get(said(row)) ?? 0) + 1);
-    counts.set(name, of);
+    const verdictCounts = counts.get(name) ?? new Map<string, number>();
+    verdictCounts.set(formatVerdict(row), (verdictCounts.get(formatVerdict(row)) ?? 0) + 1);
+    counts.set(name, verdictCounts);
   }
-  const rows = [...counts].map(([name, of]) => [
+  const rows = [...counts].map(([name, verdictCounts]) => [
     name,
-    [...of]
+    [...verdictCounts]
       .sort((a, b) => b[1] - a[1])
-      .map(([what, count]) => `${what} ${count}`)
+      .map(([verdict, count]) => `${verdict} ${count}`)
       .join(', '),
   ]);
-  return ['', ...columns(rows)];
+  return ['', ...formatColumns(rows)];
 }
 
-function pageOf(report: MutateReport): ReportPage {
+function buildPage(report: MutateReport): ReportPage {
   const { binding, model, verdict, killed, holes, score } = report;
   return {
     title: `Mutants of ${binding}`,
@@ -159,15 +159,23 @@ function pageOf(report: MutateReport): ReportPage {
     ],
     mutants: report.mutants.map((row) => {
       const { id, file, line, by, reason } = row;
-      const isOther = row.verdict === 'outside' || row.verdict === 'hole';
-      const plain = row.verdict === 'invalid' || row.verdict === 'unknown' ? 'error' : row.verdict;
-      const shown = isOther
+      const isSurvivor = row.verdict === 'outside' || row.verdict === 'hole';
+      const normalizedVerdict =
+        row.verdict === 'invalid' || row.verdict === 'unknown' ? 'error' : row.verdict;
+      const pageVerdict = isSurvivor
         ? 'survived'
-        : plain === 'outside' || plain === 'hole'
+        : normalizedVerdict === 'outside' || normalizedVerdict === 'hole'
           ? 'survived'
-          : plain;
-      const why = isOther ? `${row.verdict}: ${reason}` : reason;
-      return { id, file: `${file}:${line}`, what: changed(row), verdict: shown, by, reason: why };
+          : normalizedVerdict;
+      const pageReason = isSurvivor ? `${row.verdict}: ${reason}` : reason;
+      return {
+        id,
+        file: `${file}:${line}`,
+        what: formatDiff(row),
+        verdict: pageVerdict,
+        by,
+        reason: pageReason,
+      };
     }),
   };
 }

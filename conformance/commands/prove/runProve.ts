@@ -1,7 +1,7 @@
 import { readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join, relative, resolve } from 'node:path';
-import { outFolder } from '../../check/outFolder.ts';
+import { ensureOutputFolder } from '../../check/outFolder.ts';
 import { specFiles } from '../../model/specFiles.ts';
 import { loadInput } from '../../prove/loadInput.ts';
 import { prove } from '../../prove/prove.ts';
@@ -68,7 +68,7 @@ export async function runProve(
     folders: [root, cwd],
     signal: context.signal,
   });
-  if (flags.dump !== undefined) await outFolder(resolve(cwd, flags.dump));
+  if (flags.dump !== undefined) await ensureOutputFolder(resolve(cwd, flags.dump));
   const jar = flags.jar !== undefined && { jar: { jar: flags.jar } };
   const timeoutMs = flags.timeout ? flags.timeout * 1_000 : defaultLimits.longTimeoutMs;
   return withDeadline(context.signal, timeoutMs, async (signal) => {

@@ -5,7 +5,7 @@
 import { exitCodes } from '../../report/exitCodes.ts';
 import type { Outcome } from '../../report/outcome.ts';
 import type { ProgressSink } from '../../report/progress.ts';
-import { showError } from '../../report/showError.ts';
+import { formatError } from '../../report/formatError.ts';
 import { verifyOutcome } from '../../report/verifyOutcome.ts';
 import type { VerifyReport } from '../../report/schemas/verifyReport.ts';
 import type { TaskError } from '../../model/runContext.ts';
@@ -17,10 +17,10 @@ import type { VerifyFlags } from '../verify.ts';
 
 export async function runVerify(flags: VerifyFlags, context: CommandContext): Promise<Outcome> {
   try {
-    const { report, stacks, pictures } = await run(flags, context);
+    const { report, stacks, pictures: attachments } = await run(flags, context);
     if (flags.debug) for (const stack of stacks) context.progress.write(`${stack}\n`);
     const htmlFile = flags.reporter?.find(({ kind }) => kind === 'html')?.file;
-    return verifyOutcome(report, pictures, { verbose: flags.verbose, htmlFile });
+    return verifyOutcome(report, attachments, { verbose: flags.verbose, htmlFile });
   } catch (error) {
     if (context.signal.aborted) throw error;
     return failedOutcome(taskError('verify', error), flags.debug, context.progress);
@@ -47,11 +47,11 @@ function run(flags: VerifyFlags, context: CommandContext): Promise<VerifyResult>
 }
 
 /** The error goes to stderr, and the text on stdout is empty. */
-function failedOutcome(failed: TaskError, debug: boolean, progress: ProgressSink): Outcome {
-  const text = showError(failed, debug);
+function failedOutcome(failure: TaskError, debug: boolean, progress: ProgressSink): Outcome {
+  const text = formatError(failure, debug);
   progress.write(text);
-  const { message } = failed;
-  const exitCode = exitCodes[failed.exit];
+  const { message } = failure;
+  const exitCode = exitCodes[failure.exit];
   const report: VerifyReport = {
     schema: 'bisim.verify.1',
     verdict: 'error',

@@ -5,10 +5,10 @@
 
 import type { Operator, Term } from '../term.ts';
 import { volatileBit } from '../variableBit.ts';
-import type { Named, Scope } from './scope.ts';
+import type { ScopeEntry, Scope } from './scope.ts';
 import { isComparison, isJavaOnly, isStandard, isVolatile } from './standard.ts';
 
-export interface Needs {
+export interface Dependencies {
   /** The ids of the free parameters, which are bound outside the term. */
   readonly free: ReadonlySet<string>;
   readonly readsState: boolean;
@@ -23,7 +23,7 @@ export interface Needs {
 }
 
 const noIds: ReadonlySet<string> = new Set();
-const none: Needs = {
+const noDependencies: Dependencies = {
   free: noIds,
   primed: noIds,
   readsState: false,
@@ -32,37 +32,44 @@ const none: Needs = {
   variables: 0,
 };
 
-function all(parts: readonly Needs[]): Needs {
-  const some = parts.filter((each) => each !== none);
-  if (some.length < 2) return some[0] ?? none;
+function merge(parts: readonly Dependencies[]): Dependencies {
+  const nonEmpty = parts.filter((each) => each !== noDependencies);
+  if (nonEmpty.length < 2) return nonEmpty[0] ?? noDependencies;
   return {
-    free: new Set(some.flatMap(({ free }) => [...free])),
-    primed: new Set(some.flatMap(({ primed }) => [...primed])),
-    readsState: some.some((each) => each.readsState),
-    primes: some.some((each) => each.primes),
-    applies: some.some((each) => each.applies),
-    variables: some.reduce((bits, each) => bits | each.variables, 0),
+    free: new Set(nonEmpty.flatMap(({ free }) => [...free])),
+    primed: new Set(nonEmpty.flatMap(({ primed }) => [...primed])),
+    readsState: nonEmpty.some((each) => each.readsState),
+    primes: nonEmpty.some((each) => each.primes),
+    applies: nonEmpty.some((each) => each.applies),
+    variables: nonEmpty.reduce((bits, each) => bits | each.variables, 0),
   };
 }
 
-const without = (needs: Needs, ids: readonly string[]): Needs =>
-  ids.some((id) => needs.free.has(id))
-    ? { ...needs, free: new Set([...needs.free].filter((id) => !ids.includes(id))) }
-    : needs;
+const withoutBound = (dependencies: Dependencies, ids: readonly string[]): Dependencies =>
+  ids.some((id) => dependencies.free.has(id))
+    ? { ...dependencies, free: new Set([...dependencies.free].filter((id) => !ids.includes(id))) }
+    : dependencies;
 
 /**
  * Modules whose definitions are placeholders, and whose operators evaluate all of their operands.
  */
-const arithmetic = new Set(['Naturals', 'Integers']);
+const arithmeticModules = new Set(['Naturals', 'Integers']);
 
 /** Operators that prime their last operand. */
-const priming = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
+const primingOperators = new Set(["'", 'UNCHANGED', '$SquareAct', '$AngleAct']);
 
 /** Operators that evaluate their operands in other states. */
-const temporal = new Set(['[]', '<>', '~>', '\\cdot']);
+const temporalOperators = new Set(['[]', '<>', '~>', '\\cdot']);
 /** Short-circuiting operators: only the first operand is always evaluated. */
-const lazyAfterFirst = new Set(['$ConjList', '$DisjList', '\\land', '\\lor', '=>', '$Accepts']);
-const truths = new Set([
+const shortCircuitOperators = new Set([
+  '$ConjList',
+  '$DisjList',
+  '\\land',
+  '\\lor',
+  '=>',
+  '$Accepts',
+]);
+const booleanOperators = new Set([
   'TRUE',
   'FALSE',
   '=',
@@ -87,22 +94,22 @@ const truths = new Set([
 ]);
 
 export class Analysis {
-  readonly #needs = new WeakMap<Term, Needs>();
-  readonly #ofOperators = new Map<string, Needs>();
+  readonly #termCache = new WeakMap<Term, Dependencies>();
+  readonly #operatorCache = new Map<string, Dependencies>();
   readonly #primesArguments = new Set<string>();
-  readonly #surely = new Map<string, boolean>();
-  readonly #isTruth = new Map<string, boolean>();
-  readonly #reached = new WeakMap<Term, ReadonlySet<string>>();
+  readonly #strictCache = new Map<string, boolean>();
+  readonly #booleanCache = new Map<string, boolean>();
+  readonly #reachableCache = new WeakMap<Term, ReadonlySet<string>>();
   /**
    * Operators still being analysed whose recursive calls were assumed to have no dependencies. No
    * result is cached while this set is non-empty.
    */
-  readonly #guessed = new Set<string>();
-  readonly #underWay = new Set<string>();
+  readonly #assumedEmpty = new Set<string>();
+  readonly #inProgress = new Set<string>();
 
   constructor(
     /** Returns the operator with which the cfg overrides a definition, if any. */
-    readonly standIn: (id: string) => Operator | undefined,
+    readonly overrideOf: (id: string) => Operator | undefined,
     /**
      * Returns the bit of a root module's variable. A variable of an INSTANCE has none: the
      * substituted expression is analysed instead.
@@ -110,122 +117,131 @@ export class Analysis {
     readonly bitOf: (id: string) => number,
   ) {}
 
-  needs(term: Term): Needs {
-    const known = this.#needs.get(term);
-    if (known !== undefined) return known;
-    const needs = this.#needsOf(term);
-    if (this.#guessed.size === 0) this.#needs.set(term, needs);
-    return needs;
+  dependencies(term: Term): Dependencies {
+    const cached = this.#termCache.get(term);
+    if (cached !== undefined) return cached;
+    const dependencies = this.#analyse(term);
+    if (this.#assumedEmpty.size === 0) this.#termCache.set(term, dependencies);
+    return dependencies;
   }
 
-  needsOfOperator(operator: Operator): Needs {
-    const by = this.standIn(operator.id);
-    if (by !== undefined && by !== operator) return this.needsOfOperator(by);
-    if (isVolatile(operator)) return { ...none, readsState: true, variables: volatileBit };
+  operatorDependencies(operator: Operator): Dependencies {
+    const replacement = this.overrideOf(operator.id);
+    if (replacement !== undefined && replacement !== operator)
+      return this.operatorDependencies(replacement);
+    if (isVolatile(operator))
+      return { ...noDependencies, readsState: true, variables: volatileBit };
     const { id } = operator;
-    const known = this.#ofOperators.get(id);
-    if (known !== undefined) {
-      if (this.#underWay.has(id)) this.#guessed.add(id);
-      return known;
+    const cached = this.#operatorCache.get(id);
+    if (cached !== undefined) {
+      if (this.#inProgress.has(id)) this.#assumedEmpty.add(id);
+      return cached;
     }
-    this.#underWay.add(id);
-    this.#ofOperators.set(id, none);
+    this.#inProgress.add(id);
+    this.#operatorCache.set(id, noDependencies);
     const params = operator.params.map((each) => each.id);
-    const whole = this.needs(operator.body);
-    if (params.some((each) => whole.primed.has(each))) this.#primesArguments.add(id);
-    const needs = without(whole, params);
-    this.#underWay.delete(id);
-    this.#guessed.delete(id);
-    if (this.#guessed.size === 0) this.#ofOperators.set(id, needs);
-    else this.#ofOperators.delete(id);
-    return needs;
+    const body = this.dependencies(operator.body);
+    if (params.some((each) => body.primed.has(each))) this.#primesArguments.add(id);
+    const dependencies = withoutBound(body, params);
+    this.#inProgress.delete(id);
+    this.#assumedEmpty.delete(id);
+    if (this.#assumedEmpty.size === 0) this.#operatorCache.set(id, dependencies);
+    else this.#operatorCache.delete(id);
+    return dependencies;
   }
 
   /** Whether the operator may prime one of its arguments, as `Bump(v) == v' = v + 1` does. */
   primesArguments(operator: Operator): boolean {
-    this.needsOfOperator(operator);
+    this.operatorDependencies(operator);
     return this.#primesArguments.has(operator.id);
   }
 
-  #needsOf(term: Term): Needs {
+  #analyse(term: Term): Dependencies {
     switch (term.kind) {
       case 'number':
       case 'string':
-        return none;
+        return noDependencies;
 
       case 'at':
-        return { ...none, free: new Set(['@']) };
+        return { ...noDependencies, free: new Set(['@']) };
       case 'operator':
-        return this.needsOfOperator(term.operator);
+        return this.operatorDependencies(term.operator);
       case 'variable':
-        return { ...none, readsState: true, variables: this.bitOf(term.id) };
+        return { ...noDependencies, readsState: true, variables: this.bitOf(term.id) };
       case 'parameter':
-        return all([
-          { ...none, free: new Set([term.id]), applies: term.args.length > 0 },
-          ...this.#each(term.args),
+        return merge([
+          { ...noDependencies, free: new Set([term.id]), applies: term.args.length > 0 },
+          ...this.#analyseAll(term.args),
         ]);
       case 'constant': {
-        const by = this.standIn(term.id);
-        return all([by ? this.needsOfOperator(by) : none, ...this.#each(term.args)]);
+        const replacement = this.overrideOf(term.id);
+        return merge([
+          replacement ? this.operatorDependencies(replacement) : noDependencies,
+          ...this.#analyseAll(term.args),
+        ]);
       }
       case 'call': {
-        const given = all(this.#each(term.args));
+        const ofArguments = merge(this.#analyseAll(term.args));
         const { operator } = term;
-        const primed = this.primesArguments(operator) ? given.free : given.primed;
-        return all([this.needsOfOperator(operator), { ...given, primed }]);
+        const primed = this.primesArguments(operator) ? ofArguments.free : ofArguments.primed;
+        return merge([this.operatorDependencies(operator), { ...ofArguments, primed }]);
       }
       case 'let':
-        return this.needs(term.body);
+        return this.dependencies(term.body);
       case 'instance':
-        return all([this.needs(term.body), ...this.#each([...term.given.values()])]);
+        return merge([this.dependencies(term.body), ...this.#analyseAll([...term.given.values()])]);
       case 'builtin':
-        return this.#ofBuiltin(term.name, term.args);
+        return this.#analyseBuiltin(term.name, term.args);
       case 'binding': {
         const domains = term.binders.flatMap(({ domain }) => domain ?? []);
         const bound = term.binders.flatMap(({ params }) => params.map(({ id }) => id));
-        return all([...this.#each(domains), without(all(this.#each(term.args)), bound)]);
+        return merge([
+          ...this.#analyseAll(domains),
+          withoutBound(merge(this.#analyseAll(term.args)), bound),
+        ]);
       }
     }
   }
 
-  #ofBuiltin(name: string, args: readonly Term[]): Needs {
+  #analyseBuiltin(name: string, args: readonly Term[]): Dependencies {
     if (name === '$Except') {
-      const [whole, ...pairs] = args;
+      const [base, ...pairs] = args;
       // EXCEPT binds @ only within the new values.
-      const values = pairs.map((pair) => without(this.needs(pair), ['@']));
-      return all([this.needs(whole!), ...values]);
+      const values = pairs.map((pair) => withoutBound(this.dependencies(pair), ['@']));
+      return merge([this.dependencies(base!), ...values]);
     }
-    const needs = all(this.#each(args));
+    const dependencies = merge(this.#analyseAll(args));
     // ENABLED has a next state of its own, in which it may prime any free parameter.
-    if (name === 'ENABLED') return { ...needs, primed: needs.free };
-    if (temporal.has(name)) return { ...needs, readsState: true, primes: true, primed: needs.free };
-    if (!priming.has(name)) return needs;
-    const primed = new Set([...needs.primed, ...this.needs(args.at(-1)!).free]);
-    return { ...needs, readsState: true, primes: true, primed };
+    if (name === 'ENABLED') return { ...dependencies, primed: dependencies.free };
+    if (temporalOperators.has(name))
+      return { ...dependencies, readsState: true, primes: true, primed: dependencies.free };
+    if (!primingOperators.has(name)) return dependencies;
+    const primed = new Set([...dependencies.primed, ...this.dependencies(args.at(-1)!).free]);
+    return { ...dependencies, readsState: true, primes: true, primed };
   }
 
-  #each(terms: readonly Term[]): readonly Needs[] {
-    return terms.map((each) => this.needs(each));
+  #analyseAll(terms: readonly Term[]): readonly Dependencies[] {
+    return terms.map((each) => this.dependencies(each));
   }
 
   /**
    * Whether evaluating the term always evaluates the parameter or nullary operator with this id.
    */
-  surely(term: Term, id: string): boolean {
-    const any = (terms: readonly (Term | undefined)[]): boolean =>
-      terms.some((each) => each !== undefined && this.surely(each, id));
+  alwaysEvaluates(term: Term, id: string): boolean {
+    const anyEvaluates = (terms: readonly (Term | undefined)[]): boolean =>
+      terms.some((each) => each !== undefined && this.alwaysEvaluates(each, id));
     switch (term.kind) {
       case 'parameter':
         // The operator that is passed for this parameter may ignore its arguments.
         return term.id === id;
       case 'call':
         if (term.operator.id === id) return true;
-        return term.args.some((each, i) => this.isStrict(term.operator, i) && any([each]));
+        return term.args.some((each, i) => this.isStrict(term.operator, i) && anyEvaluates([each]));
       case 'let':
       case 'instance':
-        return any([term.body]);
+        return anyEvaluates([term.body]);
       case 'binding':
-        return any([term.binders[0]?.domain]);
+        return anyEvaluates([term.binders[0]?.domain]);
       case 'builtin':
         break;
       default:
@@ -233,12 +249,14 @@ export class Analysis {
     }
     const { name, args } = term;
     const [first, second, third] = args;
-    if (name === 'ENABLED' || temporal.has(name)) return false;
+    if (name === 'ENABLED' || temporalOperators.has(name)) return false;
     // EXCEPT does not evaluate the new value if the key is outside the domain.
-    if (name === '$Except') return any([first]);
-    if (name === '$IfThenElse') return any([first]) || (any([second]) && any([third]));
-    if (name === '$Case') return any([first?.kind === 'builtin' ? first.args[0] : undefined]);
-    return lazyAfterFirst.has(name) ? any([first]) : any(args);
+    if (name === '$Except') return anyEvaluates([first]);
+    if (name === '$IfThenElse')
+      return anyEvaluates([first]) || (anyEvaluates([second]) && anyEvaluates([third]));
+    if (name === '$Case')
+      return anyEvaluates([first?.kind === 'builtin' ? first.args[0] : undefined]);
+    return shortCircuitOperators.has(name) ? anyEvaluates([first]) : anyEvaluates(args);
   }
 
   /**
@@ -247,61 +265,61 @@ export class Analysis {
    */
   isStrict(operator: Operator, index: number): boolean {
     const param = operator.params[index];
-    if (param === undefined || param.arity > 0 || this.standIn(operator.id)) return false;
-    if (arithmetic.has(operator.module)) return true;
+    if (param === undefined || param.arity > 0 || this.overrideOf(operator.id)) return false;
+    if (arithmeticModules.has(operator.module)) return true;
     const key = `${operator.id} ${index}`;
-    const known = this.#surely.get(key);
-    if (known !== undefined) return known;
-    this.#surely.set(key, false);
-    const is = this.surely(operator.body, param.id);
-    this.#surely.set(key, is);
-    return is;
+    const cached = this.#strictCache.get(key);
+    if (cached !== undefined) return cached;
+    this.#strictCache.set(key, false);
+    const result = this.alwaysEvaluates(operator.body, param.id);
+    this.#strictCache.set(key, result);
+    return result;
   }
 
   /** Whether the operator calls itself, directly or indirectly. */
   isRecursive(operator: Operator): boolean {
-    return this.reached(operator.body).has(operator.id);
+    return this.reachableOperators(operator.body).has(operator.id);
   }
 
   /** Returns the ids of the operators that a term refers to, directly or indirectly. */
-  reached(term: Term): ReadonlySet<string> {
-    const known = this.#reached.get(term);
-    if (known !== undefined) return known;
+  reachableOperators(term: Term): ReadonlySet<string> {
+    const cached = this.#reachableCache.get(term);
+    if (cached !== undefined) return cached;
     const found = new Set<string>();
-    const look = (each: Term | undefined): void => {
+    const visit = (each: Term | undefined): void => {
       if (each === undefined) return;
-      if (each.kind === 'let' || each.kind === 'instance') look(each.body);
-      if (each.kind === 'instance') each.given.forEach(look);
-      if (each.kind === 'binding') each.binders.forEach(({ domain }) => look(domain));
-      if ('args' in each) each.args.forEach(look);
+      if (each.kind === 'let' || each.kind === 'instance') visit(each.body);
+      if (each.kind === 'instance') each.given.forEach(visit);
+      if (each.kind === 'binding') each.binders.forEach(({ domain }) => visit(domain));
+      if ('args' in each) each.args.forEach(visit);
       if (each.kind !== 'call' && each.kind !== 'operator') return;
       if (found.has(each.operator.id)) return;
       found.add(each.operator.id);
-      look(each.operator.body);
+      visit(each.operator.body);
     };
-    look(term);
-    this.#reached.set(term, found);
+    visit(term);
+    this.#reachableCache.set(term, found);
     return found;
   }
 
   /** Whether the term is known to be a boolean whenever it has a value. */
-  isTruth(term: Term): boolean {
+  isBoolean(term: Term): boolean {
     if (term.kind === 'builtin' || term.kind === 'binding') {
       if (term.name === '$IfThenElse')
-        return term.args.slice(1).every((each) => this.isTruth(each));
-      return truths.has(term.name);
+        return term.args.slice(1).every((each) => this.isBoolean(each));
+      return booleanOperators.has(term.name);
     }
-    if (term.kind === 'let' || term.kind === 'instance') return this.isTruth(term.body);
-    if (term.kind !== 'call' || this.standIn(term.operator.id)) return false;
+    if (term.kind === 'let' || term.kind === 'instance') return this.isBoolean(term.body);
+    if (term.kind !== 'call' || this.overrideOf(term.operator.id)) return false;
     if (isStandard(term.operator.name, term.operator.module)) return isComparison(term.operator);
     if (isJavaOnly(term.operator)) return false;
     const { id } = term.operator;
-    const known = this.#isTruth.get(id);
-    if (known !== undefined) return known;
-    this.#isTruth.set(id, false);
-    const is = this.isTruth(term.operator.body);
-    this.#isTruth.set(id, is);
-    return is;
+    const cached = this.#booleanCache.get(id);
+    if (cached !== undefined) return cached;
+    this.#booleanCache.set(id, false);
+    const result = this.isBoolean(term.operator.body);
+    this.#booleanCache.set(id, result);
+    return result;
   }
 }
 
@@ -312,24 +330,25 @@ export interface Level {
 }
 
 /** Resolves each free name to its definition, so an argument that is passed on keeps its level. */
-export function levelOf(analysis: Analysis, needs: Needs, scope: Scope): Level {
-  const named = [...needs.free].flatMap((id) => scope.names.get(id) ?? []);
-  const levels = named.map((each) => levelOfName(analysis, each));
+export function levelOf(analysis: Analysis, dependencies: Dependencies, scope: Scope): Level {
+  const entries = [...dependencies.free].flatMap((id) => scope.names.get(id) ?? []);
+  const levels = entries.map((each) => levelOfEntry(analysis, each));
   return {
-    readsState: needs.readsState || levels.some(({ readsState }) => readsState),
-    mayPrime: needs.primes || needs.applies || levels.some(({ mayPrime }) => mayPrime),
+    readsState: dependencies.readsState || levels.some(({ readsState }) => readsState),
+    mayPrime:
+      dependencies.primes || dependencies.applies || levels.some(({ mayPrime }) => mayPrime),
   };
 }
 
-function levelOfName(analysis: Analysis, named: Named): Level {
-  if (named.kind === 'operator')
-    return levelOf(analysis, analysis.needsOfOperator(named.operator), named.scope);
-  return { readsState: !named.isRigid, mayPrime: named.mayPrime === true };
+function levelOfEntry(analysis: Analysis, entry: ScopeEntry): Level {
+  if (entry.kind === 'operator')
+    return levelOf(analysis, analysis.operatorDependencies(entry.operator), entry.scope);
+  return { readsState: !entry.isRigid, mayPrime: entry.mayPrime === true };
 }
 
 /**
  * Whether the term depends on the next state, so that the search may change its value or assign
  * variables from it.
  */
-export const speaksOfNext = ({ readsState, mayPrime }: Level, { isNext }: Scope): boolean =>
+export const dependsOnNext = ({ readsState, mayPrime }: Level, { isNext }: Scope): boolean =>
   mayPrime || (isNext && readsState);

@@ -1,17 +1,17 @@
 // Compiles the operators that bind names: quantifiers, CHOOSE, set comprehensions and function
 // constructors.
 
-import { UnsupportedError } from '../refused.ts';
+import { UnsupportedError } from '../errors.ts';
 import type { Binder, Parameter, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
-import { withNames, type Named, type Scope } from './scope.ts';
+import { withNames, type ScopeEntry, type Scope } from './scope.ts';
 import { formOf } from './setForm.ts';
-import { isEndlessSet } from './standard.ts';
+import { isInfiniteSet } from './standard.ts';
 
 type Binding = Extract<Term, { kind: 'binding' }>;
-type Write = (c: Compiler, term: Binding, scope: Scope) => string;
+type BindingCompiler = (c: Compiler, term: Binding, scope: Scope) => string;
 
-const value = (js: string, { isNext }: Scope): Named => ({
+const boundValue = (js: string, { isNext }: Scope): ScopeEntry => ({
   kind: 'value',
   js,
   isNext,
@@ -19,11 +19,16 @@ const value = (js: string, { isNext }: Scope): Named => ({
 });
 
 /** Destructures the tuple `js`, and returns the scope in which its elements are bound. */
-function taken(c: Compiler, { params }: Pick<Binder, 'params'>, js: string, scope: Scope): Scope {
+function bindTuple(
+  c: Compiler,
+  { params }: Pick<Binder, 'params'>,
+  js: string,
+  scope: Scope,
+): Scope {
   c.code.add(`const ${js}v = tupleElements(${js}, ${params.length});`);
   return withNames(
     scope,
-    params.map(({ id }, i) => [id, value(`${js}v[${i}]`, scope)]),
+    params.map(({ id }, i) => [id, boundValue(`${js}v[${i}]`, scope)]),
   );
 }
 
@@ -33,19 +38,24 @@ type Names = Pick<Binder, 'params' | 'isTuple'>;
  * Binds the argument of a function. With several bound names, the argument is a tuple of their
  * values.
  */
-export function takenAll(c: Compiler, binders: readonly Names[], js: string, scope: Scope): Scope {
-  const named = binders.flatMap((binder): readonly Names[] =>
+export function bindArgument(
+  c: Compiler,
+  binders: readonly Names[],
+  js: string,
+  scope: Scope,
+): Scope {
+  const patterns = binders.flatMap((binder): readonly Names[] =>
     binder.isTuple ? [binder] : binder.params.map((param) => ({ params: [param], isTuple: false })),
   );
-  const nameOne = (inside: Scope, i: number, own: string): Scope => {
-    const { params, isTuple } = named[i]!;
-    if (isTuple) return taken(c, { params }, own, inside);
-    return withNames(inside, [[params[0]!.id, value(own, scope)]]);
+  const bindOne = (inside: Scope, i: number, element: string): Scope => {
+    const { params, isTuple } = patterns[i]!;
+    if (isTuple) return bindTuple(c, { params }, element, inside);
+    return withNames(inside, [[params[0]!.id, boundValue(element, scope)]]);
   };
-  if (named.length === 1) return nameOne(scope, 0, js);
-  c.code.add(`const ${js}w = tupleElements(${js}, ${named.length});`);
-  return named.reduce<Scope>(
-    (inside, _, i) => nameOne(inside, i, c.code.toVariable(`${js}w[${i}]`)),
+  if (patterns.length === 1) return bindOne(scope, 0, js);
+  c.code.add(`const ${js}w = tupleElements(${js}, ${patterns.length});`);
+  return patterns.reduce<Scope>(
+    (inside, _, i) => bindOne(inside, i, c.code.toVariable(`${js}w[${i}]`)),
     scope,
   );
 }
@@ -94,7 +104,7 @@ interface Element {
   readonly at: string;
 }
 
-function inLoops(
+function writeLoops(
   c: Compiler,
   [loop, ...others]: readonly Loop[],
   scope: Scope,
@@ -109,61 +119,61 @@ function inLoops(
     code.add(`const ${x} = ${loop.set}[${i}];`);
     const inside =
       loop.param === undefined
-        ? taken(c, loop.binder, x, scope)
-        : withNames(scope, [[loop.param.id, value(x, scope)]]);
-    inLoops(c, others, inside, write, { item: x, at: i });
+        ? bindTuple(c, loop.binder, x, scope)
+        : withNames(scope, [[loop.param.id, boundValue(x, scope)]]);
+    writeLoops(c, others, inside, write, { item: x, at: i });
   });
 }
 
 /** Writes nested loops over all values of the bound names. */
-export function each(
+export function forEachBinding(
   c: Compiler,
   binders: readonly Binder[],
   scope: Scope,
   write: (scope: Scope) => void,
 ): void {
-  inLoops(c, loopsOf(c, binders, scope), scope, write);
+  writeLoops(c, loopsOf(c, binders, scope), scope, write);
 }
 
 /** Writes nested loops, but lets `narrowed` restrict each name to a subset of its elements. */
-export function eachAmong(
+export function forEachNarrowed(
   c: Compiler,
   binders: readonly Binder[],
   scope: Scope,
-  o: { narrowed(param: Parameter, items: string): string; write(scope: Scope): void },
+  callbacks: { narrowed(param: Parameter, items: string): string; write(scope: Scope): void },
 ): void {
   const loops = loopsOf(c, binders, scope).map((loop) =>
     loop.param === undefined
       ? loop
-      : { ...loop, set: c.code.toVariable(o.narrowed(loop.param, loop.set)) },
+      : { ...loop, set: c.code.toVariable(callbacks.narrowed(loop.param, loop.set)) },
   );
-  inLoops(c, loops, scope, (inside) => o.write(inside));
+  writeLoops(c, loops, scope, (inside) => callbacks.write(inside));
 }
 
 /** Writes loops in TLC's order of enumeration, in which the first name changes fastest. */
-export function eachInTlcOrder(
+export function forEachInTlcOrder(
   c: Compiler,
   binders: readonly Binder[],
   scope: Scope,
   write: (scope: Scope) => void,
 ): void {
-  inLoops(c, loopsOf(c, binders, scope, inTlcOrder).toReversed(), scope, write);
+  writeLoops(c, loopsOf(c, binders, scope, inTlcOrder).toReversed(), scope, write);
 }
 
 const quantifier =
-  (isExists: boolean): Write =>
+  (isExists: boolean): BindingCompiler =>
   (c, { binders, args }, scope) => {
     const { code } = c;
-    const [found, end, isRetry] = [code.fresh('q'), code.fresh('L'), code.fresh('b')];
+    const [found, label, isRetry] = [code.fresh('q'), code.fresh('L'), code.fresh('b')];
     code.add(`let ${found} = ${!isExists};`);
-    code.block(`${end}: for (let ${isRetry} = false; ; ${isRetry} = true)`, () => {
+    code.block(`${label}: for (let ${isRetry} = false; ; ${isRetry} = true)`, () => {
       const itemsOf: ItemsOf = (_c, _set, js) => `quantifierElements(${js}, tlcOrder, ${isRetry})`;
       const loops = loopsOf(c, binders, scope, itemsOf).toReversed();
       code.block('try', () => {
-        inLoops(c, loops, scope, (inside) => {
+        writeLoops(c, loops, scope, (inside) => {
           const truth = c.truth(args[0]!, inside);
           code.add(
-            `if (${isExists ? '' : '!'}(${truth})) { ${found} = ${isExists}; break ${end}; }`,
+            `if (${isExists ? '' : '!'}(${truth})) { ${found} = ${isExists}; break ${label}; }`,
           );
         });
         code.add('break;');
@@ -178,61 +188,64 @@ const quantifier =
     return found;
   };
 
-const setOfAll: Write = (c, { binders, args }, scope) => {
-  const all = c.code.fresh('m');
-  c.code.add(`const ${all} = [];`);
-  each(c, binders, scope, (inside) => {
-    c.code.add(`${all}.push(${c.value(args[0]!, inside)});`);
+const setOfAll: BindingCompiler = (c, { binders, args }, scope) => {
+  const items = c.code.fresh('m');
+  c.code.add(`const ${items} = [];`);
+  forEachBinding(c, binders, scope, (inside) => {
+    c.code.add(`${items}.push(${c.value(args[0]!, inside)});`);
   });
-  return `setOf(${all})`;
+  return `setOf(${items})`;
 };
 
-const subsetOf: Write = (c, { binders, args }, scope) => {
+const subsetOf: BindingCompiler = (c, { binders, args }, scope) => {
   const domain = binders[0]?.domain;
-  if (domain !== undefined && isStackOverflow(c, domain)) {
-    const test = asFunction(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
+  if (domain !== undefined && isInfiniteDomain(c, domain)) {
+    const test = writeLambda(c, binders, args[0]!, scope, (t, s) => c.truth(t, s));
     return `lazyFilter(${c.value(domain, scope)}, ${test})`;
   }
   const { code } = c;
   let whole = '';
-  const itemsOf: ItemsOf = (_c, _set, js) => `${(whole = code.toVariable(`asSet(${js}).made()`))}.items`;
+  const itemsOf: ItemsOf = (_c, _set, js) =>
+    `${(whole = code.toVariable(`asSet(${js}).made()`))}.items`;
   const loops = loopsOf(c, binders, scope, itemsOf);
-  const kept = code.fresh('m');
-  code.add(`let ${kept};`);
-  inLoops(c, loops, scope, (inside, { item, at }) => {
-    code.add(`if (${c.truth(args[0]!, inside)}) ${kept}?.push(${item});`);
-    code.add(`else ${kept} ??= copyPrefix(${whole}.items, ${at});`);
+  const selected = code.fresh('m');
+  code.add(`let ${selected};`);
+  writeLoops(c, loops, scope, (inside, { item, at }) => {
+    code.add(`if (${c.truth(args[0]!, inside)}) ${selected}?.push(${item});`);
+    code.add(`else ${selected} ??= copyPrefix(${whole}.items, ${at});`);
   });
-  return `subsetFrom(${whole}, ${kept})`;
+  return `subsetFrom(${whole}, ${selected})`;
 };
 
-const choose: Write = (c, term, scope) => {
+const choose: BindingCompiler = (c, term, scope) => {
   const { binders, args } = term;
   const [binder] = binders;
   if (binder?.domain === undefined) throw new UnsupportedError('an unbounded CHOOSE');
-  const end = c.places === undefined ? endChosen(c, term) : undefined;
-  const value = c.value(binder.domain, scope);
-  const set = end === undefined ? value : c.code.toVariable(value);
-  const holds = asFunction(c, [binder], args[0]!, scope, (t, s) => c.truth(t, s));
+  const extremum = c.trackedSpans === undefined ? chosenExtremum(c, term) : undefined;
+  const domainValue = c.value(binder.domain, scope);
+  const set = extremum === undefined ? domainValue : c.code.toVariable(domainValue);
+  const holds = writeLambda(c, [binder], args[0]!, scope, (t, s) => c.truth(t, s));
   const chosen = `choose(${set}, ${holds}, tlcOrder)`;
-  return end === undefined ? chosen : `(minOrMax(${set}, ${end === 'least'}) ?? ${chosen})`;
+  return extremum === undefined
+    ? chosen
+    : `(minOrMax(${set}, ${extremum === 'least'}) ?? ${chosen})`;
 };
 
 /**
  * Compiles `body` to a function of one argument: the bound value, or a tuple if there are several.
  */
-function asFunction(
+function writeLambda(
   c: Compiler,
   binders: readonly Binder[],
   body: Term,
   scope: Scope,
   write: (body: Term, scope: Scope) => string = (t, s) => c.value(t, s),
-  self?: { readonly js: string; readonly names: readonly [string, Named][] },
+  self?: { readonly js: string; readonly names: readonly [string, ScopeEntry][] },
 ): string {
   const x = c.code.fresh('x');
-  const { lines, result } = c.code.apart(() => {
-    const named = self === undefined ? scope : withNames(scope, self.names);
-    return write(body, takenAll(c, binders, x, named));
+  const { lines, result } = c.code.capture(() => {
+    const bodyScope = self === undefined ? scope : withNames(scope, self.names);
+    return write(body, bindArgument(c, binders, x, bodyScope));
   });
   const params = self === undefined ? x : `${x}, ${self.js}`;
   return `(${params}) => {\n${lines}\nreturn ${result};\n}`;
@@ -252,58 +265,60 @@ export function domainOf(c: Compiler, binders: readonly Binder[], scope: Scope):
  * Whether the set is STRING, Nat, Int or Seq(S), and not overridden by the cfg. Functions and
  * subsets over such a set are evaluated lazily.
  */
-const isStackOverflow = ({ declared }: Compiler, domain: Term): boolean =>
+const isInfiniteDomain = ({ declared }: Compiler, domain: Term): boolean =>
   (domain.kind === 'builtin' && domain.name === 'STRING') ||
   (domain.kind === 'call' &&
-    isEndlessSet(domain.operator) &&
+    isInfiniteSet(domain.operator) &&
     !declared.operators.has(domain.operator.id) &&
     !declared.values.has(domain.operator.id));
 
-const fcnConstructor: Write = (c, term, scope) => {
+const fcnConstructor: BindingCompiler = (c, term, scope) => {
   const { binders, args } = term;
-  if (binders.some(({ domain }) => domain !== undefined && isStackOverflow(c, domain)))
-    return recursive(c, term, scope);
+  if (binders.some(({ domain }) => domain !== undefined && isInfiniteDomain(c, domain)))
+    return lazyFunction(c, term, scope);
   const { code } = c;
   const [domain, values, i, x] = ['d', 'm', 'i', 'x'].map((letter) => code.fresh(`${letter}_`));
-  const over = domainOf(c, binders, scope);
-  code.add(`const ${domain} = asSet(${over}).made().domain;`);
+  const domainSet = domainOf(c, binders, scope);
+  code.add(`const ${domain} = asSet(${domainSet}).made().domain;`);
   code.add(`spend(${domain}.keys.length);`);
   code.add(`const ${values} = new Array(${domain}.keys.length);`);
   code.block(`for (let ${i} = 0; ${i} < ${values}.length; ${i}++)`, () => {
     code.add(`const ${x} = ${domain}.keys[${i}];`);
-    code.add(`${values}[${i}] = ${c.value(args[0]!, takenAll(c, binders, x!, scope))};`);
+    code.add(`${values}[${i}] = ${c.value(args[0]!, bindArgument(c, binders, x!, scope))};`);
   });
   return `new Fcn(${domain}, ${values})`;
 };
 
-const recursive: Write = (c, { binders, args }, scope) => {
-  const itself = binders
+const lazyFunction: BindingCompiler = (c, { binders, args }, scope) => {
+  const selfParams = binders
     .filter(({ domain }) => domain === undefined)
     .flatMap(({ params }) => params);
-  const over = binders.filter(({ domain }) => domain !== undefined);
-  const domain = domainOf(c, over, scope);
+  const argumentBinders = binders.filter(({ domain }) => domain !== undefined);
+  const domain = domainOf(c, argumentBinders, scope);
   const js = c.code.fresh('r');
-  const names = itself.map(({ id }): [string, Named] => [id, value(js, scope)]);
-  const rule = asFunction(c, over, args[0]!, scope, undefined, { js, names });
+  const names = selfParams.map(({ id }): [string, ScopeEntry] => [id, boundValue(js, scope)]);
+  const rule = writeLambda(c, argumentBinders, args[0]!, scope, undefined, { js, names });
   return `new LazyFcn(asSet(${domain}), ${rule})`;
 };
 
-export const bindings: Readonly<Record<string, Write>> = {
+export const bindings: Readonly<Record<string, BindingCompiler>> = {
   $BoundedExists: quantifier(true),
   $BoundedForall: quantifier(false),
   $BoundedChoose: choose,
   $SetOfAll: setOfAll,
   $SubsetOf: subsetOf,
   $FcnConstructor: fcnConstructor,
-  $RecursiveFcnSpec: recursive,
-  $NonRecursiveFcnSpec: recursive,
+  $RecursiveFcnSpec: lazyFunction,
+  $NonRecursiveFcnSpec: lazyFunction,
 };
 
 const idOf = (term: Term | undefined): string | undefined =>
   term?.kind === 'parameter' && term.args.length === 0 ? term.id : undefined;
 
 /** The ids of a single bound name and of the named set that it ranges over. */
-function boundBy({ binders }: Binding): { readonly id: string; readonly set: string } | undefined {
+function singleBinder({
+  binders,
+}: Binding): { readonly id: string; readonly set: string } | undefined {
   const [binder, other] = binders;
   const set = idOf(binder?.domain);
   if (binder === undefined || other !== undefined || set === undefined) return undefined;
@@ -315,16 +330,16 @@ function boundBy({ binders }: Binding): { readonly id: string; readonly set: str
  * as written. Both sets must be the same name, and the comparison must be the standard one on
  * integers.
  */
-function endChosen(c: Compiler, choice: Binding): 'least' | 'greatest' | undefined {
-  const [all] = choice.args;
-  if (all?.kind !== 'binding' || all.name !== '$BoundedForall') return undefined;
-  const [chosen, each, [test]] = [boundBy(choice), boundBy(all), all.args];
-  if (chosen === undefined || chosen.set !== each?.set || test?.kind !== 'call') return undefined;
+function chosenExtremum(c: Compiler, choice: Binding): 'least' | 'greatest' | undefined {
+  const [forall] = choice.args;
+  if (forall?.kind !== 'binding' || forall.name !== '$BoundedForall') return undefined;
+  const [chosen, bound, [test]] = [singleBinder(choice), singleBinder(forall), forall.args];
+  if (chosen === undefined || chosen.set !== bound?.set || test?.kind !== 'call') return undefined;
   const { operator, args } = test;
-  const isOther = c.declared.operators.has(operator.id) || c.declared.values.has(operator.id);
-  if (isOther || !c.calls.isStandard(operator)) return undefined;
+  const isOverridden = c.declared.operators.has(operator.id) || c.declared.values.has(operator.id);
+  if (isOverridden || !c.calls.isStandard(operator)) return undefined;
   if (operator.name !== '\\leq' && operator.name !== '\\geq') return undefined;
   const [lower, upper] = (operator.name === '\\leq' ? args : args.toReversed()).map(idOf);
-  if (lower === chosen.id && upper === each.id) return 'least';
-  return lower === each.id && upper === chosen.id ? 'greatest' : undefined;
+  if (lower === chosen.id && upper === bound.id) return 'least';
+  return lower === bound.id && upper === chosen.id ? 'greatest' : undefined;
 }

@@ -1,6 +1,6 @@
 // Compiles the built-in operators of TLA+.
 
-import { UnsupportedError } from '../refused.ts';
+import { UnsupportedError } from '../errors.ts';
 import type { Term } from '../term.ts';
 import { setOf, string, type Domain } from '../value/value.ts';
 import { variableBit, volatileBit } from '../variableBit.ts';
@@ -8,34 +8,34 @@ import type { Compiler } from './compiler.ts';
 import { frameCondition } from './unchanged.ts';
 import { type Scope, withinEnabled } from './scope.ts';
 
-type Write = (c: Compiler, args: readonly Term[], scope: Scope, term: Term) => string;
+type BuiltinCompiler = (c: Compiler, args: readonly Term[], scope: Scope, term: Term) => string;
 
 /** Compiles an operator to a call of the runtime function with this name. */
-const by =
-  (name: string): Write =>
+const runtimeCall =
+  (name: string): BuiltinCompiler =>
   (c, args, scope) =>
     `${name}(${args.map((each) => c.value(each, scope)).join(', ')})`;
 
-const equals: Write = (c, [a, b], scope) => {
+const equals: BuiltinCompiler = (c, [a, b], scope) => {
   const [one, other] = [c.value(a!, scope), c.value(b!, scope)];
-  return `${c.equalTo(other)}(${one}, ${other})`;
+  return `${c.equalityFunctionFor(other)}(${one}, ${other})`;
 };
 
-const applied: Write = (c, [f, argument], scope) => {
-  const [whole, key] = [c.value(f!, scope), c.value(argument!, scope)];
-  return `${c.isAtom(key) ? 'field' : 'apply'}(${whole}, ${key})`;
+const application: BuiltinCompiler = (c, [f, argument], scope) => {
+  const [fn, key] = [c.value(f!, scope), c.value(argument!, scope)];
+  return `${c.isAtom(key) ? 'field' : 'apply'}(${fn}, ${key})`;
 };
 
 /** Compiles a conjunction or disjunction with short-circuit evaluation. */
 const junction =
-  (isAnd: boolean): Write =>
+  (isAnd: boolean): BuiltinCompiler =>
   (c, args, scope) => {
     const { code } = c;
     const parts = args.map((each) =>
-      code.apart(() => {
+      code.capture(() => {
         const truth = (): string => c.truth(each, scope);
         const frame = isAnd ? undefined : frameCondition(c, each, scope);
-        return frame === undefined ? truth() : either(c, frame, truth, () => 'false');
+        return frame === undefined ? truth() : conditional(c, frame, truth, () => 'false');
       }),
     );
     const [first, ...others] = parts;
@@ -43,30 +43,30 @@ const junction =
       if (first?.lines) code.add(first.lines);
       return `(${parts.map(({ result }) => result).join(isAnd ? ' && ' : ' || ')})`;
     }
-    const [value, end] = [code.fresh('b'), code.fresh('L')];
+    const [value, label] = [code.fresh('b'), code.fresh('L')];
     code.add(`let ${value} = ${!isAnd};`);
-    code.block(`${end}:`, () => {
+    code.block(`${label}:`, () => {
       for (const { lines, result } of parts)
-        code.add(`${lines}\nif (${isAnd ? '!' : ''}(${result})) break ${end};`);
+        code.add(`${lines}\nif (${isAnd ? '!' : ''}(${result})) break ${label};`);
       code.add(`${value} = ${isAnd};`);
     });
     return value;
   };
 
 const negated =
-  (write: Write): Write =>
+  (write: BuiltinCompiler): BuiltinCompiler =>
   (c, args, scope, term) =>
     `!${write(c, args, scope, term)}`;
 
 /** Compiles a conditional expression. Only the branch that is taken is evaluated. */
-export function either(
+export function conditional(
   c: Compiler,
   condition: string,
   yes: () => string,
   no: () => string,
 ): string {
   const { code } = c;
-  const [then, otherwise] = [code.apart(yes), code.apart(no)];
+  const [then, otherwise] = [code.capture(yes), code.capture(no)];
   if (then.lines === '' && otherwise.lines === '')
     return `(${condition} ? ${then.result} : ${otherwise.result})`;
   const value = code.fresh('e');
@@ -90,7 +90,7 @@ function cases(c: Compiler, pairs: readonly Term[], scope: Scope): string {
   // SANY writes OTHER as a string.
   if (condition.kind === 'string') return c.value(value, scope);
   const yes = (): string => c.value(value, scope);
-  return either(c, c.truth(condition, scope), yes, () => cases(c, others, scope));
+  return conditional(c, c.truth(condition, scope), yes, () => cases(c, others, scope));
 }
 
 /**
@@ -113,31 +113,31 @@ function record(c: Compiler, pairs: readonly Term[], scope: Scope): readonly [Do
  * Applies the updates of `[f EXCEPT ![a].b = e, ...]` in order. A key outside the domain changes
  * nothing.
  */
-const except: Write = (c, [whole, ...pairs], scope) => {
-  let value = c.code.toVariable(c.value(whole!, scope));
+const except: BuiltinCompiler = (c, [base, ...pairs], scope) => {
+  let value = c.code.toVariable(c.value(base!, scope));
   for (const pair of pairs) {
-    const [path, by] = pairOf(pair);
-    const places = (path as Extract<Term, { kind: 'builtin' }>).args;
-    const keys = places.map((each) => c.code.toVariable(c.value(each, scope)));
-    value = changedAt(c, value, keys, (at) => c.value(by, { ...scope, at }));
+    const [path, newValue] = pairOf(pair);
+    const selectors = (path as Extract<Term, { kind: 'builtin' }>).args;
+    const keys = selectors.map((each) => c.code.toVariable(c.value(each, scope)));
+    value = writeUpdate(c, value, keys, (at) => c.value(newValue, { ...scope, at }));
   }
   return value;
 };
 
-function changedAt(
+function writeUpdate(
   c: Compiler,
-  whole: string,
+  base: string,
   [key, ...others]: readonly string[],
-  by: (at: string) => string,
+  newValue: (at: string) => string,
 ): string {
-  if (key === undefined) return by(whole);
+  if (key === undefined) return newValue(base);
   const { code } = c;
-  const [place, value, old] = [code.fresh('i'), code.fresh('u'), code.fresh('o')];
-  code.add(`let ${value} = asFunction(${whole});`);
-  code.add(`const ${place} = keyIndex(${value}, ${key});`);
-  code.block(`if (${place} >= 0)`, () => {
-    code.add(`const ${old} = ${value}.values[${place}];`);
-    code.add(`${value} = changed(${value}, ${place}, ${changedAt(c, old, others, by)});`);
+  const [index, value, old] = [code.fresh('i'), code.fresh('u'), code.fresh('o')];
+  code.add(`let ${value} = asFunction(${base});`);
+  code.add(`const ${index} = keyIndex(${value}, ${key});`);
+  code.block(`if (${index} >= 0)`, () => {
+    code.add(`const ${old} = ${value}.values[${index}];`);
+    code.add(`${value} = changed(${value}, ${index}, ${writeUpdate(c, old, others, newValue)});`);
   });
   code.add(`else checkExceptKey(${value}, ${key});`);
   return value;
@@ -147,15 +147,17 @@ function changedAt(
  * Compiles UNCHANGED. A tuple of variables, even behind a definition, is compared variable by
  * variable.
  */
-const unchanged: Write = (c, [term], scope) => {
+const unchanged: BuiltinCompiler = (c, [term], scope) => {
   if (scope.isNext) throw new UnsupportedError('UNCHANGED of the next state', term!.span);
-  const parts = c.places === undefined ? tupleOf(c, term!, scope) : undefined;
-  const all = parts === undefined || parts.length === 0 ? [term!] : parts;
-  const isOwn = scope.substitution === undefined && c.places === undefined;
-  const indexes = all.map((each) =>
-    isOwn && each.kind === 'variable' ? c.declared.variables.get(each.id) : undefined,
+  const parts = c.trackedSpans === undefined ? flattenVariables(c, term!, scope) : undefined;
+  const compared = parts === undefined || parts.length === 0 ? [term!] : parts;
+  const readsVariablesDirectly = scope.substitution === undefined && c.trackedSpans === undefined;
+  const indexes = compared.map((each) =>
+    readsVariablesDirectly && each.kind === 'variable'
+      ? c.declared.variables.get(each.id)
+      : undefined,
   );
-  const tests = all.map((each, i) => {
+  const tests = compared.map((each, i) => {
     const isEqual = `equal(${c.value(each, scope)}, ${c.value(each, { ...scope, isNext: true })})`;
     const index = indexes[i];
     // An unchanged value is usually the same object, which `===` detects without a call.
@@ -170,15 +172,15 @@ const unchanged: Write = (c, [term], scope) => {
  * Flattens nested tuples of variables. Returns undefined if they contain any other expression,
  * whose evaluation could fail.
  */
-function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undefined {
+function flattenVariables(c: Compiler, term: Term, scope: Scope): readonly Term[] | undefined {
   if (term.kind === 'call' && term.args.length === 0) {
     const { id, body } = term.operator;
-    const isOwn = !c.declared.operators.has(id) && !c.declared.values.has(id);
-    return isOwn && !scope.names.has(id) ? tupleOf(c, body, scope) : undefined;
+    const isNotOverridden = !c.declared.operators.has(id) && !c.declared.values.has(id);
+    return isNotOverridden && !scope.names.has(id) ? flattenVariables(c, body, scope) : undefined;
   }
   if (term.kind !== 'builtin' || term.name !== '$Tuple') return undefined;
   const parts = term.args.map((each) =>
-    each.kind === 'variable' ? [each] : tupleOf(c, each, scope),
+    each.kind === 'variable' ? [each] : flattenVariables(c, each, scope),
   );
   return parts.every((each) => each !== undefined) ? parts.flat() : undefined;
 }
@@ -188,16 +190,16 @@ function tupleOf(c: Compiler, term: Term, scope: Scope): readonly Term[] | undef
  */
 function inEachState(c: Compiler, operand: Term, scope: Scope): string {
   if (!c.hasLasso) throw new UnsupportedError('a temporal formula', operand.span);
-  return c.later(() => c.truth(operand, withinEnabled({ ...scope, isNext: true })));
+  return c.thunk(() => c.truth(operand, withinEnabled({ ...scope, isNext: true })));
 }
 
-export const builtins: Readonly<Record<string, Write>> = {
+export const builtins: Readonly<Record<string, BuiltinCompiler>> = {
   // Internal operators, not part of TLA+: they call an `ArgumentFilter` of
   // conformance/engine/actionSteps.ts.
   $Narrowed: (c, [filter, set], scope) =>
     `${c.value(filter!, scope)}.narrow(${c.value(set!, scope)})`,
   $Accepts: (c, [filter, operand, isFinal], scope) =>
-    `${c.value(filter!, scope)}.accepts(${c.later(() => c.value(operand!, scope))}, ${c.value(isFinal!, scope)})`,
+    `${c.value(filter!, scope)}.accepts(${c.thunk(() => c.value(operand!, scope))}, ${c.value(isFinal!, scope)})`,
   TRUE: () => 'true',
   FALSE: () => 'false',
   BOOLEAN: () => 'booleans',
@@ -211,25 +213,25 @@ export const builtins: Readonly<Record<string, Write>> = {
   '\\lor': junction(false),
   $DisjList: junction(false),
   '=>': (c, [a, b], scope) =>
-    either(
+    conditional(
       c,
       c.truth(a!, scope),
       () => c.truth(b!, scope),
       () => 'true',
     ),
   '\\equiv': (c, [a, b], scope) => `(${c.truth(a!, scope)} === ${c.truth(b!, scope)})`,
-  '\\in': by('isIn'),
-  '\\notin': negated(by('isIn')),
-  '\\subseteq': by('isSubset'),
-  '\\union': by('union'),
-  '\\cup': by('union'),
+  '\\in': runtimeCall('isIn'),
+  '\\notin': negated(runtimeCall('isIn')),
+  '\\subseteq': runtimeCall('isSubset'),
+  '\\union': runtimeCall('union'),
+  '\\cup': runtimeCall('union'),
   '\\intersect': (c, [a, b], scope) =>
     `filtered(${c.value(a!, scope)}, ${c.value(b!, scope)}, true)`,
   '\\cap': (c, [a, b], scope) => `filtered(${c.value(a!, scope)}, ${c.value(b!, scope)}, true)`,
   '\\': (c, [a, b], scope) => `filtered(${c.value(a!, scope)}, ${c.value(b!, scope)}, false)`,
-  SUBSET: by('powerSet'),
-  UNION: by('unionOf'),
-  DOMAIN: by('domainSet'),
+  SUBSET: runtimeCall('powerSet'),
+  UNION: runtimeCall('unionOf'),
+  DOMAIN: runtimeCall('domainSet'),
   '[]': (c, [a], scope) => `lasso.always(${inEachState(c, a!, scope)})`,
   '<>': (c, [a], scope) => `lasso.eventually(${inEachState(c, a!, scope)})`,
   '~>': (c, [a, b], scope) =>
@@ -249,22 +251,22 @@ export const builtins: Readonly<Record<string, Write>> = {
     args.length === 0
       ? 'emptyTuple'
       : `tuple([${args.map((each) => c.value(each, scope)).join(', ')}])`,
-  $SetOfFcns: by('functionsFrom'),
+  $SetOfFcns: runtimeCall('functionsFrom'),
   $CartesianProd: (c, args, scope) =>
     `product([${args.map((each) => c.value(each, scope)).join(', ')}])`,
   $RcdConstructor: (c, args, scope) => {
     const [domain, values] = record(c, args, scope);
-    return `new Fcn(${c.constantObject(domain)}, ${values})`;
+    return `new Fcn(${c.domainConstant(domain)}, ${values})`;
   },
   $SetOfRcds: (c, args, scope) => {
     const [domain, ranges] = record(c, args, scope);
-    return `recordsOf(${c.constantObject(domain)}, ${ranges})`;
+    return `recordsOf(${c.domainConstant(domain)}, ${ranges})`;
   },
-  $RcdSelect: applied,
-  $FcnApply: applied,
+  $RcdSelect: application,
+  $FcnApply: application,
   $Except: except,
   $IfThenElse: (c, [condition, yes, no], scope) =>
-    either(
+    conditional(
       c,
       c.truth(condition!, scope),
       () => c.value(yes!, scope),
@@ -273,16 +275,16 @@ export const builtins: Readonly<Record<string, Write>> = {
   $Case: (c, args, scope) => cases(c, args, scope),
   // `[A]_v` means `A \/ UNCHANGED v`.
   $SquareAct: (c, [action, subscript], scope, term) => {
-    const ways = [action!, same(subscript!, term)];
+    const disjuncts = [action!, unchangedTerm(subscript!, term)];
     // Many steps of a trace spec stutter, and that is much cheaper to test.
-    const isPure = c.hasHost && (c.analysis.needs(term).variables & volatileBit) === 0;
-    return junction(false)(c, isPure ? ways.toReversed() : ways, scope, term);
+    const isPure = c.hasHost && (c.analysis.dependencies(term).variables & volatileBit) === 0;
+    return junction(false)(c, isPure ? disjuncts.toReversed() : disjuncts, scope, term);
   },
   $AngleAct: (c, [action, subscript], scope, term) =>
-    either(
+    conditional(
       c,
       c.truth(action!, scope),
-      () => `!${c.truth(same(subscript!, term), scope)}`,
+      () => `!${c.truth(unchangedTerm(subscript!, term), scope)}`,
       () => 'false',
     ),
 };
@@ -292,10 +294,10 @@ const unchangedTerms = new WeakMap<Term, Term>();
  * Returns the term `UNCHANGED subscript`. It is cached because other caches are keyed by term
  * identity.
  */
-export function same(subscript: Term, { span }: Term): Term {
-  const known = unchangedTerms.get(subscript);
-  if (known !== undefined) return known;
-  const made: Term = { kind: 'builtin', name: 'UNCHANGED', args: [subscript], span };
-  unchangedTerms.set(subscript, made);
-  return made;
+export function unchangedTerm(subscript: Term, { span }: Term): Term {
+  const cached = unchangedTerms.get(subscript);
+  if (cached !== undefined) return cached;
+  const created: Term = { kind: 'builtin', name: 'UNCHANGED', args: [subscript], span };
+  unchangedTerms.set(subscript, created);
+  return created;
 }

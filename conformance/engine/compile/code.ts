@@ -6,7 +6,7 @@
 export class Code {
   #lines: string[] = [];
   #count = 0;
-  readonly #finished: string[] = [];
+  readonly #topLevel: string[] = [];
 
   fresh(letter: string): string {
     return `${letter}${++this.#count}`;
@@ -28,7 +28,7 @@ export class Code {
    * Runs `write`, and returns the statements that it adds instead of appending them to the current
    * block.
    */
-  apart<T>(write: () => T): { readonly lines: string; readonly result: T } {
+  capture<T>(write: () => T): { readonly lines: string; readonly result: T } {
     const outer = this.#lines;
     this.#lines = [];
     try {
@@ -40,22 +40,22 @@ export class Code {
   }
 
   block(head: string, write: () => void): void {
-    const { lines } = this.apart(write);
+    const { lines } = this.capture(write);
     this.add(`${head} {\n${lines}\n}`);
   }
 
   /** Defines a top-level function, even when called from within a block. */
-  functionNamed(name: string, params: readonly string[], write: () => void): void {
-    const { lines } = this.apart(write);
-    this.#finished.push(`function ${name}(${params.join(', ')}) {\n${lines}\n}`);
+  defineFunction(name: string, params: readonly string[], write: () => void): void {
+    const { lines } = this.capture(write);
+    this.#topLevel.push(`function ${name}(${params.join(', ')}) {\n${lines}\n}`);
   }
 
   /** Adds a top-level statement. */
   outside(line: string): void {
-    this.#finished.push(line);
+    this.#topLevel.push(line);
   }
 
   get text(): string {
-    return this.#finished.join('\n');
+    return this.#topLevel.join('\n');
   }
 }

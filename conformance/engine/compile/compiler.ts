@@ -4,7 +4,7 @@
 // - A term that TLC would not evaluate is not evaluated, since its evaluation may fail.
 // - A constant term is evaluated only once.
 
-import { UnsupportedError } from '../refused.ts';
+import { UnsupportedError } from '../errors.ts';
 import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Term } from '../term.ts';
 import { Atom, string, type Domain, type Value } from '../value/value.ts';
@@ -14,8 +14,8 @@ import { bindings } from './bindings.ts';
 import { builtins } from './builtins.ts';
 import { Calls } from './calls.ts';
 import { Code } from './code.ts';
-import { outermost, type Given, type Scope } from './scope.ts';
-import { refusePlaceholder } from './standard.ts';
+import { rootScope, type Substitution, type Scope } from './scope.ts';
+import { rejectPlaceholder } from './standard.ts';
 
 export interface Declared {
   /** The index of each variable in a state, by id. */
@@ -62,8 +62,8 @@ export class Compiler {
   literal(value: Value): string {
     if (typeof value !== 'object')
       return value === true || value === false ? `${value}` : `(${value})`;
-    const known = this.#literalNames.get(value);
-    if (known !== undefined) return known;
+    const cached = this.#literalNames.get(value);
+    if (cached !== undefined) return cached;
     const name = `k${this.literals.length}`;
     this.literals.push(value);
     this.#literalNames.set(value, name);
@@ -74,7 +74,7 @@ export class Compiler {
    * Returns the name of the fastest runtime function that compares a value with the expression
    * `js`.
    */
-  equalTo(js: string): string {
+  equalityFunctionFor(js: string): string {
     if (/^\(\d+\)$/.test(js)) return 'isInteger';
     return this.isAtom(js) ? 'isAtom' : 'equal';
   }
@@ -85,7 +85,7 @@ export class Compiler {
   }
 
   /** Returns the name by which generated code refers to a record domain. */
-  constantObject(object: Domain): string {
+  domainConstant(object: Domain): string {
     const name = `d${this.objects.indexOf(object)}`;
     if (name !== 'd-1') return name;
     this.objects.push(object);
@@ -97,45 +97,50 @@ export class Compiler {
    * current position.
    */
   value(term: Term, scope: Scope): string {
-    return this.#isConstant(term, scope) ? this.#constant(term, scope) : this.computed(term, scope);
+    return this.#isConstant(term, scope)
+      ? this.#constant(term, scope)
+      : this.compileUncached(term, scope);
   }
 
   /** Like `value`, but the generated code also checks that the result is a boolean. */
   truth(term: Term, scope: Scope): string {
     const value = this.value(term, scope);
-    const isTruth = this.analysis.isTruth(term) || value === 'true' || value === 'false';
-    return isTruth ? value : `truth(${value})`;
+    const isBoolean = this.analysis.isBoolean(term) || value === 'true' || value === 'false';
+    return isBoolean ? value : `truth(${value})`;
   }
 
   level(term: Term, scope: Scope): Level {
-    const level = levelOf(this.analysis, this.analysis.needs(term), scope);
+    const level = levelOf(this.analysis, this.analysis.dependencies(term), scope);
     // An INSTANCE may substitute a state expression for a constant.
     return scope.substitution?.isConstant === false ? { ...level, readsState: true } : level;
   }
 
   #isConstant(term: Term, { substitution }: Scope): boolean {
     // A constant that the cfg overrides with a definition is treated as that definition.
-    const isDefined = term.kind === 'constant' && this.declared.operators.has(term.id);
-    if (!isDefined && !['builtin', 'binding', 'call', 'let', 'instance'].includes(term.kind))
+    const isOverriddenConstant = term.kind === 'constant' && this.declared.operators.has(term.id);
+    if (
+      !isOverriddenConstant &&
+      !['builtin', 'binding', 'call', 'let', 'instance'].includes(term.kind)
+    )
       return false;
-    if (isDefined && substitution !== undefined) return false;
+    if (isOverriddenConstant && substitution !== undefined) return false;
     if (term.kind === 'builtin' && term.args.length === 0) return false;
-    const { free, readsState } = this.analysis.needs(term);
+    const { free, readsState } = this.analysis.dependencies(term);
     return free.size === 0 && !readsState && substitution?.isConstant !== false;
   }
 
   #constant(term: Term, scope: Scope): string {
-    const written = this.#writtenOut(term);
-    if (written !== undefined) return this.computed(written, scope);
+    const literalBody = this.#literalBody(term);
+    if (literalBody !== undefined) return this.compileUncached(literalBody, scope);
     const key = `${nameOf(term) ?? `term ${this.idOf(term)}`} ${scope.substitution?.key ?? ''}`;
-    const known = this.#constants.get(key);
-    if (known !== undefined) return `(${known}v ?? ${known}())`;
+    const cached = this.#constants.get(key);
+    if (cached !== undefined) return `(${cached}v ?? ${cached}())`;
     const name = this.code.fresh('c');
     this.#constants.set(key, name);
     this.code.outside(`var ${name}v;`);
-    this.code.functionNamed(name, [], () => {
-      const inside = { ...outermost, substitution: scope.substitution };
-      this.code.add(`return (${name}v = ${this.computed(term, inside)});`);
+    this.code.defineFunction(name, [], () => {
+      const inside = { ...rootScope, substitution: scope.substitution };
+      this.code.add(`return (${name}v = ${this.compileUncached(term, inside)});`);
     });
     return `(${name}v ?? ${name}())`;
   }
@@ -144,8 +149,9 @@ export class Compiler {
    * Returns the body of a definition that only names a string or a number, such as `None ==
    * "none"`.
    */
-  #writtenOut(term: Term): Term | undefined {
-    if (term.kind !== 'call' || term.args.length > 0 || this.places !== undefined) return undefined;
+  #literalBody(term: Term): Term | undefined {
+    if (term.kind !== 'call' || term.args.length > 0 || this.trackedSpans !== undefined)
+      return undefined;
     const { operator } = term;
     const { values, operators } = this.declared;
     if (values.has(operator.id) || operators.has(operator.id)) return undefined;
@@ -184,15 +190,15 @@ export class Compiler {
    * Set if the program must track its source position to locate errors. Holds the spans of its
    * terms, by number.
    */
-  places: Span[] | undefined;
+  trackedSpans: Span[] | undefined;
 
-  computed(term: Term, scope: Scope): string {
-    if (this.places === undefined) return this.#written(term, scope);
-    const place = this.places.push(term.span) - 1;
-    return `trackPosition(${place}, ${this.later(() => this.#written(term, scope))})`;
+  compileUncached(term: Term, scope: Scope): string {
+    if (this.trackedSpans === undefined) return this.#compileTerm(term, scope);
+    const spanNumber = this.trackedSpans.push(term.span) - 1;
+    return `trackPosition(${spanNumber}, ${this.thunk(() => this.#compileTerm(term, scope))})`;
   }
 
-  #written(term: Term, scope: Scope): string {
+  #compileTerm(term: Term, scope: Scope): string {
     switch (term.kind) {
       case 'number':
         return this.literal(term.value);
@@ -209,12 +215,12 @@ export class Compiler {
         return scope.at;
       case 'call':
         if (!this.hasHost && !this.isOverridden(term.operator))
-          refusePlaceholder(term.operator, term.span);
+          rejectPlaceholder(term.operator, term.span);
         return this.calls.call(term.operator, term.args, scope);
       case 'let':
-        return this.value(term.body, this.calls.defined(term, scope));
+        return this.value(term.body, this.calls.bindDefinitions(term, scope));
       case 'instance':
-        return this.value(term.body, this.given(term, scope));
+        return this.value(term.body, this.enterInstance(term, scope));
       case 'builtin': {
         const write = builtins[term.name];
         if (write === undefined) throw new UnsupportedError(term.name, term.span);
@@ -230,21 +236,26 @@ export class Compiler {
     }
   }
 
-  given(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
+  enterInstance(term: Extract<Term, { kind: 'instance' }>, scope: Scope): Scope {
     const terms = [...term.given.values()];
-    const needs = terms.map((each) => this.analysis.needs(each));
-    const isLocal = needs.some(({ free }) => free.size > 0) || scope.substitution?.isLocal === true;
-    const isConstant = [...term.given].every(([id, by]) => {
+    const dependencies = terms.map((each) => this.analysis.dependencies(each));
+    const isLocal =
+      dependencies.some(({ free }) => free.size > 0) || scope.substitution?.isLocal === true;
+    const isConstant = [...term.given].every(([id, replacement]) => {
       return (
         this.declared.variables.has(id) ||
         this.#isVariableOf(id) ||
-        !this.analysis.needs(by).readsState
+        !this.analysis.dependencies(replacement).readsState
       );
     });
-    const substitution: Given = {
+    const substitution: Substitution = {
       key: `${terms.map((each) => this.idOf(each)).join()} in ${scope.substitution?.key ?? ''}`,
       terms: term.given,
-      scope: { ...outermost, substitution: scope.substitution, ...(isLocal && { names: scope.names }) },
+      scope: {
+        ...rootScope,
+        substitution: scope.substitution,
+        ...(isLocal && { names: scope.names }),
+      },
       isConstant: isConstant && !isLocal && scope.substitution?.isConstant !== false,
       isLocal,
     };
@@ -274,8 +285,9 @@ export class Compiler {
   }
 
   #variable(term: Extract<Term, { id: string }>, scope: Scope): string {
-    const by = scope.substitution?.terms.get(term.id);
-    if (by !== undefined) return this.value(by, { ...scope.substitution!.scope, isNext: scope.isNext });
+    const replacement = scope.substitution?.terms.get(term.id);
+    if (replacement !== undefined)
+      return this.value(replacement, { ...scope.substitution!.scope, isNext: scope.isNext });
     const index = this.declared.variables.get(term.id);
     if (index === undefined) throw new UnsupportedError(`the variable ${term.name}`);
     return scope.isNext ? `(n${index} ?? throwUnassigned(${index}))` : `s${index}`;
@@ -285,12 +297,12 @@ export class Compiler {
     term: Extract<Term, { args: readonly Term[]; id: string }>,
     scope: Scope,
   ): string {
-    const by = scope.substitution?.terms.get(term.id);
-    if (by !== undefined) {
-      const outside = { ...scope.substitution!.scope, isNext: scope.isNext };
-      return by.kind === 'operator'
-        ? this.calls.inline(by.operator, term.args, scope, outside)
-        : this.value(by, outside);
+    const replacement = scope.substitution?.terms.get(term.id);
+    if (replacement !== undefined) {
+      const outerScope = { ...scope.substitution!.scope, isNext: scope.isNext };
+      return replacement.kind === 'operator'
+        ? this.calls.inline(replacement.operator, term.args, scope, outerScope)
+        : this.value(replacement, outerScope);
     }
     const operator = this.declared.operators.get(term.id);
     if (operator !== undefined) return this.calls.call(operator, term.args, scope);
@@ -303,8 +315,8 @@ export class Compiler {
   }
 
   /** An expression for a function without parameters that has the value when it is called. */
-  later(write: () => string): string {
-    const { lines, result } = this.code.apart(write);
+  thunk(write: () => string): string {
+    const { lines, result } = this.code.capture(write);
     return lines === '' ? `() => ${result}` : `() => {\n${lines}\nreturn ${result};\n}`;
   }
 }

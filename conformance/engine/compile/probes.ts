@@ -2,10 +2,10 @@
 // in it, and serve explanations. `Guards` report only truth values, and are cheap enough for every step.
 
 import type { Span } from '../../spec/syntax.ts';
-import { builtin, isGivenId } from '../actionSteps.ts';
+import { builtin, isFilterParameterId } from '../actionSteps.ts';
 import type { Term } from '../term.ts';
 import type { Value } from '../value/value.ts';
-import { each } from './bindings.ts';
+import { forEachBinding } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
 import type { Scope } from './scope.ts';
 
@@ -31,8 +31,8 @@ export interface ProbeListener {
   fail(probe: number, values: readonly (() => Value)[], lookInside?: () => void): void;
 }
 
-type Then = () => void;
-export type Search = (term: Term, scope: Scope, then: Then) => void;
+type Continuation = () => void;
+export type Search = (term: Term, scope: Scope, then: Continuation) => void;
 export type Operand = readonly [Term, Scope];
 export type Instrumentation = Pick<Probes, 'around'>;
 
@@ -62,11 +62,11 @@ export function isTransparent(c: Compiler, [term, scope]: Operand): boolean {
 }
 
 /** The expression that a parameter or a LET definition stands for. */
-function meaningOf(term: Term, { names }: Scope): Operand | undefined {
+function definitionOf(term: Term, { names }: Scope): Operand | undefined {
   const id = term.kind === 'call' ? term.operator.id : term.kind === 'parameter' ? term.id : '';
-  const named = names.get(id);
-  if (named === undefined || named.kind === 'operator') return undefined;
-  return named.source && [named.source.term, named.source.scope];
+  const entry = names.get(id);
+  if (entry === undefined || entry.kind === 'operator') return undefined;
+  return entry.source && [entry.source.term, entry.source.scope];
 }
 
 function partsOf(term: Term): readonly Term[] {
@@ -79,8 +79,8 @@ function operandsOf(c: Compiler, conjunct: Term, scope: Scope): readonly Term[] 
   const found: Term[] = [];
   const queue = [...partsOf(conjunct)];
   for (const term of queue) {
-    const free = [...c.analysis.needs(term).free];
-    const isInScope = free.every((id) => scope.names.has(id) && !isGivenId(id));
+    const free = [...c.analysis.dependencies(term).free];
+    const isInScope = free.every((id) => scope.names.has(id) && !isFilterParameterId(id));
     const isSelection = selections.has(nameOf(term));
     const isNamed = ['variable', 'parameter', 'constant', 'call'].includes(term.kind);
     if (isInScope && (isNamed || isSelection)) found.push(term);
@@ -96,24 +96,24 @@ export class Probes {
    * Writes the search of `term` with a probe around it. `search` writes it without that probe, but
    * with probes on its parts.
    */
-  around(c: Compiler, search: Search, [term, scope]: Operand, then: Then): void {
+  around(c: Compiler, search: Search, [term, scope]: Operand, then: Continuation): void {
     const name = nameOf(term);
     if (term.kind === 'binding' && name === '$BoundedExists')
       return this.#exists(c, search, [term, scope], then);
     if (isTransparent(c, [term, scope])) return search(term, scope, then);
     const isAction = c.level(term, scope).mayPrime;
     const isCompound = hasDefinition(c, term) || branching.has(name);
-    const write = (next: Then): void =>
+    const write = (next: Continuation): void =>
       isAction ? search(term, scope, next) : c.code.block(`if (${c.truth(term, scope)})`, next);
-    const meaning = meaningOf(term, scope);
+    const definition = definitionOf(term, scope);
     const inside = (): void => {
       const visit = (...part: Operand): void => this.around(c, search, part, () => undefined);
-      if (meaning !== undefined) visit(...meaning);
+      if (definition !== undefined) visit(...definition);
       else if (term.kind !== 'binding') search(term, scope, () => undefined);
-      else each(c, term.binders, scope, (inner) => visit(term.args[0]!, inner));
+      else forEachBinding(c, term.binders, scope, (inner) => visit(term.args[0]!, inner));
     };
-    const canLookInside = !isAction && (isCompound || meaning !== undefined);
-    this.#probed(c, [term, scope], { write, then, ...(canLookInside && { inside }) });
+    const canLookInside = !isAction && (isCompound || definition !== undefined);
+    this.#writeProbe(c, [term, scope], { write, then, ...(canLookInside && { inside }) });
   }
 
   /**
@@ -124,7 +124,7 @@ export class Probes {
     c: Compiler,
     search: Search,
     [term, scope]: readonly [Extract<Term, { kind: 'binding' }>, Scope],
-    then: Then,
+    then: Continuation,
   ): void {
     const [binder, ...others] = term.binders;
     if (binder === undefined) return this.around(c, search, [term.args[0]!, scope], then);
@@ -137,9 +137,9 @@ export class Probes {
     };
     const operands = nameOf(domain) === '$Narrowed' ? partsOf(domain) : [domain];
     let inner = scope;
-    this.#probed(c, [builtin('\\in', operands, span), scope], {
+    this.#writeProbe(c, [builtin('\\in', operands, span), scope], {
       write: (next) =>
-        each(c, [binder], scope, (bound) => {
+        forEachBinding(c, [binder], scope, (bound) => {
           inner = bound;
           next();
         }),
@@ -147,14 +147,19 @@ export class Probes {
     });
   }
 
-  #probed(
+  #writeProbe(
     c: Compiler,
     [term, scope]: Operand,
-    o: { readonly write: (then: Then) => void; readonly then: Then; readonly inside?: Then },
+    options: {
+      readonly write: (then: Continuation) => void;
+      readonly then: Continuation;
+      readonly inside?: Continuation;
+    },
   ): void {
     const { code } = c;
     const [first] = partsOf(term);
-    const param = first?.kind === 'parameter' && isGivenId(first.id) ? first.name : undefined;
+    const param =
+      first?.kind === 'parameter' && isFilterParameterId(first.id) ? first.name : undefined;
     const isArgument = nameOf(term) === '$Accepts';
     const span = isArgument ? { ...term.span, parts: [`${param} = `, term.span] } : term.span;
     const shown = operandsOf(c, term, scope);
@@ -162,13 +167,13 @@ export class Probes {
     const number = this.all.push(probe) - 1;
     const held = code.fresh('q');
     code.add(`let ${held} = false;`);
-    o.write(() => {
+    options.write(() => {
       code.add(`${held} = true; listener.enter(${number}, assigned());`);
-      o.then();
+      options.then();
       code.add('listener.leave();');
     });
-    const values = shown.map((operand) => c.later(() => c.value(operand, scope)));
-    const inside = o.inside ? `, () => {\n${code.apart(o.inside).lines}\n}` : '';
+    const values = shown.map((operand) => c.thunk(() => c.value(operand, scope)));
+    const inside = options.inside ? `, () => {\n${code.capture(options.inside).lines}\n}` : '';
     code.add(`if (!${held}) listener.fail(${number}, [${values.join(', ')}]${inside});`);
   }
 }
@@ -182,10 +187,10 @@ export class Guards {
    * Wraps `js`, the truth value of `term`, in a call that reports it. A guard keeps its number if
    * its operator is inlined twice.
    */
-  reporting(c: Compiler, term: Term, js: string, isBranch: boolean): string {
-    const { free, readsState } = c.analysis.needs(term);
+  instrument(c: Compiler, term: Term, js: string, isBranch: boolean): string {
+    const { free, readsState } = c.analysis.dependencies(term);
     const isConstant = free.size === 0 && !readsState;
-    if (isConstant || [...free].some(isGivenId)) return js;
+    if (isConstant || [...free].some(isFilterParameterId)) return js;
     const key = JSON.stringify(term.span);
     if (!this.#numbers.has(key)) this.#numbers.set(key, this.spans.push(term.span) - 1);
     return `onGuard(${this.#numbers.get(key)}, ${js}, ${isBranch})`;

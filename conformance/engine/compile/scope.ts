@@ -6,7 +6,7 @@ import type { Operator, Term } from '../term.ts';
  * Describes an evaluated name. Its value is valid only in the state in which it was computed (the
  * next state if `isNext`), unless `isRigid` says that it is the same in all states.
  */
-interface Found {
+interface ValueInfo {
   readonly isNext: boolean;
   readonly isRigid: boolean;
   /**
@@ -23,11 +23,11 @@ interface Found {
   readonly source?: { readonly term: Term; readonly scope: Scope };
 }
 
-export type Named =
+export type ScopeEntry =
   /** `js` is a variable that holds the value. */
-  | ({ readonly kind: 'value'; readonly js: string } & Found)
+  | ({ readonly kind: 'value'; readonly js: string } & ValueInfo)
   /** `js` is a thunk that returns the value. */
-  | ({ readonly kind: 'lazy'; readonly js: string } & Found)
+  | ({ readonly kind: 'lazy'; readonly js: string } & ValueInfo)
   /**
    * `js` is a variable that caches the value. The short code in `lines` and `result` computes it,
    * and is inlined at each use.
@@ -37,14 +37,14 @@ export type Named =
       readonly js: string;
       readonly lines: string;
       readonly result: string;
-    } & Found)
+    } & ValueInfo)
   /** `js` is a function that takes the operator's arguments. */
-  | ({ readonly kind: 'function'; readonly js: string; readonly operator: Operator } & Found)
+  | ({ readonly kind: 'function'; readonly js: string; readonly operator: Operator } & ValueInfo)
   /** An operator that is inlined at each use, with the scope of its definition. */
   | { readonly kind: 'operator'; readonly operator: Operator; readonly scope: Scope };
 
 /** The expressions that an INSTANCE substitutes for its module's constants and variables. */
-export interface Given {
+export interface Substitution {
   readonly key: string;
   readonly terms: ReadonlyMap<string, Term>;
   readonly scope: Scope;
@@ -55,8 +55,8 @@ export interface Given {
 }
 
 export interface Scope {
-  readonly names: ReadonlyMap<string, Named>;
-  readonly substitution: Given | undefined;
+  readonly names: ReadonlyMap<string, ScopeEntry>;
+  readonly substitution: Substitution | undefined;
   /** Whether variables denote their values in the next state. */
   readonly isNext: boolean;
   /** The JavaScript expression for @, within the new value of an EXCEPT. */
@@ -68,7 +68,7 @@ export interface Scope {
   readonly isSearching: boolean;
 }
 
-export const outermost: Scope = {
+export const rootScope: Scope = {
   names: new Map(),
   substitution: undefined,
   isNext: false,
@@ -76,39 +76,46 @@ export const outermost: Scope = {
   isSearching: false,
 };
 
-export const withNames = (scope: Scope, more: Iterable<readonly [string, Named]>): Scope => ({
+export const withNames = (scope: Scope, more: Iterable<readonly [string, ScopeEntry]>): Scope => ({
   ...scope,
   names: new Map([...scope.names, ...more]),
 });
 
 /** Returns the scope of a top-level operator's body, in which no local name is visible. */
-export const bare = ({ substitution, isNext }: Scope): Scope => ({ ...outermost, substitution, isNext });
+export const withoutLocals = ({ substitution, isNext }: Scope): Scope => ({
+  ...rootScope,
+  substitution,
+  isNext,
+});
 
 /**
  * Returns the scope for the action of an ENABLED, which has a next state of its own. If the ENABLED
  * is itself primed, its current state is the surrounding scope's next state.
  */
-export function withinEnabled(around: Scope): Scope {
-  const done = new Map<Scope, Scope>();
-  const nameIn = (named: Named): Named => {
-    if (named.kind === 'operator') return { ...named, scope: scopeIn(named.scope) };
-    if (named.isRigid) return named;
+export function withinEnabled(outer: Scope): Scope {
+  const converted = new Map<Scope, Scope>();
+  const convertEntry = (entry: ScopeEntry): ScopeEntry => {
+    if (entry.kind === 'operator') return { ...entry, scope: convertScope(entry.scope) };
+    if (entry.isRigid) return entry;
     const isStale =
-      named.isStale === true || around.isNext || named.isNext || named.mayPrime === true;
+      entry.isStale === true || outer.isNext || entry.isNext || entry.mayPrime === true;
     return {
-      ...named,
+      ...entry,
       isStale,
-      ...(named.source && { source: { ...named.source, scope: scopeIn(named.source.scope) } }),
+      ...(entry.source && { source: { ...entry.source, scope: convertScope(entry.source.scope) } }),
     };
   };
-  const scopeIn = (scope: Scope): Scope => {
-    const known = done.get(scope);
-    if (known !== undefined) return known;
-    const names = new Map([...scope.names].map(([id, named]) => [id, nameIn(named)]));
-    const substitution = scope.substitution && { ...scope.substitution, scope: scopeIn(scope.substitution.scope) };
+  const convertScope = (scope: Scope): Scope => {
+    const cached = converted.get(scope);
+    if (cached !== undefined) return cached;
+    const names = new Map([...scope.names].map(([id, entry]) => [id, convertEntry(entry)]));
+    const substitution = scope.substitution && {
+      ...scope.substitution,
+      scope: convertScope(scope.substitution.scope),
+    };
     const inside = { ...scope, names, substitution, isSearching: true };
-    done.set(scope, inside);
+    converted.set(scope, inside);
     return inside;
   };
-  return { ...scopeIn(around), isNext: false };
+  return { ...convertScope(outer), isNext: false };
 }

@@ -9,28 +9,28 @@ import { isStandard } from './standard.ts';
  * TLC's representations of a set:
  * - `listed`: its elements are stored.
  * - `interval`: its bounds are stored.
- * - `described`: it is lazy, and enumerated in sorted order.
+ * - `lazySetOperators`: it is lazy, and enumerated in sorted order.
  * - `unsorted`: it is a lazy union, whose operands are enumerated one after the other.
  */
 export type SetForm = 'listed' | 'interval' | 'described' | 'unsorted';
 
-const described: ReadonlySet<string> = new Set([
+const lazySetOperators: ReadonlySet<string> = new Set([
   'SUBSET',
   '$SetOfFcns',
   '$SetOfRcds',
   '$CartesianProd',
 ]);
 
-const isSpelt = (form: SetForm): boolean => form === 'listed' || form === 'interval';
+const isExplicit = (form: SetForm): boolean => form === 'listed' || form === 'interval';
 
 /** Returns the least explicit of several forms. */
-const worst = (forms: readonly SetForm[]): SetForm =>
+const leastExplicit = (forms: readonly SetForm[]): SetForm =>
   (['unsorted', 'described', 'interval'] as const).find((each) => forms.includes(each)) ?? 'listed';
 
-class Forms {
+class SetFormAnalysis {
   /** The forms of the arguments of the operators entered so far, by parameter id. */
-  readonly #given = new Map<string, SetForm>();
-  readonly #underWay = new Set<string>();
+  readonly #argumentForms = new Map<string, SetForm>();
+  readonly #inProgress = new Set<string>();
 
   constructor(private readonly declared: Declared) {}
 
@@ -40,69 +40,70 @@ class Forms {
       case 'instance':
         return this.of(term.body);
       case 'parameter':
-        return this.#given.get(term.id) ?? 'listed';
+        return this.#argumentForms.get(term.id) ?? 'listed';
       case 'constant':
-        return this.#called(this.declared.operators.get(term.id), term.args);
+        return this.#ofCall(this.declared.operators.get(term.id), term.args);
       case 'call': {
         const { operator, args } = term;
         if (this.declared.values.has(operator.id)) return 'listed';
-        return this.#called(this.declared.operators.get(operator.id) ?? operator, args);
+        return this.#ofCall(this.declared.operators.get(operator.id) ?? operator, args);
       }
       case 'binding':
-        return term.name === '$SubsetOf' ? this.#partOf(term.binders[0]?.domain) : 'listed';
+        return term.name === '$SubsetOf' ? this.#ofSubset(term.binders[0]?.domain) : 'listed';
       case 'builtin':
-        return this.#builtin(term.name, term.args);
+        return this.#ofBuiltin(term.name, term.args);
       default:
         return 'listed';
     }
   }
 
-  #called(operator: Operator | undefined, args: readonly Term[]): SetForm {
-    if (operator === undefined || this.#underWay.has(operator.id)) return 'listed';
+  #ofCall(operator: Operator | undefined, args: readonly Term[]): SetForm {
+    if (operator === undefined || this.#inProgress.has(operator.id)) return 'listed';
     const { id, name, module, params } = operator;
     if (isStandard(name, module)) return name.endsWith('..') ? 'interval' : 'listed';
     const forms = args.map((each) => this.of(each));
-    params.forEach((param, i) => this.#given.set(param.id, forms[i] ?? 'listed'));
-    this.#underWay.add(id);
+    params.forEach((param, i) => this.#argumentForms.set(param.id, forms[i] ?? 'listed'));
+    this.#inProgress.add(id);
     const form = this.of(operator.body);
-    this.#underWay.delete(id);
+    this.#inProgress.delete(id);
     return form;
   }
 
-  #builtin(name: string, args: readonly Term[]): SetForm {
-    if (described.has(name)) return 'described';
+  #ofBuiltin(name: string, args: readonly Term[]): SetForm {
+    if (lazySetOperators.has(name)) return 'described';
     switch (name) {
       case '\\cup':
       case '\\union':
-        return args.every((each) => isSpelt(this.of(each))) ? 'listed' : 'unsorted';
+        return args.every((each) => isExplicit(this.of(each))) ? 'listed' : 'unsorted';
       case 'UNION':
         return this.#ofElements(args[0]) === 'listed' ? 'listed' : 'unsorted';
       case '\\':
       case '\\cap':
       case '\\intersect':
-        return this.#partOf(args[0]);
+        return this.#ofSubset(args[0]);
       case '$IfThenElse':
       case '$Pair':
-        return worst(args.slice(1).map((each) => this.of(each)));
+        return leastExplicit(args.slice(1).map((each) => this.of(each)));
       case '$Case':
-        return worst(args.map((each) => this.of(each)));
+        return leastExplicit(args.map((each) => this.of(each)));
       default:
         return 'listed';
     }
   }
 
-  #partOf(whole: Term | undefined): SetForm {
-    const form = this.of(whole);
-    return isSpelt(form) ? 'listed' : form;
+  #ofSubset(superset: Term | undefined): SetForm {
+    const form = this.of(superset);
+    return isExplicit(form) ? 'listed' : form;
   }
 
   /** Returns the form of the elements of `{A, B}` or `{A(x) : x \in S}`. */
   #ofElements(sets: Term | undefined): SetForm {
-    const isWritten = sets?.kind === 'builtin' || sets?.kind === 'binding';
-    if (!isWritten || !['$SetEnumerate', '$SetOfAll'].includes(sets.name)) return 'listed';
-    return worst(sets.args.map((each) => this.of(each)));
+    const isConstructor = sets?.kind === 'builtin' || sets?.kind === 'binding';
+    if (!isConstructor || !['$SetEnumerate', '$SetOfAll'].includes(sets.name)) return 'listed';
+    return leastExplicit(sets.args.map((each) => this.of(each)));
   }
 }
 
 /** A set that comes from a state, or from outside the term, counts as listed. */
-export const formOf = (term: Term, declared: Declared): SetForm => new Forms(declared).of(term);
+export const formOf = (term: Term, declared: Declared): SetForm =>
+  new SetFormAnalysis(declared).of(term);

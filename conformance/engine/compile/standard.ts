@@ -6,10 +6,10 @@ import { replacementPrefix } from '../../tlc/javaDefinitions.ts';
 import { placeholderArity } from '../../tlc/placeholders.ts';
 import { hostOperators, isVolatileName } from '../host/operators.ts';
 import { string } from '../value/value.ts';
-import { UnsupportedError } from '../refused.ts';
+import { UnsupportedError } from '../errors.ts';
 import type { Operator, Term } from '../term.ts';
 import type { Compiler } from './compiler.ts';
-import { type Scope, withNames, type Named } from './scope.ts';
+import { type Scope, withNames, type ScopeEntry } from './scope.ts';
 
 const arithmetic: Readonly<Record<string, string>> = {
   '+': 'plus',
@@ -89,35 +89,35 @@ const placeholderModules = new Set([
   'Randomization',
 ]);
 
-type Write = (c: Compiler, args: readonly Term[], scope: Scope) => string;
+type OperatorCompiler = (c: Compiler, args: readonly Term[], scope: Scope) => string;
 
 /**
  * Operators of module TLC that are not plain functions of values. Without a host, the engine prints
  * nothing.
  */
-const special: Readonly<Record<string, Write>> = {
-  Assert: asserted,
+const special: Readonly<Record<string, OperatorCompiler>> = {
+  Assert: compileAssert,
   Print: (c, [out, value], scope) => `(${c.value(out!, scope)}, ${c.value(value!, scope)})`,
   PrintT: (c, [out], scope) => `(${c.value(out!, scope)}, true)`,
-  SortSeq: sortedSequence,
+  SortSeq: compileSortSeq,
 };
 
-const ownName = (name: string): string => name.slice(name.lastIndexOf('!') + 1);
+const unqualifiedName = (name: string): string => name.slice(name.lastIndexOf('!') + 1);
 
 export const isStandard = (name: string, module: string): boolean =>
-  `${module}.${ownName(name)}` in values ||
-  functions[module]?.[ownName(name)] !== undefined ||
-  (module === 'TLC' && ownName(name) in special);
+  `${module}.${unqualifiedName(name)}` in values ||
+  functions[module]?.[unqualifiedName(name)] !== undefined ||
+  (module === 'TLC' && unqualifiedName(name) in special);
 
 export const isComparison = ({ name }: Operator): boolean =>
-  ['<', '>', '\\leq', '\\geq'].includes(ownName(name));
+  ['<', '>', '\\leq', '\\geq'].includes(unqualifiedName(name));
 
 /** A user's own module, such as VectorClocks, may define the same name with other parameters. */
 function isPlaceholder({ name, module, params }: Operator): boolean {
-  const arity = placeholderArity(module, ownName(name));
+  const arity = placeholderArity(module, unqualifiedName(name));
   if (arity === undefined) return false;
   // An INSTANCE may add parameters.
-  return name === ownName(name) ? params.length === arity : params.length >= arity;
+  return name === unqualifiedName(name) ? params.length === arity : params.length >= arity;
 }
 
 /**
@@ -128,11 +128,14 @@ export const isJavaOnly = (operator: Operator): boolean =>
   !isStandard(operator.name, operator.module);
 
 export const isVolatile = (operator: Operator): boolean =>
-  isJavaOnly(operator) && isVolatileName(`${operator.module}.${ownName(operator.name)}`);
+  isJavaOnly(operator) && isVolatileName(`${operator.module}.${unqualifiedName(operator.name)}`);
 
-export function refusePlaceholder(operator: Operator, at: Span): void {
+export function rejectPlaceholder(operator: Operator, at: Span): void {
   if (isJavaOnly(operator))
-    throw new UnsupportedError(`${ownName(operator.name)} of module ${operator.module}`, at);
+    throw new UnsupportedError(
+      `${unqualifiedName(operator.name)} of module ${operator.module}`,
+      at,
+    );
 }
 
 function hostCall(
@@ -143,19 +146,20 @@ function hostCall(
 ): string | undefined {
   const { name, module } = operator;
   if (!placeholderModules.has(module) && !isPlaceholder(operator)) return undefined;
-  const qualified = `${module}.${ownName(name)}`;
+  const qualified = `${module}.${unqualifiedName(name)}`;
   if (qualified in hostOperators)
     return `host.call('${qualified}', ${[...args.map((each) => c.value(each, scope)), scope.isNext].join(', ')})`;
   if (qualified === 'VectorClocks.CausalOrder') return `causalOrder(${operands(c, args, scope)})`;
   // There is no fallback to TLC here, so an unsupported operator fails only if it is evaluated.
   return isJavaOnly(operator)
-    ? `throwUnsupported(${c.literal(string(`${ownName(name)} of module ${module}`))})`
+    ? `throwUnsupported(${c.literal(string(`${unqualifiedName(name)} of module ${module}`))})`
     : undefined;
 }
 
 /** Whether the operator is Nat, Int or Seq. */
-export const isEndlessSet = ({ name, module }: Operator): boolean =>
-  `${module}.${ownName(name)}` in values || (module === 'Sequences' && ownName(name) === 'Seq');
+export const isInfiniteSet = ({ name, module }: Operator): boolean =>
+  `${module}.${unqualifiedName(name)}` in values ||
+  (module === 'Sequences' && unqualifiedName(name) === 'Seq');
 
 /**
  * Compiles a call of a standard operator. Returns undefined if it must be compiled from its
@@ -170,18 +174,20 @@ export function standardOperator(
   const { name, module, span } = operator;
   const hosted = c.hasHost ? hostCall(c, operator, args, scope) : undefined;
   if (hosted !== undefined) return hosted;
-  refusePlaceholder(operator, span);
-  const own = ownName(name);
-  const value = values[`${module}.${own}`];
+  rejectPlaceholder(operator, span);
+  const unqualified = unqualifiedName(name);
+  const value = values[`${module}.${unqualified}`];
   if (value !== undefined) return value;
-  const called = functions[module]?.[own];
-  if (called !== undefined) return `${called}(${operands(c, args, scope)})`;
-  const loop = operator.params[0]?.name.startsWith(replacementPrefix) ? loops[own] : undefined;
+  const runtimeFunction = functions[module]?.[unqualified];
+  if (runtimeFunction !== undefined) return `${runtimeFunction}(${operands(c, args, scope)})`;
+  const loop = operator.params[0]?.name.startsWith(replacementPrefix)
+    ? loops[unqualified]
+    : undefined;
   if (loop !== undefined) return `${loop}(${operands(c, args, scope)}, tlcOrder)`;
-  return module === 'TLC' ? special[own]?.(c, args, scope) : undefined;
+  return module === 'TLC' ? special[unqualified]?.(c, args, scope) : undefined;
 }
 
-function sortedSequence(c: Compiler, [sequence, less]: readonly Term[], scope: Scope): string {
+function compileSortSeq(c: Compiler, [sequence, less]: readonly Term[], scope: Scope): string {
   if (less?.kind !== 'operator')
     throw new UnsupportedError('such an argument of SortSeq', less?.span);
   return `insertionSorted(${c.value(sequence!, scope)}, ${lambda(c, less.operator, scope, 'truth')})`;
@@ -201,15 +207,15 @@ function lambda(
   as: 'value' | 'truth',
 ): string {
   const js = params.map(() => c.code.fresh('x'));
-  const names = params.map(({ id }, i): [string, Named] => [
+  const names = params.map(({ id }, i): [string, ScopeEntry] => [
     id,
     { kind: 'value', js: js[i]!, isNext: scope.isNext, isRigid: true },
   ]);
-  const { lines, result } = c.code.apart(() => c[as](body, withNames(scope, names)));
+  const { lines, result } = c.code.capture(() => c[as](body, withNames(scope, names)));
   return `((${js.join(', ')}) => {\n${lines}\nreturn ${result};\n})`;
 }
 
-function asserted(c: Compiler, [condition, message]: readonly Term[], scope: Scope): string {
-  const told = c.later(() => c.value(message!, scope));
-  return `checkAssert(${c.truth(condition!, scope)}, ${told})`;
+function compileAssert(c: Compiler, [condition, message]: readonly Term[], scope: Scope): string {
+  const messageThunk = c.thunk(() => c.value(message!, scope));
+  return `checkAssert(${c.truth(condition!, scope)}, ${messageThunk})`;
 }

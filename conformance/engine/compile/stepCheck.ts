@@ -6,10 +6,10 @@
 import type { Span } from '../../spec/syntax.ts';
 import type { Operator, Parameter, Term } from '../term.ts';
 import type { Leaf } from '../program.ts';
-import { each, eachAmong } from './bindings.ts';
+import { forEachBinding, forEachNarrowed } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
 import { UnchangedAnalysis } from './unchanged.ts';
-import { bare, type Scope } from './scope.ts';
+import { withoutLocals, type Scope } from './scope.ts';
 
 type Call = Extract<Term, { kind: 'call' }>;
 
@@ -27,7 +27,7 @@ export class StepCheckCompiler {
     this.#unchanged = new UnchangedAnalysis(c);
   }
 
-  #leaf(term: Term, conjuncts: readonly Span[]): number {
+  #addLeaf(term: Term, conjuncts: readonly Span[]): number {
     const span = isCall(term) ? term.operator.span : term.span;
     return this.leaves.push({ action: nameOf(term), span, conjuncts }) - 1;
   }
@@ -41,8 +41,8 @@ export class StepCheckCompiler {
     this.#prunes = true;
     this.#walk(term, scope, (leaf, inside, args) => {
       const { code } = this.#c;
-      const number = this.#leaf(leaf, []);
-      code.block(this.#unlessElsewhere(leaf, inside), () => {
+      const number = this.#addLeaf(leaf, []);
+      code.block(this.#indexGuard(leaf, inside), () => {
         // Set first, so that an evaluation error can name its action.
         code.add(`tried = ${number};`);
         const truth = this.#c.truth(leaf, inside);
@@ -58,14 +58,16 @@ export class StepCheckCompiler {
    * Returns an `if` that skips a call if the step changes a variable at an index other than its
    * argument.
    */
-  #unlessElsewhere(leaf: Term, scope: Scope): string {
+  #indexGuard(leaf: Term, scope: Scope): string {
     const tests = (isCall(leaf) ? leaf.args : []).flatMap((arg) => {
       if (arg.kind !== 'parameter') return [];
-      const named = scope.names.get(arg.id);
-      const there = this.#changedOnlyAt(arg.id, leaf, scope);
-      return there === 0 || named?.kind !== 'value' || this.#narrowedBy.get(arg.id) === there
+      const entry = scope.names.get(arg.id);
+      const indexedVariables = this.#changedOnlyAt(arg.id, leaf, scope);
+      return indexedVariables === 0 ||
+        entry?.kind !== 'value' ||
+        this.#narrowedBy.get(arg.id) === indexedVariables
         ? []
-        : [`!changedKeys.changedElsewhere(${there}, ${named.js})`];
+        : [`!changedKeys.changedElsewhere(${indexedVariables}, ${entry.js})`];
     });
     return tests.length === 0 ? '' : `if (${tests.join(' && ')})`;
   }
@@ -75,11 +77,13 @@ export class StepCheckCompiler {
    * gives. The name must be an argument of the action.
    */
   #changedOnlyAt(id: string, action: Term, scope: Scope): number {
-    if (!this.#prunesIn(scope) || !isCall(action)) return 0;
+    if (!this.#canPrune(scope) || !isCall(action)) return 0;
     const { operator, args } = action;
     if (this.#c.declared.operators.has(operator.id) || scope.names.has(operator.id)) return 0;
     const at = args.findIndex((arg) => arg.kind === 'parameter' && arg.id === id);
-    return this.#unchanged.byArgument(operator, at) & ~this.#unchanged.by(action);
+    return (
+      this.#unchanged.unchangedExceptAtArgument(operator, at) & ~this.#unchanged.unchangedBy(action)
+    );
   }
 
   /**
@@ -90,49 +94,49 @@ export class StepCheckCompiler {
     const { code } = this.#c;
     this.#walk(term, scope, (leaf, inside, args) => {
       const spans: Span[] = [];
-      const number = this.#leaf(leaf, spans);
+      const number = this.#addLeaf(leaf, spans);
       const held = code.fresh('h');
       code.add(`const ${held} = [];`);
       // Errors are ignored, because the conjuncts after a false guard may have no value.
       code.add(`falseOnError(() => {`);
-      this.#conjuncts(leaf, inside, held, spans);
+      this.#writeConjuncts(leaf, inside, held, spans);
       code.add('return true;\n});');
-      const given = code.fresh('m');
-      code.add(`const ${given} = [];`);
+      const argumentList = code.fresh('m');
+      code.add(`const ${argumentList} = [];`);
       code.add('falseOnError(() => {');
-      code.add(`${given}.push(${args().join(', ')});\nreturn true;\n});`);
-      code.add(`report(${number}, ${given}, ${held});`);
+      code.add(`${argumentList}.push(${args().join(', ')});\nreturn true;\n});`);
+      code.add(`report(${number}, ${argumentList}, ${held});`);
     });
   }
 
-  #conjuncts(term: Term, scope: Scope, held: string, spans: Span[]): void {
+  #writeConjuncts(term: Term, scope: Scope, held: string, spans: Span[]): void {
     const { code, calls } = this.#c;
     if (term.kind === 'let') {
-      return this.#conjuncts(term.body, calls.defined(term, scope), held, spans);
+      return this.#writeConjuncts(term.body, calls.bindDefinitions(term, scope), held, spans);
     }
     if (term.kind === 'builtin' && (term.name === '$ConjList' || term.name === '\\land')) {
-      for (const part of term.args) this.#conjuncts(part, scope, held, spans);
+      for (const part of term.args) this.#writeConjuncts(part, scope, held, spans);
       return;
     }
-    if (term.kind === 'call' && this.#isOpen(term.operator, scope)) {
-      const inside = calls.entered(term.operator, term.args, scope, bare(scope));
-      return this.#conjuncts(term.operator.body, inside, held, spans);
+    if (term.kind === 'call' && this.#canInline(term.operator, scope)) {
+      const inside = calls.bindParameters(term.operator, term.args, scope, withoutLocals(scope));
+      return this.#writeConjuncts(term.operator.body, inside, held, spans);
     }
     if (term.kind === 'binding' && term.name === '$BoundedExists')
-      return this.#ofNearest(term, scope, held, spans);
+      return this.#writeExists(term, scope, held, spans);
     if (term.kind === 'builtin' && term.name === '$IfThenElse')
-      return this.#ofBranch(term.args, scope, held, spans);
+      return this.#writeIf(term.args, scope, held, spans);
     if (term.kind === 'builtin' && term.name === '$Case' && term.args.length > 1)
-      return this.#conjuncts(branches(term.args), scope, held, spans);
+      return this.#writeConjuncts(caseToIf(term.args), scope, held, spans);
     spans.push(term.span);
-    code.add(`${held}.push(falseOnError(${this.#c.later(() => this.#c.truth(term, scope))}));`);
+    code.add(`${held}.push(falseOnError(${this.#c.thunk(() => this.#c.truth(term, scope))}));`);
   }
 
   /**
    * For `\E m \in msgs : ...`, records whether the set has an element, and then the conjuncts for
    * the element that satisfies the longest prefix of them.
    */
-  #ofNearest(
+  #writeExists(
     term: Extract<Term, { kind: 'binding' }>,
     scope: Scope,
     held: string,
@@ -142,11 +146,11 @@ export class StepCheckCompiler {
     spans.push(term.span);
     const [before, best] = [spans.length, code.fresh('h')];
     code.add(`let ${best};\nfalseOnError(() => {`);
-    each(this.#c, term.binders, scope, (inside) => {
-      const own = code.fresh('h');
-      code.add(`const ${own} = [];\nfalseOnError(() => {`);
-      this.#conjuncts(term.args[0]!, inside, own, spans);
-      code.add(`return true;\n});\n${best} = longerTruePrefix(${own}, ${best});`);
+    forEachBinding(this.#c, term.binders, scope, (inside) => {
+      const results = code.fresh('h');
+      code.add(`const ${results} = [];\nfalseOnError(() => {`);
+      this.#writeConjuncts(term.args[0]!, inside, results, spans);
+      code.add(`return true;\n});\n${best} = longerTruePrefix(${results}, ${best});`);
     });
     code.add(`return true;\n});\n${held}.push(${best} !== undefined);`);
     const count = spans.length - before;
@@ -157,49 +161,50 @@ export class StepCheckCompiler {
    * For an IF, records whether its condition has a value, and then the conjuncts of the branch that
    * is taken.
    */
-  #ofBranch(
-    [condition, yes, no]: readonly Term[],
-    scope: Scope,
-    held: string,
-    spans: Span[],
-  ): void {
+  #writeIf([condition, yes, no]: readonly Term[], scope: Scope, held: string, spans: Span[]): void {
     const { code } = this.#c;
-    const is = code.fresh('q');
+    const outcome = code.fresh('q');
     spans.push(condition!.span);
-    code.add(`let ${is};\nfalseOnError(() => {`);
-    code.add(`${is} = ${this.#c.truth(condition!, scope)};\nreturn true;\n});`);
-    code.add(`${held}.push(${is} !== undefined);`);
+    code.add(`let ${outcome};\nfalseOnError(() => {`);
+    code.add(`${outcome} = ${this.#c.truth(condition!, scope)};\nreturn true;\n});`);
+    code.add(`${held}.push(${outcome} !== undefined);`);
     for (const [branch, wanted] of [
       [yes!, true],
       [no!, false],
     ] as const) {
-      const [before, own] = [spans.length, code.fresh('h')];
-      code.add(`const ${own} = [];`);
-      code.block(`if (${is} === ${wanted})`, () => this.#conjuncts(branch, scope, own, spans));
+      const [before, results] = [spans.length, code.fresh('h')];
+      code.add(`const ${results} = [];`);
+      code.block(`if (${outcome} === ${wanted})`, () =>
+        this.#writeConjuncts(branch, scope, results, spans),
+      );
       const count = spans.length - before;
       code.add(`for (let i = 0; i < ${count}; i++)`);
-      code.add(`${held}.push(${is} === ${!wanted} || ${own}[i] === true);`);
+      code.add(`${held}.push(${outcome} === ${!wanted} || ${results}[i] === true);`);
     }
   }
 
   /** Whether the operator is an action that can be inlined. */
-  #isOpen(operator: Operator, scope: Scope): boolean {
+  #canInline(operator: Operator, scope: Scope): boolean {
     const { declared, analysis, calls } = this.#c;
-    const isOwn = !declared.operators.has(operator.id) && !declared.values.has(operator.id);
+    const isNotOverridden =
+      !declared.operators.has(operator.id) && !declared.values.has(operator.id);
     const isPlain = !calls.isStandard(operator) && !analysis.isRecursive(operator);
     return (
-      isOwn && isPlain && !scope.names.has(operator.id) && analysis.needsOfOperator(operator).primes
+      isNotOverridden &&
+      isPlain &&
+      !scope.names.has(operator.id) &&
+      analysis.operatorDependencies(operator).primes
     );
   }
 
   /** Nothing is skipped under an INSTANCE, where a variable may be substituted by another. */
-  #prunesIn({ substitution }: Scope): boolean {
+  #canPrune({ substitution }: Scope): boolean {
     return this.#prunes && substitution === undefined;
   }
 
-  #unlessChanged(term: Term, scope: Scope): string {
-    const alone = this.#prunesIn(scope) ? this.#unchanged.by(term) : 0;
-    return alone === 0 ? '' : `if ((moved & ${alone}) === 0)`;
+  #unchangedGuard(term: Term, scope: Scope): string {
+    const unchanged = this.#canPrune(scope) ? this.#unchanged.unchangedBy(term) : 0;
+    return unchanged === 0 ? '' : `if ((moved & ${unchanged}) === 0)`;
   }
 
   #walk(
@@ -210,54 +215,59 @@ export class StepCheckCompiler {
     const { code, calls } = this.#c;
     if (term.kind === 'builtin' && (term.name === '$DisjList' || term.name === '\\lor')) {
       for (const part of term.args)
-        code.block(this.#unlessChanged(part, scope), () => this.#walk(part, scope, leaf));
+        code.block(this.#unchangedGuard(part, scope), () => this.#walk(part, scope, leaf));
       return;
     }
-    if (term.kind === 'instance') return this.#walk(term.body, this.#c.given(term, scope), leaf);
+    if (term.kind === 'instance')
+      return this.#walk(term.body, this.#c.enterInstance(term, scope), leaf);
     if (term.kind === 'binding' && term.name === '$BoundedExists') {
       const body = term.args[0]!;
       // If the step changes a variable at one index, other arguments are skipped.
       const narrowed = ({ id }: Parameter, items: string): string => {
-        const there = this.#changedOnlyAt(id, body, scope);
-        this.#narrowedBy.set(id, there);
-        return there === 0 ? items : `changedKeys.narrow(${there}, ${items})`;
+        const indexedVariables = this.#changedOnlyAt(id, body, scope);
+        this.#narrowedBy.set(id, indexedVariables);
+        return indexedVariables === 0 ? items : `changedKeys.narrow(${indexedVariables}, ${items})`;
       };
       const write = (inside: Scope): void => this.#walk(body, inside, leaf);
-      return eachAmong(this.#c, term.binders, scope, { narrowed, write });
+      return forEachNarrowed(this.#c, term.binders, scope, { narrowed, write });
     }
-    if (term.kind === 'call' && this.#isOpen(term.operator, scope) && isGroup(term.operator)) {
-      const inside = calls.entered(term.operator, term.args, scope, bare(scope));
+    if (
+      term.kind === 'call' &&
+      this.#canInline(term.operator, scope) &&
+      isActionGroup(term.operator)
+    ) {
+      const inside = calls.bindParameters(term.operator, term.args, scope, withoutLocals(scope));
       return this.#walk(term.operator.body, inside, leaf);
     }
-    const all = term.kind === 'call' ? term.args : [];
-    const given = all.filter(({ kind }) => kind !== 'operator');
-    leaf(term, scope, () => given.map((arg) => this.#c.value(arg, scope)));
+    const allArgs = term.kind === 'call' ? term.args : [];
+    const valueArgs = allArgs.filter(({ kind }) => kind !== 'operator');
+    leaf(term, scope, () => valueArgs.map((arg) => this.#c.value(arg, scope)));
   }
 }
 
 /** An action of a named INSTANCE is reported under its own name. */
-const isGroup = ({ name, body }: Operator): boolean =>
-  groups(body) && !(body.kind === 'instance' && name.includes('!'));
+const isActionGroup = ({ name, body }: Operator): boolean =>
+  isChoice(body) && !(body.kind === 'instance' && name.includes('!'));
 
 /** Rewrites a CASE as nested IFs, which are false if no arm applies. */
-function branches([pair, ...others]: readonly Term[]): Term {
+function caseToIf([pair, ...others]: readonly Term[]): Term {
   const { span } = pair!;
   const [condition, value] = (pair as Extract<Term, { kind: 'builtin' }>).args;
   // SANY writes OTHER as a string.
   if (condition!.kind === 'string') return value!;
   const none: Term = { kind: 'builtin', name: 'FALSE', args: [], span };
-  const args = [condition!, value!, others.length === 0 ? none : branches(others)];
+  const args = [condition!, value!, others.length === 0 ? none : caseToIf(others)];
   return { kind: 'builtin', name: '$IfThenElse', args, span };
 }
 
 /** Whether the term only chooses among other actions. */
-function groups(term: Term): boolean {
+function isChoice(term: Term): boolean {
   if (term.kind === 'call') return true;
-  if (term.kind === 'instance') return groups(term.body);
+  if (term.kind === 'instance') return isChoice(term.body);
   if (term.kind === 'binding')
-    return term.name === '$BoundedExists' && term.args.every((part) => groups(part));
+    return term.name === '$BoundedExists' && term.args.every((part) => isChoice(part));
   const isOr = term.kind === 'builtin' && (term.name === '$DisjList' || term.name === '\\lor');
-  return isOr && term.args.every(groups);
+  return isOr && term.args.every(isChoice);
 }
 
 const nameOf = (term: Term): string => (isCall(term) ? term.operator.name : 'Next');

@@ -1,11 +1,11 @@
 // Compiles a temporal formula to code that builds a `Formula` and adds its predicates to `atoms`.
 
 import { isTemporal } from '../behaviour.ts';
-import { UnsupportedError } from '../refused.ts';
+import { UnsupportedError } from '../errors.ts';
 import type { Operator, Term } from '../term.ts';
-import { each } from './bindings.ts';
+import { forEachBinding } from './bindings.ts';
 import type { Compiler } from './compiler.ts';
-import { bare, withNames, type Named, type Scope } from './scope.ts';
+import { withoutLocals, withNames, type ScopeEntry, type Scope } from './scope.ts';
 
 const unary =
   (kind: string) =>
@@ -33,26 +33,30 @@ const connectives: Readonly<Record<string, (...parts: string[]) => string>> = {
   '~>': (a, b) => always(or(not(a), eventually(b))),
 };
 
-function atom(c: Compiler, term: Term, scope: Scope): string {
+function compileAtom(c: Compiler, term: Term, scope: Scope): string {
   const isEnabled = term.kind === 'builtin' && term.name === 'ENABLED';
   const isAction = !isEnabled && c.level(term, scope).mayPrime;
   return c.code.toVariable(
-    `atoms.push({ isAction: ${isAction}, holds: ${c.later(() => c.truth(term, scope))} }) - 1`,
+    `atoms.push({ isAction: ${isAction}, holds: ${c.thunk(() => c.truth(term, scope))} }) - 1`,
   );
 }
 
 /**
  * Binds a name that is evaluated again at each use, because its value may differ between states.
  */
-const byName = (operator: Operator, scope: Scope): Named => ({ kind: 'operator', operator, scope });
+const byName = (operator: Operator, scope: Scope): ScopeEntry => ({
+  kind: 'operator',
+  operator,
+  scope,
+});
 
-function called(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope): string {
+function compileCall(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope): string {
   const operator = c.declared.operators.get(term.operator.id) ?? term.operator;
   if (c.declared.values.has(term.operator.id))
-    return `{ kind: 'atom', atom: ${atom(c, term, scope)} }`;
+    return `{ kind: 'atom', atom: ${compileAtom(c, term, scope)} }`;
   if (c.analysis.isRecursive(operator))
     throw new UnsupportedError('a recursive temporal formula', term.span);
-  const names = term.args.map((body, i): [string, Named] => {
+  const names = term.args.map((body, i): [string, ScopeEntry] => {
     const argument = { ...operator, id: `argument ${c.idOf(body)}`, params: [], body };
     return [
       operator.params[i]!.id,
@@ -63,26 +67,30 @@ function called(c: Compiler, term: Extract<Term, { kind: 'call' }>, scope: Scope
   return temporalFormula(
     c,
     operator.body,
-    withNames(local?.kind === 'operator' ? local.scope : bare(scope), names),
+    withNames(local?.kind === 'operator' ? local.scope : withoutLocals(scope), names),
   );
 }
 
-function quantified(c: Compiler, term: Extract<Term, { kind: 'binding' }>, scope: Scope): string {
+function compileQuantifier(
+  c: Compiler,
+  term: Extract<Term, { kind: 'binding' }>,
+  scope: Scope,
+): string {
   const combine = { $BoundedForall: and, $BoundedExists: or }[term.name];
   if (!combine || term.binders.some(({ domain }) => domain && c.level(domain, scope).readsState))
     throw new UnsupportedError('such a quantifier in a temporal formula', term.span);
   const parts = c.code.toVariable('[]');
-  each(c, term.binders, scope, (inside) =>
+  forEachBinding(c, term.binders, scope, (inside) =>
     c.code.add(`${parts}.push(${temporalFormula(c, term.args[0]!, inside)});`),
   );
   return combine(`...${parts}`);
 }
 
 export function temporalFormula(c: Compiler, term: Term, scope: Scope): string {
-  if (!isTemporal(term)) return `{ kind: 'atom', atom: ${atom(c, term, scope)} }`;
-  if (term.kind === 'call') return called(c, term, scope);
-  if (term.kind === 'binding') return quantified(c, term, scope);
-  if (term.kind === 'instance') return temporalFormula(c, term.body, c.given(term, scope));
+  if (!isTemporal(term)) return `{ kind: 'atom', atom: ${compileAtom(c, term, scope)} }`;
+  if (term.kind === 'call') return compileCall(c, term, scope);
+  if (term.kind === 'binding') return compileQuantifier(c, term, scope);
+  if (term.kind === 'instance') return temporalFormula(c, term.body, c.enterInstance(term, scope));
   if (term.kind === 'let') {
     const inside = term.operators.reduce(
       (outer, operator) => withNames(outer, [[operator.id, byName(operator, outer)]]),
@@ -92,8 +100,8 @@ export function temporalFormula(c: Compiler, term: Term, scope: Scope): string {
   }
   if (term.kind === 'builtin' && (term.name === '$WF' || term.name === '$SF')) {
     const step: Term = { ...term, name: '$AngleAct', args: term.args.toReversed() };
-    const enabled = atom(c, { ...term, name: 'ENABLED', args: [step] }, scope);
-    return `{ kind: '${term.name === '$WF' ? 'weak' : 'strong'}', enabled: ${enabled}, taken: ${atom(c, step, scope)} }`;
+    const enabled = compileAtom(c, { ...term, name: 'ENABLED', args: [step] }, scope);
+    return `{ kind: '${term.name === '$WF' ? 'weak' : 'strong'}', enabled: ${enabled}, taken: ${compileAtom(c, step, scope)} }`;
   }
   if (term.kind !== 'builtin' || !(term.name in connectives))
     throw new UnsupportedError('such a temporal formula', term.span);

@@ -1,7 +1,7 @@
 import type { Cfg } from '../../spec/cfg.ts';
 import { checkCfg as checkNames } from '../../spec/checkCfg.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
-import { UnsupportedError } from '../refused.ts';
+import { UnsupportedError } from '../errors.ts';
 
 /**
  * Rejects a cfg that the engine might interpret differently from TLC, for runs in which TLC does

@@ -2,7 +2,7 @@
 
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { EvaluationError, UnsupportedError } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../errors.ts';
 
 export interface FileAccess {
   /** Where relative paths are looked up, in order. New files go into the first. */

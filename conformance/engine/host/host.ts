@@ -3,10 +3,10 @@
 // start a program.
 
 import { compositionProperty } from '../../tlc/features.ts';
-import { EvaluationError, UnsupportedError } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../errors.ts';
 import { fromPairs } from '../value/functions.ts';
-import { truth } from '../value/given.ts';
-import { MetOrder, type OrderRules } from '../value/tlcOrder.ts';
+import { truth } from '../value/helpers.ts';
+import { FirstSeenOrder, type OrderRules } from '../value/tlcOrder.ts';
 import { Atom, Fcn, show, string, type Value } from '../value/value.ts';
 import { DataFiles, type FileAccess } from './dataFiles.ts';
 import { tlcText } from './tlcText.ts';
@@ -50,7 +50,7 @@ const partialRecord = (name: string, fields: Readonly<Record<string, Value>>): F
 
 export class Host {
   readonly files: DataFiles;
-  readonly order: MetOrder;
+  readonly order: FirstSeenOrder;
   readonly environment: Fcn;
   /** The most recent lines that the spec has printed. */
   readonly prints: string[] = [];
@@ -69,11 +69,12 @@ export class Host {
   readonly #values = new Map<string, Value>();
   readonly #started = performance.now();
 
-  constructor(o: HostOptions, rules: OrderRules) {
-    this.files = new DataFiles(o);
-    this.order = new MetOrder({ ...rules, isDomainFirst: true, isExtensible: true });
-    const variables = Object.entries(o.environment).flatMap(([name, value]): [Value, Value][] =>
-      value === undefined ? [] : [[string(name), string(value)]],
+  constructor(options: HostOptions, rules: OrderRules) {
+    this.files = new DataFiles(options);
+    this.order = new FirstSeenOrder({ ...rules, isDomainFirst: true, isExtensible: true });
+    const variables = Object.entries(options.environment).flatMap(
+      ([name, value]): [Value, Value][] =>
+        value === undefined ? [] : [[string(name), string(value)]],
     );
     this.environment = new OpaqueRecord(
       'IOEnv',
@@ -83,13 +84,13 @@ export class Host {
     this.#config = partialRecord('TLCGet("config")', {
       mode: string('bfs'),
       worker: 1,
-      deadlock: o.checkDeadlock,
+      deadlock: options.checkDeadlock,
     });
   }
 
   /** As in TLC, strings from a file are ordered by their first appearance. */
   intern(text: string): Atom {
-    this.order.meet(text);
+    this.order.rankOf(text);
     return string(text);
   }
 

@@ -5,9 +5,9 @@ import { loadSyntax } from '../../spec/loadSpec.ts';
 import type { SpecSyntax } from '../../spec/syntax.ts';
 import type { TlcTraceStep } from '../../tlc/result.ts';
 import type { ModelSource } from '../loadProgram.ts';
-import { started, type Program, type State } from '../program.ts';
+import { instantiateCode, type Program, type State } from '../program.ts';
 import { orderRules, readProgram } from '../readProgram.ts';
-import { isForTlc, EvaluationError } from '../refused.ts';
+import { shouldFallBackToTlc, EvaluationError } from '../errors.ts';
 import { parseState, textOf } from '../tlaValues.ts';
 import { budgetOf, within } from '../value/budget.ts';
 import { asFunction } from '../value/functions.ts';
@@ -51,28 +51,28 @@ export class HostedModel {
     if (states.length < 2) return steps;
     try {
       const oracle = await this.program(true);
-      this.#along(variables, states, (state, i) => {
+      this.#mapStates(variables, states, (state, i) => {
         const [next, step] = [states[i + 1], steps[i + 1]];
         const allowed = next && oracle.judge(state, next);
         if (step && allowed)
           steps[i + 1] = { ...step, action: allowed.action, args: allowed.args.map(text) };
       });
     } catch (error) {
-      if (!isForTlc(error)) throw error;
+      if (!shouldFallBackToTlc(error)) throw error;
     }
     return steps;
   }
 
   /** Applies the cfg's ALIAS. As in TLC, a state in which it has no value is shown unchanged. */
-  aliased(steps: readonly TlcTraceStep[], onError: (message: string) => void): TlcTraceStep[] {
+  applyAlias(steps: readonly TlcTraceStep[], onError: (message: string) => void): TlcTraceStep[] {
     const { cfgText, host } = this.source;
-    const written = writeAlias(this.syntax, parseCfg(cfgText));
-    const { made } = started(written, { order: this.host.order, host });
-    const states = steps.map(({ state }) => parseState(written.variables, state));
-    return this.#along(written.variables, states, (state, i) => {
+    const compiled = writeAlias(this.syntax, parseCfg(cfgText));
+    const { made: functions } = instantiateCode(compiled, { order: this.host.order, host });
+    const states = steps.map(({ state }) => parseState(compiled.variables, state));
+    return this.#mapStates(compiled.variables, states, (state, i) => {
       try {
-        made['setStep']!(state, states[i + 1] ?? state);
-        const record = asFunction(made['alias']!() as Value);
+        functions['setStep']!(state, states[i + 1] ?? state);
+        const record = asFunction(functions['alias']!() as Value);
         if (!isRecord(record.domain)) throw new EvaluationError('its value is not a record');
         const fields = record.domain.set
           .ordered(this.host.order)
@@ -86,7 +86,7 @@ export class HostedModel {
     });
   }
 
-  #along<T>(
+  #mapStates<T>(
     variables: readonly string[],
     states: readonly State[],
     visit: (state: State, index: number) => T,

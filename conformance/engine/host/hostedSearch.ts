@@ -4,9 +4,14 @@
 
 import type { Span } from '../../spec/syntax.ts';
 import type { TlcKind } from '../../tlc/result.ts';
-import { classesOf } from '../classes.ts';
+import { createClassFilter } from '../equivalenceClasses.ts';
 import { locateError, type Program, type State, type PropertyKind } from '../program.ts';
-import { AssertFailed, isEvaluationFailure, reasonOf, UnsupportedError } from '../refused.ts';
+import {
+  AssertFailed,
+  isEvaluationFailure,
+  evaluationErrorMessage,
+  UnsupportedError,
+} from '../errors.ts';
 import { StateTable } from '../stateTable.ts';
 import { pathTo, TemporalCheck, type Successor } from '../temporal/temporalCheck.ts';
 import { order, type Value } from '../value/value.ts';
@@ -37,7 +42,7 @@ export const stateRecord = (variables: readonly string[], state: State): Value =
 /** The states that an expression is evaluated on. */
 type Subject = 'nothing' | 'current' | 'successor' | 'step';
 
-const required = {
+const checks = {
   assumptions: { kind: 'assume', label: 'Assumption', subject: 'nothing' },
   postconditions: { kind: 'postcondition', label: 'Postcondition', subject: 'nothing' },
   invariants: { kind: 'invariant', label: 'Invariant', subject: 'successor' },
@@ -77,7 +82,7 @@ export class HostedSearch {
   *run(checkDeadlock: boolean, onProgress: () => void): Generator<void, void> {
     const { stats } = this.#host;
     this.#prepare();
-    this.#require('assumptions');
+    this.#check('assumptions');
     this.#expand();
     stats.initial = stats.generated;
     for (let levelEnd = 0; stats.queue > 0 && !this.#host.hasExited;) {
@@ -94,11 +99,11 @@ export class HostedSearch {
       onProgress();
       yield;
     }
-    yield* this.#requireTemporal();
+    yield* this.#checkTemporal();
     // A false postcondition is shown with a longest behaviour, which for a trace spec is the part
     // of the log that matched.
     this.#current = stats.distinct - 1;
-    this.#require('postconditions');
+    this.#check('postconditions');
   }
 
   #prepare(): void {
@@ -109,11 +114,12 @@ export class HostedSearch {
           span,
           trace: [],
         });
-    const [beyond] = behaviour.beyond;
-    if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
+    const [unsupported] = behaviour.beyond;
+    if (unsupported !== undefined)
+      throw new UnsupportedError(`${unsupported}, which the cfg names`);
     if (symmetry === undefined) return;
     if (this.#temporal) throw new UnsupportedError('temporal properties under a SYMMETRY');
-    this.#isFirstOfClass = this.#evaluate('nothing', classesOf);
+    this.#isFirstOfClass = this.#evaluate('nothing', createClassFilter);
   }
 
   #state(index: number): State {
@@ -127,7 +133,7 @@ export class HostedSearch {
     return withSuccessor ? [...states, this.#next] : states;
   }
 
-  #focus(subject: Subject): void {
+  #setSubject(subject: Subject): void {
     this.#subject = subject;
     const level = this.#level;
     // State predicates and Init are compiled as if they were primed.
@@ -141,51 +147,55 @@ export class HostedSearch {
    */
   #evaluate<T>(subject: Subject, evaluate: (program: Program) => T): T {
     const outer = this.#subject;
-    this.#focus(subject);
+    this.#setSubject(subject);
     try {
       const value = evaluate(this.#program);
-      this.#focus(outer);
+      this.#setSubject(outer);
       return value;
     } catch (error) {
       if (!isEvaluationFailure(error)) throw error;
       const hasSuccessor = subject === 'successor' || subject === 'step';
       this.#host.isMuted = true;
-      const { span } = locateError(error, this.#program, (noting) => {
-        if (hasSuccessor) noting.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
-        evaluate(noting);
+      const { span } = locateError(error, this.#program, (tracking) => {
+        if (hasSuccessor) tracking.setStep(this.#current < 0 ? this.#next : this.#now, this.#next);
+        evaluate(tracking);
       });
       const kind = error instanceof AssertFailed ? 'assert' : 'evaluation';
-      throw new SearchFailure(kind, reasonOf(error), {
+      throw new SearchFailure(kind, evaluationErrorMessage(error), {
         span,
         trace: this.#behaviour(hasSuccessor),
       });
     }
   }
 
-  #firstFalse(claims: PropertyKind, subject: Subject): Program[PropertyKind][number] | undefined {
-    if (this.#program[claims].length === 0) return undefined;
+  #firstFalse(
+    propertyKind: PropertyKind,
+    subject: Subject,
+  ): Program[PropertyKind][number] | undefined {
+    if (this.#program[propertyKind].length === 0) return undefined;
     // The current state satisfies the invariants, so only those that read a changed variable are
     // evaluated.
-    const changed = claims === 'invariants' && this.#current >= 0 ? this.#changed() : undefined;
-    const isSettled = (reads: number): boolean =>
+    const changed =
+      propertyKind === 'invariants' && this.#current >= 0 ? this.#changedVariables() : undefined;
+    const isUnaffected = (reads: number): boolean =>
       changed !== undefined && (reads & (changed | volatileBit)) === 0;
     return this.#evaluate(subject, (program) =>
-      program[claims].find(({ holds, reads }) => !isSettled(reads) && !holds()),
+      program[propertyKind].find(({ holds, reads }) => !isUnaffected(reads) && !holds()),
     );
   }
 
-  #changed(): number {
+  #changedVariables(): number {
     return this.#next.reduce<number>(
       (bits, value, i) => (value === this.#now[i] ? bits : bits | variableBit(i)),
       0,
     );
   }
 
-  #require(claims: keyof typeof required): void {
-    const { kind, label, subject } = required[claims];
-    const broken = this.#firstFalse(claims, subject);
-    if (broken === undefined) return;
-    const { name, span } = broken;
+  #check(propertyKind: keyof typeof checks): void {
+    const { kind, label, subject } = checks[propertyKind];
+    const violated = this.#firstFalse(propertyKind, subject);
+    if (violated === undefined) return;
+    const { name, span } = violated;
     const trace = this.#behaviour(subject !== 'nothing');
     const message = `${`${label} ${name}`.trim()} is violated.`;
     throw new SearchFailure(kind, message, { ...(name && { property: name }), span, trace });
@@ -221,10 +231,10 @@ export class HostedSearch {
     const { stats } = this.#host;
     this.#next = [...this.#program.next];
     stats.generated++;
-    const isInside =
+    const satisfiesConstraints =
       !this.#firstFalse('constraints', 'successor') &&
       (isInitial || !this.#firstFalse('stepConstraints', 'step'));
-    const index = isInside ? this.#store() : -1;
+    const index = satisfiesConstraints ? this.#store() : -1;
     const isNew = index === stats.distinct;
     if (isNew) {
       this.#parents.push(this.#current);
@@ -233,8 +243,8 @@ export class HostedSearch {
     }
     // TLC queues an initial state before it checks it, and a successor afterwards.
     if (isNew && isInitial) stats.queue++;
-    if (isNew || !isInside) this.#require('invariants');
-    this.#require(isInitial ? 'beginnings' : 'steps');
+    if (isNew || !satisfiesConstraints) this.#check('invariants');
+    this.#check(isInitial ? 'beginnings' : 'steps');
     if (isNew && !isInitial) stats.queue++;
     return index;
   }
@@ -249,7 +259,7 @@ export class HostedSearch {
     return index;
   }
 
-  *#requireTemporal(): Generator<void, void> {
+  *#checkTemporal(): Generator<void, void> {
     if (this.#temporal === undefined || this.#current < 0) return;
     const initial = this.#parents.flatMap((parent, state) => (parent < 0 ? [state] : []));
     const found = yield* this.#temporal.violation(this.#program, initial);

@@ -1,10 +1,10 @@
 // The operators that need a host, by module and name. They follow the Java code of TLC 1.8 and the CommunityModules.
 
 import { replaceNumbers } from '../../value/exactJson.ts';
-import { EvaluationError, UnsupportedError } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../errors.ts';
 import { spend } from '../value/budget.ts';
 import { apply, asFunction, asSequence, fromPairs } from '../value/functions.ts';
-import { truth } from '../value/given.ts';
+import { truth } from '../value/helpers.ts';
 import { sortedElements } from '../value/sets.ts';
 import {
   Atom,
@@ -22,7 +22,7 @@ import { tlcText } from './tlcText.ts';
 
 // Callbacks for converting JSON to TLA+ values by the rules of TLC's Json module.
 
-interface JsonReading {
+interface JsonCallbacks {
   readonly intern: (text: string) => Atom;
   /** Called for a number that is not a 32-bit integer. */
   readonly onTruncated: (number: string) => void;
@@ -32,7 +32,7 @@ interface JsonReading {
  * Applies Java's narrowing conversion, which drops the fraction and keeps the low 32 bits. It works
  * on the text, because a double would lose those bits.
  */
-function narrowed(number: string): number {
+function narrowToInt32(number: string): number {
   const [, whole = '', fraction = '', exponent = '0'] =
     /^(-?\d+)(?:\.(\d+))?(?:e(.+))?$/i.exec(number) ?? [];
   const shift = Number(exponent) - fraction.length;
@@ -42,12 +42,12 @@ function narrowed(number: string): number {
 }
 
 /** Throws `SyntaxError` for text that has no TLA+ value. */
-function fromJson(text: string, { intern, onTruncated }: JsonReading): Value {
-  const parsed: unknown = JSON.parse(text);
+function fromJson(text: string, { intern, onTruncated }: JsonCallbacks): Value {
+  const original: unknown = JSON.parse(text);
   const integral = replaceNumbers(text, (token) => {
     if (Number(token) === (Number(token) | 0)) return undefined;
     onTruncated(token);
-    return String(narrowed(token));
+    return String(narrowToInt32(token));
   });
   const convert = (json: unknown): Value => {
     spend(1);
@@ -58,7 +58,7 @@ function fromJson(text: string, { intern, onTruncated }: JsonReading): Value {
     if (Array.isArray(json)) return tuple(json.map(convert));
     return fromPairs(Object.entries(json).map(([key, value]) => [intern(key), convert(value)]));
   };
-  return convert(integral === text ? parsed : JSON.parse(integral));
+  return convert(integral === text ? original : JSON.parse(integral));
 }
 
 function toJson(value: Value, order: TlcOrder): string {
@@ -93,19 +93,19 @@ function text(value: Value): string {
   throw new EvaluationError(`${show(value)} is not a string`);
 }
 
-function parsed(host: Host, json: string, place: string): Value {
+function parseJson(host: Host, json: string, location: string): Value {
   const onTruncated = (number: string): void => {
     if (host.notes.has('numbers')) return;
     host.notes.set(
       'numbers',
-      `as in TLC, JSON numbers are truncated to 32-bit integers: first ${number.slice(0, 40)} in ${place}`,
+      `as in TLC, JSON numbers are truncated to 32-bit integers: first ${number.slice(0, 40)} in ${location}`,
     );
   };
   try {
     return fromJson(json, { intern: (each) => host.intern(each), onTruncated });
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
-    throw new EvaluationError(`cannot read ${place}: ${error.message.replace(/\p{Cc}/gu, ' ')}`);
+    throw new EvaluationError(`cannot read ${location}: ${error.message.replace(/\p{Cc}/gu, ' ')}`);
   }
 }
 
@@ -113,7 +113,7 @@ function readJsonLines(host: Host, name: string): Value {
   const lines = linesOf(host.files.require(name));
   return tuple(
     lines.flatMap((line, i) =>
-      line.trim() === '' ? [] : [parsed(host, line, `${name}:${i + 1}`)],
+      line.trim() === '' ? [] : [parseJson(host, line, `${name}:${i + 1}`)],
     ),
   );
 }
@@ -140,7 +140,7 @@ function readCsv(host: Host, columns: Value, pattern: string, name: string): Val
   return tuple(rows);
 }
 
-function formatted(host: Host, template: string, values: readonly Value[]): string {
+function formatTemplate(host: Host, template: string, values: readonly Value[]): string {
   let next = 0;
   return template.replace(
     /%(?:(\d+)\$)?(.?)/g,
@@ -155,7 +155,7 @@ function formatted(host: Host, template: string, values: readonly Value[]): stri
 }
 
 /** Operators that return the same value whenever they are evaluated. */
-const constant: Readonly<Record<string, HostOperator>> = {
+const constantOperators: Readonly<Record<string, HostOperator>> = {
   'TLC.Print': (host, out, value) => host.print(out, value) && value,
   'TLC.PrintT': (host, out) => host.print(out),
   'TLC.ToString': (host, value) => string(tlcText(value, host.order)),
@@ -183,7 +183,7 @@ const constant: Readonly<Record<string, HostOperator>> = {
   'Json.ToJsonObject': (host, value) => string(toJsonObject(value, host.order)),
   'Json.JsonDeserialize': (host, file) =>
     host.cached(`json ${text(file)}`, () =>
-      parsed(host, host.files.require(text(file)), text(file)),
+      parseJson(host, host.files.require(text(file)), text(file)),
     ),
   'Json.ndJsonDeserialize': (host, file) =>
     host.cached(`lines ${text(file)}`, () => readJsonLines(host, text(file))),
@@ -194,7 +194,7 @@ const constant: Readonly<Record<string, HostOperator>> = {
 };
 
 /** Operators that depend on the search or have a side effect, so their values are never reused. */
-const volatile: Readonly<Record<string, HostOperator>> = {
+const volatileOperators: Readonly<Record<string, HostOperator>> = {
   'TLC.TLCGet': (host, key, isPrimed) => host.get(key, isPrimed === true),
   'TLC.TLCSet': (host, key, value) => host.set(key, value),
   'TLCExt.TLCGetOrDefault': (host, key, fallback) => host.registers.get(key) ?? fallback,
@@ -207,7 +207,11 @@ const volatile: Readonly<Record<string, HostOperator>> = {
   },
   'CSV.CSVRecords': (host, file) => host.files.lineCount(text(file)),
   'CSV.CSVWrite': (host, template, values, file) =>
-    host.write(text(file), `${formatted(host, text(template), asSequence(values).values)}\n`, 'a'),
+    host.write(
+      text(file),
+      `${formatTemplate(host, text(template), asSequence(values).values)}\n`,
+      'a',
+    ),
   'CSV.CSVWriteRecord': (host, record, delimiter, hasHeader, file) => {
     const keys = asFunction(record).domain.set.ordered(host.order);
     const cells = keys.map((key) => tlcText(apply(record, key), host.order));
@@ -220,6 +224,9 @@ const volatile: Readonly<Record<string, HostOperator>> = {
   },
 };
 
-export const hostOperators: Readonly<Record<string, HostOperator>> = { ...constant, ...volatile };
+export const hostOperators: Readonly<Record<string, HostOperator>> = {
+  ...constantOperators,
+  ...volatileOperators,
+};
 
-export const isVolatileName = (qualified: string): boolean => qualified in volatile;
+export const isVolatileName = (qualified: string): boolean => qualified in volatileOperators;

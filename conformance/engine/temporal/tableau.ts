@@ -43,14 +43,16 @@ const allOf =
     );
 
 function definitionOf({ kind, enabled, taken }: Fairness): Formula {
-  const often = (part: Formula): Formula => ({
+  const infinitelyOften = (part: Formula): Formula => ({
     kind: 'always',
     part: { kind: 'eventually', part },
   });
   const atom: Formula = { kind: 'atom', atom: enabled };
   const excused: Formula =
-    kind === 'weak' ? often({ kind: 'not', part: atom }) : { kind: 'not', part: often(atom) };
-  return { kind: 'or', parts: [excused, often({ kind: 'atom', atom: taken })] };
+    kind === 'weak'
+      ? infinitelyOften({ kind: 'not', part: atom })
+      : { kind: 'not', part: infinitelyOften(atom) };
+  return { kind: 'or', parts: [excused, infinitelyOften({ kind: 'atom', atom: taken })] };
 }
 
 export class Tableau {
@@ -68,13 +70,13 @@ export class Tableau {
 
   /** Results are cached by the identity of the letter. */
   next(set: bigint, letter: Letter): readonly bigint[] {
-    let known = this.#transitions.get(letter);
-    if (known === undefined)
-      this.#transitions.set(letter, (known = new Map<bigint, readonly bigint[]>()));
-    let sets = known.get(set);
+    let cache = this.#transitions.get(letter);
+    if (cache === undefined)
+      this.#transitions.set(letter, (cache = new Map<bigint, readonly bigint[]>()));
+    let sets = cache.get(set);
     if (sets === undefined) {
       const parts = [...this.#obligations].flatMap(([bit, part]) => (set & bit ? [part] : []));
-      known.set(set, (sets = allOf(parts)(letter)));
+      cache.set(set, (sets = allOf(parts)(letter)));
     }
     return sets;
   }

@@ -64,7 +64,7 @@ function* product(graph: LabelledGraph, tableau: Tableau): Generator<void, [Node
 
 /** Builds a cycle that starts at the first node of a component and meets all goals. */
 function cycleThrough(component: readonly Transition[], goals: readonly Goal[]): Transition[] {
-  const outgoing = grouped(component, ({ from }) => from);
+  const outgoing = groupBy(component, ({ from }) => from);
   const start = component[0]!.from;
   const cycle: Transition[] = [];
   const extend = (goal: Goal): void => {
@@ -143,7 +143,7 @@ export function* findLasso(
   };
 }
 
-function grouped<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
+function groupBy<T>(items: readonly T[], keyOf: (item: T) => number): Map<number, T[]> {
   const groups = new Map<number, T[]>();
   for (const item of items) {
     const group = groups.get(keyOf(item));
@@ -165,7 +165,7 @@ function innerEdges<E extends Arc>(edges: readonly E[]): E[][] {
     for (const member of members) roots[member] = members[0]!;
   const rootOf = (node: number): number => roots[dense.get(node)!]!;
   const inner = edges.filter(({ from, to }) => rootOf(from) === rootOf(to));
-  return [...grouped(inner, ({ from }) => rootOf(from)).values()];
+  return [...groupBy(inner, ({ from }) => rootOf(from)).values()];
 }
 
 export interface Successor {
@@ -212,19 +212,19 @@ export class TemporalCheck {
     const { atoms } = program.temporal();
     program.setStep(now, now);
     const stuttering = atoms.map(({ holds }) => holds());
-    const steps = [{ to: from, letter: this.#shared(stuttering), isMerged: false }];
+    const steps = [{ to: from, letter: this.#intern(stuttering), isMerged: false }];
     const seen = new Set([from]);
     for (const { to, state, isMerged } of successors) {
       if (!isMerged && seen.has(to)) continue;
       if (!isMerged) seen.add(to);
       program.setStep(now, state);
       const letter = atoms.map(({ holds, isAction }, i) => (isAction ? holds() : stuttering[i]!));
-      steps.push({ to, letter: this.#shared(letter), isMerged });
+      steps.push({ to, letter: this.#intern(letter), isMerged });
     }
     this.#steps[from] = steps;
   }
 
-  #shared(letter: Letter): Letter {
+  #intern(letter: Letter): Letter {
     const key = letter.map(Number).join('');
     if (!this.#letters.has(key)) this.#letters.set(key, letter);
     return this.#letters.get(key)!;

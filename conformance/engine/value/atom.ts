@@ -8,7 +8,7 @@ export class Atom {
   readonly form = 0;
   readonly hash: number;
   /**
-   * The atom's column in the lookup table of conformance/engine/value/keyPlaces.ts, or 0 if it has
+   * The atom's column in the lookup table of conformance/engine/value/keyIndexCache.ts, or 0 if it has
    * none.
    */
   column = 0;
@@ -28,28 +28,28 @@ const models = new Map<string, Atom>();
  * This many strings are interned permanently. Later ones are held weakly, so that validating a
  * long-running process does not leak memory.
  */
-const keptMax = 10_000;
+const permanentMax = 10_000;
 
 /** The weakly interned strings, which are collected when nothing else refers to them. */
-const passing = new Map<string, WeakRef<Atom>>();
-const gone = new FinalizationRegistry<string>((text) => {
+const weakStrings = new Map<string, WeakRef<Atom>>();
+const finalizer = new FinalizationRegistry<string>((text) => {
   // A new atom may have been interned for this text in the meantime.
-  if (passing.get(text)?.deref() === undefined) passing.delete(text);
+  if (weakStrings.get(text)?.deref() === undefined) weakStrings.delete(text);
 });
 
-function passingAtom(text: string): Atom {
-  const known = passing.get(text)?.deref();
-  if (known !== undefined) return known;
+function internWeakly(text: string): Atom {
+  const existing = weakStrings.get(text)?.deref();
+  if (existing !== undefined) return existing;
   const atom = new Atom(text, false);
-  passing.set(text, new WeakRef(atom));
-  gone.register(atom, text);
+  weakStrings.set(text, new WeakRef(atom));
+  finalizer.register(atom, text);
   return atom;
 }
 
 export function string(text: string): Atom {
-  const known = strings.get(text);
-  if (known !== undefined) return known;
-  if (strings.size >= keptMax) return passingAtom(text);
+  const existing = strings.get(text);
+  if (existing !== undefined) return existing;
+  if (strings.size >= permanentMax) return internWeakly(text);
   const atom = new Atom(text, false);
   strings.set(text, atom);
   return atom;

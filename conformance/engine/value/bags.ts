@@ -1,6 +1,6 @@
 // The operators of module Bags whose Java code differs from their definitions when a count is not positive.
 
-import { EvaluationError } from '../refused.ts';
+import { EvaluationError } from '../errors.ts';
 import { above, atMost, plus } from './arithmetic.ts';
 import { asFunction, mergeFunctions } from './functions.ts';
 import { Fcn, FcnLike, show, type Value } from './value.ts';

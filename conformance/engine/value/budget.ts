@@ -2,7 +2,7 @@
 // because a single expression may run for ever. A thread runs one evaluation at a time, so the
 // current budget is module state.
 
-import { LimitReached } from '../refused.ts';
+import { LimitReached } from '../errors.ts';
 
 export interface Budget {
   /** The deadline, on the clock of performance.now(). */
@@ -19,17 +19,17 @@ export interface Allowance {
  * The usable fraction of V8's heap limit. At that limit V8 aborts the process, including any other
  * work in it.
  */
-const heapPart = 0.7;
+const heapFraction = 0.7;
 
 /** Undefined in a browser, where only time is limited. */
-const node = globalThis.process as Partial<NodeJS.Process> | undefined;
-const heapUsed = (): number => node?.memoryUsage?.().heapUsed ?? 0;
+const nodeProcess = globalThis.process as Partial<NodeJS.Process> | undefined;
+const heapUsed = (): number => nodeProcess?.memoryUsage?.().heapUsed ?? 0;
 const heapLimit = (): number =>
-  node?.getBuiltinModule?.('node:v8').getHeapStatistics().heap_size_limit ?? Infinity;
+  nodeProcess?.getBuiltinModule?.('node:v8').getHeapStatistics().heap_size_limit ?? Infinity;
 
 /** Returns a budget that starts now. */
 export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
-  const heapMax = Math.min(heapUsed() + memoryMb * 2 ** 20, heapLimit() * heapPart);
+  const heapMax = Math.min(heapUsed() + memoryMb * 2 ** 20, heapLimit() * heapFraction);
   return { until: performance.now() + timeoutMs, heapMax };
 }
 
@@ -37,31 +37,31 @@ export function budgetOf({ timeoutMs, memoryMb }: Allowance): Budget {
  * The number of elements and calls between checks of the budget, which amounts to a few
  * milliseconds.
  */
-const stepsATurn = 100_000;
-const endless: Budget = { until: Infinity, heapMax: Infinity };
+const stepsPerCheck = 100_000;
+const unlimited: Budget = { until: Infinity, heapMax: Infinity };
 
-let current = endless;
+let current = unlimited;
 /** The limits of a running evaluation whose budget has not been created yet. */
-let allowed: Allowance | undefined;
-let left = stepsATurn;
+let pendingAllowance: Allowance | undefined;
+let stepsLeft = stepsPerCheck;
 
 /**
  * Accounts for work, and throws if the budget is exhausted. Called before a loop over `steps`
  * elements, and by recursive operators.
  */
 export function spend(steps: number): void {
-  left -= steps;
-  if (left < 0) nextTurn();
+  stepsLeft -= steps;
+  if (stepsLeft < 0) periodicCheck();
 }
 
-function nextTurn(): void {
-  left = stepsATurn;
-  look();
+function periodicCheck(): void {
+  stepsLeft = stepsPerCheck;
+  checkBudget();
 }
 
-function look(): void {
-  if (current === endless) {
-    if (allowed !== undefined) current = budgetOf(allowed);
+function checkBudget(): void {
+  if (current === unlimited) {
+    if (pendingAllowance !== undefined) current = budgetOf(pendingAllowance);
     return;
   }
   if (performance.now() > current.until)
@@ -74,7 +74,7 @@ export function within<T>(budget: Budget, work: () => T): T {
   const outer = current;
   current = budget;
   try {
-    look();
+    checkBudget();
     return work();
   } finally {
     current = outer;
@@ -85,13 +85,13 @@ export function within<T>(budget: Budget, work: () => T): T {
  * Like `within`, for work that is usually cheaper than measuring the heap: the budget starts only
  * at the first periodic check. An enclosing budget takes precedence.
  */
-export function withinLate<T>(allowance: Allowance, work: () => T): T {
-  if (current !== endless) return work();
-  allowed = allowance;
+export function withinLazyBudget<T>(allowance: Allowance, work: () => T): T {
+  if (current !== unlimited) return work();
+  pendingAllowance = allowance;
   try {
     return work();
   } finally {
-    allowed = undefined;
-    current = endless;
+    pendingAllowance = undefined;
+    current = unlimited;
   }
 }

@@ -1,31 +1,32 @@
 // Higher-order operators, implemented as loops because their recursive definitions overflow the
 // stack on a long log.
 
-import { EvaluationError } from '../refused.ts';
+import { EvaluationError } from '../errors.ts';
 import { spend } from './budget.ts';
 import { apply, asFunction, asSequence, domainSet } from './functions.ts';
-import { truth } from './given.ts';
+import { truth } from './helpers.ts';
 import { asSet, elements, sortedElements } from './sets.ts';
 import { show, tuple, type TlcOrder, type Value } from './value.ts';
 
 type Unary = (value: Value) => Value;
 type Binary = (a: Value, b: Value) => Value;
 
-function ordered(set: Value, order: TlcOrder): readonly Value[] {
+function orderedElements(set: Value, order: TlcOrder): readonly Value[] {
   const items = sortedElements(asSet(set).made(), order);
   spend(items.length);
   return items;
 }
 
-function integer(value: Value): number {
+function asInteger(value: Value): number {
   if (typeof value === 'number') return value;
   throw new EvaluationError(`${show(value)} is not an integer`);
 }
 
-export const setToSequence = (set: Value, order: TlcOrder): Value => tuple(ordered(set, order));
+export const setToSequence = (set: Value, order: TlcOrder): Value =>
+  tuple(orderedElements(set, order));
 
 export const foldSet = (op: Binary, base: Value, set: Value, order: TlcOrder): Value =>
-  ordered(set, order).reduce((result, each) => op(each, result), base);
+  orderedElements(set, order).reduce((result, each) => op(each, result), base);
 
 export const foldFunctionOnSet = (
   op: Binary,
@@ -42,15 +43,15 @@ export const foldLeft = (op: Binary, base: Value, sequence: Value, order: TlcOrd
   foldFunction((each, result) => op(result, each), base, sequence, order);
 
 export const foldRight = (op: Binary, sequence: Value, base: Value, order: TlcOrder): Value =>
-  ordered(domainSet(sequence), order).reduceRight(
+  orderedElements(domainSet(sequence), order).reduceRight(
     (result, i) => op(apply(sequence, i), result),
     base,
   );
 
 export function foldBag(op: Binary, base: Value, bag: Value, order: TlcOrder): Value {
   let result = base;
-  for (const each of ordered(domainSet(bag), order)) {
-    for (let copies = integer(apply(bag, each)); copies > 0; copies--) {
+  for (const each of orderedElements(domainSet(bag), order)) {
+    for (let copies = asInteger(apply(bag, each)); copies > 0; copies--) {
       spend(1);
       result = op(result, each);
     }
@@ -68,7 +69,7 @@ const indexSearch =
   (step: 1 | -1) =>
   (sequence: Value, from: Value, to: Value, test: Unary): number => {
     const { values } = asSequence(sequence);
-    const [low, high] = [integer(from), integer(to)];
+    const [low, high] = [asInteger(from), asInteger(to)];
     if (low <= high && (low < 1 || high > values.length))
       throw new EvaluationError(
         `the range ${low}..${high} is outside a sequence of ${values.length} elements`,
@@ -96,7 +97,7 @@ export const lastIndex = (sequence: Value, test: Unary): number =>
 export function causalOrder(log: Value, clockOf: Unary, nodeOf: Unary, domainOf: Unary): Value {
   const events = asSequence(log).values.map((value) => {
     const [node, clock] = [nodeOf(value), asFunction(clockOf(value))];
-    return { value, clock, node: show(node), time: integer(clock.apply(node)) };
+    return { value, clock, node: show(node), time: asInteger(clock.apply(node)) };
   });
   const queues = new Map(
     events.map(({ node }) => [node, { events: [] as typeof events, done: 0 }]),
@@ -106,7 +107,8 @@ export function causalOrder(log: Value, clockOf: Unary, nodeOf: Unary, domainOf:
   const isReady = ({ node, clock }: (typeof events)[number]): boolean =>
     elements(domainOf(clock)).every(
       (other) =>
-        show(other) === node || integer(clock.apply(other)) <= (queues.get(show(other))?.done ?? 0),
+        show(other) === node ||
+        asInteger(clock.apply(other)) <= (queues.get(show(other))?.done ?? 0),
     );
   const sorted: Value[] = [];
   while (sorted.length < events.length) {

@@ -1,10 +1,10 @@
 // Runtime operations on TLA+ functions, sequences and records.
 
-import { EvaluationError, UnsupportedError } from '../refused.ts';
+import { EvaluationError, UnsupportedError } from '../errors.ts';
 import { spend } from './budget.ts';
 import { mix } from './hash.ts';
-import { keysMax, knownPlace, notePlace } from './keyPlaces.ts';
-import { begin } from './kinds.ts';
+import { cachedKeysMax, cachedKeyIndex, cacheKeyIndex } from './keyIndexCache.ts';
+import { initComposite } from './kinds.ts';
 import { asSet } from './sets.ts';
 import {
   emptyTuple,
@@ -26,16 +26,16 @@ import {
 } from './value.ts';
 
 /** Whether the value is an explicit function. Reading a field is much cheaper than `instanceof`. */
-export const isMade = (value: Value): value is Fcn =>
+export const isExplicitFcn = (value: Value): value is Fcn =>
   (value as Partial<Fcn> | undefined)?.values !== undefined;
 
-const isKey = (value: Value): value is Atom => (value as Partial<Atom> | undefined)?.form === 0;
+const isAtomKey = (value: Value): value is Atom => (value as Partial<Atom> | undefined)?.form === 0;
 
 export function asFunction(value: Value): Fcn {
-  return isMade(value) ? value : madeFunction(value);
+  return isExplicitFcn(value) ? value : materializeFunction(value);
 }
 
-function madeFunction(value: Value): Fcn {
+function materializeFunction(value: Value): Fcn {
   if (value instanceof FcnLike) return value.made();
   throw new EvaluationError(`${kindOf(value)} ${show(value)} where a function should be`);
 }
@@ -46,20 +46,21 @@ function madeFunction(value: Value): Fcn {
  */
 export function apply(value: Value, argument: Value): Value {
   const values = (value as Partial<Fcn> | undefined)?.values;
-  if (values === undefined) return applied(value, argument);
+  if (values === undefined) return applySlow(value, argument);
   const { domain } = value as Fcn;
   let at = -1;
-  if (typeof argument !== 'number') at = isKey(argument) ? knownPlace(domain, argument) : -1;
+  if (typeof argument !== 'number')
+    at = isAtomKey(argument) ? cachedKeyIndex(domain, argument) : -1;
   else if (domain.isSequence && argument <= values.length) at = argument - 1;
-  return at >= 0 ? values[at]! : applied(value, argument);
+  return at >= 0 ? values[at]! : applySlow(value, argument);
 }
 
 /** Like `apply`, for a literal argument such as a field name. */
 export function field(value: Value, name: Atom): Value {
   const values = (value as Partial<Fcn> | undefined)?.values;
-  if (values === undefined) return applied(value, name);
-  const at = knownPlace((value as Fcn).domain, name);
-  return at >= 0 ? values[at]! : applied(value, name);
+  if (values === undefined) return applySlow(value, name);
+  const at = cachedKeyIndex((value as Fcn).domain, name);
+  return at >= 0 ? values[at]! : applySlow(value, name);
 }
 
 /**
@@ -67,16 +68,16 @@ export function field(value: Value, name: Atom): Value {
  * an atom.
  */
 export function keyIndex({ domain }: Fcn, key: Value): number {
-  if (!isKey(key)) return domain.at(key);
-  const known = knownPlace(domain, key);
-  if (known >= 0) return known;
+  if (!isAtomKey(key)) return domain.at(key);
+  const cached = cachedKeyIndex(domain, key);
+  if (cached >= 0) return cached;
   const at = domain.at(key);
-  if (at >= 0 && domain.size <= keysMax) notePlace(domain, key, at);
+  if (at >= 0 && domain.size <= cachedKeysMax) cacheKeyIndex(domain, key, at);
   return at;
 }
 
-function applied(value: Value, argument: Value): Value {
-  const at = isMade(value) ? keyIndex(value, argument) : -1;
+function applySlow(value: Value, argument: Value): Value {
+  const at = isExplicitFcn(value) ? keyIndex(value, argument) : -1;
   if (at >= 0) return (value as Fcn).values[at]!;
   if (value instanceof FcnLike) return value.apply(argument);
   throw new EvaluationError(`${kindOf(value)} ${show(value)} applied to ${show(argument)}`);
@@ -96,10 +97,10 @@ export function changed(value: Fcn, at: number, to: Value): Fcn {
   if (isIdentical(old, to)) return value;
   const values = value.values.slice();
   values[at] = to;
-  const made = new Fcn(value.domain, values);
+  const updated = new Fcn(value.domain, values);
   if (value.hash !== 0)
-    made.hash = (value.hash - mix(at + 11, hashOf(old)) + mix(at + 11, hashOf(to))) | 0;
-  return made;
+    updated.hash = (value.hash - mix(at + 11, hashOf(old)) + mix(at + 11, hashOf(to))) | 0;
+  return updated;
 }
 
 /**
@@ -119,26 +120,26 @@ export class LazyFcn extends FcnLike {
   declare readonly over: SetLike;
   declare readonly rule: (argument: Value, self: LazyFcn) => Value;
   /** The arguments and values computed so far, by the hash of the argument. */
-  declare private readonly known: Map<number, (readonly [Value, Value])[]>;
+  declare private readonly cache: Map<number, (readonly [Value, Value])[]>;
 
   constructor(over: SetLike, rule: (argument: Value, self: LazyFcn) => Value) {
     super();
-    begin(this, 2);
+    initComposite(this, 2);
     this.over = over;
     this.rule = rule;
-    this.known = new Map();
+    this.cache = new Map();
   }
 
   apply(argument: Value): Value {
     const hash = hashOf(argument);
-    const known = this.known.get(hash)?.find(([each]) => equal(each, argument));
-    if (known !== undefined) return known[1];
+    const cached = this.cache.get(hash)?.find(([each]) => equal(each, argument));
+    if (cached !== undefined) return cached[1];
     if (!this.over.has(argument))
       throw new EvaluationError(`a function applied to ${show(argument)}, outside its domain`);
     const value = this.rule(argument, this);
-    const alike = this.known.get(hash);
-    if (alike === undefined) this.known.set(hash, [[argument, value]]);
-    else alike.push([argument, value]);
+    const bucket = this.cache.get(hash);
+    if (bucket === undefined) this.cache.set(hash, [[argument, value]]);
+    else bucket.push([argument, value]);
     return value;
   }
 
@@ -152,11 +153,11 @@ export class LazyFcn extends FcnLike {
 }
 
 export function asSequence(value: Value): Fcn {
-  const made = asFunction(value);
-  return made.domain.isSequence ? made : noSequence(value);
+  const fn = asFunction(value);
+  return fn.domain.isSequence ? fn : throwNotSequence(value);
 }
 
-function noSequence(value: Value): never {
+function throwNotSequence(value: Value): never {
   throw new EvaluationError(`${show(value)} where a sequence should be`);
 }
 
@@ -165,17 +166,18 @@ const textOf = (value: Value): string | undefined =>
   typeof value === 'object' && value.form === 0 && !value.isModel ? value.text : undefined;
 
 export const length = (value: Value): number =>
-  isMade(value) && value.domain.isSequence ? value.values.length : otherLength(value);
+  isExplicitFcn(value) && value.domain.isSequence ? value.values.length : lengthSlow(value);
 
-const otherLength = (value: Value): number =>
+const lengthSlow = (value: Value): number =>
   textOf(value)?.length ?? asSequence(value).values.length;
 
 export function append(value: Value, last: Value): Fcn {
   const { values, hash, domain } = asSequence(value);
-  const made = tuple([...values, last]);
+  const appended = tuple([...values, last]);
   if (hash !== 0)
-    made.hash = (hash - domain.hash + made.domain.hash + mix(values.length + 11, hashOf(last))) | 0;
-  return made;
+    appended.hash =
+      (hash - domain.hash + appended.domain.hash + mix(values.length + 11, hashOf(last))) | 0;
+  return appended;
 }
 
 export function concat(a: Value, b: Value): Value {

@@ -2,7 +2,7 @@
 //
 // Invariant: comparing values of incompatible types is an error, as it is in TLC.
 
-import { EvaluationError } from '../refused.ts';
+import { EvaluationError } from '../errors.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 
@@ -32,7 +32,7 @@ export abstract class Composite {
 }
 
 /** Initializes the fields of `Composite`. Every concrete constructor must call it first. */
-export function begin(value: Composite, form: 1 | 2): void {
+export function initComposite(value: Composite, form: 1 | 2): void {
   value.form = form;
   value.hash = 0;
   value.id = -1;
@@ -57,30 +57,30 @@ export const kindOf = (value: Value): string => {
 export const isModel = (value: Value): boolean =>
   typeof value === 'object' && value.form === 0 && value.isModel;
 
-function incomparable(a: Value, b: Value): never {
+function throwIncomparable(a: Value, b: Value): never {
   throw new EvaluationError(`${kindOf(a)} ${show(a)} compared with ${kindOf(b)} ${show(b)}`);
 }
 
 /** Compares two values that are not the same object. */
-function sameParts(a: Atom | Composite, b: Atom | Composite): boolean {
-  if (a.form !== b.form) return ofOtherKinds(a, b);
+function equalObjects(a: Atom | Composite, b: Atom | Composite): boolean {
+  if (a.form !== b.form) return equalAcrossTypes(a, b);
   if (a.form === 0) return false;
   const other = b as Composite;
   if (a.owner !== undefined && a.owner === other.owner) return a.id === other.id;
   return a.same(other);
 }
 
-const ofOtherKinds = (a: Value, b: Value): false =>
-  isModel(a) || isModel(b) ? false : incomparable(a, b);
+const equalAcrossTypes = (a: Value, b: Value): false =>
+  isModel(a) || isModel(b) ? false : throwIncomparable(a, b);
 
 /**
  * TLA+ equality. Each `===` here sees only one type, so V8 compiles it to one instruction. On mixed
  * types it would be a call.
  */
 export function equal(a: Value, b: Value): boolean {
-  if (typeof a === 'object' && typeof b === 'object') return a === b || sameParts(a, b);
+  if (typeof a === 'object' && typeof b === 'object') return a === b || equalObjects(a, b);
   if (typeof a === 'number' && typeof b === 'number') return a === b;
-  return typeof a === typeof b ? a === b : ofOtherKinds(a, b);
+  return typeof a === typeof b ? a === b : equalAcrossTypes(a, b);
 }
 
 /** `equal` for a literal on one side, short enough for V8 to inline at every call. */
@@ -104,13 +104,13 @@ export function isIdentical(a: Value, b: Value | undefined): boolean {
 export function checkComparableWith(items: readonly Value[], value: Value): void {
   if (isModel(value)) return;
   for (let i = 0; i < items.length; i++)
-    if (!isModel(items[i]!)) return comparable(items[i]!, value);
+    if (!isModel(items[i]!)) return checkComparable(items[i]!, value);
 }
 
-export function comparable(a: Value, b: Value): void {
-  const isAlike =
+export function checkComparable(a: Value, b: Value): void {
+  const isSameType =
     typeof a === 'object' ? typeof b === 'object' && a.form === b.form : typeof a === typeof b;
-  if (!isAlike) ofOtherKinds(a, b);
+  if (!isSameType) equalAcrossTypes(a, b);
 }
 
 /** Formats a value for error messages, as TLC prints it. */

@@ -6,51 +6,53 @@
 
 import { isIdentical, type Value } from './value.ts';
 
-const places = 64;
+const slotCount = 64;
 
 /**
  * Mixes in the high bits. Otherwise round numbers, by which a recursion may step, would share one
  * slot.
  */
-const folded = (n: number): number => n ^ (n >> 6) ^ (n >> 12);
+const foldBits = (n: number): number => n ^ (n >> 6) ^ (n >> 12);
 
 /**
  * Uses the cached hash without computing it. A value without one was usually just created, and will
  * not recur.
  */
-const placeOf = (given: Value): number =>
-  (typeof given === 'object' ? given.hash : folded(Number(given))) & (places - 1);
+const slotOf = (argument: Value): number =>
+  (typeof argument === 'object' ? argument.hash : foldBits(Number(argument))) & (slotCount - 1);
 
 export class Recent {
   /**
    * Three entries per slot: the generation in which it was written, the argument and the result.
    */
-  declare private readonly kept: Value[];
-  declare private round: number;
+  declare private readonly slots: Value[];
+  declare private generation: number;
 
   constructor() {
-    this.kept = [];
-    for (let i = 0; i < places; i++) this.kept.push(0, false, false);
-    this.round = 1;
+    this.slots = [];
+    for (let i = 0; i < slotCount; i++) this.slots.push(0, false, false);
+    this.generation = 1;
   }
 
   /** Returns undefined on a cache miss. */
-  get(given: Value): Value | undefined {
-    const { kept } = this;
-    const at = placeOf(given) * 3;
-    return kept[at] === this.round && isIdentical(given, kept[at + 1]) ? kept[at + 2] : undefined;
+  get(argument: Value): Value | undefined {
+    const { slots } = this;
+    const at = slotOf(argument) * 3;
+    return slots[at] === this.generation && isIdentical(argument, slots[at + 1])
+      ? slots[at + 2]
+      : undefined;
   }
 
-  set(given: Value, found: Value): Value {
-    const { kept } = this;
-    const at = placeOf(given) * 3;
-    kept[at] = this.round;
-    kept[at + 1] = given;
-    kept[at + 2] = found;
-    return found;
+  set(argument: Value, result: Value): Value {
+    const { slots } = this;
+    const at = slotOf(argument) * 3;
+    slots[at] = this.generation;
+    slots[at + 1] = argument;
+    slots[at + 2] = result;
+    return result;
   }
 
   clear(): void {
-    this.round++;
+    this.generation++;
   }
 }

@@ -3,12 +3,12 @@
 // Invariant: a lazy set is enumerated only if that is unavoidable. For example, `x \in [S -> SUBSET
 // T]` only tests membership.
 
-import { NotComputable, EvaluationError, UnsupportedError } from '../refused.ts';
+import { NotComputable, EvaluationError, UnsupportedError } from '../errors.ts';
 import { spend } from './budget.ts';
-import { begin } from './kinds.ts';
+import { initComposite } from './kinds.ts';
 import {
   Atom,
-  before,
+  compareByHash,
   elementsMax,
   emptySet,
   Fcn,
@@ -28,10 +28,12 @@ import {
 } from './value.ts';
 
 export function asSet(value: Value): SetLike {
-  return (value as Partial<SetLike> | undefined)?.form === 1 ? (value as SetLike) : noSet(value);
+  return (value as Partial<SetLike> | undefined)?.form === 1
+    ? (value as SetLike)
+    : throwNotSet(value);
 }
 
-function noSet(value: Value): never {
+function throwNotSet(value: Value): never {
   throw new EvaluationError(`${kindOf(value)} ${show(value)} where a set should be`);
 }
 
@@ -41,33 +43,33 @@ export const elements = (value: Value): readonly Value[] =>
 
 export const isIn = (value: Value, set: Value): boolean => asSet(set).has(value);
 
-abstract class Described extends SetLike {
-  declare private elements: SetValue | undefined;
-  protected abstract make(): SetValue;
+abstract class LazySet extends SetLike {
+  declare private enumerated: SetValue | undefined;
+  protected abstract enumerate(): SetValue;
 
   constructor() {
     super();
-    begin(this, 1);
-    this.elements = undefined;
+    initComposite(this, 1);
+    this.enumerated = undefined;
   }
 
   made(): SetValue {
-    return (this.elements ??= this.make());
+    return (this.enumerated ??= this.enumerate());
   }
 }
 
-function bounded(count: number, what: string): void {
-  if (count > elementsMax) throw new NotComputable(`${what} of ${count} elements`);
+function checkSize(count: number, description: string): void {
+  if (count > elementsMax) throw new NotComputable(`${description} of ${count} elements`);
 }
 
 /**
  * Intervals `1..n` up to this length are cached, because the domains of short sequences recur
  * often.
  */
-const shortMax = 256;
-const fromOne: (SetValue | undefined)[] = [];
+const cachedIntervalMax = 256;
+const cachedIntervals: (SetValue | undefined)[] = [];
 
-class Interval extends Described {
+class Interval extends LazySet {
   constructor(
     readonly from: number,
     readonly to: number,
@@ -80,13 +82,13 @@ class Interval extends Described {
     return !isModel(value) && this.made().has(value);
   }
 
-  protected make(): SetValue {
-    const isShort = this.from === 1 && this.to <= shortMax;
-    return isShort ? (fromOne[this.to] ??= this.#sorted()) : this.#sorted();
+  protected enumerate(): SetValue {
+    const isShort = this.from === 1 && this.to <= cachedIntervalMax;
+    return isShort ? (cachedIntervals[this.to] ??= this.#sorted()) : this.#sorted();
   }
 
   #sorted(): SetValue {
-    bounded(this.to - this.from + 1, 'an interval');
+    checkSize(this.to - this.from + 1, 'an interval');
     const items: Value[] = [];
     for (let each = this.from; each <= this.to; each++) items.push(each);
     return setOf(items);
@@ -100,51 +102,51 @@ export function interval(from: Value, to: Value): SetLike {
 }
 
 /** A set that cannot be enumerated: Nat, Int, STRING or Seq(S). */
-class Endless extends Described {
+class InfiniteSet extends LazySet {
   constructor(
-    readonly called: string,
+    readonly description: string,
     readonly test: (value: Value) => boolean | undefined,
   ) {
     super();
   }
 
   has(value: Value): boolean {
-    const known = this.test(value);
-    if (known !== undefined) return known;
+    const isMember = this.test(value);
+    if (isMember !== undefined) return isMember;
     if (value instanceof Atom && value.isModel) return false;
-    throw new EvaluationError(`is ${kindOf(value)} ${show(value)} in ${this.called}?`);
+    throw new EvaluationError(`is ${kindOf(value)} ${show(value)} in ${this.description}?`);
   }
 
   override isFinite(): boolean {
     return false;
   }
 
-  protected make(): SetValue {
-    throw new NotComputable(`all elements of ${this.called}`);
+  protected enumerate(): SetValue {
+    throw new NotComputable(`all elements of ${this.description}`);
   }
 }
 
-export const naturals = new Endless('Nat', (value) =>
+export const naturals = new InfiniteSet('Nat', (value) =>
   typeof value === 'number' ? value >= 0 : undefined,
 );
-export const integers = new Endless('Int', (value) =>
+export const integers = new InfiniteSet('Int', (value) =>
   typeof value === 'number' ? true : undefined,
 );
-export const allStrings = new Endless('STRING', (value) =>
+export const allStrings = new InfiniteSet('STRING', (value) =>
   value instanceof Atom && !value.isModel ? true : undefined,
 );
 export const booleans = setOf([false, true]);
 
 export function sequencesOver(set: Value): SetLike {
   const over = asSet(set);
-  return new Endless('Seq(S)', (value) => {
+  return new InfiniteSet('Seq(S)', (value) => {
     if (!(value instanceof FcnLike)) return undefined;
     const { domain, values } = value.made();
     return domain.isSequence && values.every((each) => over.has(each));
   });
 }
 
-class PowerSet extends Described {
+class PowerSet extends LazySet {
   constructor(readonly of: SetLike) {
     super();
   }
@@ -158,9 +160,9 @@ class PowerSet extends Described {
     return this.of.isFinite();
   }
 
-  protected make(): SetValue {
+  protected enumerate(): SetValue {
     const { items } = this.of.made();
-    bounded(2 ** items.length, 'SUBSET');
+    checkSize(2 ** items.length, 'SUBSET');
     const subsets: Value[] = [];
     for (let mask = 0; mask < 1 << items.length; mask++)
       subsets.push(new SetValue(items.filter((_, i) => (mask >> i) & 1)));
@@ -170,9 +172,9 @@ class PowerSet extends Described {
 export const powerSet = (set: Value): SetLike => new PowerSet(asSet(set));
 
 /** Yields every combination of one element from each array. */
-export function* choices(from: readonly (readonly Value[])[]): Generator<Value[]> {
+export function* combinations(from: readonly (readonly Value[])[]): Generator<Value[]> {
   const count = from.reduce((all, each) => all * each.length, 1);
-  bounded(count, 'a set');
+  checkSize(count, 'a set');
   for (let at = 0; at < count; at++) {
     let rest = at;
     const chosen: Value[] = [];
@@ -185,7 +187,7 @@ export function* choices(from: readonly (readonly Value[])[]): Generator<Value[]
 }
 
 /** A set of functions with a common domain: [S -> T], [a : S, b : T] or S \X T. */
-class FunctionSet extends Described {
+class FunctionSet extends LazySet {
   constructor(
     readonly domain: Domain,
     /** The range for each key, by its index in the domain. */
@@ -205,9 +207,9 @@ class FunctionSet extends Described {
     return this.ranges.every((each) => each.isFinite());
   }
 
-  protected make(): SetValue {
+  protected enumerate(): SetValue {
     const ranges = this.ranges.map((each) => each.made().items);
-    return setOf(Array.from(choices(ranges), (values) => new Fcn(this.domain, values)));
+    return setOf(Array.from(combinations(ranges), (values) => new Fcn(this.domain, values)));
   }
 }
 
@@ -226,7 +228,7 @@ export const recordsOf = (domain: Domain, ranges: readonly Value[]): SetLike =>
 export const product = (sets: readonly Value[]): SetLike =>
   new FunctionSet(tuple(sets).domain, sets.map(asSet));
 
-class Union extends Described {
+class Union extends LazySet {
   constructor(
     readonly one: SetLike,
     readonly other: SetLike,
@@ -245,8 +247,8 @@ class Union extends Described {
     return this.one.isFinite() && this.other.isFinite();
   }
 
-  protected make(): SetValue {
-    return together(this.one.made(), this.other.made());
+  protected enumerate(): SetValue {
+    return unionExplicit(this.one.made(), this.other.made());
   }
 }
 
@@ -276,11 +278,15 @@ const sortedAtOnceMax = 8;
  * Returns the elements in TLC's order, which decides whether a quantifier hits an error before it
  * finds its result. A large set of composite values is sorted only on a retry after such an error.
  */
-export function quantifierElements(set: Value, order: TlcOrder, isRetry: boolean): readonly Value[] {
-  const made = asSet(set).made();
-  const { items } = made;
+export function quantifierElements(
+  set: Value,
+  order: TlcOrder,
+  isRetry: boolean,
+): readonly Value[] {
+  const explicit = asSet(set).made();
+  const { items } = explicit;
   if (items.length < 2 || (!isRetry && isSortDeferred(items))) return items;
-  return made.ordered(order);
+  return explicit.ordered(order);
 }
 
 export const isSortDeferred = (items: readonly Value[]): boolean =>
@@ -299,17 +305,17 @@ export function isFinite(value: Value): boolean {
   throw new UnsupportedError('IsFiniteSet of a set that is built from an infinite one');
 }
 
-function together(a: SetValue, b: SetValue): SetValue {
+function unionExplicit(a: SetValue, b: SetValue): SetValue {
   if (a.items.length === 0) return b;
   if (b.items.length === 0) return a;
-  if (b.items.length === 1) return withOne(a, b.items[0]!);
-  if (a.items.length === 1) return withOne(b, a.items[0]!);
-  const all = merged(a.items, b.items);
+  if (b.items.length === 1) return withElement(a, b.items[0]!);
+  if (a.items.length === 1) return withElement(b, a.items[0]!);
+  const all = mergeSorted(a.items, b.items);
   if (all.length === a.items.length) return a;
   return all.length === b.items.length ? b : new SetValue(all);
 }
 
-function merged(ours: readonly Value[], theirs: readonly Value[]): readonly Value[] {
+function mergeSorted(ours: readonly Value[], theirs: readonly Value[]): readonly Value[] {
   if (ours.length + theirs.length > elementsMax) return setOf([...ours, ...theirs]).items;
   // Throws if the elements are incomparable, as TLC does.
   checkComparableWith(ours, theirs.find((each) => !isModel(each)) ?? theirs[0]!);
@@ -317,34 +323,36 @@ function merged(ours: readonly Value[], theirs: readonly Value[]): readonly Valu
   let i = 0;
   let j = 0;
   while (i < ours.length && j < theirs.length) {
-    const by = before(ours[i]!, theirs[j]!);
-    all.push(by <= 0 ? ours[i++]! : theirs[j]!);
-    if (by >= 0) j++;
+    const comparison = compareByHash(ours[i]!, theirs[j]!);
+    all.push(comparison <= 0 ? ours[i++]! : theirs[j]!);
+    if (comparison >= 0) j++;
   }
   while (i < ours.length) all.push(ours[i++]!);
   while (j < theirs.length) all.push(theirs[j++]!);
   return all;
 }
 
-function withOne(set: SetValue, value: Value): SetValue {
+function withElement(set: SetValue, value: Value): SetValue {
   const at = set.find(value);
   if (at >= 0) return set;
-  const place = -1 - at;
+  const insertionIndex = -1 - at;
   // Throws if the elements are incomparable, as TLC does.
   checkComparableWith(set.items, value);
   const { items } = set;
   const all = new Array<Value>(items.length + 1);
-  for (let i = 0; i < place; i++) all[i] = items[i]!;
-  all[place] = value;
-  for (let i = place; i < items.length; i++) all[i + 1] = items[i]!;
+  for (let i = 0; i < insertionIndex; i++) all[i] = items[i]!;
+  all[insertionIndex] = value;
+  for (let i = insertionIndex; i < items.length; i++) all[i + 1] = items[i]!;
   return new SetValue(all);
 }
 
 export const union = (a: Value, b: Value): SetLike =>
-  a instanceof SetValue && b instanceof SetValue ? together(a, b) : new Union(asSet(a), asSet(b));
+  a instanceof SetValue && b instanceof SetValue
+    ? unionExplicit(a, b)
+    : new Union(asSet(a), asSet(b));
 
 /** A lazy `{x \in S : P(x)}`. */
-class Restricted extends Described {
+class FilteredSet extends LazySet {
   constructor(
     readonly of: SetLike,
     readonly test: (value: Value) => boolean,
@@ -360,53 +368,55 @@ class Restricted extends Described {
     return this.of.isFinite();
   }
 
-  protected make(): SetValue {
+  protected enumerate(): SetValue {
     return new SetValue(this.of.made().items.filter(this.test));
   }
 }
 
 export const lazyFilter = (set: Value, test: (value: Value) => boolean): SetLike =>
-  new Restricted(asSet(set), test);
+  new FilteredSet(asSet(set), test);
 
 /** Returns the intersection of `a` and `b` if `isWanted`, and otherwise their difference. */
 export function filtered(a: Value, b: Value, isWanted: boolean): SetLike {
-  const of = asSet(a);
-  const by = asSet(b);
-  if (!(of instanceof SetValue) && !of.isFinite())
-    return isWanted && by.isFinite() ? filtered(by, of, true) : restrictedBy(of, by, isWanted);
-  const whole = of.made();
+  const source = asSet(a);
+  const other = asSet(b);
+  if (!(source instanceof SetValue) && !source.isFinite())
+    return isWanted && other.isFinite()
+      ? filtered(other, source, true)
+      : filterByMembership(source, other, isWanted);
+  const whole = source.made();
   const { items } = whole;
-  let kept: Value[] | undefined;
+  let selected: Value[] | undefined;
   for (let i = 0; i < items.length; i++) {
-    if (by.has(items[i]!) === isWanted) kept?.push(items[i]!);
-    else kept ??= copyPrefix(items, i);
+    if (other.has(items[i]!) === isWanted) selected?.push(items[i]!);
+    else selected ??= copyPrefix(items, i);
   }
-  return subsetFrom(whole, kept);
+  return subsetFrom(whole, selected);
 }
 
-const restrictedBy = (of: SetLike, by: SetLike, isWanted: boolean): SetLike =>
-  new Restricted(of, (value) => by.has(value) === isWanted);
+const filterByMembership = (source: SetLike, other: SetLike, isWanted: boolean): SetLike =>
+  new FilteredSet(source, (value) => other.has(value) === isWanted);
 
 /**
  * Builds a subset from the selected elements, which must be in the set's order. Undefined selects
  * all and returns the same object, which keeps later comparisons cheap.
  */
-export function subsetFrom(whole: SetValue, kept: readonly Value[] | undefined): SetValue {
-  if (kept === undefined) return whole;
-  return kept.length === 0 ? emptySet : new SetValue(kept);
+export function subsetFrom(whole: SetValue, selected: readonly Value[] | undefined): SetValue {
+  if (selected === undefined) return whole;
+  return selected.length === 0 ? emptySet : new SetValue(selected);
 }
 
 /** Copies the first `count` elements. A filter calls this when it rejects its first element. */
 export function copyPrefix(items: readonly Value[], count: number): Value[] {
-  const kept: Value[] = [];
-  for (let i = 0; i < count; i++) kept.push(items[i]!);
-  return kept;
+  const selected: Value[] = [];
+  for (let i = 0; i < count; i++) selected.push(items[i]!);
+  return selected;
 }
 
 export function isSubset(a: Value, b: Value): boolean {
-  const by = asSet(b);
+  const superset = asSet(b);
   const items = elements(a);
-  for (let i = 0; i < items.length; i++) if (!by.has(items[i]!)) return false;
+  for (let i = 0; i < items.length; i++) if (!superset.has(items[i]!)) return false;
   return true;
 }
 

@@ -22,41 +22,42 @@ export interface OrderRules {
   readonly isExtensible?: boolean;
 }
 
-export class MetOrder implements TlcOrder {
+export class FirstSeenOrder implements TlcOrder {
   guesses = 0;
-  readonly #places: Map<string, number>;
+  readonly #ranks: Map<string, number>;
   readonly #isExtensible: boolean;
   readonly #isDomainFirst: boolean;
 
   constructor({ words, isDomainFirst, isExtensible = false }: OrderRules) {
     this.#isExtensible = isExtensible;
-    this.#places = new Map(words.map((word, i) => [word, i]));
+    this.#ranks = new Map(words.map((word, i) => [word, i]));
     this.#isDomainFirst = isDomainFirst;
   }
 
   /** Returns the rank of a string. A new string is ranked after all others. */
-  meet(text: string): number {
-    if (!this.#places.has(text)) this.#places.set(text, this.#places.size);
-    return this.#places.get(text)!;
+  rankOf(text: string): number {
+    if (!this.#ranks.has(text)) this.#ranks.set(text, this.#ranks.size);
+    return this.#ranks.get(text)!;
   }
 
   compare(a: Value, b: Value): number {
     if (a === b) return 0;
     if (typeof a !== 'object' && typeof a === typeof b) return Number(a) - Number(b);
     if (isModel(a) !== isModel(b)) return isModel(a) ? -1 : 1;
-    if (a instanceof Atom && b instanceof Atom) return this.#atoms(a, b);
-    if (a instanceof FcnLike && b instanceof FcnLike) return this.#functions(a.made(), b.made());
+    if (a instanceof Atom && b instanceof Atom) return this.#compareAtoms(a, b);
+    if (a instanceof FcnLike && b instanceof FcnLike)
+      return this.#compareFunctions(a.made(), b.made());
     if (a instanceof SetLike && b instanceof SetLike)
-      return this.#lists(a.made().ordered(this), b.made().ordered(this));
+      return this.#compareLists(a.made().ordered(this), b.made().ordered(this));
     return this.#guess(a, b);
   }
 
   /** Computed strings follow all others, in the order in which TLC happens to compute them. */
-  #atoms(a: Atom, b: Atom): number {
-    if (this.#isExtensible) return this.meet(a.text) - this.meet(b.text);
-    const last = this.#places.size;
-    const by = (this.#places.get(a.text) ?? last) - (this.#places.get(b.text) ?? last);
-    return by || this.#guess(a, b);
+  #compareAtoms(a: Atom, b: Atom): number {
+    if (this.#isExtensible) return this.rankOf(a.text) - this.rankOf(b.text);
+    const last = this.#ranks.size;
+    const comparison = (this.#ranks.get(a.text) ?? last) - (this.#ranks.get(b.text) ?? last);
+    return comparison || this.#guess(a, b);
   }
 
   #guess(a: Value, b: Value): number {
@@ -64,21 +65,22 @@ export class MetOrder implements TlcOrder {
     return order(a, b);
   }
 
-  #lists(ours: readonly Value[], theirs: readonly Value[]): number {
-    let by = ours.length - theirs.length;
-    for (let i = 0; by === 0 && i < ours.length; i++) by = this.compare(ours[i]!, theirs[i]!);
-    return by;
+  #compareLists(ours: readonly Value[], theirs: readonly Value[]): number {
+    let comparison = ours.length - theirs.length;
+    for (let i = 0; comparison === 0 && i < ours.length; i++)
+      comparison = this.compare(ours[i]!, theirs[i]!);
+    return comparison;
   }
 
-  #functions(a: Fcn, b: Fcn): number {
+  #compareFunctions(a: Fcn, b: Fcn): number {
     if (a.values.length !== b.values.length || (a.domain.isSequence && b.domain.isSequence))
-      return this.#lists(a.values, b.values);
+      return this.#compareLists(a.values, b.values);
     const ours = a.domain.set.ordered(this);
     const theirs = b.domain.set.ordered(this);
-    let by = this.#isDomainFirst ? this.#lists(ours, theirs) : 0;
-    for (let i = 0; by === 0 && i < ours.length; i++)
-      by =
+    let comparison = this.#isDomainFirst ? this.#compareLists(ours, theirs) : 0;
+    for (let i = 0; comparison === 0 && i < ours.length; i++)
+      comparison =
         this.compare(ours[i]!, theirs[i]!) || this.compare(a.apply(ours[i]!), b.apply(theirs[i]!));
-    return by;
+    return comparison;
   }
 }

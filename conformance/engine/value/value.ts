@@ -7,12 +7,12 @@
 // - Sets and the domains of functions are sorted, so equal values have equal parts at equal
 //   indexes.
 
-import { EvaluationError, NotComputable, UnsupportedError } from '../refused.ts';
+import { EvaluationError, NotComputable, UnsupportedError } from '../errors.ts';
 import { Atom } from './atom.ts';
 import { mix } from './hash.ts';
 import {
-  begin,
-  comparable,
+  initComposite,
+  checkComparable,
   checkComparableWith,
   Composite,
   equal,
@@ -54,12 +54,12 @@ const insertionSortMax = 12;
  * Sorts in place. Most arrays have two or three elements, for which insertion sort beats the
  * overhead of `sort`.
  */
-function sorted<T>(all: T[], by: { compare(a: T, b: T): number }): T[] {
-  if (all.length > insertionSortMax) return all.sort((a, b) => by.compare(a, b));
+function sortInPlace<T>(all: T[], comparator: { compare(a: T, b: T): number }): T[] {
+  if (all.length > insertionSortMax) return all.sort((a, b) => comparator.compare(a, b));
   for (let i = 1; i < all.length; i++) {
     const value = all[i]!;
     let at = i;
-    for (; at > 0 && by.compare(all[at - 1]!, value) > 0; at--) all[at] = all[at - 1]!;
+    for (; at > 0 && comparator.compare(all[at - 1]!, value) > 0; at--) all[at] = all[at - 1]!;
     all[at] = value;
   }
   return all;
@@ -96,22 +96,22 @@ export abstract class SetLike extends Composite {
 /** TLC's limit on the size of an enumerated set. */
 export const elementsMax = 1_000_000;
 /** Up to this size, a linear scan is faster than a binary search or a map. */
-const fewMax = 8;
+const linearScanMax = 8;
 
 export class SetValue extends SetLike {
-  /** Sorted by `before`, without duplicates. */
+  /** Sorted by `compareByHash`, without duplicates. */
   declare readonly items: readonly Value[];
-  declare private asDomain: Domain | undefined;
-  declare private inOrder:
+  declare private cachedDomain: Domain | undefined;
+  declare private cachedOrder:
     | { readonly by: TlcOrder; readonly items: readonly Value[]; readonly isGuessed: boolean }
     | undefined;
 
   constructor(items: readonly Value[]) {
     super();
-    begin(this, 1);
+    initComposite(this, 1);
     this.items = items;
-    this.asDomain = undefined;
-    this.inOrder = undefined;
+    this.cachedDomain = undefined;
+    this.cachedOrder = undefined;
   }
 
   override hashOf(): number {
@@ -144,9 +144,9 @@ export class SetValue extends SetLike {
     while (low < high) {
       const middle = (low + high) >> 1;
       const item = items[middle]!;
-      const by = hashOf(item) - hash || order(item, value);
-      if (by === 0) return middle;
-      if (by < 0) low = middle + 1;
+      const comparison = hashOf(item) - hash || order(item, value);
+      if (comparison === 0) return middle;
+      if (comparison < 0) low = middle + 1;
       else high = middle;
     }
     return -1 - low;
@@ -155,7 +155,7 @@ export class SetValue extends SetLike {
   has(value: Value): boolean {
     const { items } = this;
     if (items.length === 0) return false;
-    if (items.length <= fewMax && typeof value === 'object' && value.form === 0) {
+    if (items.length <= linearScanMax && typeof value === 'object' && value.form === 0) {
       for (let i = 0; i < items.length; i++) if (value === items[i]) return true;
     } else if (items.length <= 4) {
       for (let i = 0; i < items.length; i++) if (equal(items[i]!, value)) return true;
@@ -171,17 +171,17 @@ export class SetValue extends SetLike {
 
   /** This set as the domain of a function. */
   get domain(): Domain {
-    return (this.asDomain ??= domainOf(this));
+    return (this.cachedDomain ??= domainOf(this));
   }
 
   /** Returns the elements in TLC's order of enumeration, and caches them. */
-  ordered(by: TlcOrder): readonly Value[] {
-    if (this.inOrder?.by !== by) {
-      const { guesses } = by;
-      const items = sorted(this.items.slice(), by);
-      this.inOrder = { by, items, isGuessed: by.guesses > guesses };
-    } else if (this.inOrder.isGuessed) by.guesses++;
-    return this.inOrder.items;
+  ordered(tlcOrder: TlcOrder): readonly Value[] {
+    if (this.cachedOrder?.by !== tlcOrder) {
+      const { guesses } = tlcOrder;
+      const items = sortInPlace(this.items.slice(), tlcOrder);
+      this.cachedOrder = { by: tlcOrder, items, isGuessed: tlcOrder.guesses > guesses };
+    } else if (this.cachedOrder.isGuessed) tlcOrder.guesses++;
+    return this.cachedOrder.items;
   }
 }
 
@@ -199,18 +199,18 @@ export interface TlcOrder {
 export function order(a: Value, b: Value): number {
   if (a === b) return 0;
   if (a instanceof Fcn && b instanceof Fcn && a.domain === b.domain)
-    return orderOfParts(a.values, b.values);
+    return compareLists(a.values, b.values);
   if (kindOf(a) !== kindOf(b)) return kindOf(a) < kindOf(b) ? -1 : 1;
   if (typeof a !== 'object' || typeof b !== 'object') return Number(a) - Number(b);
   if (a instanceof Atom || b instanceof Atom) return (a as Atom).text < (b as Atom).text ? -1 : 1;
-  return orderOfParts(partsOf(a), partsOf(b));
+  return compareLists(partsOf(a), partsOf(b));
 }
 
-function orderOfParts(ours: readonly Value[], theirs: readonly Value[]): number {
+function compareLists(ours: readonly Value[], theirs: readonly Value[]): number {
   if (ours.length !== theirs.length) return ours.length - theirs.length;
   for (let i = 0; i < ours.length; i++) {
-    const by = isIdentical(ours[i]!, theirs[i]) ? 0 : before(ours[i]!, theirs[i]!);
-    if (by !== 0) return by;
+    const comparison = isIdentical(ours[i]!, theirs[i]) ? 0 : compareByHash(ours[i]!, theirs[i]!);
+    if (comparison !== 0) return comparison;
   }
   return 0;
 }
@@ -221,9 +221,9 @@ function partsOf(value: Composite): readonly Value[] {
   return [...domain.keys, ...values];
 }
 
-export const before = (a: Value, b: Value): number => hashOf(a) - hashOf(b) || order(a, b);
+export const compareByHash = (a: Value, b: Value): number => hashOf(a) - hashOf(b) || order(a, b);
 
-const byHash = { compare: before };
+const byHash = { compare: compareByHash };
 
 /**
  * Builds a set from elements in any order, with duplicates allowed. Takes ownership of the array.
@@ -236,14 +236,15 @@ export function setOf(elements: Value[]): SetValue {
   for (let i = 1; i < elements.length; i++) {
     // Throws if the elements are incomparable.
     if (isModel(first)) first = elements[i]!;
-    else comparable(first, elements[i]!);
+    else checkComparable(first, elements[i]!);
   }
-  sorted(elements, byHash);
-  let kept = 1;
+  sortInPlace(elements, byHash);
+  let distinctCount = 1;
   for (let i = 1; i < elements.length; i++) {
-    if (before(elements[i]!, elements[kept - 1]!) !== 0) elements[kept++] = elements[i]!;
+    if (compareByHash(elements[i]!, elements[distinctCount - 1]!) !== 0)
+      elements[distinctCount++] = elements[i]!;
   }
-  if (kept < elements.length) elements.length = kept;
+  if (distinctCount < elements.length) elements.length = distinctCount;
   return new SetValue(elements);
 }
 
@@ -259,9 +260,9 @@ export class Domain {
   /** Caches the shape of the last object that was converted to a record with this domain. */
   shape: Shape | undefined;
   readonly hash: number;
-  readonly #isPlain: boolean;
+  readonly #hasOnlyScalarKeys: boolean;
   /**
-   * The domain's row in the lookup table of conformance/engine/value/keyPlaces.ts, or 0 if it has
+   * The domain's row in the lookup table of conformance/engine/value/keyIndexCache.ts, or 0 if it has
    * none.
    */
   row = 0;
@@ -274,7 +275,7 @@ export class Domain {
   ) {
     this.#set = set;
     this.hash = isSequence ? mix(5, keys.length) : mix(7, hashOf(this.set));
-    this.#isPlain = keys.every((key) => !(key instanceof Composite));
+    this.#hasOnlyScalarKeys = keys.every((key) => !(key instanceof Composite));
   }
 
   get size(): number {
@@ -288,20 +289,20 @@ export class Domain {
   /** Returns the index of a key, or -1 if it is not in the domain. */
   at(key: Value): number {
     if (this.isSequence) {
-      if (typeof key !== 'number') return this.#foreign(key);
+      if (typeof key !== 'number') return this.#missingKey(key);
       return key >= 1 && key <= this.keys.length ? key - 1 : -1;
     }
     const { keys } = this;
-    if (!this.#isPlain) return Math.max(-1, this.set.find(key));
-    if (keys.length <= fewMax) {
+    if (!this.#hasOnlyScalarKeys) return Math.max(-1, this.set.find(key));
+    if (keys.length <= linearScanMax) {
       for (let i = 0; i < keys.length; i++) if (isIdentical(key, keys[i])) return i;
-      return this.#foreign(key);
+      return this.#missingKey(key);
     }
     this.#index ??= new Map(keys.map((each, i) => [each, i]));
-    return this.#index.get(key) ?? this.#foreign(key);
+    return this.#index.get(key) ?? this.#missingKey(key);
   }
 
-  #foreign(key: Value): -1 {
+  #missingKey(key: Value): -1 {
     checkComparableWith(this.keys, key);
     return -1;
   }
@@ -313,19 +314,19 @@ export class Domain {
   }
 }
 
-const sequences: Domain[] = [];
+const sequenceDomains: Domain[] = [];
 /**
  * Longer domains are not cached: caching every length of a growing log would take quadratic memory.
  */
-const sequenceMax = 1_000;
+const cachedSequenceMax = 1_000;
 
 export function sequenceDomain(length: number): Domain {
-  const known = sequences[length];
-  if (known !== undefined) return known;
+  const cached = sequenceDomains[length];
+  if (cached !== undefined) return cached;
   const keys = Array.from({ length }, (_, i) => i + 1);
-  const made = new Domain(keys, true);
-  if (length <= sequenceMax) sequences[length] = made;
-  return made;
+  const domain = new Domain(keys, true);
+  if (length <= cachedSequenceMax) sequenceDomains[length] = domain;
+  return domain;
 }
 
 /** Interned domains, by hash. The cache is cleared when it exceeds its limit. */
@@ -339,13 +340,13 @@ function domainOf(set: SetValue): Domain {
   );
   if (isSequence) return sequenceDomain(items.length);
   const hash = hashOf(set);
-  const alike = domains.get(hash) ?? [];
-  const known = alike.find((each) => each.set.same(set));
-  if (known !== undefined) return known;
+  const bucket = domains.get(hash) ?? [];
+  const cached = bucket.find((each) => each.set.same(set));
+  if (cached !== undefined) return cached;
   if (domains.size > domainsMax) domains.clear();
-  const made = new Domain(items, false, set);
-  domains.set(hash, [...alike, made]);
-  return made;
+  const domain = new Domain(items, false, set);
+  domains.set(hash, [...bucket, domain]);
+  return domain;
 }
 
 export const isRecord = ({ keys }: Domain): boolean =>
@@ -355,12 +356,12 @@ export const isRecord = ({ keys }: Domain): boolean =>
  * Called when two functions with different domains are compared. Throws where TLC would: it
  * compares the keys if the sizes are equal, or if a record is compared with a tuple.
  */
-function otherDomain(a: Domain, b: Domain): false {
+function checkUnequalDomains(a: Domain, b: Domain): false {
   if (a.size === 0 || b.size === 0) return false;
   if (a.size !== b.size && !(b.isSequence && isRecord(a))) return false;
   const ours = a.keys[0]!;
   const theirs = b.keys[0]!;
-  comparable(ours, theirs);
+  checkComparable(ours, theirs);
   // Whether TLC fails here depends on how the tuple or the record was built.
   if ((isModel(ours) && b.isSequence) || (isModel(theirs) && (a.isSequence || isRecord(a))))
     throw new UnsupportedError('a function of model values compared with a tuple or a record');
@@ -396,7 +397,7 @@ export class Fcn extends FcnLike {
 
   constructor(domain: Domain, values: readonly Value[]) {
     super();
-    begin(this, 2);
+    initComposite(this, 2);
     this.domain = domain;
     this.values = values;
   }
@@ -421,7 +422,7 @@ export class Fcn extends FcnLike {
   override same(other: Composite): boolean {
     const that = (other as FcnLike).made();
     if (this.domain !== that.domain && !this.domain.same(that.domain))
-      return otherDomain(this.domain, that.domain);
+      return checkUnequalDomains(this.domain, that.domain);
     if (this.hash !== 0 && that.hash !== 0 && this.hash !== that.hash) return false;
     const { values } = this;
     for (let i = 0; i < values.length; i++) if (!equal(values[i]!, that.values[i]!)) return false;

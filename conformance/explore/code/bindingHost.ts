@@ -13,9 +13,9 @@ import { boundModel } from '../../model/bindingFiles.ts';
 import { taskError } from '../../model/taskError.ts';
 import { driverFor } from '../../replay/driver.ts';
 import { errorOf } from '../../replay/failure.ts';
-import { closing } from '../../replay/running/instance.ts';
+import { runThenClose } from '../../replay/running/instance.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
-import type { Call, PathNode } from '../model/codeSide.ts';
+import type { Call, PathNode } from '../model/codeUnderTest.ts';
 import { CodeRunner } from './codeRunner.ts';
 import {
   heartbeatMs,
@@ -35,9 +35,9 @@ let binding: AnyBinding | AnyRunningBinding;
 let seed: number;
 let code: CodeRunner | undefined;
 /** An uncaught error that has not been reported yet. */
-let stray: Error | undefined;
+let uncaught: Error | undefined;
 
-async function reach({ added, node }: SentPath): Promise<PathNode> {
+async function followPath({ added, node }: SentPath): Promise<PathNode> {
   for (const { parent, ...rest } of added) {
     nodes.push({ ...rest, parent: parent === undefined ? undefined : nodes[parent] });
     await code!.at(nodes.at(-1)!);
@@ -60,9 +60,9 @@ const host: Host = {
     code = new CodeRunner(binding, signature, { driverFor, seed, onOffer, pause: setImmediate });
     return code.running;
   },
-  at: async (path) => code!.at(await reach(path)),
-  steps: async ({ calls, ...path }) => code!.steps(await reach(path), calls),
-  close: () => closing(binding, async () => code?.close()),
+  at: async (path) => code!.at(await followPath(path)),
+  steps: async ({ calls, ...path }) => code!.steps(await followPath(path), calls),
+  close: () => runThenClose(binding, async () => code?.close()),
 };
 
 async function handle({ id, method, argument }: HostRequest): Promise<void> {
@@ -73,20 +73,20 @@ async function handle({ id, method, argument }: HostRequest): Promise<void> {
     const answer: unknown = await host[method](argument as never);
     // Unhandled rejections are reported once the microtask queue is empty.
     await setImmediate();
-    if (stray !== undefined) throw stray;
+    if (uncaught !== undefined) throw uncaught;
     send({ id, answer });
   } catch (error) {
     send({ id, error: taskError('explore', error) });
   } finally {
-    stray = undefined;
+    uncaught = undefined;
     clearInterval(heartbeat);
   }
 }
 
-function noteStray(thrown: unknown): void {
-  stray ??= new Error(`uncaught error in this or an earlier step: ${errorOf(thrown).message}`);
+function recordUncaught(thrown: unknown): void {
+  uncaught ??= new Error(`uncaught error in this or an earlier step: ${errorOf(thrown).message}`);
 }
 
-process.on('uncaughtException', noteStray).on('unhandledRejection', noteStray);
+process.on('uncaughtException', recordUncaught).on('unhandledRejection', recordUncaught);
 process.on('message', (request: HostRequest) => void handle(request));
 process.on('disconnect', () => process.exit());

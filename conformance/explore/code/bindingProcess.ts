@@ -3,27 +3,27 @@
 // JavaScript module twice.
 
 import { type ChildProcess, fork } from 'node:child_process';
-import { type Reply, thrownAgain } from '../../model/workerJob.ts';
-import { workerOf } from '../../model/workerPool.ts';
-import { defaultStepMs } from '../../replay/running/answerLimit.ts';
+import { type Reply, deserializeError } from '../../model/workerJob.ts';
+import { resolveWorkerPath } from '../../model/workerPool.ts';
+import { defaultStepMs } from '../../replay/running/callTimeLimit.ts';
 import { UsageError } from '../../sources/usageError.ts';
-import { guard, killGroup } from '../../tlc/children.ts';
+import { registerForCleanup, killGroup } from '../../tlc/children.ts';
 import { watch } from '../../tlc/watchdog.ts';
 import type {
   Call,
   CodeResult,
-  CodeSide,
+  CodeUnderTest,
   CodeStep,
   ModelSignature,
   OfferedCall,
   PathNode,
   RunningTraits,
-} from '../model/codeSide.ts';
-import { stepsAfter } from '../model/codeSide.ts';
-import { leftEarlier } from './codeRunner.ts';
+} from '../model/codeUnderTest.ts';
+import { stepsAfter } from '../model/codeUnderTest.ts';
+import { divergedEarlier } from './codeRunner.ts';
 import {
   heartbeatMs,
-  type BindingFacts,
+  type BindingInfo,
   type BindingSource,
   type Host,
   type HostMessage,
@@ -32,7 +32,7 @@ import {
 
 const loadMs = 60_000;
 
-export class BindingProcess implements CodeSide {
+export class BindingProcess implements CodeUnderTest {
   running: RunningTraits | undefined;
   #host: HostProcess;
   #signature: ModelSignature | undefined;
@@ -46,26 +46,26 @@ export class BindingProcess implements CodeSide {
     this.#host = new HostProcess(source.from);
   }
 
-  async load(): Promise<BindingFacts> {
-    const facts = await this.#host.ask('load', this.source, loadMs);
-    this.#stepMs = facts.stepMs ?? defaultStepMs;
-    return facts;
+  async load(): Promise<BindingInfo> {
+    const info = await this.#host.request('load', this.source, loadMs);
+    this.#stepMs = info.stepMs ?? defaultStepMs;
+    return info;
   }
 
   /** Rejects if the binding does not fit the spec. */
   async bind(signature: ModelSignature): Promise<void> {
     this.#signature = signature;
-    this.running = await this.#host.ask('bind', signature, loadMs);
+    this.running = await this.#host.request('bind', signature, loadMs);
   }
 
   async at(node: PathNode): Promise<CodeResult> {
     if (node.parent !== undefined && this.#failed.has(node.parent)) {
       this.#failed.add(node);
-      return leftEarlier;
+      return divergedEarlier;
     }
     try {
-      const host = await this.#livingHost();
-      return await host.ask('at', host.pathTo(node), this.#stepMs!);
+      const host = await this.#ensureHost();
+      return await host.request('at', host.pathTo(node), this.#stepMs!);
     } catch (error) {
       this.#failed.add(node);
       return { error: (error as Error).message };
@@ -74,11 +74,11 @@ export class BindingProcess implements CodeSide {
 
   async steps(node: PathNode, calls: readonly OfferedCall[]): Promise<readonly CodeStep[]> {
     if (this.#failed.has(node)) return [];
-    const host = await this.#livingHost();
+    const host = await this.#ensureHost();
     try {
-      return await host.ask('steps', { ...host.pathTo(node), calls }, this.#stepMs!);
+      return await host.request('steps', { ...host.pathTo(node), calls }, this.#stepMs!);
     } catch (error) {
-      if (!host.hasEnded || host.lastOffer === undefined) throw error;
+      if (!host.hasExited || host.lastOffer === undefined) throw error;
       const { action, args } = host.lastOffer;
       return [{ action, args, state: node.state, error: (error as Error).message }];
     }
@@ -88,13 +88,13 @@ export class BindingProcess implements CodeSide {
   async close(): Promise<void> {
     this.#isClosed = true;
     if (this.#stepMs !== undefined)
-      await this.#host.ask('close', undefined, defaultStepMs).catch(() => undefined);
+      await this.#host.request('close', undefined, defaultStepMs).catch(() => undefined);
     this.#host.kill('the code was stopped');
   }
 
-  async #livingHost(): Promise<HostProcess> {
+  async #ensureHost(): Promise<HostProcess> {
     if (this.#isClosed) throw new Error('the code was stopped');
-    if (!this.#host.hasEnded) return this.#host;
+    if (!this.#host.hasExited) return this.#host;
     this.#host = new HostProcess(this.source.from);
     try {
       await this.load();
@@ -118,13 +118,13 @@ class HostProcess {
   lastOffer: Call | undefined;
   readonly #child: ChildProcess;
   readonly #pending = new Map<number, (reply: Reply<unknown> | undefined) => void>();
-  readonly #numbers = new Map<PathNode, number>();
-  #requests = 0;
-  #messages = 0;
-  #endReason: string | undefined;
+  readonly #nodeNumbers = new Map<PathNode, number>();
+  #requestCount = 0;
+  #messageCount = 0;
+  #exitReason: string | undefined;
 
   constructor(cwd: string) {
-    const child = (this.#child = fork(workerOf('bindingHost.js', import.meta.url), {
+    const child = (this.#child = fork(resolveWorkerPath('bindingHost.js', import.meta.url), {
       cwd,
       detached: process.platform !== 'win32',
       execArgv: [],
@@ -132,9 +132,9 @@ class HostProcess {
       // The code's output goes to stderr, because stdout is reserved for the report.
       stdio: ['ignore', 2, 2, 'ipc'],
     }));
-    const releases = [guard({ pid: child.pid }), watch(child.pid)];
+    const releases = [registerForCleanup({ pid: child.pid }), watch(child.pid)];
     child.on('message', (message: HostMessage) => {
-      this.#messages += 1;
+      this.#messageCount += 1;
       if ('id' in message) this.#pending.get(message.id)?.(message);
       else this.lastOffer = message.offer ?? this.lastOffer;
     });
@@ -145,35 +145,35 @@ class HostProcess {
     });
   }
 
-  get hasEnded(): boolean {
-    return this.#endReason !== undefined;
+  get hasExited(): boolean {
+    return this.#exitReason !== undefined;
   }
 
   /** Sends a request. Kills the process if it sends no message for `limitMs`. */
-  async ask<M extends keyof Host>(
+  async request<M extends keyof Host>(
     method: M,
     argument: Parameters<Host[M]>[0],
     limitMs: number,
   ): Promise<Awaited<ReturnType<Host[M]>>> {
-    const id = this.#requests++;
+    const id = this.#requestCount++;
     const timer = this.#killWhenSilent(limitMs);
     this.lastOffer = undefined;
     const reply = await new Promise<Reply<unknown> | undefined>((resolve) => {
       this.#pending.set(id, resolve);
-      if (this.hasEnded) resolve(undefined);
+      if (this.hasExited) resolve(undefined);
       else this.#child.send({ id, method, argument });
     });
     clearInterval(timer);
     this.#pending.delete(id);
     if (reply === undefined)
-      throw new UsageError('code-ended', this.#endReason!, 'Correct the binding or its code.');
-    if ('error' in reply) throw thrownAgain(reply.error);
+      throw new UsageError('code-ended', this.#exitReason!, 'Correct the binding or its code.');
+    if ('error' in reply) throw deserializeError(reply.error);
     return reply.answer as Awaited<ReturnType<Host[M]>>;
   }
 
   /** Encodes a path, including only the nodes that the process has not received yet. */
   pathTo(node: PathNode): SentPath {
-    const numbers = this.#numbers;
+    const numbers = this.#nodeNumbers;
     const added = stepsAfter((at) => numbers.has(at), node).map((step) => {
       const { parent, action, args, picked, state } = step;
       numbers.set(step, numbers.size);
@@ -183,8 +183,8 @@ class HostProcess {
   }
 
   kill(reason: string): void {
-    if (this.hasEnded) return;
-    this.#endReason = reason;
+    if (this.hasExited) return;
+    this.#exitReason = reason;
     killGroup(this.#child.pid);
     for (const settle of this.#pending.values()) settle(undefined);
   }
@@ -194,10 +194,10 @@ class HostProcess {
    * does not count.
    */
   #killWhenSilent(limitMs: number): NodeJS.Timeout {
-    let [seen, silentMs] = [this.#messages, 0];
+    let [seen, silentMs] = [this.#messageCount, 0];
     return setInterval(() => {
-      silentMs = seen === this.#messages ? silentMs + heartbeatMs : 0;
-      seen = this.#messages;
+      silentMs = seen === this.#messageCount ? silentMs + heartbeatMs : 0;
+      seen = this.#messageCount;
       if (silentMs > limitMs + 4 * heartbeatMs)
         this.kill(`the code did not return within ${limitMs} ms`);
     }, heartbeatMs);

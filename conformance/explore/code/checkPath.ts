@@ -3,7 +3,7 @@ import { specFiles } from '../../model/specFiles.ts';
 import { ConformanceError } from '../../vitest/conformanceError.ts';
 import type { ReplayTraceOptions } from '../../vitest/replayTrace.ts';
 import { testFile } from '../../vitest/testFile.ts';
-import type { GivenStep, PathVerdict } from '../model/givenPath.ts';
+import type { GivenStep, PathVerdict } from '../model/importedPath.ts';
 
 /**
  * Follows one path through a spec, without code or model checking. `spec` is relative to the test
@@ -23,8 +23,8 @@ export async function checkPath(
     await specFiles({ spec, from, libraries, ...(model && { cfg: model }) }),
   );
   const explorer = new Explorer({ ...loaded, title: spec });
-  const follow = async (given: readonly GivenStep[]): Promise<PathVerdict> => {
-    const { node } = (await explorer.importPath({ steps: given })).steps.at(-1)!;
+  const follow = async (pathSteps: readonly GivenStep[]): Promise<PathVerdict> => {
+    const { node } = (await explorer.importPath({ steps: pathSteps })).steps.at(-1)!;
     const reason = explorer.obsoleteReason(node);
     if (reason !== undefined)
       throw new ConformanceError(
@@ -34,6 +34,8 @@ export async function checkPath(
   };
   const { allowed, violations } = await follow(steps);
   if (allowed === steps.length) return { allowed, violations };
-  const loose = await follow(steps.map((step, i) => (i < allowed ? step : { ...step, state: {} })));
-  return { allowed, violations: [...new Set([...violations, ...loose.violations])] };
+  const actionsOnly = await follow(
+    steps.map((step, i) => (i < allowed ? step : { ...step, state: {} })),
+  );
+  return { allowed, violations: [...new Set([...violations, ...actionsOnly.violations])] };
 }

@@ -4,24 +4,30 @@
 // calls. This file also runs in a browser, so it imports no driver.
 
 import type { EdgeLabel } from '../../graph/graph.ts';
-import { own } from '../../replay/actionInvoker.ts';
+import { getOwn } from '../../replay/actionInvoker.ts';
 import type { CodeBinding, CodeCalls, Driver, Observation } from '../../replay/driver.ts';
 import type { driverFor } from '../../replay/driver.ts';
 import type { PickedLabels } from '../../replay/exec/pickedLabels.ts';
 import { missingInitialState } from '../../replay/failure.ts';
 import { FailureLocator } from '../../replay/failureLocator.ts';
-import { lineOf } from '../../replay/pure/behaviours.ts';
+import { traceToGraph } from '../../replay/pure/behaviours.ts';
 import { RowReader } from '../../replay/rows.ts';
-import type { Awaitable } from '../../replay/running/answerLimit.ts';
+import type { Awaitable } from '../../replay/running/callTimeLimit.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
 import { messageOf, type StateText } from '../api.ts';
-import type { Call, CodeResult, CodeSide, CodeStep, OfferedCall } from '../model/codeSide.ts';
-import { type ModelSignature, type PathNode, stepsAfter } from '../model/codeSide.ts';
+import type {
+  Call,
+  CodeResult,
+  CodeUnderTest,
+  CodeStep,
+  OfferedCall,
+} from '../model/codeUnderTest.ts';
+import { type ModelSignature, type PathNode, stepsAfter } from '../model/codeUnderTest.ts';
 
-export const leftEarlier: CodeResult = { note: 'the code left this path at an earlier step' };
+export const divergedEarlier: CodeResult = { note: 'the code left this path at an earlier step' };
 const unboundNote = 'the binding does not run';
-const stopped = 'the code was stopped';
+const stoppedMessage = 'the code was stopped';
 /** Nondeterministic code may need several attempts to take the same path again. */
 const restartsMax = 10;
 
@@ -62,26 +68,26 @@ interface OpenExecution {
 /** Starts an instance at node 0, and keeps `execute` from returning until `end` is called. */
 function openExecution(driver: Driver): Promise<OpenExecution> {
   return new Promise((resolve, reject) => {
-    const steer = (calls: CodeCalls): Promise<void> =>
+    const holdOpen = (calls: CodeCalls): Promise<void> =>
       new Promise((finish, fail) =>
         resolve({ calls, end: (error) => (error ? fail(error) : finish(), ended) }),
       );
-    const ended: Promise<void> = driver.execute(0, steer).then(({ failure }) => {
+    const ended: Promise<void> = driver.execute(0, holdOpen).then(({ failure }) => {
       if (failure === undefined) return;
       const { summary, error: { message = '' } = {} } = failure;
       throw new Error(summary.includes(message) ? summary : `${summary}\n${message}`);
     });
-    ended.then(() => reject(new Error(stopped)), reject);
+    ended.then(() => reject(new Error(stoppedMessage)), reject);
   });
 }
 
-export class CodeRunner implements CodeSide {
-  readonly running: CodeSide['running'];
+export class CodeRunner implements CodeUnderTest {
+  readonly running: CodeUnderTest['running'];
   readonly #values: ValueTable;
   /** The driver's graph has one node: the model state in which the next instance starts. */
   readonly #driver: Driver;
   readonly #reader: RowReader;
-  readonly #where: FailureLocator;
+  readonly #locator: FailureLocator;
   readonly #labels = new Map<string, EdgeLabel>();
   readonly #reached = new WeakMap<PathNode, Reached>();
   #execution: Promise<OpenExecution> | undefined;
@@ -100,12 +106,12 @@ export class CodeRunner implements CodeSide {
     const { hidden = [] } = binding;
     this.#values = values;
     const states = new Int32Array(variables.length);
-    const graph = lineOf({ variables, values, length: 1, states, labels: [] });
-    const constants = this.parsed(signature.constants);
+    const graph = traceToGraph({ variables, values, length: 1, states, labels: [] });
+    const constants = this.parseValues(signature.constants);
     const seed = options.seed ?? 1;
     this.#driver = options.driverFor(graph, binding, { constants, parameterNames, seed });
     this.#reader = new RowReader(values, variables, hidden);
-    this.#where = new FailureLocator(graph, parameterNames, this.#reader.columns);
+    this.#locator = new FailureLocator(graph, parameterNames, this.#reader.columns);
     const refines = 'refines' in binding && binding.refines === true;
     if (!this.#driver.hasImmutableStates) this.running = { hidden, refines, parameterNames };
   }
@@ -125,14 +131,14 @@ export class CodeRunner implements CodeSide {
     const { position } = this.#reached.get(node)!;
     if (position === undefined) return [];
     const steps: CodeStep[] = [];
-    for (const label of this.#offered(node, calls)) {
-      const call = this.#where.label(label);
+    for (const label of this.#callsToOffer(node, calls)) {
+      const call = this.#locator.label(label);
       this.options.onOffer?.(call);
       try {
         for await (const { outcome, row } of this.#moves(position, [label]))
-          steps.push({ ...call, action: outcome, state: this.#where.view(row) });
+          steps.push({ ...call, action: outcome, state: this.#locator.view(row) });
       } catch (error) {
-        steps.push({ ...call, state: this.#where.view(position.row), error: messageOf(error) });
+        steps.push({ ...call, state: this.#locator.view(position.row), error: messageOf(error) });
         // Stop here, because each further call might also run until its timeout.
         if (this.running) break;
       }
@@ -147,7 +153,7 @@ export class CodeRunner implements CodeSide {
     return this.#stop();
   }
 
-  parsed(texts: StateText): Record<string, TlaValue> {
+  parseValues(texts: StateText): Record<string, TlaValue> {
     const entries = Object.entries(texts).map(([name, text]) => [name, this.#parse(text)] as const);
     return Object.fromEntries(entries);
   }
@@ -156,7 +162,7 @@ export class CodeRunner implements CodeSide {
     const states = await this.#restart(this.#row(node));
     if (states.length === 0) return { result: { error: missingInitialState } };
     const { result, position } = this.#nearest(node, states);
-    const initial = states.map(({ row }) => this.#where.view(row));
+    const initial = states.map(({ row }) => this.#locator.view(row));
     if (position === undefined) return { result: { ...result, initial, instead: 'Init' } };
     return { result: { ...result, initial }, position };
   }
@@ -165,26 +171,26 @@ export class CodeRunner implements CodeSide {
     const before = this.#reached.get(node.parent!)!;
     const { position, result } = before;
     if (position === undefined)
-      return result.note?.startsWith(unboundNote) ? before : { result: leftEarlier };
+      return result.note?.startsWith(unboundNote) ? before : { result: divergedEarlier };
     const unchanged = { position, result: { state: result.state! } };
-    const [from, wanted] = [this.#row(node.parent!), this.#row(node)];
+    const [from, expected] = [this.#row(node.parent!), this.#row(node)];
     const isAction = Object.hasOwn(this.signature.parameterNames, node.action ?? '');
-    if (!isAction && this.#equal(from, wanted)) return unchanged;
+    if (!isAction && this.#equal(from, expected)) return unchanged;
     const label = this.#label(node);
     if (label === undefined) return this.#skip(node);
     const all = this.#completions(label, from);
-    const explaining = all.find(({ rows }) => rows?.some((row) => row.join() === wanted.join()));
+    const explaining = all.find(({ rows }) => rows?.some((row) => row.join() === expected.join()));
     // If no picked value explains the step, only the code takes it, so all values are tried.
     const labels = (explaining ? [explaining] : all).map((each) => each.label);
     const others: Move[] = [];
-    for await (const move of this.#moves(position, labels, wanted)) {
-      if (move.outcome === label.action && this.#equal(move.row, wanted))
-        return { result: { state: this.#where.view(move.row) }, position: move };
+    for await (const move of this.#moves(position, labels, expected)) {
+      if (move.outcome === label.action && this.#equal(move.row, expected))
+        return { result: { state: this.#locator.view(move.row) }, position: move };
       others.push(move);
     }
     const isControlOnly =
-      from.join() !== wanted.join() &&
-      this.#reader.isControlOnly(Int32Array.of(...from, ...wanted), 0, from.length);
+      from.join() !== expected.join() &&
+      this.#reader.isControlOnly(Int32Array.of(...from, ...expected), 0, from.length);
     // Running code cannot undo a different step that it has taken.
     if (isControlOnly && !(this.running && others.length > 0)) return unchanged;
     if (others.length === 0) return { result: { ...unchanged.result, instead: false } };
@@ -200,18 +206,18 @@ export class CodeRunner implements CodeSide {
    */
   async #skip(node: PathNode): Promise<Reached> {
     const decode = (calls: CodeCalls): Observation | undefined =>
-      calls.decode?.(this.parsed(node.state));
+      calls.decode?.(this.parseValues(node.state));
     const state = this.running ? undefined : await this.#call(decode);
     if (state !== undefined) return this.#nearest(node, [{ ...state, start: this.#row(node) }]);
     return { result: { note: `${unboundNote} ${node.action ?? 'this step'}` } };
   }
 
   #nearest<P extends Position>(node: PathNode, states: readonly P[]): Reached & { nearest: P } {
-    const wanted = this.#row(node);
-    const position = states.find(({ row }) => this.#equal(row, wanted));
+    const expected = this.#row(node);
+    const position = states.find(({ row }) => this.#equal(row, expected));
     const rows = states.map(({ row }) => row);
-    const nearest = position ?? states[rows.indexOf(this.#where.nearest(wanted, rows)!)]!;
-    const result = { state: this.#where.view(nearest.row) };
+    const nearest = position ?? states[rows.indexOf(this.#locator.nearest(expected, rows)!)]!;
+    const result = { state: this.#locator.view(nearest.row) };
     return { result, nearest, ...(position && { position }) };
   }
 
@@ -220,7 +226,7 @@ export class CodeRunner implements CodeSide {
    * ones. An enabled call costs running code a restart, so it is offered only if one of its choices
    * could be forbidden.
    */
-  #offered(node: PathNode, calls: readonly OfferedCall[]): EdgeLabel[] {
+  #callsToOffer(node: PathNode, calls: readonly OfferedCall[]): EdgeLabel[] {
     const { actions, choices = {} } = this.binding;
     const from = this.#row(node);
     const offers = calls.flatMap((call) => {
@@ -238,7 +244,7 @@ export class CodeRunner implements CodeSide {
     const enabled = new Set(offers.flatMap((each) => (each.isEnabled ? keyOf(each.label) : [])));
     return offers
       .filter(({ label, isEnabled }) =>
-        isEnabled ? own<unknown>(choices, label.action) : !enabled.has(keyOf(label)),
+        isEnabled ? getOwn<unknown>(choices, label.action) : !enabled.has(keyOf(label)),
       )
       .map(({ label }) => label);
   }
@@ -259,20 +265,20 @@ export class CodeRunner implements CodeSide {
   async *#moves(
     from: Position,
     labels: readonly EdgeLabel[],
-    wanted?: Int32Array,
+    expected?: Int32Array,
   ): AsyncGenerator<Move> {
     for (const label of labels) {
       await this.#goTo(from);
       for (const choiceKey of await this.#call((calls) => calls.choiceKeys(label))) {
         await this.#goTo(from);
-        yield* await this.#perform(from, { label, choiceKey }, wanted);
+        yield* await this.#perform(from, { label, choiceKey }, expected);
       }
     }
   }
 
-  async #perform(parent: Position, call: Move['call'], wanted?: Int32Array): Promise<Move[]> {
+  async #perform(parent: Position, call: Move['call'], expected?: Int32Array): Promise<Move[]> {
     await this.options.pause?.();
-    const results = await this.#call((calls) => calls.results(parent, call, wanted));
+    const results = await this.#call((calls) => calls.results(parent, call, expected));
     const moves = results.map((each) => ({ outcome: call.label.action, ...each, parent, call }));
     this.#position = moves[0] ?? parent;
     return moves;
@@ -282,11 +288,11 @@ export class CodeRunner implements CodeSide {
     for (let restarts = 0; this.running && this.#position !== target; restarts += 1) {
       if (restarts === restartsMax)
         throw new Error('the code reached another state when the same steps were repeated');
-      await this.#repeat(target);
+      await this.#replayTo(target);
     }
   }
 
-  async #repeat(target: Position): Promise<void> {
+  async #replayTo(target: Position): Promise<void> {
     const moves: Move[] = [];
     let first = target;
     for (; 'parent' in first; first = first.parent) moves.push(first);
@@ -312,7 +318,7 @@ export class CodeRunner implements CodeSide {
    * diagnosis.
    */
   async #call<T>(work: (calls: CodeCalls) => Awaitable<T>): Promise<T> {
-    if (this.#isClosed) throw new Error(stopped);
+    if (this.#isClosed) throw new Error(stoppedMessage);
     try {
       return await work((await (this.#execution ??= openExecution(this.#driver))).calls);
     } catch (error) {
@@ -329,7 +335,7 @@ export class CodeRunner implements CodeSide {
 
   /** Returns undefined if the binding does not implement the action, or an argument is unknown. */
   #label({ action = '', args }: Call | PathNode): EdgeLabel | undefined {
-    const names = own(this.signature.parameterNames, action);
+    const names = getOwn(this.signature.parameterNames, action);
     if (names === undefined || this.binding.ignored?.includes(action) === true) return undefined;
     const texts = names.flatMap((name) => args.find((arg) => arg.name === name)?.value ?? []);
     if (texts.length < names.length) return undefined;

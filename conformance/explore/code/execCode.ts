@@ -4,13 +4,13 @@ import { setImmediate } from 'node:timers/promises';
 import { driverFor } from '../../replay/driver.ts';
 import type { Adapter } from '../../replay/exec/adapter.ts';
 import { PickedLabels } from '../../replay/exec/pickedLabels.ts';
-import { Replies } from '../../replay/exec/replies.ts';
+import { ReplyDecoder } from '../../replay/exec/replyDecoder.ts';
 import { StateShape } from '../../replay/exec/stateShape.ts';
 import { modelValuesIn } from '../../replay/modelTraces.ts';
-import { closing } from '../../replay/running/instance.ts';
+import { runThenClose } from '../../replay/running/instance.ts';
 import { withPicked } from '../../spec/parameterNames.ts';
 import { ValueTable } from '../../value/table.ts';
-import type { ModelSignature } from '../model/codeSide.ts';
+import type { ModelSignature } from '../model/codeUnderTest.ts';
 import { CodeRunner } from './codeRunner.ts';
 
 export function execCode(
@@ -28,18 +28,18 @@ export function execCode(
   });
   const modelValues = modelValuesIn({ facts: signature, values, labels: [] });
   const visible = signature.variables.filter((name) => !binding.hidden?.includes(name));
-  const replies = new Replies(new StateShape(new Set(modelValues)), visible);
+  const replies = new ReplyDecoder(new StateShape(new Set(modelValues)), visible);
   adapter.decodeWith(replies);
   return {
     running: code.running,
     at(node) {
       // JSON does not distinguish sets from sequences, so the types are inferred from the model's
       // states so far.
-      for (const [name, value] of Object.entries(code.parsed(node.state)))
+      for (const [name, value] of Object.entries(code.parseValues(node.state)))
         replies.learn(name, value);
       return code.at(node);
     },
     steps: (node, calls) => code.steps(node, calls),
-    close: () => closing(binding, () => code.close()),
+    close: () => runThenClose(binding, () => code.close()),
   };
 }

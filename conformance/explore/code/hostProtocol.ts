@@ -10,7 +10,7 @@ import type {
   OfferedCall,
   RunningTraits,
   PathNode,
-} from '../model/codeSide.ts';
+} from '../model/codeUnderTest.ts';
 
 export interface BindingSource {
   readonly path: string;
@@ -19,7 +19,7 @@ export interface BindingSource {
   readonly seed: number;
 }
 
-export interface BindingFacts {
+export interface BindingInfo {
   readonly name: string;
   readonly exportName: string;
   readonly files: SpecFiles;
@@ -33,7 +33,7 @@ export interface SentPath {
 }
 
 export interface Host {
-  load(source: BindingSource): Promise<BindingFacts>;
+  load(source: BindingSource): Promise<BindingInfo>;
   bind(signature: ModelSignature): RunningTraits | undefined;
   at(path: SentPath): Promise<CodeResult>;
   steps(

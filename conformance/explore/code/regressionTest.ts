@@ -1,7 +1,7 @@
 // Writes a path as a Vitest test. All text from a spec or a file name is escaped with `literal`.
 
 import type { ExecProgram, ReplayTraceOptions } from '../../vitest/replayTrace.ts';
-import type { GivenStep } from '../model/givenPath.ts';
+import type { GivenStep } from '../model/importedPath.ts';
 
 interface SpecTest {
   readonly title: string;

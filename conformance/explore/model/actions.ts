@@ -2,13 +2,13 @@
 // needed.
 
 import type { ActionStatus, FalseGuard } from '../api.ts';
-import type { Call, OfferedCall } from './codeSide.ts';
+import type { Call, OfferedCall } from './codeUnderTest.ts';
 import { Trail, type Entry, type State, type Model, type Step } from './model.ts';
-import { outcomeOf } from './limits.ts';
+import { tryEvaluate } from './limits.ts';
 import type { Presenter } from './presenter.ts';
 import { resultHash } from './stepKey.ts';
 
-export interface Survey {
+export interface ActionSurvey {
   readonly status: ActionStatus;
   /** The arguments that were tried, enabled or not. */
   readonly calls: readonly OfferedCall[];
@@ -26,38 +26,38 @@ const collator = new Intl.Collator('en', { numeric: true });
 const labelOf = (args: Call['args']): string => args.map(({ value }) => value).join(', ');
 
 export function initialStatus(model: Model): ActionStatus {
-  const { value, error } = outcomeOf(() => !model.eachState(undefined, () => false));
+  const { value, error } = tryEvaluate(() => !model.eachState(undefined, () => false));
   return { name: 'Init', span: model.data.init, isEnabled: value === true, falseGuards: [], error };
 }
 
-export function survey(
+export function surveyAction(
   model: Model,
   presenter: Presenter,
   from: State,
   { name, span }: Entry,
-): Survey {
+): ActionSurvey {
   const trail = new Trail(surveyedMax);
   const enabled = new Set<string>();
   let successors = 0;
-  const { error } = outcomeOf(() =>
+  const { error } = tryEvaluate(() =>
     model.eachStep(from, { actions: [name], trail }, ({ args }) => {
-      enabled.add(labelOf(presenter.named(args)));
+      enabled.add(labelOf(presenter.formatNamed(args)));
       return ++successors < surveyedMax;
     }),
   );
   const calls = new Map<string, OfferedCall>();
   const guards = new Map<string, FalseGuard>();
-  const blame = (conjuncts: readonly number[], args: Call['args']): void => {
+  const addFalseGuards = (conjuncts: readonly number[], args: Call['args']): void => {
     for (const each of conjuncts)
       guards.set(`${labelOf(args)} ${each}`, { span: model.data.conjuncts[each]!, args });
   };
   for (const attempt of trail.attempts) {
-    const args = presenter.named(attempt.args);
+    const args = presenter.formatNamed(attempt.args);
     const isEnabled = enabled.has(labelOf(args));
     calls.set(labelOf(args), { action: name, args, isEnabled });
-    if (!isEnabled) blame(attempt.falseConjuncts, args);
+    if (!isEnabled) addFalseGuards(attempt.falseConjuncts, args);
   }
-  blame(trail.outer.neverHeld, []);
+  addFalseGuards(trail.outer.neverHeld, []);
   // A conjunct that could not be evaluated is not false.
   const falseGuards = (error === undefined ? [...guards] : [])
     .sort(([a], [b]) => collator.compare(a, b))
@@ -71,7 +71,7 @@ export function survey(
 }
 
 /** Returns a note that names the actions whose calls were not all offered to the code. */
-export function uncheckedCalls(surveys: readonly Survey[]): string | undefined {
+export function uncheckedCalls(surveys: readonly ActionSurvey[]): string | undefined {
   const names = surveys.filter(({ isPartial }) => isPartial).map(({ status }) => status.name);
   return names.length === 0
     ? undefined
@@ -87,7 +87,7 @@ export function successorPage(
   const end = offset + limit;
   const seen = new Set<string>();
   const [first, page]: [Step[], Step[]] = [[], []];
-  const { error } = outcomeOf(() =>
+  const { error } = tryEvaluate(() =>
     model.eachStep(from, { actions: [action] }, (step) => {
       const index = seen.size;
       if (seen.add(resultHash(step)).size === index) return true;
@@ -101,7 +101,10 @@ export function successorPage(
   const hasMore = seen.size > end || error !== undefined;
   if (seen.size > sortedMax) return { steps: page, hasMore };
   const steps = first
-    .map((step) => ({ step, label: labelOf(presenter.named([...step.args, ...step.picked])) }))
+    .map((step) => ({
+      step,
+      label: labelOf(presenter.formatNamed([...step.args, ...step.picked])),
+    }))
     .sort((a, b) => collator.compare(a.label, b.label))
     .map(({ step }) => step);
   return { steps: steps.slice(offset, end), hasMore };

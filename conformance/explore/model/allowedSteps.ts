@@ -7,7 +7,7 @@ import {
   type ModelSignature,
   type RunningTraits,
   stepsAfter,
-} from './codeSide.ts';
+} from './codeUnderTest.ts';
 import type { PartialState, State, Model, Step } from './model.ts';
 import { matchingSteps, type Pattern } from './matchPath.ts';
 import { resultHash } from './stepKey.ts';
@@ -39,10 +39,10 @@ export class AllowedSteps {
 
   /** Returns the steps that match the pattern, from every state in which the code may be. */
   matching(node: TreeNode | undefined, pattern: Pattern): ReturnType<typeof matchingSteps> {
-    const all = this.#states(node).map((from) => matchingSteps(this.model, from, pattern));
+    const all = this.#possibleStates(node).map((from) => matchingSteps(this.model, from, pattern));
     return {
       steps: all.flatMap(({ steps }) => steps),
-      doubt: all.find(({ doubt }) => doubt)?.doubt,
+      incompleteReason: all.find(({ incompleteReason }) => incompleteReason)?.incompleteReason,
     };
   }
 
@@ -50,34 +50,37 @@ export class AllowedSteps {
    * Whether running code may diverge from the path at this node, by refusing the step or taking
    * another.
    */
-  allowsLeaving(
+  allowsDivergence(
     { parent, step }: TreeNode,
     instead: CodeResult['instead'],
     state: PartialState,
   ): boolean {
     if (this.running === undefined || instead === undefined || step.isForeign) return false;
     const call = this.callOf(step);
-    const expected = instead === false ? call : this.#visible(step);
+    const expected = instead === false ? call : this.#visiblePattern(step);
     const lacksStep = (from: State | undefined): boolean => {
-      const { steps, doubt } = matchingSteps(this.model, from, expected);
-      return steps.length === 0 && doubt === undefined;
+      const { steps, incompleteReason } = matchingSteps(this.model, from, expected);
+      return steps.length === 0 && incompleteReason === undefined;
     };
-    if (!this.running.refines && !this.#states(parent).some(lacksStep)) return false;
+    if (!this.running.refines && !this.#possibleStates(parent).some(lacksStep)) return false;
     if (instead === false) return true;
     return this.matching(parent, { ...call, action: parent && instead, state }).steps.length > 0;
   }
 
-  #visible(step: Step): Pattern {
+  #visiblePattern(step: Step): Pattern {
     const state = this.model.data.variables.map((name, i) =>
       this.running!.hidden.includes(name) ? undefined : step.state[i],
     );
     return { ...this.callOf(step), state };
   }
 
-  #states(node: TreeNode | undefined): readonly (State | undefined)[] {
+  #possibleStates(node: TreeNode | undefined): readonly (State | undefined)[] {
     if (node === undefined || !this.running?.hidden.length) return [node?.step.state];
     for (const each of stepsAfter((at) => this.#possible.has(at), node)) {
-      const steps = [each.step, ...this.matching(each.parent, this.#visible(each.step)).steps];
+      const steps = [
+        each.step,
+        ...this.matching(each.parent, this.#visiblePattern(each.step)).steps,
+      ];
       const distinct = new Map(steps.map((step) => [resultHash(step), step.state]));
       this.#possible.set(each, [...distinct.values()].slice(0, possibleStatesMax));
     }

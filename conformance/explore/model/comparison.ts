@@ -3,20 +3,25 @@
 import { ValueIds } from '../../engine/valueIds.ts';
 import { forbiddenStep, missingStep } from '../../replay/compare.ts';
 import { extraInitialState, missingInitialState } from '../../replay/failure.ts';
-import type { ShownStep } from '../../report/reportPage.ts';
+import type { StepView } from '../../report/reportPage.ts';
 import { ValueTable } from '../../value/table.ts';
 import { messageOf, type StateText } from '../api.ts';
-import { type OfferedCall, type CodeResult, type CodeSide, stepsAfter } from './codeSide.ts';
+import {
+  type OfferedCall,
+  type CodeResult,
+  type CodeUnderTest,
+  stepsAfter,
+} from './codeUnderTest.ts';
 import { foreignStep, patternOf, type MatchedStep, type Pattern } from './matchPath.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
 import { isSameValue, type State, type Model } from './model.ts';
 import type { Presenter } from './presenter.ts';
 import { treeKey, type TreeNode } from './tree.ts';
 
-export interface Compared {
+export interface ComparisonResult {
   readonly code: CodeResult;
   /** The differences between the code's state and the model's. */
-  readonly apart?: ShownStep['apart'];
+  readonly apart?: StepView['apart'];
   /** At a step that the spec rejects: the model's nearest result, or its state before the step. */
   readonly modelState?: State;
   /** What replay reports for this step of the code. */
@@ -26,19 +31,19 @@ export interface Compared {
 const initialStatesMax = 1_000;
 
 export class Comparison {
-  readonly #results = new Map<TreeNode, Compared>();
+  readonly #results = new Map<TreeNode, ComparisonResult>();
   readonly #forbidden = new Map<TreeNode, readonly MatchedStep[]>();
   #queue: Promise<unknown> = Promise.resolve();
 
   constructor(
-    private readonly code: CodeSide,
+    private readonly code: CodeUnderTest,
     private readonly model: Model,
     private readonly presenter: Presenter,
     private readonly allowed: AllowedSteps,
   ) {}
 
-  at(node: TreeNode): Promise<Compared> {
-    return this.#inTurn(async () => {
+  at(node: TreeNode): Promise<ComparisonResult> {
+    return this.#enqueue(async () => {
       for (const each of stepsAfter((at) => this.#results.has(at), node))
         this.#results.set(each, await this.#compare(each));
       return this.#results.get(node)!;
@@ -55,7 +60,7 @@ export class Comparison {
   ): Promise<readonly MatchedStep[]> {
     const { code, apart } = await this.at(node);
     if (code.error !== undefined || apart !== undefined) return [];
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       if (!this.#forbidden.has(node))
         this.#forbidden.set(node, await this.#findForbidden(node, calls));
       return this.#forbidden.get(node)!;
@@ -76,9 +81,12 @@ export class Comparison {
 
   /** The distinct calls, with only the arguments that a binding receives. */
   #boundCalls(calls: readonly OfferedCall[]): OfferedCall[] {
-    const bare = this.model.actions.map(({ name }): OfferedCall => ({ action: name, args: [] }));
+    const withoutArgs = this.model.actions.map(({ name }): OfferedCall => ({
+      action: name,
+      args: [],
+    }));
     const distinct = new Map<string, OfferedCall>();
-    for (const { action, args, isEnabled = false } of [...calls, ...bare]) {
+    for (const { action, args, isEnabled = false } of [...calls, ...withoutArgs]) {
       const names = this.model.data.parameterNames[action];
       if (names === undefined) continue;
       const call = { action, args: args.filter(({ name }) => names.includes(name)) };
@@ -89,7 +97,7 @@ export class Comparison {
     return [...distinct.values()];
   }
 
-  async #compare(node: TreeNode): Promise<Compared> {
+  async #compare(node: TreeNode): Promise<ComparisonResult> {
     try {
       const { instead, initial = [], ...code } = await this.code.at(node);
       const { parent, step } = node;
@@ -98,10 +106,10 @@ export class Comparison {
       const call = this.allowed.callOf(step);
       const action = parent && (instead || step.action);
       const taken = { ...call, action, state: this.presenter.parseState(state) };
-      const modelState = this.#stateInPlaceOf(node, taken, state);
-      const apart = this.presenter.apart(state, modelState ?? step.state);
+      const modelState = this.#referenceState(node, taken, state);
+      const apart = this.presenter.differences(state, modelState ?? step.state);
       const compared = { code, apart, ...(modelState && { modelState }) };
-      if (this.allowed.allowsLeaving(node, instead, taken.state)) {
+      if (this.allowed.allowsDivergence(node, instead, taken.state)) {
         const what = instead === false ? 'refuses this step' : 'takes another step';
         return { code: { state, note: `the code ${what}, which the spec allows` } };
       }
@@ -126,8 +134,8 @@ export class Comparison {
 
   /** Whether the spec forbids the step. False if a limit or an error prevents a decision. */
   #forbids(from: TreeNode | undefined, pattern: Pattern): boolean {
-    const { steps, doubt } = this.allowed.matching(from, pattern);
-    return steps.length === 0 && doubt === undefined;
+    const { steps, incompleteReason } = this.allowed.matching(from, pattern);
+    return steps.length === 0 && incompleteReason === undefined;
   }
 
   /** Replay's summary of a step that only the code takes, or that the code misses or refuses. */
@@ -166,22 +174,22 @@ export class Comparison {
    * nearest result, or with its state before the step. Returns that state, or undefined for any
    * other step.
    */
-  #stateInPlaceOf(
+  #referenceState(
     { parent, step, label }: TreeNode,
     taken: Pattern,
     state: StateText,
   ): State | undefined {
     if (!step.problem || (label && !parent)) return undefined;
     const exact = this.allowed.matching(parent, taken);
-    if (exact.doubt !== undefined) return undefined;
+    if (exact.incompleteReason !== undefined) return undefined;
     const { steps } =
       exact.steps.length > 0 ? exact : this.allowed.matching(parent, this.allowed.callOf(step));
     const distance = (each: MatchedStep): number =>
-      this.presenter.apart(state, each.state)?.parts.length ?? 0;
+      this.presenter.differences(state, each.state)?.parts.length ?? 0;
     return (steps.toSorted((a, b) => distance(a) - distance(b))[0] ?? parent?.step)?.state;
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#queue.then(work);
     this.#queue = result.catch(() => undefined);
     return result;

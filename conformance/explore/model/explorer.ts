@@ -13,14 +13,20 @@ import {
   type StepKey,
   type Successor,
 } from '../api.ts';
-import { initialStatus, successorPage, survey, uncheckedCalls, type Survey } from './actions.ts';
+import {
+  initialStatus,
+  successorPage,
+  surveyAction,
+  uncheckedCalls,
+  type ActionSurvey,
+} from './actions.ts';
 import { AllowedSteps } from './allowedSteps.ts';
-import type { CodeSide, PathNode } from './codeSide.ts';
+import type { CodeUnderTest, PathNode } from './codeUnderTest.ts';
 import { Comparison } from './comparison.ts';
 import { Model, type Compiled, type ModelData, type State } from './model.ts';
 import { Expressions, type Compile } from './expressions.ts';
-import type { GivenPath, PathVerdict, Scenario } from './givenPath.ts';
-import { allowance, limitMessage, outcomeOf } from './limits.ts';
+import type { ImportedPath, PathVerdict, Scenario } from './importedPath.ts';
+import { evaluationLimits, limitMessage, tryEvaluate } from './limits.ts';
 import {
   matchingSteps,
   matchPath,
@@ -43,7 +49,7 @@ export interface ExplorerOptions {
   /** Absent in an offline page, which has `precompiled` expressions instead. */
   readonly compile?: Compile | undefined;
   readonly precompiled?: readonly Compiled[];
-  readonly code?: CodeSide | undefined;
+  readonly code?: CodeUnderTest | undefined;
   readonly scenarios?: readonly Scenario[] | undefined;
   /** The limit on the states of one search. Default: a million. */
   readonly statesMax?: number;
@@ -53,7 +59,7 @@ type Request<Method extends keyof ExplorerApi> = Parameters<ExplorerApi[Method]>
 
 const pageMax = 1_000;
 const rejectedStateNote = 'Actions, invariants and expressions refer to the rejected state.';
-const unreproduced =
+const unreproducedNote =
   'Not reproduced here: it is fixed, or needs a check that only bisim replay makes.';
 
 export class Explorer implements ExplorerApi {
@@ -110,7 +116,7 @@ export class Explorer implements ExplorerApi {
   }
 
   /** Steps that the spec does not allow are kept, and marked with a problem. */
-  async importPath(path: GivenPath): Promise<Path> {
+  async importPath(path: ImportedPath): Promise<Path> {
     const note = importNote(path, this.#model.data.variables);
     return { steps: await this.#describe(this.#import(path)), lasso: path.lasso, note };
   }
@@ -188,12 +194,12 @@ export class Explorer implements ExplorerApi {
   async evaluate(request: Request<'evaluate'>): Promise<readonly Evaluation[]> {
     const nodes = request.nodes.map((id) => this.#tree.node(id));
     const expression = await this.#expressions.get(request.expression);
-    const deadline = performance.now() + allowance.timeoutMs;
+    const deadline = performance.now() + evaluationLimits.timeoutMs;
     return nodes.map((node): Evaluation => {
       if (node === undefined) return { error: 'no state is selected' };
       if (expression.isAction && !node.parent) return { error: 'no step leads to the first state' };
       if (performance.now() > deadline) return { error: limitMessage };
-      return outcomeOf(() =>
+      return tryEvaluate(() =>
         this.#presenter.text(expression.value(node.parent?.step.state, node.step.state)),
       );
     });
@@ -271,10 +277,10 @@ export class Explorer implements ExplorerApi {
     if (last !== undefined) {
       const actions = this.#survey(last.step.state).map(({ status }) => status);
       const errors = actions.flatMap(({ name, error }) => (error ? `${name}: ${error}` : []));
-      const isStuck = errors.length === 0 && !actions.some(({ isEnabled }) => isEnabled);
+      const isDeadlock = errors.length === 0 && !actions.some(({ isEnabled }) => isEnabled);
       violations.push(
         ...errors,
-        ...(isStuck && this.#model.data.checksDeadlock ? ['deadlock'] : []),
+        ...(isDeadlock && this.#model.data.checksDeadlock ? ['deadlock'] : []),
       );
     }
     return { allowed: allowed.length, violations: [...new Set(violations)] };
@@ -291,21 +297,21 @@ export class Explorer implements ExplorerApi {
   /** Whether a saved failure ends at `id` although neither the code nor the spec fails there. */
   async isUnreproduced(id: NodeId): Promise<boolean> {
     const node = this.#tree.node(id);
-    if (node?.givenProblem === undefined || this.#comparison === undefined) return false;
+    if (node?.importedProblem === undefined || this.#comparison === undefined) return false;
     const { code, apart, diagnosis } = await this.#comparison.at(node);
     return !code.error && !apart && !diagnosis && this.verdict(id).violations.length === 0;
   }
 
-  #import({ steps }: GivenPath): TreeNode[] {
+  #import({ steps }: ImportedPath): TreeNode[] {
     const patterns = steps.map((step, i) => {
-      const { value, error } = outcomeOf(() => patternOf(this.#presenter, step));
+      const { value, error } = tryEvaluate(() => patternOf(this.#presenter, step));
       if (value === undefined) throw new Error(`Cannot read state ${i + 1} of the path: ${error}`);
       return value;
     });
     const nodes = this.#tree.addPath(undefined, matchPath(this.#model, undefined, patterns));
     for (const [i, node] of nodes.entries()) {
       node.label = steps[i]!.label ?? node.label;
-      node.givenProblem = steps[i]!.problem ?? node.givenProblem;
+      node.importedProblem = steps[i]!.problem ?? node.importedProblem;
     }
     return nodes;
   }
@@ -316,7 +322,7 @@ export class Explorer implements ExplorerApi {
     if (known !== undefined) return known;
     const missing = 'the spec does not offer the next step';
     if (!isForeignKey(key)) {
-      const { value: step, error } = outcomeOf(() =>
+      const { value: step, error } = tryEvaluate(() =>
         findStep(this.#model, parent?.step.state, key),
       );
       return step ? this.#tree.add(parent, step) : (error ?? missing);
@@ -329,13 +335,15 @@ export class Explorer implements ExplorerApi {
     return step ? this.#tree.add(parent, step) : missing;
   }
 
-  #survey(state: State): Survey[] {
-    return this.#model.actions.map((action) => survey(this.#model, this.#presenter, state, action));
+  #survey(state: State): ActionSurvey[] {
+    return this.#model.actions.map((action) =>
+      surveyAction(this.#model, this.#presenter, state, action),
+    );
   }
 
   async #forbiddenSteps(
     node: TreeNode,
-    surveys: readonly Survey[],
+    surveys: readonly ActionSurvey[],
   ): Promise<readonly MatchedStep[]> {
     return (
       this.#comparison?.forbiddenSteps(
@@ -364,7 +372,7 @@ export class Explorer implements ExplorerApi {
       if (failed.has(name)) continue;
       const result = this.#tooSlow.has(name)
         ? { error: limitMessage }
-        : outcomeOf(() => (model.holds(formula, from, step.state) ? 'TRUE' : 'FALSE'));
+        : tryEvaluate(() => (model.holds(formula, from, step.state) ? 'TRUE' : 'FALSE'));
       if (result.error === limitMessage) this.#tooSlow.add(name);
       if (result.value !== 'TRUE') failed.add(name);
       results.set(name, { name, span, result });
@@ -377,20 +385,23 @@ export class Explorer implements ExplorerApi {
     const forbidden = await this.#forbiddenSteps(node, this.#survey(node.step.state)).catch(
       () => [],
     );
-    return forbidden.length > 0 ? 'The code can take a forbidden step from here.' : unreproduced;
+    return forbidden.length > 0
+      ? 'The code can take a forbidden step from here.'
+      : unreproducedNote;
   }
 
   async #problem(node: TreeNode): Promise<string | undefined> {
     const compared = await this.#comparison?.at(node);
     const problems = [
-      node.givenProblem,
+      node.importedProblem,
       (await this.isUnreproduced(node.id)) ? await this.#unreproducedText(node) : undefined,
       // A label already says that a first state is arbitrary.
       node.label && !node.parent ? undefined : node.step.problem,
       ...this.#properties(node).map(({ name, result }) => {
         if ('error' in result) return `${name} cannot be evaluated: ${result.error}.`;
-        const isNews = result.value === 'FALSE' && !node.givenProblem?.split(/\W/).includes(name);
-        return isNews ? `${name} is violated.` : undefined;
+        const isNewViolation =
+          result.value === 'FALSE' && !node.importedProblem?.split(/\W/).includes(name);
+        return isNewViolation ? `${name} is violated.` : undefined;
       }),
       compared?.code.error,
       compared?.diagnosis,

@@ -3,24 +3,24 @@
 import { basename, dirname } from 'node:path';
 import { runInThisContext } from 'node:vm';
 import { checkCfg } from '../../engine/host/checkCfg.ts';
-import { assumedIn, orderRules } from '../../engine/readProgram.ts';
-import { UnsupportedError } from '../../engine/refused.ts';
+import { checkedAssumptions, orderRules } from '../../engine/readProgram.ts';
+import { UnsupportedError } from '../../engine/errors.ts';
 import { textOf } from '../../engine/tlaValues.ts';
 import { withDefinitions } from '../../prove/suggest/withDefinitions.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { readNext } from '../../spec/actions.ts';
-import { behaviourSpec, standIn } from '../../spec/behaviourSpec.ts';
+import { behaviourSpec, resolveOverride } from '../../spec/behaviourSpec.ts';
 import { parseCfg, type Cfg } from '../../spec/cfg.ts';
-import { declarationsOf, namesOf } from '../../spec/declarations.ts';
+import { declarationsOf, splitRulesFor } from '../../spec/declarations.ts';
 import { loadSyntax, type SpecSource } from '../../spec/loadSpec.ts';
 import { nextLeaves } from '../../spec/nextLeaves.ts';
-import { firstOf, readSources } from '../../spec/sourceText.ts';
+import { readModuleFrom, readSources } from '../../spec/sourceText.ts';
 import { SpecError } from '../../spec/specError.ts';
-import { placeOf, spanOf, type Definition, type SpecSyntax } from '../../spec/syntax.ts';
+import { spanLocation, spanOf, type Definition, type SpecSyntax } from '../../spec/syntax.ts';
 import { isTerminating } from '../../spec/terminating.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
-import type { ModelSignature } from './codeSide.ts';
-import { limited, outcomeOf } from './limits.ts';
+import type { ModelSignature } from './codeUnderTest.ts';
+import { withLimits, tryEvaluate } from './limits.ts';
 import { Model, type Compiled, type Factory, type ModelData, type UnitData } from './model.ts';
 import { writeExpressions, writeModel, type NamedDisjunct, type Source } from './writeModel.ts';
 
@@ -52,7 +52,7 @@ async function moduleSources(
   const sources: [string, string][] = [];
   for (const name of new Set([syntax.root, ...syntax.modules])) {
     const generated = files.modules?.find((each) => each.name === name);
-    const text = generated?.text ?? (await firstOf(folders, name));
+    const text = generated?.text ?? (await readModuleFrom(folders, name));
     if (text !== undefined) sources.push([name, text]);
   }
   return Object.fromEntries(sources);
@@ -65,9 +65,9 @@ async function namedDisjuncts(
   cfg: Cfg,
 ): Promise<NamedDisjunct[] | undefined> {
   const text = await readSources({ ...files, names: syntax.modules });
-  const names = { ...namesOf(cfg, files.bound), text };
+  const names = { ...splitRulesFor(cfg, files.bound), text };
   try {
-    const next = standIn(syntax, behaviourSpec(syntax, text, cfg).next, cfg);
+    const next = resolveOverride(syntax, behaviourSpec(syntax, text, cfg).next, cfg);
     const leaves = nextLeaves(syntax, next, names);
     return readNext(syntax, next, names).map(({ action, params }, i) => ({
       action,
@@ -87,12 +87,12 @@ async function namedDisjuncts(
 /** Rejects a model that cannot be stepped at all. The page shows any other evaluation error. */
 function checkUsable(model: Model): void {
   for (const assumption of model.data.assumptions) {
-    if (outcomeOf(() => model.holds(assumption, undefined, [])).value !== false) continue;
+    if (tryEvaluate(() => model.holds(assumption, undefined, [])).value !== false) continue;
     const next = 'Correct the constants in the cfg.';
-    throw new SpecError('evaluation', 'this ASSUME is false', next, placeOf(assumption.span));
+    throw new SpecError('evaluation', 'this ASSUME is false', next, spanLocation(assumption.span));
   }
   try {
-    limited(() => model.eachState(undefined, () => false));
+    withLimits(() => model.eachState(undefined, () => false));
   } catch (error) {
     if (error instanceof UnsupportedError) throw error;
   }
@@ -101,7 +101,7 @@ function checkUsable(model: Model): void {
 function signatureOf(model: Model): ModelSignature {
   const { variables, parameterNames } = model.data;
   const constants = model.data.constants.flatMap((constant) => {
-    const { value } = outcomeOf(() => textOf(model.value(constant, undefined, [])));
+    const { value } = tryEvaluate(() => textOf(model.value(constant, undefined, [])));
     return value === undefined ? [] : [[constant.name, value] as const];
   });
   return { variables, parameterNames, constants: Object.fromEntries(constants) };
@@ -121,15 +121,15 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
   checkCfg(cfg, syntax);
   const sources = await moduleSources(files, syntax);
   const order = await orderRules({ ...files, cfgText });
-  const linked = <Data extends UnitData>(source: Source<Data>): CompiledSource<Data> => ({
+  const link = <Data extends UnitData>(source: Source<Data>): CompiledSource<Data> => ({
     ...source,
     order,
     factory: runInThisContext(source.code) as Factory,
   });
-  const model = linked(
+  const model = link(
     writeModel(syntax, cfg, {
       disjuncts: await namedDisjuncts(files, syntax, cfg),
-      assumed: assumedIn(syntax, (name) => sources[name], false),
+      assumed: checkedAssumptions(syntax, (name) => sources[name], false),
       definitions: [...new Set(syntax.visible)]
         .filter(({ arity, level, name }) => arity === 0 && level === 1 && !name.includes('!'))
         .sort((a, b) => (a.name < b.name ? -1 : 1)),
@@ -144,7 +144,7 @@ async function load(files: ModelFiles): Promise<LoadedModel> {
     watches: files.watches ?? (cfg.alias === undefined ? [] : [cfg.alias]),
     compile: async (texts) => {
       const parsed = await parseExpressions({ source: files, root: syntax.root, sources }, texts);
-      return linked(writeExpressions(parsed.syntax, cfg, parsed.definitions));
+      return link(writeExpressions(parsed.syntax, cfg, parsed.definitions));
     },
   };
 }

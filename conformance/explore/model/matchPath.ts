@@ -2,9 +2,9 @@
 // written for another spec, or for an earlier version of this one.
 
 import { matchTrace, runSync } from '../../validate/matchTrace.ts';
-import { survey } from './actions.ts';
-import type { GivenStep, GivenPath } from './givenPath.ts';
-import { outcomeOf } from './limits.ts';
+import { surveyAction } from './actions.ts';
+import type { GivenStep, ImportedPath } from './importedPath.ts';
+import { tryEvaluate } from './limits.ts';
 import {
   isSameValue,
   type PartialState,
@@ -32,12 +32,12 @@ export interface MatchedStep extends Step {
 interface Matches {
   readonly steps: MatchedStep[];
   /** Why the list may be incomplete, such as a limit or an evaluation error. */
-  readonly doubt: string | undefined;
+  readonly incompleteReason: string | undefined;
 }
 
 const alternativesMax = 1_000;
 const deadEndsMax = 20_000;
-const tooMany = 'too many paths fit the earlier steps';
+const tooManyPaths = 'too many paths fit the earlier steps';
 
 export function patternOf(
   presenter: Presenter,
@@ -57,8 +57,8 @@ function fits(step: Step, pattern: Pattern): boolean {
   if (!hasValues(step.state, pattern.state)) return false;
   if (step.action !== pattern.action) return true;
   return pattern.args.every(({ name, value }) => {
-    const own = [...step.args, ...step.picked].find((each) => each.name === name);
-    return own === undefined || isSameValue(own.value, value);
+    const actual = [...step.args, ...step.picked].find((each) => each.name === name);
+    return actual === undefined || isSameValue(actual.value, value);
   });
 }
 
@@ -68,19 +68,22 @@ export function matchingSteps(model: Model, from: State | undefined, pattern: Pa
   // Other tools may name a step differently, so an unknown action is matched by its state, if it
   // has one.
   if (from && action !== undefined && !isNamed && known.every((value) => value === undefined))
-    return { steps: [], doubt: undefined };
-  const wanted = known.includes(undefined) ? alternativesMax : 1;
+    return { steps: [], incompleteReason: undefined };
+  const matchesMax = known.includes(undefined) ? alternativesMax : 1;
   const found = new Map<string, Step>();
-  const { error } = outcomeOf(() =>
+  const { error } = tryEvaluate(() =>
     model.eachStep(from, { actions: isNamed ? [action!] : undefined, known }, (step) => {
       if (fits(step, pattern) && !found.has(resultHash(step))) found.set(resultHash(step), step);
-      return found.size < wanted;
+      return found.size < matchesMax;
     }),
   );
   const steps: MatchedStep[] = [...found.values()];
   if (from !== undefined && !isNamed && hasValues(from, known))
     steps.push({ action: 'Stuttering', args: [], picked: [], state: from, isForeign: true });
-  return { steps, doubt: error ?? (found.size === alternativesMax ? tooMany : undefined) };
+  return {
+    steps,
+    incompleteReason: error ?? (found.size === alternativesMax ? tooManyPaths : undefined),
+  };
 }
 
 /** Variables that the pattern omits keep their values from `base`. */
@@ -108,11 +111,11 @@ function longestMatch(
   from: State | undefined,
   patterns: readonly Pattern[],
 ): Matches {
-  let doubt: string | undefined;
+  let incompleteReason: string | undefined;
   const tried = new Map(patterns.map((pattern) => [pattern, [] as [State, MatchedStep[]][]]));
   const successors = (state: State | undefined, pattern?: Pattern): State[] => {
     const matches = matchingSteps(model, state, pattern!);
-    doubt ??= matches.doubt;
+    incompleteReason ??= matches.incompleteReason;
     tried.get(pattern!)!.push([state ?? [], matches.steps]);
     // The search tries the last successor first.
     return matches.steps.map((step) => step.state).reverse();
@@ -135,16 +138,20 @@ function longestMatch(
     // Nothing depends on the choices in the last step.
     return i === states.length - 1 ? all[0]! : all.find((step) => hasValues(step.state, state))!;
   });
-  return { steps, doubt: result.verdict === 'unknown' ? tooMany : doubt };
+  return {
+    steps,
+    incompleteReason: result.verdict === 'unknown' ? tooManyPaths : incompleteReason,
+  };
 }
 
 function rejectedStep(
   model: Model,
   from: State | undefined,
   pattern: Pattern,
-  doubt: string | undefined,
+  incompleteReason: string | undefined,
 ): MatchedStep {
-  const undecided = doubt && `Cannot decide whether the spec allows this step: ${doubt}.`;
+  const undecided =
+    incompleteReason && `Cannot decide whether the spec allows this step: ${incompleteReason}.`;
   if (from !== undefined) {
     const named = { ...pattern, action: pattern.action ?? 'Next' };
     return foreignStep(from, named, undecided ?? 'The spec does not allow this step.');
@@ -175,10 +182,10 @@ export function matchPath(
   const path: MatchedStep[] = [];
   const end = (): State | undefined => path.at(-1)?.state ?? from;
   while (path.length < patterns.length) {
-    const { steps, doubt } = longestMatch(model, end(), patterns.slice(path.length));
+    const { steps, incompleteReason } = longestMatch(model, end(), patterns.slice(path.length));
     for (const step of steps) path.push(step);
     const rejected = patterns[path.length];
-    if (rejected !== undefined) path.push(rejectedStep(model, end(), rejected, doubt));
+    if (rejected !== undefined) path.push(rejectedStep(model, end(), rejected, incompleteReason));
   }
   return path;
 }
@@ -188,18 +195,18 @@ export function matchPath(
  * values for renamed variables.
  */
 export function importNote(
-  { steps, lasso, note }: GivenPath,
+  { steps, lasso, note }: ImportedPath,
   variables: readonly string[],
 ): string | undefined {
-  const given = [...new Set(steps.flatMap(({ state = {} }) => Object.keys(state)))];
-  const unknown = given.filter((name) => !variables.includes(name));
-  const knownCount = given.length - unknown.length;
+  const pathVariables = [...new Set(steps.flatMap(({ state = {} }) => Object.keys(state)))];
+  const unknown = pathVariables.filter((name) => !variables.includes(name));
+  const knownCount = pathVariables.length - unknown.length;
   // A saved failure may show an ALIAS, so one known variable suffices: it cannot be mistaken for a
   // passing path.
   const required = steps.some(({ problem }) => problem) ? 1 : variables.length;
   if (unknown.length > 0 && knownCount < required)
     throw new Error(
-      `The path has the variables ${given.join(', ')}, but the spec has ${variables.join(', ')}.`,
+      `The path has the variables ${pathVariables.join(', ')}, but the spec has ${variables.join(', ')}.`,
     );
   const notes = [
     note,
@@ -222,7 +229,7 @@ export function missingPart(
   if (parent === undefined) return 'its first state is not an initial state';
   const action = model.actions.find(({ name }) => name === step.action);
   if (action === undefined) return `there is no action ${step.action}`;
-  const { calls, isPartial } = survey(model, presenter, parent.step.state, action);
+  const { calls, isPartial } = surveyAction(model, presenter, parent.step.state, action);
   if (isPartial || calls.length === 0) return undefined;
   const offered = calls.flatMap((call) => call.args);
   const missing = args.find(

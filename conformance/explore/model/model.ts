@@ -4,12 +4,12 @@
 import { tlcText } from '../../engine/host/tlcText.ts';
 import { decodeLiterals, type PlainLiterals } from '../../engine/literals.ts';
 import type { PartialState, State } from '../../engine/program.ts';
-import { UnsupportedError } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/errors.ts';
 import { runtime } from '../../engine/runtime.ts';
 import { spend } from '../../engine/value/budget.ts';
-import { falseOnError, truth } from '../../engine/value/given.ts';
-import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
-import { string, hashOf, before, type Value, type Atom } from '../../engine/value/value.ts';
+import { falseOnError, truth } from '../../engine/value/helpers.ts';
+import { FirstSeenOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
+import { string, hashOf, compareByHash, type Value, type Atom } from '../../engine/value/value.ts';
 import type { Span } from '../../spec/syntax.ts';
 
 export type { PartialState, State };
@@ -55,7 +55,7 @@ export interface ModelData extends UnitData {
 
 export type Functions = Readonly<Record<string, (...args: unknown[]) => unknown>>;
 /** The function that the engine's `factoryText` evaluates to. */
-export type Factory = (...given: readonly unknown[]) => Functions;
+export type Factory = (...args: readonly unknown[]) => Functions;
 
 export interface Compiled<Data extends UnitData = UnitData> {
   readonly data: Data;
@@ -89,7 +89,7 @@ function ascending(items: readonly Value[]): readonly Value[] {
  */
 export function instantiate({ data, order, factory }: Compiled, next: Value[] = []): Functions {
   const { literals, objects } = decodeLiterals(data);
-  const tlcOrder = new MetOrder(order);
+  const tlcOrder = new FirstSeenOrder(order);
   const call = (name: string, first: Value, second: Value): Value => {
     if (name === 'TLC.Print') return second;
     if (name === 'TLC.PrintT') return true;
@@ -210,7 +210,7 @@ export interface StepFilter {
   readonly trail?: Trail;
 }
 
-const stopped = new Error('the visitor stopped the enumeration');
+const stopSignal = new Error('the visitor stopped the enumeration');
 /**
  * The cost of one visit in the budget's units. A visitor does much more than one iteration of a
  * quantifier.
@@ -218,7 +218,7 @@ const stopped = new Error('the visitor stopped the enumeration');
 const visitCost = 20;
 
 /** Unlike `=`, this accepts values of different types. */
-export const isSameValue = (a: Value, b: Value): boolean => a === b || before(a, b) === 0;
+export const isSameValue = (a: Value, b: Value): boolean => a === b || compareByHash(a, b) === 0;
 
 export class Model {
   readonly data: ModelData;
@@ -282,13 +282,13 @@ export class Model {
     setStates(this.#functions, from, known);
     this.#functions['listen']!(() => {
       spend(visitCost);
-      if (!visit([...this.#next])) throw stopped;
+      if (!visit([...this.#next])) throw stopSignal;
     });
     try {
       this.#functions[entry]!();
       return true;
     } catch (error) {
-      if (error === stopped) return false;
+      if (error === stopSignal) return false;
       throw error;
     }
   }

@@ -3,7 +3,7 @@
 import { formatState, textOf } from '../../engine/tlaValues.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
 import { writeItf } from '../../graph/traces/itf.ts';
-import type { KeptFacts } from '../../replay/savedFailure.ts';
+import type { SavedFailureInfo } from '../../replay/savedFailure.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { AllowedSteps } from './allowedSteps.ts';
 import type { TreeNode } from './tree.ts';
@@ -51,13 +51,13 @@ export function pathItf(path: readonly TreeNode[], options: ItfOptions): string 
 function probeFacts(
   { parent, step }: TreeNode,
   { variables, allowed, title }: ItfOptions,
-): KeptFacts {
+): SavedFailureInfo {
   const action = step.action!;
   const call = allowed.callOf(step);
-  const { steps, doubt } = allowed.matching(parent, call);
-  if (doubt !== undefined || call.args.length !== allowed.parameterNames[action]!.length)
+  const { steps, incompleteReason } = allowed.matching(parent, call);
+  if (incompleteReason !== undefined || call.args.length !== allowed.parameterNames[action]!.length)
     throw new Error(
-      `Cannot list what the spec allows for ${action}: ${doubt ?? 'an argument is unknown'}.`,
+      `Cannot list what the spec allows for ${action}: ${incompleteReason ?? 'an argument is unknown'}.`,
     );
   const probe = {
     label: { action, args: call.args.map(({ value }) => textOf(value)) },

@@ -3,8 +3,13 @@
 import { fromTla } from '../../engine/fromTla.ts';
 import { Fcn, isRecord, SetValue, tuple, Atom, type Value } from '../../engine/value/value.ts';
 import { ValueIds } from '../../engine/valueIds.ts';
-import type { ShownStep } from '../../report/reportPage.ts';
-import { laneOf, shownStep, TextReader, type Lane } from '../../report/shownSteps.ts';
+import type { StepView } from '../../report/reportPage.ts';
+import {
+  inferProcessIdKind,
+  toStepView,
+  ValueTextParser,
+  type ProcessIdKind,
+} from '../../report/stepView.ts';
 import { isMessage } from '../../value/message.ts';
 import { rowDifferences } from '../../value/rowDifference.ts';
 import type { StateText, Successor } from '../api.ts';
@@ -19,11 +24,11 @@ const without = (set: SetValue, other: SetValue): SetValue =>
  * Trims the common prefix and suffix. One element always stays, because an empty sequence would be
  * mistaken for an empty bag.
  */
-function trimmed(before: readonly Value[], after: readonly Value[]): Pair {
-  const most = Math.min(before.length, after.length) - 1;
+function trimCommon(before: readonly Value[], after: readonly Value[]): Pair {
+  const commonMax = Math.min(before.length, after.length) - 1;
   let [start, end] = [0, 0];
-  while (start < most && before[start] === after[start]) start++;
-  while (start + end < most && before.at(-1 - end) === after.at(-1 - end)) end++;
+  while (start < commonMax && before[start] === after[start]) start++;
+  while (start + end < commonMax && before.at(-1 - end) === after.at(-1 - end)) end++;
   const middle = (items: readonly Value[]): Value => tuple(items.slice(start, items.length - end));
   return [middle(before), middle(after)];
 }
@@ -38,7 +43,7 @@ function changedParts(before: Value, after: Value): Pair {
     return [without(before, after), without(after, before)];
   if (!(before instanceof Fcn && after instanceof Fcn)) return [before, after];
   const { domain } = before;
-  if (domain.isSequence && after.domain.isSequence) return trimmed(before.values, after.values);
+  if (domain.isSequence && after.domain.isSequence) return trimCommon(before.values, after.values);
   if (domain !== after.domain || isRecord(domain)) return [before, after];
   const pairs = before.values.map((value, i) => changedParts(value, after.values[i]!));
   const side = (index: 0 | 1): Value =>
@@ -52,7 +57,7 @@ function changedParts(before: Value, after: Value): Pair {
 const cachedCharactersMax = 20_000_000;
 
 class TextCache {
-  readonly reader = new TextReader();
+  readonly reader = new ValueTextParser();
   readonly ids = new ValueIds(this.reader.values);
   readonly texts = new Map<number, string>();
   readonly values = new Map<string, Value>();
@@ -61,7 +66,7 @@ class TextCache {
 
 export class Presenter {
   #cache = new TextCache();
-  #lane: Lane | undefined;
+  #lane: ProcessIdKind | undefined;
   #processes: ReadonlySet<string> = new Set();
 
   constructor(
@@ -73,8 +78,8 @@ export class Presenter {
    * Decides once which arguments name a process, so that all paths have the same lanes. Strings and
    * numbers also serve other purposes, so those that index a variable are preferred.
    */
-  chooseLanes(state: State, calls: readonly Pick<ShownStep, 'args'>[]): void {
-    this.#lane = laneOf(calls, this.#cache.reader);
+  chooseLanes(state: State, calls: readonly Pick<StepView, 'args'>[]): void {
+    this.#lane = inferProcessIdKind(calls, this.#cache.reader);
     if (this.#lane === 'model value') return;
     const indices = new Set(
       state
@@ -92,7 +97,7 @@ export class Presenter {
     let text = texts.get(id);
     if (text === undefined) {
       texts.set(id, (text = reader.values.format(id)));
-      this.#count(text);
+      this.#trackSize(text);
     }
     return text;
   }
@@ -103,12 +108,12 @@ export class Presenter {
     let value = values.get(text);
     if (value === undefined) {
       values.set(text, (value = fromTla(reader.values.value(reader.values.parse(text)))));
-      this.#count(text);
+      this.#trackSize(text);
     }
     return value;
   }
 
-  #count(text: string): void {
+  #trackSize(text: string): void {
     this.#cache.characters += text.length;
     if (this.#cache.characters > cachedCharactersMax) this.#cache = new TextCache();
   }
@@ -119,7 +124,7 @@ export class Presenter {
     );
   }
 
-  named(values: readonly NamedValue[]): ShownStep['args'] {
+  formatNamed(values: readonly NamedValue[]): StepView['args'] {
     return values.map(({ name, value }) => ({ name, value: this.text(value) }));
   }
 
@@ -127,13 +132,13 @@ export class Presenter {
     return Object.fromEntries(columns.map((i) => [this.variables[i]!, this.text(state[i]!)]));
   }
 
-  step(from: State | undefined, step: Step): ShownStep {
+  step(from: State | undefined, step: Step): StepView {
     return this.#describe(from, step, [...step.state.keys()]);
   }
 
   /** Initial states differ only in their values, which are therefore listed as changes. */
   successor(from: State | undefined, step: Step): Omit<Successor, 'key'> {
-    const { state, ...shown } = this.#describe(from, step, this.#changed(from, step));
+    const { state, ...shown } = this.#describe(from, step, this.#changedColumns(from, step));
     if (from !== undefined) return shown;
     const changes = Object.entries(state).map(([variable, after]) => ({
       variable,
@@ -145,8 +150,8 @@ export class Presenter {
   }
 
   /** Formats only the changed parts of the state, which keeps long paths cheap. */
-  summary(from: State | undefined, step: Step): Omit<ShownStep, 'state' | 'changes'> {
-    const changed = this.#changed(from, step);
+  summary(from: State | undefined, step: Step): Omit<StepView, 'state' | 'changes'> {
+    const changed = this.#changedColumns(from, step);
     const [before, state] = [from && [...from], [...step.state]];
     if (before)
       for (const i of changed) [before[i], state[i]] = changedParts(before[i]!, state[i]!);
@@ -162,7 +167,7 @@ export class Presenter {
    * Returns the differences between the code's state and the model's, or undefined if they agree on
    * every variable that the code has.
    */
-  apart(code: StateText, model: State): ShownStep['apart'] {
+  differences(code: StateText, model: State): StepView['apart'] {
     const { variables } = this;
     const columns = Int32Array.from(variables.keys()).filter(
       (i) => Object.hasOwn(code, variables[i]!) && code[variables[i]!] !== this.text(model[i]!),
@@ -178,30 +183,30 @@ export class Presenter {
     return parts.length === 0 ? undefined : { model: 'model', parts };
   }
 
-  #changed(from: State | undefined, { state }: Step): number[] {
+  #changedColumns(from: State | undefined, { state }: Step): number[] {
     return [...state.keys()].filter((i) => from === undefined || !isSameValue(from[i]!, state[i]!));
   }
 
-  #describe(from: State | undefined, step: Step, columns: readonly number[]): ShownStep {
+  #describe(from: State | undefined, step: Step, columns: readonly number[]): StepView {
     const { reader } = this.#cache;
     const plain = {
       ...(step.action !== undefined && { action: step.action }),
-      args: this.named(step.args),
+      args: this.formatNamed(step.args),
       state: this.state(step.state, columns),
     };
     const previous = from && { state: this.state(from, columns) };
-    const lane = this.#lane ?? laneOf([plain], reader);
+    const lane = this.#lane ?? inferProcessIdKind([plain], reader);
     const {
       process: guessed,
       received: taken = [],
       ...shown
-    } = shownStep(plain, previous, reader, lane);
+    } = toStepView(plain, previous, reader, lane);
     const process =
       this.#processes.size === 0
         ? guessed
         : plain.args.find(({ value }) => this.#processes.has(value))?.value;
     // A message that a step chooses counts as received, unless the step sends it.
-    const read = [...plain.args, ...this.named(step.picked)]
+    const read = [...plain.args, ...this.formatNamed(step.picked)]
       .map(({ value }) => value)
       .filter((text) => isMessage(reader.value(text)) && !shown.sent?.includes(text));
     const received = [

@@ -1,14 +1,14 @@
 // A breadth-first search that runs in short time slices. It reports `exhausted` only if it skipped
 // no state.
 
-import { LimitReached, EvaluationError } from '../../engine/refused.ts';
+import { LimitReached, EvaluationError } from '../../engine/errors.ts';
 import { StateTable } from '../../engine/stateTable.ts';
 import { budgetOf, within } from '../../engine/value/budget.ts';
-import { truth } from '../../engine/value/given.ts';
+import { truth } from '../../engine/value/helpers.ts';
 import type { Value } from '../../engine/value/value.ts';
 import type { Entry, State, Model } from './model.ts';
 import type { Expression } from './expressions.ts';
-import { allowance, evaluationError } from './limits.ts';
+import { evaluationLimits, evaluationError } from './limits.ts';
 
 export interface SearchEnd {
   readonly status: 'found' | 'exhausted' | 'limit';
@@ -30,7 +30,7 @@ export interface SearchOptions {
 }
 
 const sliceMs = 40;
-const none = -1;
+const noState = -1;
 
 export class Search {
   readonly #table: StateTable;
@@ -39,7 +39,7 @@ export class Search {
   readonly #gaps = new Set<string>();
   readonly #work = this.#run();
   /** The state being expanded, and the successor being checked. */
-  #current = none;
+  #current = noState;
   #successor: State | undefined;
 
   constructor(
@@ -57,7 +57,7 @@ export class Search {
   resume(): SearchEnd | undefined {
     const until = performance.now() + sliceMs;
     try {
-      return within(budgetOf(allowance), () => {
+      return within(budgetOf(evaluationLimits), () => {
         let result = this.#work.next();
         while (!result.done && performance.now() < until) result = this.#work.next();
         return result.value;
@@ -80,7 +80,7 @@ export class Search {
       if (finding !== undefined) return this.#found(finding);
     }
     for (; this.#current < this.states; this.#current++) {
-      const from = this.#current === none ? undefined : this.#read(this.#current);
+      const from = this.#current === noState ? undefined : this.#read(this.#current);
       const { successors, isComplete } = this.#expand(from);
       const isDeadlock = from !== undefined && isComplete && successors.length === 0;
       if (isDeadlock && goal === undefined && this.model.data.checksDeadlock)
@@ -121,11 +121,11 @@ export class Search {
   /** As in TLC, a state that violates a constraint is checked but not expanded. */
   #visit(from: State | undefined, state: State): string | undefined {
     const { constraints, actionConstraints } = this.model.data;
-    const bound =
+    const violatedConstraint =
       this.#firstFalse(constraints, from, state) ??
       (from && this.#firstFalse(actionConstraints, from, state));
-    if (bound !== undefined) this.#gaps.add(`the constraint ${bound}`);
-    const isNew = bound !== undefined || this.#add(state);
+    if (violatedConstraint !== undefined) this.#gaps.add(`the constraint ${violatedConstraint}`);
+    const isNew = violatedConstraint !== undefined || this.#add(state);
     return (isNew ? this.#checkState(state) : undefined) ?? this.#checkStep(from, state);
   }
 
@@ -169,7 +169,7 @@ export class Search {
 
   #found(finding: string): SearchEnd {
     const path = this.#successor === undefined ? [] : [this.#successor];
-    for (let at = this.#current; at !== none; at = this.#parents[at]!) path.push(this.#read(at));
+    for (let at = this.#current; at !== noState; at = this.#parents[at]!) path.push(this.#read(at));
     if (this.options.start !== undefined) path.pop();
     const { restriction } = this.model.data;
     const caveat = restriction

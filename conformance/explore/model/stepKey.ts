@@ -21,13 +21,17 @@ function digest(value: Value): number {
   if (hash !== undefined) return hash;
   if (value instanceof FcnLike) {
     const { domain, values } = value.made();
-    hash = combined(values, digest, domain.isSequence ? 2 : digest(domain.set));
-  } else hash = combined(elements(value), digest, 3);
+    hash = combineHashes(values, digest, domain.isSequence ? 2 : digest(domain.set));
+  } else hash = combineHashes(elements(value), digest, 3);
   digests.set(value, hash);
   return hash;
 }
 
-function combined(values: readonly Value[], hash: (value: Value) => number, seed: number): number {
+function combineHashes(
+  values: readonly Value[],
+  hash: (value: Value) => number,
+  seed: number,
+): number {
   let result = seed;
   for (const value of values) result = mix(result, hash(value));
   return result;
@@ -39,12 +43,14 @@ const digits = (hash: number, count: number): string =>
 const valuesOf = (named: readonly NamedValue[]): Value[] => named.map(({ value }) => value);
 const actionHash = (action = ''): string => digits(hashText(action), 2);
 const choiceHash = ({ action = '', args, picked }: Step): string =>
-  digits(combined(valuesOf([...args, ...picked]), hashOf, hashText(action)), 4);
+  digits(combineHashes(valuesOf([...args, ...picked]), hashOf, hashText(action)), 4);
 
 /** Equal for steps with the same action, arguments and state, whatever `\E` chose. */
 export function resultHash({ action = '', args, state }: Step): string {
   const [values, seed] = [[...valuesOf(args), ...state], hashText(action)];
-  return digits(combined(values, hashOf, seed), 5) + digits(combined(values, digest, seed), 5);
+  return (
+    digits(combineHashes(values, hashOf, seed), 5) + digits(combineHashes(values, digest, seed), 5)
+  );
 }
 
 export const keyOf = (step: Step): StepKey =>

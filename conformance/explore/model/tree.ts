@@ -1,8 +1,8 @@
 // The tree of visited paths. Nodes share the engine's values, and produce text only on request.
 
-import type { ShownStep } from '../../report/reportPage.ts';
+import type { StepView } from '../../report/reportPage.ts';
 import type { NodeId, StateText, StepKey } from '../api.ts';
-import type { PathNode } from './codeSide.ts';
+import type { PathNode } from './codeUnderTest.ts';
 import type { MatchedStep } from './matchPath.ts';
 import type { Presenter } from './presenter.ts';
 import { foreignKeyOf, keyOf } from './stepKey.ts';
@@ -13,7 +13,7 @@ export const treeKey = (step: MatchedStep): StepKey =>
 export class TreeNode implements PathNode {
   /** The label and the problem come from the imported path that this node is part of. */
   label: string | undefined;
-  givenProblem: string | undefined;
+  importedProblem: string | undefined;
   readonly key: StepKey;
   readonly #presenter: Presenter;
 
@@ -31,12 +31,12 @@ export class TreeNode implements PathNode {
     return this.step.action;
   }
 
-  get args(): ShownStep['args'] {
-    return this.#presenter.named(this.step.args);
+  get args(): StepView['args'] {
+    return this.#presenter.formatNamed(this.step.args);
   }
 
-  get picked(): ShownStep['args'] {
-    return this.#presenter.named(this.step.picked);
+  get picked(): StepView['args'] {
+    return this.#presenter.formatNamed(this.step.picked);
   }
 
   get state(): StateText {
@@ -63,8 +63,8 @@ export class Tree {
 
   add(parent: TreeNode | undefined, step: MatchedStep): TreeNode {
     const node = new TreeNode(this.#nodes.length + 1, parent, step, this.presenter);
-    const known = this.child(parent, node.key);
-    if (known !== undefined) return known;
+    const existing = this.child(parent, node.key);
+    if (existing !== undefined) return existing;
     this.#nodes.push(node);
     this.#children.set(`${parent?.id ?? 0} ${node.key}`, node);
     return node;

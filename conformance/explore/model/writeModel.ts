@@ -2,7 +2,7 @@
 
 import { parameter, actionSteps } from '../../engine/actionSteps.ts';
 import { readBehaviour, type Behaviour, type Property, type Part } from '../../engine/behaviour.ts';
-import { eachAmong } from '../../engine/compile/bindings.ts';
+import { forEachNarrowed } from '../../engine/compile/bindings.ts';
 import type { Compiler } from '../../engine/compile/compiler.ts';
 import {
   isTransparent,
@@ -10,16 +10,16 @@ import {
   type Operand,
   type Search,
 } from '../../engine/compile/probes.ts';
-import { outermost, type Scope } from '../../engine/compile/scope.ts';
+import { rootScope, type Scope } from '../../engine/compile/scope.ts';
 import { encodeLiterals } from '../../engine/literals.ts';
-import { UnsupportedError } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/errors.ts';
 import { factoryText } from '../../engine/runtime.ts';
 import type { Term, TermReader } from '../../engine/term.ts';
 import { string } from '../../engine/value/value.ts';
-import { writerFor, type Writer } from '../../engine/write.ts';
+import { writerFor, type ProgramWriter } from '../../engine/write.ts';
 import { type Cfg, withoutSearch } from '../../spec/cfg.ts';
 import type { Leaf } from '../../spec/nextLeaves.ts';
-import { furtherRestriction } from '../../spec/requirements.ts';
+import { findExtraSafetyConjunct } from '../../spec/requirements.ts';
 import type { Span, Definition, SpecSyntax } from '../../spec/syntax.ts';
 import type { Entry, ExpressionEntry, ModelData, UnitData } from './model.ts';
 
@@ -31,7 +31,7 @@ function argumentsOf(c: Compiler, action: Term, scope: Scope): string[] {
     if (arg.kind === 'operator' || c.level(arg, scope).mayPrime) return [];
     const name = c.literal(string(action.operator.params[i]!.name));
     // Lazy, because an argument may have no value behind a false guard.
-    return [`[${name}, ${c.later(() => c.value(arg, scope))}]`];
+    return [`[${name}, ${c.thunk(() => c.value(arg, scope))}]`];
   });
 }
 
@@ -57,9 +57,9 @@ class TrailWriter implements Instrumentation {
       return this.#choice(c, term, scope, (inner) =>
         this.around(c, search, [term.args[0]!, inner], then),
       );
-    const held = this.#attempt(c, term.span);
+    const passStatement = this.#attempt(c, term.span);
     const proceed = (): void => {
-      c.code.add(held);
+      c.code.add(passStatement);
       then();
     };
     if (isGuard) c.code.block(`if (${c.truth(term, scope)})`, proceed);
@@ -74,12 +74,12 @@ class TrailWriter implements Instrumentation {
     body: (scope: Scope) => void,
   ): void {
     const { endLine, endColumn } = binders.at(-1)?.domain?.span ?? span;
-    const held = this.#attempt(c, { ...span, endLine, endColumn });
+    const passStatement = this.#attempt(c, { ...span, endLine, endColumn });
     const params = binders.flatMap((binder) => binder.params);
     for (const { domain } of binders)
       if (domain?.kind === 'variable') this.pickedFrom.add(domain.name);
     const write = (inner: Scope): void => {
-      c.code.add(held);
+      c.code.add(passStatement);
       for (const param of params) {
         const value = c.value(parameter(param, span), inner);
         c.code.add(`listener.pick(${c.literal(string(param.name))}, ${value});`);
@@ -87,7 +87,7 @@ class TrailWriter implements Instrumentation {
       body(inner);
       c.code.add(`listener.unpick(${params.length});`);
     };
-    eachAmong(c, binders, scope, { narrowed: (_, items) => c.choices(items), write });
+    forEachNarrowed(c, binders, scope, { narrowed: (_, items) => c.choices(items), write });
   }
 
   /**
@@ -127,7 +127,7 @@ const withinInstances = ({ term, instances }: Part): Term =>
 
 class UnitWriter {
   readonly reader: TermReader;
-  readonly writer: Writer;
+  readonly writer: ProgramWriter;
   readonly exported: string[] = [];
   readonly #variables: readonly string[];
 
@@ -145,8 +145,8 @@ class UnitWriter {
   /** Compiles a formula. A state formula reads the second state of a step. */
   formula(name: string, term: Term, isAction: boolean): Entry {
     const { c } = this.writer;
-    const scope = { ...outermost, isNext: !isAction };
-    const entry = this.writer.returning(c.code.fresh('formula'), () => c.value(term, scope));
+    const scope = { ...rootScope, isNext: !isAction };
+    const entry = this.writer.defineExpression(c.code.fresh('formula'), () => c.value(term, scope));
     this.exported.push(entry);
     return { name, entry, span: plainSpan(term.span) };
   }
@@ -240,10 +240,10 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
   unit.writer.search('init', initial, true, 'completions');
   unit.writer.search('step', [next], false);
   unit.exported.push('init', 'step');
-  const claims = (all: readonly Property[], isAction = false): Entry[] =>
-    all.map((claim) => ({
-      ...unit.formula(claim.name, withinInstances(claim), isAction),
-      span: plainSpan(claim.term.span),
+  const compileProperties = (all: readonly Property[], isAction = false): Entry[] =>
+    all.map((property) => ({
+      ...unit.formula(property.name, withinInstances(property), isAction),
+      span: plainSpan(property.term.span),
     }));
   const { term: init } = initial[0]!;
   const model = {
@@ -256,13 +256,13 @@ export function writeModel(syntax: SpecSyntax, cfg: Cfg, parts: ModelParts): Sou
     assumptions: parts.assumed.flatMap(({ name, body }) =>
       body ? [unit.formula(name, unit.reader.term(body), false)] : [],
     ),
-    invariants: claims(behaviour.invariants),
-    initialProperties: claims(behaviour.beginnings),
-    actionProperties: claims(behaviour.steps, true),
-    constraints: claims(behaviour.constraints),
-    actionConstraints: claims(behaviour.stepConstraints, true),
+    invariants: compileProperties(behaviour.invariants),
+    initialProperties: compileProperties(behaviour.beginnings),
+    actionProperties: compileProperties(behaviour.steps, true),
+    constraints: compileProperties(behaviour.constraints),
+    actionConstraints: compileProperties(behaviour.stepConstraints, true),
     temporalProperties: [...new Set(behaviour.temporal.map(({ name }) => name))],
-    restriction: furtherRestriction(syntax, cfg),
+    restriction: findExtraSafetyConjunct(syntax, cfg),
     checksDeadlock: cfg.checkDeadlock !== false,
   };
   const { code, data } = unit.finish(expressions);

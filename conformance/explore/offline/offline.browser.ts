@@ -2,7 +2,7 @@
 
 import { readPageData } from '../../viewer/pageData.ts';
 import { messageOf } from '../api.ts';
-import type { CodeSide } from '../model/codeSide.ts';
+import type { CodeUnderTest } from '../model/codeUnderTest.ts';
 import { Explorer } from '../model/explorer.ts';
 import type { OfflineData, OfflineGlobals } from './pageContent.ts';
 
@@ -12,7 +12,7 @@ const { bisimFactories, bisimCode } = globalThis as unknown as OfflineGlobals;
 const [factory, ...factories] = bisimFactories;
 
 /** A binding that fails to load must not look like code that agrees with the model. */
-function startCode(): CodeSide {
+function startCode(): CodeUnderTest {
   try {
     return bisimCode(signature);
   } catch (cause) {

@@ -9,7 +9,7 @@ import { ownPackage } from '../../sources/packageVersion.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { browserScript } from '../../viewer/browserScript.ts';
 import { messageOf } from '../api.ts';
-import type { Scenario } from '../model/givenPath.ts';
+import type { Scenario } from '../model/importedPath.ts';
 import type { LoadedModel } from '../model/loadModel.ts';
 import { explorerHtml } from '../page/explorerHtml.ts';
 import type { OfflineData } from './pageContent.ts';
@@ -60,7 +60,7 @@ export async function offlinePage({
   });
 }
 
-const useServer = 'Run bisim explore without --out, or give the spec instead of the binding.';
+const useServerHint = 'Run bisim explore without --out, or give the spec instead of the binding.';
 const entryId = '\0entry';
 const libraryId = '\0bisim';
 const nodeId = '\0node';
@@ -137,14 +137,14 @@ export async function bundleBinding(binding: string): Promise<string> {
     throw new UsageError(
       'running-binding',
       `${name} is a running binding, which an offline page cannot run`,
-      useServer,
+      useServerHint,
     );
   const nodeImports = new Set<string>();
   const unusable = (reason: string, cause?: unknown): UsageError =>
     new UsageError(
       'not-for-browsers',
       `${name} cannot run in a browser: ${reason}`,
-      useServer,
+      useServerHint,
       cause,
     );
   const { output } = await loadBundler(binding)

@@ -1,4 +1,4 @@
-import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
+import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
 import type { Compiled, Factory, ModelData, UnitData } from '../model/model.ts';
 import type { ExplorerOptions } from '../model/explorer.ts';
 
@@ -21,5 +21,5 @@ export interface OfflineData extends Pick<
 export interface OfflineGlobals {
   /** The model's factory, followed by those of `expressions`. */
   readonly bisimFactories: readonly [Factory, ...Factory[]];
-  readonly bisimCode: (signature: ModelSignature) => CodeSide;
+  readonly bisimCode: (signature: ModelSignature) => CodeUnderTest;
 }

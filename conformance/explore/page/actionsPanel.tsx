@@ -39,9 +39,9 @@ function Choices({
     index: number,
   ): VNode => {
     // Steps with equal arguments differ only in their effects, so those differences are all shown.
-    const twins = effects.filter((_, other) => titles[other] === titles[index]);
+    const sameTitleEffects = effects.filter((_, other) => titles[other] === titles[index]);
     const distinct = changes.filter(
-      (_, at) => !twins.every((twin) => twin.includes(effects[index]![at]!)),
+      (_, at) => !sameTitleEffects.every((effect) => effect.includes(effects[index]![at]!)),
     );
     const shown = distinct.length > 0 ? distinct.slice(0, pageSize) : changes.slice(0, changesMax);
     const summary =
@@ -50,13 +50,13 @@ function Choices({
       <button
         type="button"
         key={`${snapshot.node} ${key}`}
-        class={twins.length > 1 ? 'choice ambiguous' : 'choice'}
+        class={sameTitleEffects.length > 1 ? 'choice ambiguous' : 'choice'}
         tabIndex={-1}
         onClick={() => navigation.take(snapshot.node, key)}
       >
         {key === next && <span class="badge">next</span>}
         <code class="arguments">{titles[index]}</code>
-        {twins.length > 1 &&
+        {sameTitleEffects.length > 1 &&
           received.map((text) => (
             <code class="change">
               <span class="muted">receives</span> {text}

@@ -255,8 +255,8 @@ export class Navigation {
    */
   private async extend(position: Position, path: Path, view?: NodeView): Promise<void> {
     const { overview, branches, branch: old } = position;
-    const kept = position.current + 1;
-    const steps = [...old.steps.slice(0, kept), ...path.steps];
+    const prefixLength = position.current + 1;
+    const steps = [...old.steps.slice(0, prefixLength), ...path.steps];
     const current = steps.length - 1;
     const { scenario } = old.route;
     const index = branches.indexOf(old);
@@ -269,16 +269,16 @@ export class Navigation {
     );
     if (known) return this.load(known.route, current, known);
 
-    const scenarioSteps = Math.min(kept, old.scenarioSteps);
+    const scenarioSteps = Math.min(prefixLength, old.scenarioSteps);
     const keys = steps.slice(scenarioSteps).map(({ key }) => key);
     const route = scenario === undefined ? { keys } : { scenario, from: scenarioSteps, keys };
-    const isAtEnd = index >= 0 && kept === old.steps.length;
+    const isAtEnd = index >= 0 && prefixLength === old.steps.length;
     const branch: Branch = {
       steps,
       note: path.note,
       route,
       scenarioSteps,
-      fork: isAtEnd ? old.fork : kept,
+      fork: isAtEnd ? old.fork : prefixLength,
     };
     await this.show(
       {

@@ -50,11 +50,11 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
   useLayoutEffect(cancel, [snapshot.overview.revision]);
 
   const search = async (goal: string): Promise<void> => {
-    const own = ++latest.current;
+    const searchId = ++latest.current;
     const request = goal === '' ? { from: snapshot.node } : { from: snapshot.node, goal };
     let result: SearchResult = { status: 'running', states: 0 };
     try {
-      while (latest.current === own) {
+      while (latest.current === searchId) {
         const node = result.path?.steps.at(-1)?.node ?? snapshot.node;
         setProgress({ ...progressOf(result, goal, snapshot.current + 1), note: result.note, node });
         if (result.status === 'found' && result.path) navigation.append(snapshot, result.path);
@@ -64,7 +64,7 @@ export function SearchPanel({ navigation, snapshot }: PanelProps): VNode {
         result = await navigation.api.search(request);
       }
     } catch (error) {
-      if (latest.current === own) setProgress({ text: messageOf(error), tone: 'bad' });
+      if (latest.current === searchId) setProgress({ text: messageOf(error), tone: 'bad' });
     }
   };
   const submit = (event: Event): void => {

@@ -110,8 +110,8 @@ function Block({ lines, from, definition, marks, tone }: BlockProps): VNode {
     );
   };
   return useMemo(() => {
-    const own = lines.slice(from, from + blockLines);
-    return <span style={`height:${own.length * lineHeight}px`}>{own.map(line)}</span>;
+    const ownLines = lines.slice(from, from + blockLines);
+    return <span style={`height:${ownLines.length * lineHeight}px`}>{ownLines.map(line)}</span>;
   }, [lines, definition && spanKey(definition), marks.map((span) => spanKey(span) + tone).join()]);
 }
 

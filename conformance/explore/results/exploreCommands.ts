@@ -5,7 +5,7 @@ import { readdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:f
 import { basename, join, relative } from 'node:path';
 import type { FailureOrigin } from '../../report/failureOrigin.ts';
 import type { Outcome } from '../../report/outcome.ts';
-import type { ShownBehaviour } from '../../report/reportPage.ts';
+import type { BehaviourView } from '../../report/reportPage.ts';
 import type { SavedScenario } from '../../report/schemas/scenario.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { hashParts } from '../../sources/contentHash.ts';
@@ -28,7 +28,7 @@ export function withExploreCommands(outcome: Outcome, context: Context): Outcome
   const { page } = outcome;
   if (page?.counterexamples === undefined) return outcome;
   const failures: Failure[] = [];
-  const counterexamples = page.counterexamples.map((behaviour): ShownBehaviour => {
+  const counterexamples = page.counterexamples.map((behaviour): BehaviourView => {
     const { origin, modelSteps, ...shown } = behaviour;
     if (origin === undefined || (modelSteps ?? shown.steps).length === 0) return shown;
     const scenario = scenarioOf(behaviour, origin, context.cwd);
@@ -38,7 +38,7 @@ export function withExploreCommands(outcome: Outcome, context: Context): Outcome
     return { ...shown, ...(command && { explore: command }) };
   });
   const report = { ...outcome.report, ...(failures.length > 0 && { explore: failures }) };
-  const text = outcome.text + commandsText(failures);
+  const text = outcome.text + formatCommands(failures);
   return { ...outcome, report, text, page: { ...page, counterexamples } };
 }
 
@@ -51,7 +51,7 @@ function tryToStore(scenario: SavedScenario, { cwd, environment }: Context): str
   }
 }
 
-function scenarioOf(shown: ShownBehaviour, origin: FailureOrigin, cwd: string): SavedScenario {
+function scenarioOf(shown: BehaviourView, origin: FailureOrigin, cwd: string): SavedScenario {
   const { title, reason, lasso, modelSteps = shown.steps } = shown;
   const { exec: _, execDirectory: __, spec, cfg, libraries, binding, ...settings } = origin;
   const local = (path: string): string => relative(cwd, path) || '.';
@@ -82,7 +82,7 @@ function commandFor(file: string, origin: FailureOrigin, cwd: string): string {
   return execDirectory === cwd ? command : `(cd ${shellWord(execDirectory)} && ${command})`;
 }
 
-function commandsText(failures: readonly Failure[]): string {
+function formatCommands(failures: readonly Failure[]): string {
   const printed = failures.filter(({ command }) => command !== undefined).slice(0, printedMax);
   const lines = printed.flatMap(({ title, command }) =>
     failures.length === 1 ? [`explore: ${command}`] : [title, `  explore: ${command}`],

@@ -8,9 +8,9 @@ import { loadConfig } from '../../config.ts';
 import { readItf } from '../../graph/traces/itf.ts';
 import { bindingFiles } from '../../model/bindingFiles.ts';
 import { projectRoot, specFiles } from '../../model/specFiles.ts';
-import { keptFacts } from '../../replay/savedFailure.ts';
+import { parseSavedFailure } from '../../replay/savedFailure.ts';
 import type { SavedScenario } from '../../report/schemas/scenario.ts';
-import { shownTrace } from '../../report/shownBehaviour.ts';
+import { traceToBehaviourView } from '../../report/behaviourView.ts';
 import { cacheFolder } from '../../sources/cacheFolder.ts';
 import { configNames } from '../../sources/configNames.ts';
 import { shellWord } from '../../sources/shellWord.ts';
@@ -61,13 +61,13 @@ export async function openTargets(
   const named = model ? { path: resolve(cwd, model), cfg, libraries, exec } : undefined;
   const scenarios: Scenario[] = [];
   for (const file of paths.filter((path) => !isModel(path)))
-    scenarios.push(...(await scenariosIn(file, named, options)));
+    scenarios.push(...(await readScenarios(file, named, options)));
   const target = scenarios[0]?.target ?? named;
   if (target === undefined) throw new UsageError('arguments', 'there is nothing to open', usage);
   return { target, scenarios };
 }
 
-async function scenariosIn(
+async function readScenarios(
   file: string,
   named: Target | undefined,
   options: OpenOptions,
@@ -118,17 +118,17 @@ async function itfScenario(
   { file, target, cwd }: { file: string; target: Target; cwd: string },
 ): Promise<Scenario> {
   const { path } = target;
-  const given = { from: cwd, ...(target.cfg !== undefined && { cfg: target.cfg }) };
+  const lookupOptions = { from: cwd, ...(target.cfg !== undefined && { cfg: target.cfg }) };
   const { cfg } = path.endsWith('.tla')
-    ? await specFiles({ ...given, spec: path })
-    : (await bindingFiles({ ...given, path })).files;
+    ? await specFiles({ ...lookupOptions, spec: path })
+    : (await bindingFiles({ ...lookupOptions, path })).files;
   // ITF writes model values as strings.
   const modelValues = modelValuesIn(parseCfg(readCfgText(cfg), cfg));
   const trace = readItf(text, { file, modelValues });
   const title = basename(file);
   const description = trace.facts['description'] ?? '';
-  const shown = shownTrace(trace, { title, reason: description });
-  const isFailure = keptFacts(trace.facts) !== undefined;
+  const shown = traceToBehaviourView(trace, { title, reason: description });
+  const isFailure = parseSavedFailure(trace.facts) !== undefined;
   const steps = shown.steps.map(({ action, args, state }, i) => ({
     action,
     args,

@@ -9,7 +9,7 @@ import {
   scenarioFileSchema,
   type SavedScenario,
 } from '../../report/schemas/scenario.ts';
-import { savedText, unpackedFile } from '../../sources/savedText.ts';
+import { decodeText, readDecompressed } from '../../sources/textEncoding.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { ValueTable } from '../../value/table.ts';
 import { ValueError } from '../../value/valueError.ts';
@@ -32,22 +32,25 @@ export function readResultFile(file: string, cwd: string): ResultFile {
   const next = 'Correct the path. If the failure has left the cache, repeat the failing command.';
   const path = requireFile(resolve(cwd, file), 'result', next);
   if (statSync(path).size > bytesMax) refuse(file, `is larger than ${bytesMax >> 20} MB`);
-  const text = savedText(unpackedFile(path, file));
+  const text = decodeText(readDecompressed(path, file));
   const json = parseObject(text, file);
   const { schema } = json;
   if (schema === undefined && 'states' in json) return { itf: text };
   if (typeof schema !== 'string' || !schema.startsWith('bisim.'))
     refuse(file, 'is not a bisim result');
   if (schema.startsWith('bisim.scenario.')) {
-    const { directory = '.', ...scenario } = validated(scenarioFileSchema, json, file);
-    return { scenarios: [checked(scenario, file)], directory: resolve(dirname(path), directory) };
+    const { directory = '.', ...scenario } = parseWithSchema(scenarioFileSchema, json, file);
+    return {
+      scenarios: [validateScenario(scenario, file)],
+      directory: resolve(dirname(path), directory),
+    };
   }
-  const { explore = [] } = validated(z.object({ explore: exploreField }), json, file);
+  const { explore = [] } = parseWithSchema(z.object({ explore: exploreField }), json, file);
   if (explore.length === 0) {
     const advice = 'Open the spec itself. If an older version wrote the file, repeat its command.';
     refuse(file, 'contains no failure with steps to explore', advice);
   }
-  return { scenarios: explore.map((each) => checked(each, file)), directory: cwd };
+  return { scenarios: explore.map((each) => validateScenario(each, file)), directory: cwd };
 }
 
 function parseObject(text: string, file: string): Record<string, unknown> {
@@ -58,14 +61,14 @@ function parseObject(text: string, file: string): Record<string, unknown> {
   }
 }
 
-function validated<T>(schema: z.ZodType<T>, json: unknown, file: string): T {
+function parseWithSchema<T>(schema: z.ZodType<T>, json: unknown, file: string): T {
   const { success, data, error } = schema.safeParse(json);
   if (success) return data;
   const { path, message } = error.issues[0]!;
   return refuse(file, `is invalid at ${JSON.stringify(path.join('.'))}: ${message}`);
 }
 
-function checked(scenario: SavedScenario, file: string): SavedScenario {
+function validateScenario(scenario: SavedScenario, file: string): SavedScenario {
   const { steps, lasso, model } = scenario;
   if (!model.spec.endsWith('.tla')) refuse(file, 'names a spec that is not a .tla file');
   if (typeof lasso === 'number' && lasso > steps.length)

@@ -3,7 +3,7 @@
 
 import type { SavedStep } from '../../report/schemas/scenario.ts';
 import type { StateText } from '../api.ts';
-import type { GivenStep } from '../model/givenPath.ts';
+import type { GivenStep } from '../model/importedPath.ts';
 
 export function packSteps(steps: readonly GivenStep[]): SavedStep[] {
   return steps.map(({ action, args = [], state, label, problem }, i) => {

@@ -1,5 +1,5 @@
 import type { SavedModel } from '../../report/schemas/scenario.ts';
-import type { Scenario as ModelScenario } from '../model/givenPath.ts';
+import type { Scenario as ModelScenario } from '../model/importedPath.ts';
 
 /** The spec or binding that the explorer loads, with its settings. */
 export interface Target extends Omit<SavedModel, 'spec' | 'cfg' | 'libraries' | 'binding'> {

@@ -117,8 +117,8 @@ function authorizedRoute({ headers, url = '' }: IncomingMessage, token: string):
   const { host = '', origin } = headers;
   if (!loopbackHost.test(host) || (origin !== undefined && origin !== `http://${host}`))
     throw new HttpError(403, 'The explorer answers only its own page.');
-  const [, given, route = ''] = /^\/([\da-f]{32})\/([^?]*)/.exec(url) ?? [];
-  if (given === undefined || !timingSafeEqual(Buffer.from(given), Buffer.from(token)))
+  const [, requestToken, route = ''] = /^\/([\da-f]{32})\/([^?]*)/.exec(url) ?? [];
+  if (requestToken === undefined || !timingSafeEqual(Buffer.from(requestToken), Buffer.from(token)))
     throw new HttpError(403, 'Open the full address that bisim explore printed.');
   return route;
 }

@@ -10,8 +10,8 @@ import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import { BindingProcess } from '../code/bindingProcess.ts';
-import type { BindingFacts } from '../code/hostProtocol.ts';
-import type { CodeSide, ModelSignature } from '../model/codeSide.ts';
+import type { BindingInfo } from '../code/hostProtocol.ts';
+import type { CodeUnderTest, ModelSignature } from '../model/codeUnderTest.ts';
 import { type LoadedModel, loadExplorerModel } from '../model/loadModel.ts';
 import type { Target } from '../results/target.ts';
 
@@ -34,22 +34,25 @@ export interface OpenModel {
   readonly target: Target;
   readonly files: SpecFiles;
   readonly loaded: LoadedModel;
-  readonly code: CodeSide | undefined;
-  readonly binding: BindingFacts | undefined;
+  readonly code: CodeUnderTest | undefined;
+  readonly binding: BindingInfo | undefined;
   /** Stops the processes that run the code. */
   readonly close: () => Promise<void>;
 }
 
 interface Sources {
   readonly files: SpecFiles;
-  readonly binding?: BindingFacts;
-  readonly bind?: (signature: ModelSignature) => CodeSide | Promise<CodeSide>;
+  readonly binding?: BindingInfo;
+  readonly bind?: (signature: ModelSignature) => CodeUnderTest | Promise<CodeUnderTest>;
   readonly close: () => Promise<void>;
 }
 
-export async function openModel(given: Target, options: ModelOptions): Promise<OpenModel> {
+export async function openModel(
+  requestedTarget: Target,
+  options: ModelOptions,
+): Promise<OpenModel> {
   const { jar, signal, watches, seed } = options;
-  const target = { ...given, ...(seed !== undefined && { seed }) };
+  const target = { ...requestedTarget, ...(seed !== undefined && { seed }) };
   const open = target.path.endsWith('.tla') ? openSpec : openBinding;
   const { files, binding, bind, close } = await open(target, options);
   try {

@@ -54,22 +54,25 @@ async function testText(
     throw new Error(
       'A test must begin in an initial state of the cfg as it is written. Save this path as ITF.',
     );
-  const near = (file: string): string => {
-    const way = relative(dirname(path), realpathSync(resolve(cwd, file))).replaceAll(sep, '/');
-    return way.startsWith('../') ? way : `./${way}`;
+  const relativeToTest = (file: string): string => {
+    const relativePath = relative(dirname(path), realpathSync(resolve(cwd, file))).replaceAll(
+      sep,
+      '/',
+    );
+    return relativePath.startsWith('../') ? relativePath : `./${relativePath}`;
   };
-  const spec = near(files.module);
+  const spec = relativeToTest(files.module);
   // The test finds the config's libraries by itself, and some are in this machine's cache.
   const { libraryPaths: known } = await specFiles({
     spec: files.module,
     cfg: files.cfg,
     from: cwd,
   });
-  const libraries = files.libraryPaths.filter((each) => !known.includes(each)).map(near);
-  const options = { model: near(files.cfg), ...(libraries.length > 0 && { libraries }) };
+  const libraries = files.libraryPaths.filter((each) => !known.includes(each)).map(relativeToTest);
+  const options = { model: relativeToTest(files.cfg), ...(libraries.length > 0 && { libraries }) };
   const code = binding
-    ? { module: near(target.path), exportName: binding.exportName }
-    : exec && { spec, exec, cwd: near(cwd) };
+    ? { module: relativeToTest(target.path), exportName: binding.exportName }
+    : exec && { spec, exec, cwd: relativeToTest(cwd) };
   const steps = explorer.pathTo(node).map(({ action, args, state }) => ({ action, args, state }));
   if (!code || violations.length > 0) return specTest({ title, spec, steps, violations, options });
   if (await explorer.isUnreproduced(node))
@@ -94,8 +97,8 @@ function projectPath(
   { cwd, root }: { readonly cwd: string; readonly root: string },
 ): string {
   if (/\p{Cc}/u.test(file)) throw new Error('A file name cannot contain control characters.');
-  const given = resolve(cwd, file);
-  const path = join(realPath(dirname(given)), basename(given));
+  const resolved = resolve(cwd, file);
+  const path = join(realPath(dirname(resolved)), basename(resolved));
   const inner = relative(realpathSync(root), path);
   if (inner.split(sep)[0] === '..' || isAbsolute(inner))
     throw new Error(`${file} is outside the project. Choose a file in ${root}.`);

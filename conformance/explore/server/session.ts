@@ -78,7 +78,8 @@ export class Session implements ExplorerApi {
   }
 
   async overview({ wait }: Request<'overview'>): Promise<Overview> {
-    if (wait?.revision === this.#current.number && wait.error === this.#error) await this.#change();
+    if (wait?.revision === this.#current.number && wait.error === this.#error)
+      await this.#waitForChange();
     const [{ explorer, number }, error] = [this.#current, this.#error];
     const scenarios = this.options.scenarios.map(({ title, description }) => ({
       title,
@@ -93,7 +94,7 @@ export class Session implements ExplorerApi {
   async scenario({ index }: Request<'scenario'>): Promise<Path> {
     const scenario = this.options.scenarios[index];
     if (scenario === undefined) throw new Error(`There is no scenario ${index + 1}.`);
-    return this.#inTurn(async () => {
+    return this.#enqueueLoad(async () => {
       if (!haveSameModel(scenario, this.#scenario))
         await this.#replace(scenario, new WatchedFiles());
       this.#scenario = scenario;
@@ -104,7 +105,7 @@ export class Session implements ExplorerApi {
   }
 
   async follow({ from, keys, limit }: Request<'follow'>): ReturnType<ExplorerApi['follow']> {
-    const path = await this.#ask(async ({ explorer }) =>
+    const path = await this.#withRevision(async ({ explorer }) =>
       this.#publicPath(await explorer.follow({ from: this.#localId(from), keys })),
     );
     const node = path.steps.at(-1)?.node;
@@ -113,7 +114,7 @@ export class Session implements ExplorerApi {
   }
 
   view({ node: id, limit }: Request<'view'>): Promise<NodeView> {
-    return this.#ask(async ({ explorer }) => {
+    return this.#withRevision(async ({ explorer }) => {
       const node = this.#localId(id);
       const view = await explorer.view({ node });
       const actions = view.actions.map(async (action) => {
@@ -128,19 +129,19 @@ export class Session implements ExplorerApi {
   }
 
   successors(request: Request<'successors'>): ReturnType<ExplorerApi['successors']> {
-    return this.#ask(({ explorer }) =>
+    return this.#withRevision(({ explorer }) =>
       explorer.successors({ ...request, node: this.#localId(request.node) }),
     );
   }
 
   evaluate({ expression, nodes }: Request<'evaluate'>): Promise<readonly Evaluation[]> {
-    return this.#ask(({ explorer }) =>
+    return this.#withRevision(({ explorer }) =>
       explorer.evaluate({ expression, nodes: nodes.map((node) => this.#localId(node)) }),
     );
   }
 
   search(request: Request<'search'>): Promise<SearchResult> {
-    return this.#ask(async ({ explorer }) => {
+    return this.#withRevision(async ({ explorer }) => {
       const result = await explorer.search({ ...request, from: this.#localId(request.from) });
       return { ...result, path: result.path && this.#publicPath(result.path) };
     });
@@ -150,7 +151,7 @@ export class Session implements ExplorerApi {
     const { cwd } = this.options;
     if (request.format === 'vitest' && request.node === this.#lassoEnd)
       throw new Error('A test of a finite path cannot detect a liveness failure. Use bisim check.');
-    return this.#ask(({ explorer, model }) =>
+    return this.#withRevision(({ explorer, model }) =>
       savePath({ ...request, node: this.#localId(request.node) }, { explorer, model, cwd }),
     );
   }
@@ -159,7 +160,7 @@ export class Session implements ExplorerApi {
    * Runs `work` on the current revision. Discards the result if the model was reloaded meanwhile,
    * because a reload stops the code in the middle of a step.
    */
-  async #ask<T>(work: (revision: Revision) => Promise<T>): Promise<T> {
+  async #withRevision<T>(work: (revision: Revision) => Promise<T>): Promise<T> {
     const revision = this.#current;
     const requireCurrent = (): void => {
       if (revision !== this.#current) throw new Error(staleText);
@@ -216,7 +217,7 @@ export class Session implements ExplorerApi {
       if (this.#current.watched.poll()) await this.#reload();
       this.#watch();
     };
-    this.#timer = setTimeout(() => void this.#inTurn(check), pollMs);
+    this.#timer = setTimeout(() => void this.#enqueueLoad(check), pollMs);
   }
 
   async #reload(): Promise<void> {
@@ -232,13 +233,13 @@ export class Session implements ExplorerApi {
     if (!this.#closed.signal.aborted) this.options.onReload?.(this.#error);
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueueLoad<T>(work: () => Promise<T>): Promise<T> {
     const result = this.#loads.then(work);
     this.#loads = result.catch(() => undefined);
     return result;
   }
 
-  #change(): Promise<void> {
+  #waitForChange(): Promise<void> {
     return new Promise((resolve) => {
       const wake = (): void => {
         clearTimeout(timer);

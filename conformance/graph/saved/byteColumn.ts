@@ -31,9 +31,9 @@ export class ByteColumn {
     this.length += utf8.length;
   }
 
-  private reserve(more: number): void {
-    if (this.length + more <= this.bytes.length) return;
-    const grown = new Uint8Array(Math.max(this.length + more, this.bytes.length * 2));
+  private reserve(extraBytes: number): void {
+    if (this.length + extraBytes <= this.bytes.length) return;
+    const grown = new Uint8Array(Math.max(this.length + extraBytes, this.bytes.length * 2));
     grown.set(this.bytes.subarray(0, this.length));
     this.bytes = grown;
   }
@@ -52,7 +52,7 @@ export class ByteColumnReader {
     let unit = 1;
     for (;;) {
       const byte = this.bytes[this.at++];
-      if (byte === undefined || unit > 2 ** 49) throw badRecording('a column ends too early');
+      if (byte === undefined || unit > 2 ** 49) throw corruptGraphError('a column ends too early');
       if (byte < 128) return value + byte * unit;
       value += (byte - 128) * unit;
       unit *= 128;
@@ -62,7 +62,7 @@ export class ByteColumnReader {
   /** Reads an integer, and throws unless it is less than `limit`. */
   getBelow(limit: number): number {
     const value = this.get();
-    if (value >= limit) throw badRecording(`expected a number below ${limit}, found ${value}`);
+    if (value >= limit) throw corruptGraphError(`expected a number below ${limit}, found ${value}`);
     return value;
   }
 
@@ -89,26 +89,26 @@ export class ByteColumnReader {
 
 /** Concatenates columns, after a header that holds their count and lengths. */
 export function joinColumns(columns: readonly ByteColumn[]): Buffer {
-  const head = new ByteColumn();
-  head.put(columns.length);
-  for (const column of columns) head.put(column.length);
-  const parts = [head, ...columns].map((column) => column.bytes.subarray(0, column.length));
+  const header = new ByteColumn();
+  header.put(columns.length);
+  for (const column of columns) header.put(column.length);
+  const parts = [header, ...columns].map((column) => column.bytes.subarray(0, column.length));
   return Buffer.concat(parts);
 }
 
 export function splitColumns(bytes: Uint8Array, count: number): ByteColumnReader[] {
-  const head = new ByteColumnReader(bytes);
-  if (head.get() !== count) throw badRecording('it has the wrong number of columns');
-  const lengths = Array.from({ length: count }, () => head.get());
+  const header = new ByteColumnReader(bytes);
+  if (header.get() !== count) throw corruptGraphError('it has the wrong number of columns');
+  const lengths = Array.from({ length: count }, () => header.get());
   let at = bytes.length - lengths.reduce((sum, length) => sum + length, 0);
-  if (at < 0) throw badRecording('its column lengths exceed its size');
+  if (at < 0) throw corruptGraphError('its column lengths exceed its size');
   return lengths.map((length) => new ByteColumnReader(bytes.subarray(at, (at += length))));
 }
 
-export function badRecording(what: string, cause?: unknown): GraphError {
+export function corruptGraphError(problem: string, cause?: unknown): GraphError {
   return new GraphError(
     'bad-recording',
-    `the recording of a graph is damaged: ${what}`,
+    `the recording of a graph is damaged: ${problem}`,
     'restore it from version control, or record the graph again on a machine with Java',
     cause,
   );

@@ -15,8 +15,8 @@ export interface CodingOrder {
   readonly nodes: readonly number[];
   readonly edgesByRank: readonly (readonly number[])[];
   /** Edge indexes in visiting order. Each node's edges occupy the same range as in the graph. */
-  readonly walked: Int32Array;
-  /** For each position in `walked`, the rank of that edge's label. */
+  readonly sortedEdges: Int32Array;
+  /** For each position in `sortedEdges`, the rank of that edge's label. */
   readonly rankAt: Int32Array;
   /** The source node of each edge. */
   readonly sources: Int32Array;
@@ -32,25 +32,26 @@ export interface CodingOrder {
  */
 export function rankLabels(graph: StateGraph): number[] {
   const count = graph.labels.length;
-  const follows = graph.labels.map(() => new Set<number>());
+  const successors = graph.labels.map(() => new Set<number>());
   for (let node = 0; node < graph.nodeCount; node++) {
     for (let e = graph.edgeOffset[node]! + 1; e < graph.edgeOffset[node + 1]!; e++) {
-      const before = graph.edgeLabel[e - 1]!;
-      if (before !== graph.edgeLabel[e]!) follows[before]!.add(graph.edgeLabel[e]!);
+      const previousLabel = graph.edgeLabel[e - 1]!;
+      if (previousLabel !== graph.edgeLabel[e]!)
+        successors[previousLabel]!.add(graph.edgeLabel[e]!);
     }
   }
-  const waiting = new Int32Array(count);
-  for (const after of follows) for (const label of after) waiting[label]!++;
+  const inDegree = new Int32Array(count);
+  for (const laterLabels of successors) for (const label of laterLabels) inDegree[label]!++;
   const ranks: number[] = [];
   const placed = new Uint8Array(count);
   while (ranks.length < count) {
     let next = -1;
     for (let label = 0; label < count; label++) {
-      if (placed[label] === 0 && (next < 0 || waiting[label]! < waiting[next]!)) next = label;
+      if (placed[label] === 0 && (next < 0 || inDegree[label]! < inDegree[next]!)) next = label;
     }
     placed[next] = 1;
     ranks.push(next);
-    for (const label of follows[next]!) waiting[label]!--;
+    for (const label of successors[next]!) inDegree[label]!--;
   }
   return ranks;
 }
@@ -58,18 +59,18 @@ export function rankLabels(graph: StateGraph): number[] {
 export function codingOrder(graph: StateGraph, ranks: readonly number[]): CodingOrder {
   const rankOf = new Int32Array(ranks.length);
   ranks.forEach((label, rank) => (rankOf[label] = rank));
-  const walked = new Int32Array(graph.edgeCount);
+  const sortedEdges = new Int32Array(graph.edgeCount);
   const rankAt = new Int32Array(graph.edgeCount);
   const sources = new Int32Array(graph.edgeCount);
   const edgesByRank: number[][] = ranks.map(() => []);
   const parents = new Int32Array(graph.nodeCount).fill(-2);
   const nodes: number[] = [];
-  const meet = (node: number, parent: number): void => {
+  const discover = (node: number, parent: number): void => {
     if (parents[node] !== -2) return;
     parents[node] = parent;
     nodes.push(node);
   };
-  for (const node of graph.initial) meet(node, -1);
+  for (const node of graph.initial) discover(node, -1);
   for (let i = 0; i < nodes.length; i++) {
     const node = nodes[i]!;
     const from = graph.edgeOffset[node]!;
@@ -77,12 +78,12 @@ export function codingOrder(graph: StateGraph, ranks: readonly number[]): Coding
     edges.sort((a, b) => rankOf[graph.edgeLabel[a]!]! - rankOf[graph.edgeLabel[b]!]! || a - b);
     edges.forEach((edge, k) => {
       const rank = rankOf[graph.edgeLabel[edge]!]!;
-      walked[from + k] = edge;
+      sortedEdges[from + k] = edge;
       rankAt[from + k] = rank;
       sources[edge] = node;
       edgesByRank[rank]!.push(edge);
-      meet(graph.edgeTarget[edge]!, node);
+      discover(graph.edgeTarget[edge]!, node);
     });
   }
-  return { ranks, nodes, edgesByRank, walked, rankAt, sources, parents };
+  return { ranks, nodes, edgesByRank, sortedEdges, rankAt, sources, parents };
 }

@@ -6,7 +6,7 @@
 import type { ValueTable } from '../../value/table.ts';
 import { FUNCTION, RECORD, SEQUENCE } from '../../value/valueStore.ts';
 import type { StateGraph } from '../graph.ts';
-import { partUnder, type StateColumn } from './stateColumn.ts';
+import { lookUpField, type StateColumn } from './stateColumn.ts';
 
 const fieldsMax = 12;
 const columnsMax = 5;
@@ -15,7 +15,7 @@ const columnsMax = 5;
  * the plan.
  */
 const missBits = 12;
-const newBits = 5;
+const newContextBits = 5;
 const columnBits = 8;
 
 /**
@@ -49,7 +49,7 @@ function keysOf(values: ValueTable, id: number): number[] {
 }
 
 /** The value IDs of every candidate column in a sample of states. */
-export class Sample {
+export class StateSample {
   readonly size: number;
   readonly columns: readonly Int32Array[];
 
@@ -59,7 +59,7 @@ export class Sample {
     this.columns = candidates.map(({ variable, key }) =>
       Int32Array.from(nodes, (node) => {
         const id = graph.states[node * width + variable]!;
-        return key < 0 ? id : partUnder(graph.values, id, key);
+        return key < 0 ? id : lookUpField(graph.values, id, key);
       }),
     );
   }
@@ -72,7 +72,7 @@ export class Sample {
     const chosen: number[] = [];
     let groups = new Int32Array(this.size);
     let cost = this.cost(groups, outcomes);
-    const pairs = new PairNumbers(this.size);
+    const pairs = new PairInterner(this.size);
     while (chosen.length < columnsMax && cost > missBits) {
       let best = -1;
       let bestCost = cost - columnBits;
@@ -100,7 +100,7 @@ export class Sample {
     for (let i = 0; i < this.size; i++) {
       const group = groups[i]!;
       const outcome = outcomes[i]!;
-      if (last[group] === -1) bits += newBits;
+      if (last[group] === -1) bits += newContextBits;
       else if (last[group] !== outcome) bits += missBits;
       last[group] = outcome;
     }
@@ -109,7 +109,7 @@ export class Sample {
 }
 
 /** Assigns dense IDs, all less than the sample size, to pairs of integers. */
-class PairNumbers {
+class PairInterner {
   private readonly result: Int32Array<ArrayBuffer>;
   private readonly slots: Int32Array;
   private readonly firsts: Int32Array;

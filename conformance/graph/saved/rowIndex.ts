@@ -7,7 +7,7 @@ import { Int32List } from '../../value/int32List.ts';
 export class RowIndex {
   readonly width: number;
   readonly rows = new Int32List(4096);
-  /** The working row, which `find` looks up and `load` fills. */
+  /** The working row, which `intern` looks up and `load` fills. */
   readonly row: Int32Array;
   count = 0;
   private slots: Int32Array = new Int32Array(2048);
@@ -17,21 +17,21 @@ export class RowIndex {
     this.row = new Int32Array(width);
   }
 
-  load(number: number): void {
-    const start = number * this.width;
+  load(index: number): void {
+    const start = index * this.width;
     for (let i = 0; i < this.width; i++) this.row[i] = this.rows.items[start + i]!;
   }
 
   /** Returns the index of `row`, and adds the row if it is new. */
-  find(): number {
+  intern(): number {
     const mask = this.slots.length - 1;
     let slot = this.hash(this.row, 0) & mask;
     for (; this.slots[slot] !== 0; slot = (slot + 1) & mask) {
-      const number = this.slots[slot]! - 1;
-      const start = number * this.width;
+      const index = this.slots[slot]! - 1;
+      const start = index * this.width;
       let i = 0;
       while (i < this.width && this.rows.items[start + i] === this.row[i]) i++;
-      if (i === this.width) return number;
+      if (i === this.width) return index;
     }
     for (let i = 0; i < this.width; i++) this.rows.push(this.row[i]!);
     this.slots[slot] = ++this.count;
@@ -39,10 +39,10 @@ export class RowIndex {
     return this.count - 1;
   }
 
-  private hash(of: Int32Array, start: number): number {
+  private hash(items: Int32Array, start: number): number {
     let hash = 0;
     for (let i = start; i < start + this.width; i++) {
-      hash = Math.imul(hash ^ of[i]!, 0x85ebca6b);
+      hash = Math.imul(hash ^ items[i]!, 0x85ebca6b);
       hash ^= hash >>> 15;
     }
     return hash;
@@ -51,10 +51,10 @@ export class RowIndex {
   private rehash(): void {
     this.slots = new Int32Array(this.slots.length * 2);
     const mask = this.slots.length - 1;
-    for (let number = 0; number < this.count; number++) {
-      let slot = this.hash(this.rows.items, number * this.width) & mask;
+    for (let index = 0; index < this.count; index++) {
+      let slot = this.hash(this.rows.items, index * this.width) & mask;
       while (this.slots[slot] !== 0) slot = (slot + 1) & mask;
-      this.slots[slot] = number + 1;
+      this.slots[slot] = index + 1;
     }
   }
 }

@@ -12,14 +12,14 @@
  */
 import { createHash } from 'node:crypto';
 import { brotliCompressSync, brotliDecompressSync, constants } from 'node:zlib';
-import { badRecording, joinColumns, splitColumns } from './byteColumn.ts';
+import { corruptGraphError, joinColumns, splitColumns } from './byteColumn.ts';
 import type { StateGraph } from '../graph.ts';
 import { GraphError } from '../graphError.ts';
-import { readStreams, type RecordedCounts } from './savedGraphReader.ts';
+import { readStreams, type SavedGraphCounts } from './savedGraphReader.ts';
 import { writeStreams } from './savedGraphWriter.ts';
 import { streamCount } from './stepPlan.ts';
 
-const mark = Buffer.from('bisim graph 1\n');
+const magic = Buffer.from('bisim graph 1\n');
 const digestBytes = 32;
 const streamBytesMax = 2 ** 30;
 
@@ -33,7 +33,7 @@ interface EncodeOptions {
   readonly effort?: 'small' | 'fast' | undefined;
 }
 
-interface RecordingHeader extends RecordedCounts {
+interface SavedGraphHeader extends SavedGraphCounts {
   readonly hash: string;
 }
 
@@ -49,14 +49,14 @@ export function encodeGraph(graph: StateGraph, options: EncodeOptions = {}): Uin
     },
   });
   const { nodeCount, edgeCount, rawEdgeCount } = graph;
-  const header: RecordingHeader = { hash: options.hash ?? '', nodeCount, edgeCount, rawEdgeCount };
-  const rest = Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), body]);
-  return Buffer.concat([mark, createHash('sha256').update(rest).digest(), rest]);
+  const header: SavedGraphHeader = { hash: options.hash ?? '', nodeCount, edgeCount, rawEdgeCount };
+  const payload = Buffer.concat([Buffer.from(`${JSON.stringify(header)}\n`), body]);
+  return Buffer.concat([magic, createHash('sha256').update(payload).digest(), payload]);
 }
 
 /** Returns the header of a saved graph. Throws if the file is corrupt. */
-export function recordingHeader(bytes: Uint8Array): RecordingHeader {
-  return open(bytes).header;
+export function readSavedGraphHeader(bytes: Uint8Array): SavedGraphHeader {
+  return verifyAndSplit(bytes).header;
 }
 
 /** Deserializes the output of {@link encodeGraph}. If given, `hash` must match the stored one. */
@@ -64,7 +64,7 @@ export function decodeGraph(
   bytes: Uint8Array,
   options: { hash?: string | undefined } = {},
 ): StateGraph {
-  const { header, body } = open(bytes);
+  const { header, body } = verifyAndSplit(bytes);
   if (options.hash !== undefined && options.hash !== header.hash) {
     throw new GraphError(
       'other-spec',
@@ -76,33 +76,33 @@ export function decodeGraph(
     const streams = brotliDecompressSync(body, { maxOutputLength: streamBytesMax });
     return readStreams(splitColumns(streams, streamCount), header);
   } catch (error) {
-    throw error instanceof GraphError ? error : badRecording(String(error), error);
+    throw error instanceof GraphError ? error : corruptGraphError(String(error), error);
   }
 }
 
-function open(bytes: Uint8Array): { header: RecordingHeader; body: Buffer } {
+function verifyAndSplit(bytes: Uint8Array): { header: SavedGraphHeader; body: Buffer } {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (!buffer.subarray(0, mark.length).equals(mark)) {
-    throw badRecording('its file signature is missing or has another format version');
+  if (!buffer.subarray(0, magic.length).equals(magic)) {
+    throw corruptGraphError('its file signature is missing or has another format version');
   }
-  const rest = buffer.subarray(mark.length + digestBytes);
-  const digest = buffer.subarray(mark.length, mark.length + digestBytes);
-  if (!createHash('sha256').update(rest).digest().equals(digest)) {
-    throw badRecording('its SHA-256 checksum does not match');
+  const payload = buffer.subarray(magic.length + digestBytes);
+  const digest = buffer.subarray(magic.length, magic.length + digestBytes);
+  if (!createHash('sha256').update(payload).digest().equals(digest)) {
+    throw corruptGraphError('its SHA-256 checksum does not match');
   }
-  const end = rest.indexOf(10);
+  const end = payload.indexOf(10);
   return {
-    header: parseHeader(rest.toString('utf8', 0, Math.max(0, end))),
-    body: rest.subarray(end + 1),
+    header: parseHeader(payload.toString('utf8', 0, Math.max(0, end))),
+    body: payload.subarray(end + 1),
   };
 }
 
-function parseHeader(text: string): RecordingHeader {
-  let header: Partial<RecordingHeader>;
+function parseHeader(text: string): SavedGraphHeader {
+  let header: Partial<SavedGraphHeader>;
   try {
-    header = JSON.parse(text) as Partial<RecordingHeader>;
+    header = JSON.parse(text) as Partial<SavedGraphHeader>;
   } catch (error) {
-    throw badRecording('its header is not valid JSON', error);
+    throw corruptGraphError('its header is not valid JSON', error);
   }
   const { hash, nodeCount, edgeCount, rawEdgeCount } = header;
   const isCount = (n: unknown): n is number => Number.isSafeInteger(n) && (n as number) >= 0;
@@ -112,9 +112,9 @@ function parseHeader(text: string): RecordingHeader {
     !isCount(edgeCount) ||
     !isCount(rawEdgeCount)
   ) {
-    throw badRecording('its header lacks a hash or a count');
+    throw corruptGraphError('its header lacks a hash or a count');
   }
   if (nodeCount > 2 ** 28 || edgeCount > 2 ** 30)
-    throw badRecording('the counts in its header are too large');
+    throw corruptGraphError('the counts in its header are too large');
   return { hash, nodeCount, edgeCount, rawEdgeCount };
 }

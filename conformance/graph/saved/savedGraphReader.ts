@@ -5,18 +5,18 @@
 import { Int32List } from '../../value/int32List.ts';
 import { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
-import { badRecording, type ByteColumnReader } from './byteColumn.ts';
+import { corruptGraphError, type ByteColumnReader } from './byteColumn.ts';
 import type { EdgeLabel, StateGraph } from '../graph.ts';
 import { RowIndex } from './rowIndex.ts';
 import {
   changeStream,
-  countStreams,
+  firstCountStream,
   headStream,
   orderStream,
   OutcomeReader,
   Predictions,
   readPlan,
-  stepStreams,
+  firstStepStream,
   valueStream,
   type StepPlan,
 } from './stepPlan.ts';
@@ -24,7 +24,7 @@ import { ValueChanges } from './valueChange.ts';
 import { ValueReader } from './valueCodec.ts';
 
 /** The counts stored in the header of a saved graph. */
-export interface RecordedCounts {
+export interface SavedGraphCounts {
   readonly nodeCount: number;
   readonly edgeCount: number;
   readonly rawEdgeCount: number;
@@ -32,20 +32,20 @@ export interface RecordedCounts {
 
 export function readStreams(
   streams: readonly ByteColumnReader[],
-  counts: RecordedCounts,
+  counts: SavedGraphCounts,
 ): StateGraph {
-  return new RecordingReader(streams, counts).read();
+  return new SavedGraphReader(streams, counts).read();
 }
 
-class RecordingReader {
+class SavedGraphReader {
   private readonly streams: readonly ByteColumnReader[];
-  private readonly counts: RecordedCounts;
+  private readonly counts: SavedGraphCounts;
   private readonly values = new ValueTable();
   private readonly valueReader: ValueReader;
   private readonly changes = new ValueChanges(this.values);
-  private readonly stepParts: number[][] = [];
+  private readonly stepChanges: number[][] = [];
   private labelSteps: Int32List[] = [];
-  private labelKnown: Set<number>[] = [];
+  private labelStepSets: Set<number>[] = [];
   private rows = new RowIndex(0);
   private readonly parents = new Int32List();
   /** The graph in coding order: nodes in order of discovery, and edges by label rank. */
@@ -55,7 +55,7 @@ class RecordingReader {
   private readonly stepAt = new Int32List();
   private readonly rankAt = new Int32List();
 
-  constructor(streams: readonly ByteColumnReader[], counts: RecordedCounts) {
+  constructor(streams: readonly ByteColumnReader[], counts: SavedGraphCounts) {
     this.streams = streams;
     this.counts = counts;
     this.valueReader = new ValueReader(this.values, streams[valueStream]!);
@@ -70,27 +70,27 @@ class RecordingReader {
     const initialCount = head.getBelow(this.counts.nodeCount + 1);
     for (let i = 0; i < initialCount; i++) {
       for (let v = 0; v < variables.length; v++) this.rows.row[v] = this.valueReader.get();
-      this.meet(-1);
+      this.internState(-1);
     }
     this.readSteps(plan);
     if (
       this.rows.count !== this.counts.nodeCount ||
       this.targets.length !== this.counts.edgeCount
     ) {
-      throw badRecording('the number of states or steps differs from its header');
+      throw corruptGraphError('the number of states or steps differs from its header');
     }
-    return this.ordered(variables, labels, initialCount);
+    return this.buildGraph(variables, labels, initialCount);
   }
 
   private readLabels(head: ByteColumnReader): EdgeLabel[] {
     // Labels may be unused, so their count is not bounded by the number of edges.
     const count = head.getCount();
     this.labelSteps = Array.from({ length: count }, () => new Int32List(16));
-    this.labelKnown = Array.from({ length: count }, () => new Set<number>());
+    this.labelStepSets = Array.from({ length: count }, () => new Set<number>());
     return Array.from({ length: count }, () => {
       const action = head.getText();
       const args: TlaValue[] = [];
-      for (let left = head.getBelow(1000); left > 0; left--) {
+      for (let remaining = head.getBelow(1000); remaining > 0; remaining--) {
         args.push(this.values.value(this.valueReader.get()));
       }
       return Object.freeze({ action, args: Object.freeze(args) });
@@ -100,10 +100,11 @@ class RecordingReader {
   /**
    * Interns the state in `rows.row`, records its parent if it is new, and returns its node index.
    */
-  private meet(parent: number): number {
-    const node = this.rows.find();
+  private internState(parent: number): number {
+    const node = this.rows.intern();
     if (node === this.parents.length) {
-      if (node >= this.counts.nodeCount) throw badRecording('it has more states than its header declares');
+      if (node >= this.counts.nodeCount)
+        throw corruptGraphError('it has more states than its header declares');
       this.parents.push(parent);
     }
     return node;
@@ -111,8 +112,8 @@ class RecordingReader {
 
   private readSteps(plan: StepPlan): void {
     const predictions = new Predictions(this.values, plan, this.counts.edgeCount);
-    const counts = new OutcomeReader(this.streams, countStreams);
-    const steps = new OutcomeReader(this.streams, stepStreams);
+    const counts = new OutcomeReader(this.streams, firstCountStream);
+    const steps = new OutcomeReader(this.streams, firstStepStream);
     const width = this.rows.width;
     for (let node = 0; node < this.rows.count; node++) {
       this.offsets.push(this.targets.length);
@@ -139,26 +140,26 @@ class RecordingReader {
       const hash = predictions.countHash(rank);
       const count = this.getCount(counts, predictions, hash, parentAt - parentFrom);
       if (this.targets.length + count > this.counts.edgeCount) {
-        throw badRecording('it has more steps than its header declares');
+        throw corruptGraphError('it has more steps than its header declares');
       }
       for (let i = 0; i < count; i++) {
         const guess = parentFrom + i < parentAt ? this.stepAt.items[parentFrom + i]! : -1;
         const label = plan.labels[rank]!.label;
         const step = this.getStep(steps, predictions, predictions.stepHash(rank, i), guess, label);
-        this.take(node, step, label, rank);
+        this.applyStep(node, step, label, rank);
       }
     }
   }
 
-  private take(node: number, step: number, label: number, rank: number): void {
+  private applyStep(node: number, step: number, label: number, rank: number): void {
     this.rows.load(node);
-    const parts = this.stepParts[step]!;
+    const parts = this.stepChanges[step]!;
     const { row } = this.rows;
     for (let i = 0; i < parts.length; i += 2) {
       const variable = parts[i]!;
       row[variable] = this.changes.apply(row[variable]!, parts[i + 1]!);
     }
-    this.targets.push(this.meet(node));
+    this.targets.push(this.internState(node));
     this.labelAt.push(label);
     this.stepAt.push(step);
     this.rankAt.push(rank);
@@ -170,10 +171,10 @@ class RecordingReader {
     hash: number,
     guess: number,
   ): number {
-    const last = predictions.last.get(hash);
+    const last = predictions.lastOutcomes.get(hash);
     const predicted = last < 0 ? guess : last;
-    const count = reader.right() ? predicted : reader.column(last >= 0).get();
-    if (last !== count) predictions.last.set(hash, count);
+    const count = reader.readIsPredicted() ? predicted : reader.missColumn(last >= 0).get();
+    if (last !== count) predictions.lastOutcomes.set(hash, count);
     return count;
   }
 
@@ -184,35 +185,36 @@ class RecordingReader {
     guess: number,
     label: number,
   ): number {
-    const last = predictions.last.get(hash);
+    const last = predictions.lastOutcomes.get(hash);
     const predicted = last < 0 ? guess : last;
-    const right = reader.right();
-    const step = right ? predicted : this.getStepNumber(reader.column(last >= 0), label);
-    if (step < 0 || step >= this.stepParts.length) throw badRecording('a step is used before it is defined');
-    if (!this.labelKnown[label]!.has(step)) {
-      this.labelKnown[label]!.add(step);
+    const isPredicted = reader.readIsPredicted();
+    const step = isPredicted ? predicted : this.getStepNumber(reader.missColumn(last >= 0), label);
+    if (step < 0 || step >= this.stepChanges.length)
+      throw corruptGraphError('a step is used before it is defined');
+    if (!this.labelStepSets[label]!.has(step)) {
+      this.labelStepSets[label]!.add(step);
       this.labelSteps[label]!.push(step);
     }
-    if (last !== step) predictions.last.set(hash, step);
+    if (last !== step) predictions.lastOutcomes.set(hash, step);
     return step;
   }
 
   private getStepNumber(column: ByteColumnReader, label: number): number {
-    const local = column.getBelow(this.labelSteps[label]!.length + 1);
-    if (local > 0) return this.labelSteps[label]!.items[local - 1]!;
-    const known = column.getBelow(this.stepParts.length + 1);
-    if (known > 0) return known - 1;
+    const labelLocalNumber = column.getBelow(this.labelSteps[label]!.length + 1);
+    if (labelLocalNumber > 0) return this.labelSteps[label]!.items[labelLocalNumber - 1]!;
+    const globalNumber = column.getBelow(this.stepChanges.length + 1);
+    if (globalNumber > 0) return globalNumber - 1;
     const changes = this.streams[changeStream]!;
     const parts: number[] = [];
-    for (let left = changes.getBelow(this.rows.width + 1); left > 0; left--) {
+    for (let remaining = changes.getBelow(this.rows.width + 1); remaining > 0; remaining--) {
       parts.push(changes.getBelow(this.rows.width), this.changes.read(changes, this.valueReader));
     }
-    this.stepParts.push(parts);
-    return this.stepParts.length - 1;
+    this.stepChanges.push(parts);
+    return this.stepChanges.length - 1;
   }
 
   /** Builds the graph, restoring the original numbering of its nodes and edges. */
-  private ordered(
+  private buildGraph(
     variables: readonly string[],
     labels: EdgeLabel[],
     initialCount: number,
@@ -224,8 +226,8 @@ class RecordingReader {
       for (let i = 0; i < nodeCount; i++) nodes[i] = column.getBelow(nodeCount);
     const position = new Int32Array(nodeCount).fill(-1);
     nodes.forEach((node, i) => (position[node] = i));
-    if (position.includes(-1)) throw badRecording('two states have the same number');
-    const places = this.readEdgePositions(column);
+    if (position.includes(-1)) throw corruptGraphError('two states have the same number');
+    const edgePositions = this.readEdgePositions(column);
     const states = new Int32Array(nodeCount * this.rows.width);
     const edgeOffset = new Int32Array(nodeCount + 1);
     const edgeTarget = new Int32Array(edgeCount);
@@ -236,8 +238,8 @@ class RecordingReader {
       const from = this.offsets.items[position[node]!]!;
       const to = this.offsets.items[position[node]! + 1]!;
       for (let i = from; i < to; i++) {
-        edgeTarget[at + places[i]!] = nodes[this.targets.items[i]!]!;
-        edgeLabel[at + places[i]!] = this.labelAt.items[i]!;
+        edgeTarget[at + edgePositions[i]!] = nodes[this.targets.items[i]!]!;
+        edgeLabel[at + edgePositions[i]!] = this.labelAt.items[i]!;
       }
       at += to - from;
       edgeOffset[node + 1] = at;
@@ -262,26 +264,28 @@ class RecordingReader {
    * node.
    */
   private readEdgePositions(column: ByteColumnReader): Int32Array {
-    const places = new Int32Array(this.counts.edgeCount);
+    const edgePositions = new Int32Array(this.counts.edgeCount);
     const { nodeCount } = this.counts;
     for (let node = 0; node < nodeCount; node++) {
       const from = this.offsets.items[node]!;
-      for (let i = from; i < this.offsets.items[node + 1]!; i++) places[i] = i - from;
+      for (let i = from; i < this.offsets.items[node + 1]!; i++) edgePositions[i] = i - from;
     }
     let node = 0;
-    for (let jump = column.get(); jump !== 0; jump = column.get()) {
-      node += jump - 1;
-      if (node >= nodeCount) throw badRecording('an edge order refers to a state that does not exist');
+    for (let nodeGap = column.get(); nodeGap !== 0; nodeGap = column.get()) {
+      node += nodeGap - 1;
+      if (node >= nodeCount)
+        throw corruptGraphError('an edge order refers to a state that does not exist');
       const from = this.offsets.items[node]!;
       const degree = this.offsets.items[node + 1]! - from;
       const taken = new Uint8Array(degree);
       for (let i = 0; i < degree; i++) {
-        const place = column.getBelow(degree);
-        if (taken[place] === 1) throw badRecording('two steps of a state have the same position');
-        taken[place] = 1;
-        places[from + i] = place;
+        const edgePosition = column.getBelow(degree);
+        if (taken[edgePosition] === 1)
+          throw corruptGraphError('two steps of a state have the same position');
+        taken[edgePosition] = 1;
+        edgePositions[from + i] = edgePosition;
       }
     }
-    return places;
+    return edgePositions;
   }
 }

@@ -5,18 +5,18 @@
  * had the same values.
  */
 import { ByteColumn } from './byteColumn.ts';
-import { candidateColumns, Sample } from './contextChoice.ts';
+import { candidateColumns, StateSample } from './contextChoice.ts';
 import type { StateGraph } from '../graph.ts';
 import { GraphError } from '../graphError.ts';
 import { codingOrder, rankLabels, type CodingOrder } from './codingOrder.ts';
 import {
   changeStream,
-  countStreams,
+  firstCountStream,
   headStream,
   orderStream,
   OutcomeWriter,
   Predictions,
-  stepStreams,
+  firstStepStream,
   streamCount,
   valueStream,
   writePlan,
@@ -27,10 +27,10 @@ import { ValueChanges } from './valueChange.ts';
 import { ValueWriter } from './valueCodec.ts';
 
 export function writeStreams(graph: StateGraph, sampleSize: number): ByteColumn[] {
-  return new RecordingWriter(graph, sampleSize).write();
+  return new SavedGraphWriter(graph, sampleSize).write();
 }
 
-class RecordingWriter {
+class SavedGraphWriter {
   private readonly graph: StateGraph;
   private readonly sampleSize: number;
   private readonly streams = Array.from({ length: streamCount }, () => new ByteColumn());
@@ -39,7 +39,7 @@ class RecordingWriter {
   private readonly order: CodingOrder;
   /** The step number of each edge. A step is a list of (variable, change) pairs. */
   private readonly steps: Int32Array;
-  private readonly stepParts: number[][] = [];
+  private readonly stepChanges: number[][] = [];
   /**
    * Maps each step that has been written to the number that the reader gives it. The next field
    * numbers those steps again within each label.
@@ -53,7 +53,7 @@ class RecordingWriter {
     this.values = new ValueWriter(graph.values, this.streams[valueStream]!);
     this.changes = new ValueChanges(graph.values);
     this.order = codingOrder(graph, rankLabels(graph));
-    this.steps = this.stepsOfEdges();
+    this.steps = this.internSteps();
     this.labelSteps = graph.labels.map(() => new Map<number, number>());
   }
 
@@ -75,7 +75,7 @@ class RecordingWriter {
     return this.streams;
   }
 
-  private stepsOfEdges(): Int32Array {
+  private internSteps(): Int32Array {
     const { graph } = this;
     const width = graph.variables.length;
     const numbers = new Map<string, number>();
@@ -87,13 +87,13 @@ class RecordingWriter {
         for (let v = 0; v < width; v++) {
           const from = graph.states[node * width + v]!;
           const to = graph.states[target + v]!;
-          if (from !== to) parts.push(v, this.changes.between(from, to));
+          if (from !== to) parts.push(v, this.changes.diff(from, to));
         }
         const key = parts.join();
         let number = numbers.get(key);
         if (number === undefined) {
-          number = this.stepParts.length;
-          this.stepParts.push(parts);
+          number = this.stepChanges.length;
+          this.stepChanges.push(parts);
           numbers.set(key, number);
         }
         steps[e] = number;
@@ -127,26 +127,28 @@ class RecordingWriter {
   private choosePlan(): StepPlan {
     const { graph, order } = this;
     const columns = candidateColumns(graph);
-    const inner = order.nodes.filter((n) => graph.edgeOffset[n] !== graph.edgeOffset[n + 1]);
-    const all = window(order.nodes, this.sampleSize);
-    const leaves = Int32Array.from(all, (n) =>
+    const nonLeafNodes = order.nodes.filter((n) => graph.edgeOffset[n] !== graph.edgeOffset[n + 1]);
+    const nodeSample = middleSlice(order.nodes, this.sampleSize);
+    const leaves = Int32Array.from(nodeSample, (n) =>
       graph.edgeOffset[n] === graph.edgeOffset[n + 1] ? 1 : 0,
     );
-    const nodes = window(inner, this.sampleSize);
-    const counts = new Sample(graph, columns, nodes);
+    const nodes = middleSlice(nonLeafNodes, this.sampleSize);
+    const counts = new StateSample(graph, columns, nodes);
     const labels = order.ranks.map((label, rank): LabelPlan => {
-      const outcomes = Int32Array.from(nodes, (node) => this.countOf(node, rank));
-      const edges = window(order.edgesByRank[rank]!, this.sampleSize);
+      const outcomes = Int32Array.from(nodes, (node) => this.countEdgesWithRank(node, rank));
+      const edges = middleSlice(order.edgesByRank[rank]!, this.sampleSize);
       const sources = edges.map((edge) => order.sources[edge]!);
       const steps = Int32Array.from(edges, (edge) => this.steps[edge]!);
-      const step = isConstant(steps) ? [] : new Sample(graph, columns, sources).choose(steps);
+      const step = isConstant(steps) ? [] : new StateSample(graph, columns, sources).choose(steps);
       return { label, count: isConstant(outcomes) ? [] : counts.choose(outcomes), step };
     });
-    const leaf = isConstant(leaves) ? [] : new Sample(graph, columns, all).choose(leaves);
-    return compact(columns, leaf, labels);
+    const leaf = isConstant(leaves)
+      ? []
+      : new StateSample(graph, columns, nodeSample).choose(leaves);
+    return compactPlan(columns, leaf, labels);
   }
 
-  private countOf(node: number, rank: number): number {
+  private countEdgesWithRank(node: number, rank: number): number {
     const { edgeOffset } = this.graph;
     return this.order.rankAt
       .subarray(edgeOffset[node], edgeOffset[node + 1])
@@ -156,8 +158,8 @@ class RecordingWriter {
   private writeSteps(plan: StepPlan): void {
     const { graph, order } = this;
     const predictions = new Predictions(graph.values, plan, graph.edgeCount);
-    const counts = new OutcomeWriter(this.streams, countStreams);
-    const steps = new OutcomeWriter(this.streams, stepStreams);
+    const counts = new OutcomeWriter(this.streams, firstCountStream);
+    const steps = new OutcomeWriter(this.streams, firstStepStream);
     for (const node of order.nodes) {
       predictions.columns.load(graph.states, node * graph.variables.length);
       const leaf = graph.edgeOffset[node] === graph.edgeOffset[node + 1] ? 1 : 0;
@@ -179,7 +181,7 @@ class RecordingWriter {
     steps: OutcomeWriter,
   ): void {
     const { edgeOffset } = this.graph;
-    const { walked, rankAt, ranks } = this.order;
+    const { sortedEdges: walked, rankAt, ranks } = this.order;
     const parent = this.order.parents[node]!;
     const end = edgeOffset[node + 1]!;
     const parentEnd = parent < 0 ? 0 : edgeOffset[parent + 1]!;
@@ -198,8 +200,8 @@ class RecordingWriter {
         parentAt - parentFrom,
       );
       for (let i = from; i < at; i++) {
-        const beside = parentFrom + i - from;
-        const guess = beside < parentAt ? this.steps[walked[beside]!]! : -1;
+        const parentPosition = parentFrom + i - from;
+        const guess = parentPosition < parentAt ? this.steps[walked[parentPosition]!]! : -1;
         const hash = predictions.stepHash(rank, i - from);
         this.putStep(steps, predictions, hash, this.steps[walked[i]!]!, guess, ranks[rank]!);
       }
@@ -213,9 +215,10 @@ class RecordingWriter {
     count: number,
     guess: number,
   ): void {
-    const last = predictions.last.get(hash);
-    if (last !== count) predictions.last.set(hash, count);
-    if (!writer.right(last < 0 ? guess : last, count)) writer.column(last >= 0).put(count);
+    const last = predictions.lastOutcomes.get(hash);
+    if (last !== count) predictions.lastOutcomes.set(hash, count);
+    if (!writer.writePrediction(last < 0 ? guess : last, count))
+      writer.missColumn(last >= 0).put(count);
   }
 
   private putStep(
@@ -226,14 +229,16 @@ class RecordingWriter {
     guess: number,
     label: number,
   ): void {
-    const last = predictions.last.get(hash);
+    const last = predictions.lastOutcomes.get(hash);
     // The reader numbers steps in the order in which it sees them, so predictions use its numbers.
-    const known = this.writtenSteps.get(step) ?? -2;
+    const readerNumber = this.writtenSteps.get(step) ?? -2;
     const guessed = guess < 0 ? -1 : this.writtenSteps.get(guess)!;
-    const right = writer.right(last < 0 ? guessed : last, known);
-    const number = right ? known : this.putStepNumber(writer.column(last >= 0), step, label);
-    if (right) this.noteStep(label, number);
-    if (last !== number) predictions.last.set(hash, number);
+    const isPredicted = writer.writePrediction(last < 0 ? guessed : last, readerNumber);
+    const number = isPredicted
+      ? readerNumber
+      : this.putStepNumber(writer.missColumn(last >= 0), step, label);
+    if (isPredicted) this.addLabelStep(label, number);
+    if (last !== number) predictions.lastOutcomes.set(hash, number);
   }
 
   /**
@@ -243,28 +248,28 @@ class RecordingWriter {
    */
   private putStepNumber(column: ByteColumn, step: number, label: number): number {
     let number = this.writtenSteps.get(step);
-    const local = number === undefined ? undefined : this.labelSteps[label]!.get(number);
-    column.put(local === undefined ? 0 : local + 1);
-    if (local !== undefined) return number!;
+    const labelLocalNumber = number === undefined ? undefined : this.labelSteps[label]!.get(number);
+    column.put(labelLocalNumber === undefined ? 0 : labelLocalNumber + 1);
+    if (labelLocalNumber !== undefined) return number!;
     column.put(number === undefined ? 0 : number + 1);
     if (number === undefined) {
       number = this.writtenSteps.size;
       this.writtenSteps.set(step, number);
       const changes = this.streams[changeStream]!;
-      const parts = this.stepParts[step]!;
+      const parts = this.stepChanges[step]!;
       changes.put(parts.length / 2);
       for (let i = 0; i < parts.length; i += 2) {
         changes.put(parts[i]!);
         this.changes.write(parts[i + 1]!, changes, this.values);
       }
     }
-    this.noteStep(label, number);
+    this.addLabelStep(label, number);
     return number;
   }
 
-  private noteStep(label: number, number: number): void {
-    const known = this.labelSteps[label]!;
-    if (!known.has(number)) known.set(number, known.size);
+  private addLabelStep(label: number, number: number): void {
+    const localNumbers = this.labelSteps[label]!;
+    if (!localNumbers.has(number)) localNumbers.set(number, localNumbers.size);
   }
 
   /**
@@ -273,13 +278,13 @@ class RecordingWriter {
   private writeOrder(): void {
     const { graph, order } = this;
     const column = this.streams[orderStream]!;
-    const plain = order.nodes.every((node, i) => node === i);
-    column.put(plain ? 0 : 1);
-    if (!plain) for (const node of order.nodes) column.put(node);
+    const isIdentityOrder = order.nodes.every((node, i) => node === i);
+    column.put(isIdentityOrder ? 0 : 1);
+    if (!isIdentityOrder) for (const node of order.nodes) column.put(node);
     let previous = 0;
     order.nodes.forEach((node, position) => {
       const first = graph.edgeOffset[node]!;
-      const coded = order.walked.subarray(first, graph.edgeOffset[node + 1]);
+      const coded = order.sortedEdges.subarray(first, graph.edgeOffset[node + 1]);
       if (coded.every((edge, i) => edge === first + i)) return;
       column.put(position - previous + 1);
       for (const edge of coded) column.put(edge - first);
@@ -297,13 +302,13 @@ function isConstant(outcomes: Int32Array): boolean {
  * Returns up to `size` consecutive items from the middle. The sample is contiguous because
  * predictions rely on repetition among nearby states.
  */
-function window(of: readonly number[], size: number): number[] {
-  const from = Math.max(0, Math.floor((of.length - size) / 2));
-  return of.slice(from, from + size);
+function middleSlice(items: readonly number[], size: number): number[] {
+  const from = Math.max(0, Math.floor((items.length - size) / 2));
+  return items.slice(from, from + size);
 }
 
 /** Builds a plan that contains only the columns that some context uses, renumbered. */
-function compact(
+function compactPlan(
   columns: StepPlan['columns'],
   leaf: readonly number[],
   labels: readonly LabelPlan[],

@@ -18,7 +18,7 @@ export interface StateColumn {
  * Looks up `key` in the record, function or sequence `id`. Returns the value ID of the result, or
  * -1 if there is none.
  */
-export function partUnder(values: ValueTable, id: number, key: number): number {
+export function lookUpField(values: ValueTable, id: number, key: number): number {
   const { store } = values;
   const kind = store.kinds[id];
   const start = store.starts.items[id]!;
@@ -43,44 +43,44 @@ export class StateColumns {
   readonly current: Int32Array;
   private readonly values: ValueTable;
   private readonly columns: readonly StateColumn[];
-  private readonly seen = new Int32List();
-  private readonly parts: Map<number, number>[];
+  private readonly numberById = new Int32List();
+  private readonly fieldNumberCache: Map<number, number>[];
   private count = 0;
 
   constructor(values: ValueTable, columns: readonly StateColumn[]) {
     this.values = values;
     this.columns = columns;
     this.current = new Int32Array(columns.length);
-    this.parts = columns.map(() => new Map<number, number>());
+    this.fieldNumberCache = columns.map(() => new Map<number, number>());
   }
 
   load(states: Int32Array, start: number): void {
     for (let c = 0; c < this.columns.length; c++) {
       const { variable, key } = this.columns[c]!;
       const id = states[start + variable]!;
-      this.current[c] = key < 0 ? this.valueNumber(id) : this.partNumber(c, id, key);
+      this.current[c] = key < 0 ? this.valueNumber(id) : this.fieldNumber(c, id, key);
     }
   }
 
-  private partNumber(c: number, id: number, key: number): number {
-    let number = this.parts[c]!.get(id);
+  private fieldNumber(c: number, id: number, key: number): number {
+    let number = this.fieldNumberCache[c]!.get(id);
     if (number === undefined) {
-      const part = partUnder(this.values, id, key);
+      const part = lookUpField(this.values, id, key);
       number = part < 0 ? 0 : this.valueNumber(part);
-      this.parts[c]!.set(id, number);
+      this.fieldNumberCache[c]!.set(id, number);
     }
     return number;
   }
 
   private valueNumber(id: number): number {
-    const { seen } = this;
-    if (id >= seen.length) {
-      seen.reserve(id + 1 - seen.length);
-      seen.items.fill(0, seen.length, id + 1);
-      seen.length = id + 1;
+    const { numberById } = this;
+    if (id >= numberById.length) {
+      numberById.reserve(id + 1 - numberById.length);
+      numberById.items.fill(0, numberById.length, id + 1);
+      numberById.length = id + 1;
     }
-    if (seen.items[id] === 0) seen.items[id] = ++this.count;
-    return seen.items[id]!;
+    if (numberById.items[id] === 0) numberById.items[id] = ++this.count;
+    return numberById.items[id]!;
   }
 
   /** Hashes the chosen columns of the most recently loaded state. */
@@ -98,13 +98,13 @@ export class StateColumns {
  * A direct-mapped cache of the last outcome in each context. Contexts that share a slot evict each
  * other, and the stored hash tells them apart.
  */
-export class LastSeen {
-  private readonly checks: Int32Array;
+export class OutcomeCache {
+  private readonly hashes: Int32Array;
   private readonly values: Int32Array;
   private readonly mask: number;
 
   constructor(bits: number) {
-    this.checks = new Int32Array(2 ** bits);
+    this.hashes = new Int32Array(2 ** bits);
     this.values = new Int32Array(2 ** bits).fill(-1);
     this.mask = 2 ** bits - 1;
   }
@@ -112,12 +112,12 @@ export class LastSeen {
   /** Returns the last outcome, or -1 if the context is not in the cache. */
   get(hash: number): number {
     const slot = hash & this.mask;
-    return this.checks[slot] === hash ? this.values[slot]! : -1;
+    return this.hashes[slot] === hash ? this.values[slot]! : -1;
   }
 
   set(hash: number, value: number): void {
     const slot = hash & this.mask;
-    this.checks[slot] = hash;
+    this.hashes[slot] = hash;
     this.values[slot] = value;
   }
 }

@@ -5,8 +5,8 @@
  */
 import type { ValueTable } from '../../value/table.ts';
 import type { ByteColumn } from './byteColumn.ts';
-import { badRecording, type ByteColumnReader } from './byteColumn.ts';
-import { LastSeen, StateColumns, type StateColumn } from './stateColumn.ts';
+import { corruptGraphError, type ByteColumnReader } from './byteColumn.ts';
+import { OutcomeCache, StateColumns, type StateColumn } from './stateColumn.ts';
 
 export interface StepPlan {
   readonly columns: readonly StateColumn[];
@@ -31,25 +31,25 @@ export interface LabelPlan {
  */
 export const streamCount = 10;
 export const [valueStream, changeStream, headStream, orderStream] = [0, 1, 2, 3] as const;
-export const countStreams = 4;
-export const stepStreams = 7;
+export const firstCountStream = 4;
+export const firstStepStream = 7;
 
 /**
  * Bounds on log2 of the number of cache slots. With this many, a context is rarely evicted, and
  * more would only cost memory.
  */
-const placeBitsMin = 10;
-const placeBitsMax = 21;
+const slotBitsMin = 10;
+const slotBitsMax = 21;
 
 export class Predictions {
   readonly columns: StateColumns;
-  readonly last: LastSeen;
+  readonly lastOutcomes: OutcomeCache;
   private readonly plan: StepPlan;
 
   constructor(values: ValueTable, plan: StepPlan, edgeCount: number) {
     this.plan = plan;
     const bits = 2 + Math.ceil(Math.log2(edgeCount + 1));
-    this.last = new LastSeen(Math.min(placeBitsMax, Math.max(placeBitsMin, bits)));
+    this.lastOutcomes = new OutcomeCache(Math.min(slotBitsMax, Math.max(slotBitsMin, bits)));
     this.columns = new StateColumns(values, plan.columns);
   }
 
@@ -72,64 +72,64 @@ export class Predictions {
  * mispredicted outcomes in known contexts, and those in new contexts.
  */
 export class OutcomeWriter {
-  private readonly gaps: ByteColumn;
-  private readonly known: ByteColumn;
-  private readonly fresh: ByteColumn;
-  private run = 0;
+  private readonly runLengths: ByteColumn;
+  private readonly knownContextMisses: ByteColumn;
+  private readonly newContextMisses: ByteColumn;
+  private runLength = 0;
 
   constructor(streams: readonly ByteColumn[], first: number) {
-    this.gaps = streams[first]!;
-    this.known = streams[first + 1]!;
-    this.fresh = streams[first + 2]!;
+    this.runLengths = streams[first]!;
+    this.knownContextMisses = streams[first + 1]!;
+    this.newContextMisses = streams[first + 2]!;
   }
 
   /**
    * Records a prediction. Returns true if it was correct, in which case the caller writes nothing
    * else.
    */
-  right(predicted: number, outcome: number): boolean {
+  writePrediction(predicted: number, outcome: number): boolean {
     if (predicted === outcome) {
-      this.run++;
+      this.runLength++;
       return true;
     }
-    this.gaps.put(this.run);
-    this.run = 0;
+    this.runLengths.put(this.runLength);
+    this.runLength = 0;
     return false;
   }
 
-  column(isKnown: boolean): ByteColumn {
-    return isKnown ? this.known : this.fresh;
+  missColumn(isKnownContext: boolean): ByteColumn {
+    return isKnownContext ? this.knownContextMisses : this.newContextMisses;
   }
 
   end(): void {
-    this.gaps.put(this.run);
+    this.runLengths.put(this.runLength);
   }
 }
 
 export class OutcomeReader {
-  private readonly gaps: ByteColumnReader;
-  private readonly known: ByteColumnReader;
-  private readonly fresh: ByteColumnReader;
-  private run: number;
+  private readonly runLengths: ByteColumnReader;
+  private readonly knownContextMisses: ByteColumnReader;
+  private readonly newContextMisses: ByteColumnReader;
+  private runLength: number;
 
   constructor(streams: readonly ByteColumnReader[], first: number) {
-    this.gaps = streams[first]!;
-    this.known = streams[first + 1]!;
-    this.fresh = streams[first + 2]!;
-    this.run = this.gaps.get();
+    this.runLengths = streams[first]!;
+    this.knownContextMisses = streams[first + 1]!;
+    this.newContextMisses = streams[first + 2]!;
+    this.runLength = this.runLengths.get();
   }
 
-  right(): boolean {
-    if (this.run > 0) {
-      this.run--;
+  readIsPredicted(): boolean {
+    if (this.runLength > 0) {
+      this.runLength--;
       return true;
     }
-    this.run = this.gaps.get();
+    this.runLength = this.runLengths.get();
     return false;
   }
 
-  column(isKnown: boolean): ByteColumnReader {
-    return isKnown ? this.known : this.fresh;
+  missColumn(isKnownContext: boolean): ByteColumnReader {
+    return isKnownContext ? this.knownContextMisses : this.newContextMisses;
   }
 }
 
@@ -160,14 +160,14 @@ export function readPlan(
   getValue: () => number,
 ): StepPlan {
   const columns: StateColumn[] = [];
-  for (let left = head.getBelow(1 << 20); left > 0; left--) {
+  for (let remaining = head.getBelow(1 << 20); remaining > 0; remaining--) {
     const variable = head.getBelow(variables);
     columns.push({ variable, key: head.getBelow(2) === 0 ? -1 : getValue() });
   }
   const getColumns = (): number[] =>
     Array.from({ length: head.getBelow(columns.length + 1) }, () => head.getBelow(columns.length));
   const leaf = getColumns();
-  if (head.get() !== labels) throw badRecording('its plan has the wrong number of labels');
+  if (head.get() !== labels) throw corruptGraphError('its plan has the wrong number of labels');
   const plans = Array.from({ length: labels }, () => {
     const label = head.getBelow(labels);
     return { label, count: getColumns(), step: getColumns() };

@@ -6,7 +6,7 @@
 import { Int32List } from '../../value/int32List.ts';
 import type { ValueTable } from '../../value/table.ts';
 import { depthMax, FUNCTION, RECORD, SEQUENCE, SET } from '../../value/valueStore.ts';
-import { badRecording, type ByteColumn, type ByteColumnReader } from './byteColumn.ts';
+import { corruptGraphError, type ByteColumn, type ByteColumnReader } from './byteColumn.ts';
 import type { ValueReader, ValueWriter } from './valueCodec.ts';
 
 /**
@@ -27,21 +27,21 @@ export class ValueChanges {
   private readonly values: ValueTable;
   private readonly kinds: number[] = [];
   private readonly operands: (readonly number[])[] = [];
-  private readonly numbers = new Map<string, number>();
-  private readonly between_ = new Map<number, number>();
-  private readonly applied = new Map<number, number>();
+  private readonly idsByKey = new Map<string, number>();
+  private readonly diffCache = new Map<number, number>();
+  private readonly applyCache = new Map<number, number>();
 
   constructor(values: ValueTable) {
     this.values = values;
   }
 
   /** Returns the ID of the change that turns the value `from` into the value `to`. */
-  between(from: number, to: number): number {
+  diff(from: number, to: number): number {
     const key = from * 2 ** 26 + to;
-    let change = this.between_.get(key);
+    let change = this.diffCache.get(key);
     if (change === undefined) {
-      change = this.find(from, to);
-      this.between_.set(key, change);
+      change = this.computeDiff(from, to);
+      this.diffCache.set(key, change);
     }
     return change;
   }
@@ -49,24 +49,24 @@ export class ValueChanges {
   /** Applies `change` to the value `from`, and returns the ID of the result. */
   apply(from: number, change: number): number {
     const key = from * 2 ** 26 + change;
-    let to = this.applied.get(key);
+    let to = this.applyCache.get(key);
     if (to === undefined) {
-      to = this.make(from, change);
-      this.applied.set(key, to);
+      to = this.computeApply(from, change);
+      this.applyCache.set(key, to);
     }
     return to;
   }
 
-  private add(kind: number, operands: readonly number[]): number {
+  private intern(kind: number, operands: readonly number[]): number {
     const key = `${kind}:${operands.join()}`;
-    let number = this.numbers.get(key);
-    if (number === undefined) {
-      number = this.kinds.length;
+    let changeId = this.idsByKey.get(key);
+    if (changeId === undefined) {
+      changeId = this.kinds.length;
       this.kinds.push(kind);
       this.operands.push(operands);
-      this.numbers.set(key, number);
+      this.idsByKey.set(key, changeId);
     }
-    return number;
+    return changeId;
   }
 
   private partsOf(id: number): Int32Array {
@@ -75,50 +75,55 @@ export class ValueChanges {
     return parts.items.subarray(start, start + counts.items[id]!);
   }
 
-  private find(from: number, to: number): number {
+  private computeDiff(from: number, to: number): number {
     const { store } = this.values;
     const kind = store.kinds[from]!;
     const replace = [to];
-    if (kind < SEQUENCE || kind !== store.kinds[to]) return this.add(REPLACE, replace);
+    if (kind < SEQUENCE || kind !== store.kinds[to]) return this.intern(REPLACE, replace);
     const before = this.partsOf(from);
     const after = this.partsOf(to);
-    if (kind === SET) return this.elements(before, after, replace);
+    if (kind === SET) return this.diffSets(before, after, replace);
     if (kind === SEQUENCE && after.length === before.length + 1 && startsWith(after, before)) {
-      return this.add(APPEND, [after[before.length]!]);
+      return this.intern(APPEND, [after[before.length]!]);
     }
-    if (before.length !== after.length || before.length === 0) return this.add(REPLACE, replace);
+    if (before.length !== after.length || before.length === 0) return this.intern(REPLACE, replace);
     if (kind === RECORD && store.extras.items[from] !== store.extras.items[to]) {
-      return this.add(REPLACE, replace);
+      return this.intern(REPLACE, replace);
     }
     return kind === FUNCTION
-      ? this.keys(before, after, replace)
-      : this.places(before, after, replace);
+      ? this.diffByKey(before, after, replace)
+      : this.diffByPosition(before, after, replace);
   }
 
-  private places(before: Int32Array, after: Int32Array, replace: readonly number[]): number {
+  private diffByPosition(
+    before: Int32Array,
+    after: Int32Array,
+    replace: readonly number[],
+  ): number {
     const operands: number[] = [];
     for (let i = 0; i < before.length; i++) {
       if (before[i] === after[i]) continue;
-      operands.push(i, this.between(before[i]!, after[i]!));
+      operands.push(i, this.diff(before[i]!, after[i]!));
     }
     if (operands.length === 2 * before.length && before.length > 1)
-      return this.add(REPLACE, replace);
-    return this.add(PARTS, operands);
+      return this.intern(REPLACE, replace);
+    return this.intern(PARTS, operands);
   }
 
-  private keys(before: Int32Array, after: Int32Array, replace: readonly number[]): number {
+  private diffByKey(before: Int32Array, after: Int32Array, replace: readonly number[]): number {
     const operands: number[] = [];
     for (let i = 0; i < before.length; i += 2) {
-      if (before[i] !== after[i]) return this.add(REPLACE, replace);
+      if (before[i] !== after[i]) return this.intern(REPLACE, replace);
       if (before[i + 1] === after[i + 1]) continue;
-      operands.push(before[i]!, this.between(before[i + 1]!, after[i + 1]!));
+      operands.push(before[i]!, this.diff(before[i + 1]!, after[i + 1]!));
     }
-    if (operands.length === before.length && before.length > 2) return this.add(REPLACE, replace);
-    return this.add(KEYS, operands);
+    if (operands.length === before.length && before.length > 2)
+      return this.intern(REPLACE, replace);
+    return this.intern(KEYS, operands);
   }
 
   /** Diffs two sets. Both must be sorted by value ID. */
-  private elements(before: Int32Array, after: Int32Array, replace: readonly number[]): number {
+  private diffSets(before: Int32Array, after: Int32Array, replace: readonly number[]): number {
     const added: number[] = [];
     const removed: number[] = [];
     let i = 0;
@@ -131,11 +136,11 @@ export class ValueChanges {
         removed.push(before[i++]!);
       } else added.push(after[j++]!);
     }
-    if (added.length + removed.length > after.length + 1) return this.add(REPLACE, replace);
-    return this.add(ELEMENTS, [...added, -1, ...removed]);
+    if (added.length + removed.length > after.length + 1) return this.intern(REPLACE, replace);
+    return this.intern(ELEMENTS, [...added, -1, ...removed]);
   }
 
-  private make(from: number, change: number): number {
+  private computeApply(from: number, change: number): number {
     const { store } = this.values;
     const kind = this.kinds[change]!;
     const operands = this.operands[change]!;
@@ -154,15 +159,15 @@ export class ValueChanges {
       for (let i = 0; i < operands.length; i += 2) {
         const position = operands[i]!;
         if (position >= before.length)
-          throw badRecording('a change refers to a position that does not exist');
+          throw corruptGraphError('a change refers to a position that does not exist');
         before[position] = this.apply(before[position]!, operands[i + 1]!);
       }
     } else if (kind === KEYS && fromKind === FUNCTION) {
       for (let i = 0; i < before.length; i += 2) {
-        const at = keyAt(operands, before[i]!);
+        const at = indexOfKey(operands, before[i]!);
         if (at >= 0) before[i + 1] = this.apply(before[i + 1]!, operands[at + 1]!);
       }
-    } else throw badRecording('a change does not match the type of its value');
+    } else throw corruptGraphError('a change does not match the type of its value');
     for (const id of before) store.push(id);
     if (fromKind === SEQUENCE) return store.finishSequence(base);
     if (fromKind === FUNCTION) return store.finishFunction(base);
@@ -191,9 +196,9 @@ export class ValueChanges {
   }
 
   read(column: ByteColumnReader, values: ValueReader, depth = 0): number {
-    if (depth > depthMax) throw badRecording('a change is nested too deep');
+    if (depth > depthMax) throw corruptGraphError('a change is nested too deep');
     const kind = column.getBelow(KEYS + 1);
-    if (kind === REPLACE || kind === APPEND) return this.add(kind, [values.get()]);
+    if (kind === REPLACE || kind === APPEND) return this.intern(kind, [values.get()]);
     const operands = new Int32List(8);
     if (kind === ELEMENTS) {
       const added = column.get();
@@ -208,16 +213,16 @@ export class ValueChanges {
         operands.push(this.read(column, values, depth + 1));
       }
     }
-    return this.add(kind, Array.from(operands.toArray()));
+    return this.intern(kind, Array.from(operands.toArray()));
   }
 }
 
-function startsWith(whole: Int32Array, start: Int32Array): boolean {
-  for (let i = 0; i < start.length; i++) if (whole[i] !== start[i]) return false;
+function startsWith(whole: Int32Array, prefix: Int32Array): boolean {
+  for (let i = 0; i < prefix.length; i++) if (whole[i] !== prefix[i]) return false;
   return true;
 }
 
-function keyAt(operands: readonly number[], key: number): number {
+function indexOfKey(operands: readonly number[], key: number): number {
   for (let i = 0; i < operands.length; i += 2) if (operands[i] === key) return i;
   return -1;
 }

@@ -17,15 +17,15 @@ import {
   SET,
   STRING,
 } from '../../value/valueStore.ts';
-import { badRecording, type ByteColumn, type ByteColumnReader } from './byteColumn.ts';
+import { corruptGraphError, type ByteColumn, type ByteColumnReader } from './byteColumn.ts';
 
 /** The tag of an integer outside the safe range. The other tags are the kinds of `ValueStore`. */
-const bigKind = 8;
+const bigIntKind = 8;
 
 export class ValueWriter {
   private readonly values: ValueTable;
   private readonly column: ByteColumn;
-  private readonly numbers = new Map<number, number>();
+  private readonly backReferences = new Map<number, number>();
 
   constructor(values: ValueTable, column: ByteColumn) {
     this.values = values;
@@ -37,9 +37,9 @@ export class ValueWriter {
    * 1.
    */
   put(id: number): void {
-    const known = this.numbers.get(id);
-    if (known !== undefined) {
-      this.column.put(known + 1);
+    const backReference = this.backReferences.get(id);
+    if (backReference !== undefined) {
+      this.column.put(backReference + 1);
       return;
     }
     this.column.put(0);
@@ -47,7 +47,7 @@ export class ValueWriter {
     const kind = store.kinds[id]!;
     const form = store.forms[id];
     if (kind === INTEGER && typeof form === 'bigint') {
-      this.column.put(bigKind);
+      this.column.put(bigIntKind);
       this.column.putText(String(form));
     } else {
       this.column.put(kind);
@@ -57,7 +57,7 @@ export class ValueWriter {
       else if (kind === MODEL) this.column.putText((form as ModelValue).name);
       else this.putParts(id, kind);
     }
-    this.numbers.set(id, this.numbers.size);
+    this.backReferences.set(id, this.backReferences.size);
   }
 
   /**
@@ -94,37 +94,37 @@ export class ValueReader {
   }
 
   get(depth = 0): number {
-    const use = this.column.getBelow(this.ids.length + 1);
-    if (use > 0) return this.ids.items[use - 1]!;
-    if (depth > depthMax) throw badRecording('a value is nested too deep');
-    const id = this.first(depth);
+    const reference = this.column.getBelow(this.ids.length + 1);
+    if (reference > 0) return this.ids.items[reference - 1]!;
+    if (depth > depthMax) throw corruptGraphError('a value is nested too deep');
+    const id = this.readDefinition(depth);
     this.ids.push(id);
     return id;
   }
 
-  private first(depth: number): number {
+  private readDefinition(depth: number): number {
     const { store } = this.values;
     const kind = this.column.get();
     if (kind === BOOLEAN) return this.column.get() === 1 ? store.trueId : store.falseId;
     if (kind === INTEGER) {
       const negative = this.column.get() === 1;
-      const size = this.column.get();
-      return store.integer(negative ? 0 - size : size);
+      const magnitude = this.column.get();
+      return store.integer(negative ? 0 - magnitude : magnitude);
     }
-    if (kind === bigKind) return this.values.intern(BigInt(this.column.getText()));
+    if (kind === bigIntKind) return this.values.intern(BigInt(this.column.getText()));
     if (kind === STRING) return store.string(this.column.getText());
     if (kind === MODEL) return store.model(modelValue(this.column.getText()));
-    return this.composite(kind, depth);
+    return this.readComposite(kind, depth);
   }
 
-  private composite(kind: number, depth: number): number {
+  private readComposite(kind: number, depth: number): number {
     const { store } = this.values;
     const count = this.column.get();
     let shape = store.shapes.root;
     if (kind === RECORD) {
       for (let i = 0; i < count; i++) {
         const name = store.forms[this.get(depth + 1)];
-        if (typeof name !== 'string') throw badRecording('a field name is not a string');
+        if (typeof name !== 'string') throw corruptGraphError('a field name is not a string');
         shape = shape.step(name);
       }
     }
@@ -134,6 +134,6 @@ export class ValueReader {
     if (kind === SET) return store.finishSet(base);
     if (kind === RECORD) return store.finishRecord(base, store.shapes.shapeOf(shape));
     if (kind === FUNCTION) return store.finishFunction(base);
-    throw badRecording(`a value is of the unknown kind ${kind}`);
+    throw corruptGraphError(`a value is of the unknown kind ${kind}`);
   }
 }

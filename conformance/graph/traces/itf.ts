@@ -14,11 +14,11 @@ import type { TlaValue } from '../../value/value.ts';
 import { ItfValueError, ItfValueReader, ItfValueWriter, type IntegerForm } from './itfValue.ts';
 import type { Trace } from './simulation.ts';
 import {
-  columnsOf,
+  resolveColumns,
   labelOf,
-  ownNames,
+  parameterNamesOf,
   parseExactJson,
-  refuseTrace,
+  throwTraceError,
   traceCharsMax,
   type NamedStep,
   type NamedTrace,
@@ -28,30 +28,30 @@ import {
 
 const actionTaken = 'mbt::actionTaken';
 const nondetPicks = 'mbt::nondetPicks';
-const formatPage = 'https://apalache-mc.org/docs/adr/015adr-trace.html';
+const formatUrl = 'https://apalache-mc.org/docs/adr/015adr-trace.html';
 
 type Fields = { readonly [name: string]: Json };
 
 /** Serializes a trace deterministically as ITF (Informal Trace Format), one state per line. */
-export function writeItf(trace: Trace, o: TraceFacts = {}): string {
-  const steps = stepsWriter(trace, o, 'bigint');
+export function writeItf(trace: Trace, options: TraceFacts = {}): string {
+  const steps = createStepsWriter(trace, options, 'bigint');
   const { modelValues } = steps;
   const meta = {
     format: 'ITF',
-    'format-description': formatPage,
-    ...o.facts,
+    'format-description': formatUrl,
+    ...options.facts,
     ...(modelValues.length === 0 ? {} : { modelValues }),
   };
   const states = Array.from({ length: trace.length }, (_, k) => {
     const step = steps.step(k);
-    const said = step === undefined ? '' : `,${step}`;
+    const stepText = step === undefined ? '' : `,${step}`;
     const fields = steps.fields(k);
-    return `  {"#meta":{"index":${k}${said}}${fields === '' ? '' : `,${fields}`}}`;
+    return `  {"#meta":{"index":${k}${stepText}}${fields === '' ? '' : `,${fields}`}}`;
   });
   return [
     `{"#meta":${JSON.stringify(meta)},`,
     ` "vars":${JSON.stringify(trace.variables)},`,
-    ...(o.loop === undefined ? [] : [` "loop":${o.loop},`]),
+    ...(options.loop === undefined ? [] : [` "loop":${options.loop},`]),
     ' "states":[',
     `${states.join(',\n')}\n ]}`,
     '',
@@ -70,7 +70,7 @@ interface StepsWriter {
   step(k: number): string | undefined;
 }
 
-export function stepsWriter(
+export function createStepsWriter(
   trace: Trace,
   { parameterNames }: TraceFacts,
   integers: IntegerForm,
@@ -89,46 +89,56 @@ export function stepsWriter(
       const label = trace.labels[k - 1];
       if (label === undefined) return undefined;
       const texts = (args[k - 1] ?? []).map((id) => writer.text(id));
-      const names = ownNames(parameterNames, label.action);
-      const given =
+      const names = parameterNamesOf(parameterNames, label.action);
+      const argsText =
         names?.length === texts.length
           ? `{${texts.map((text, i) => `${JSON.stringify(names[i])}:${text}`).join(',')}}`
           : `[${texts.join(',')}]`;
-      return `"action":${JSON.stringify(label.action)},"args":${given}`;
+      return `"action":${JSON.stringify(label.action)},"args":${argsText}`;
     },
   };
 }
 
 /** Parses a trace in ITF (Informal Trace Format). */
-export function readItf(text: string, o: ReadTraceOptions = {}): NamedTrace {
-  const { file } = o;
-  if (text.trim() === '') refuseTrace(file, 'the file is empty', { code: 'no-states' });
-  if (text.length > traceCharsMax) refuseTrace(file, 'the file is too large for a trace');
-  const json = fieldsOf(parseExactJson(text, file)) ?? refuseTrace(file, 'not a JSON object');
+export function readItf(text: string, options: ReadTraceOptions = {}): NamedTrace {
+  const { file } = options;
+  if (text.trim() === '') throwTraceError(file, 'the file is empty', { code: 'no-states' });
+  if (text.length > traceCharsMax) throwTraceError(file, 'the file is too large for a trace');
+  const json =
+    asJsonObject(parseExactJson(text, file)) ?? throwTraceError(file, 'not a JSON object');
   const { states, loop } = json;
-  if (!Array.isArray(states)) return refuseTrace(file, 'it has no "states" array');
-  if (states.length === 0) refuseTrace(file, 'the trace has no states', { code: 'no-states' });
-  const meta = fieldsOf(json['#meta']) ?? {};
+  if (!Array.isArray(states)) return throwTraceError(file, 'it has no "states" array');
+  if (states.length === 0) throwTraceError(file, 'the trace has no states', { code: 'no-states' });
+  const meta = asJsonObject(json['#meta']) ?? {};
   const rows = states.map(
-    (each, k) => fieldsOf(each) ?? refuseTrace(file, `states[${k}] is not an object`),
+    (each, k) => asJsonObject(each) ?? throwTraceError(file, `states[${k}] is not an object`),
   );
-  const reader = new StatesReader(variablesOf(json, rows[0] ?? {}, file), meta, o);
+  const reader = new StatesReader(readVariableNames(json, rows[0] ?? {}, file), meta, options);
   for (const row of rows) {
-    const at = `states[${reader.length}]`;
-    reader.state(at, row, reader.length === 0 ? undefined : stepOf(reader, at, row));
+    const location = `states[${reader.length}]`;
+    reader.addState(
+      location,
+      row,
+      reader.length === 0 ? undefined : readStep(reader, location, row),
+    );
   }
-  const encoded = encodedLoop(rows, (one, other) => reader.isSame(one, other));
-  const params = new Map(textsOf(json.params)?.map((name) => [name, reader.param(rows[0]![name])]));
-  return { ...reader.trace(loop ?? encoded, factsOf(meta)), ...(params.size > 0 && { params }) };
+  const encoded = encodedLoop(rows, (one, other) => reader.areStatesEqual(one, other));
+  const params = new Map(
+    asStringArray(json.params)?.map((name) => [name, reader.parseConstant(rows[0]![name])]),
+  );
+  return {
+    ...reader.toTrace(loop ?? encoded, stringMetadata(meta)),
+    ...(params.size > 0 && { params }),
+  };
 }
 
-export function fieldsOf(json: Json | undefined): Fields | undefined {
+export function asJsonObject(json: Json | undefined): Fields | undefined {
   const isFields = typeof json === 'object' && json !== null && !Array.isArray(json);
   return isFields ? json : undefined;
 }
 
 /** Returns the string-valued entries of a file's metadata. */
-export function factsOf(meta: Fields): Record<string, string> {
+export function stringMetadata(meta: Fields): Record<string, string> {
   const texts = Object.entries(meta).filter((each) => typeof each[1] === 'string');
   return Object.fromEntries(texts as [string, string][]);
 }
@@ -137,16 +147,16 @@ export function factsOf(meta: Fields): Record<string, string> {
  * Returns the names of the file's variables. Quint also lists its bookkeeping variables, and lists
  * them twice, so these are removed.
  */
-function variablesOf(json: Fields, first: Fields, file: string | undefined): string[] {
-  const listed = json.vars === undefined ? [] : textsOf(json.vars);
-  if (listed === undefined) return refuseTrace(file, '"vars" is not a list of names');
-  const params = json.params === undefined ? [] : textsOf(json.params);
+function readVariableNames(json: Fields, first: Fields, file: string | undefined): string[] {
+  const listed = json.vars === undefined ? [] : asStringArray(json.vars);
+  if (listed === undefined) return throwTraceError(file, '"vars" is not a list of names');
+  const params = json.params === undefined ? [] : asStringArray(json.params);
   const names = new Set([...listed, ...Object.keys(first)]);
-  const others = new Set(['#meta', actionTaken, nondetPicks, ...(params ?? [])]);
-  return [...names].filter((name) => !others.has(name) && !isAddedVariable(name, first));
+  const nonVariables = new Set(['#meta', actionTaken, nondetPicks, ...(params ?? [])]);
+  return [...names].filter((name) => !nonVariables.has(name) && !isAddedVariable(name, first));
 }
 
-export function textsOf(json: Json | undefined): string[] | undefined {
+export function asStringArray(json: Json | undefined): string[] | undefined {
   if (!Array.isArray(json)) return undefined;
   const texts = json.filter((each) => typeof each === 'string');
   return texts.length === json.length ? texts : undefined;
@@ -160,26 +170,26 @@ function shortNames(names: readonly string[]): readonly string[] {
   return new Set(short).size === names.length ? short : names;
 }
 
-function stepOf(reader: StatesReader, at: string, row: Fields): NamedStep | undefined {
-  const meta = fieldsOf(row['#meta']) ?? {};
+function readStep(reader: StatesReader, location: string, row: Fields): NamedStep | undefined {
+  const meta = asJsonObject(row['#meta']) ?? {};
   if (typeof meta.action === 'string') {
-    return reader.step(`${at}["#meta"]`, meta.action, meta.args);
+    return reader.step(`${location}["#meta"]`, meta.action, meta.args);
   }
-  const taken = row[actionTaken];
-  if (typeof taken !== 'string' || taken === '') return undefined;
-  const picks = Object.entries(fieldsOf(row[nondetPicks]) ?? {}).flatMap(([name, pick]) => {
-    const { tag, value } = fieldsOf(pick) ?? {};
+  const actionName = row[actionTaken];
+  if (typeof actionName !== 'string' || actionName === '') return undefined;
+  const picks = Object.entries(asJsonObject(row[nondetPicks]) ?? {}).flatMap(([name, pick]) => {
+    const { tag, value } = asJsonObject(pick) ?? {};
     // The picks that belong to other actions are `None`.
     return tag === 'Some' && value !== undefined ? [[name, value] as const] : [];
   });
-  const action = taken.slice(taken.lastIndexOf(':') + 1);
-  return { ...reader.step(at, action, Object.fromEntries(picks)), hasPicks: true };
+  const action = actionName.slice(actionName.lastIndexOf(':') + 1);
+  return { ...reader.step(location, action, Object.fromEntries(picks)), hasPicks: true };
 }
 
 /** Collects the states of one trace. The ITF and NDJSON readers both use it. */
 export class StatesReader {
   length = 0;
-  private readonly o: ReadTraceOptions;
+  private readonly options: ReadTraceOptions;
   private readonly values: ValueTable;
   private readonly reader: ItfValueReader;
   private readonly names: readonly string[];
@@ -188,54 +198,60 @@ export class StatesReader {
   private readonly named: (NamedStep | undefined)[] = [];
 
   /** `names` are the variable names as they appear in the file. */
-  constructor(names: readonly string[], meta: Fields, o: ReadTraceOptions) {
+  constructor(names: readonly string[], meta: Fields, options: ReadTraceOptions) {
     const short = shortNames(names);
-    this.o = o;
-    this.variables = columnsOf(short, o);
+    this.options = options;
+    this.variables = resolveColumns(short, options);
     this.names = this.variables.map((name) => names[short.indexOf(name)]!);
-    this.values = o.values ?? new ValueTable();
-    const listed = textsOf(meta.modelValues) ?? [];
-    this.reader = new ItfValueReader(this.values, new Set([...listed, ...(o.modelValues ?? [])]));
+    this.values = options.values ?? new ValueTable();
+    const listed = asStringArray(meta.modelValues) ?? [];
+    this.reader = new ItfValueReader(
+      this.values,
+      new Set([...listed, ...(options.modelValues ?? [])]),
+    );
   }
 
   /** Appends a state. `at` is its location in the file, for error messages. */
-  state(at: string, fields: Fields, step: NamedStep | undefined): void {
+  addState(location: string, fields: Fields, step: NamedStep | undefined): void {
     for (const name of this.names) {
       if (!Object.hasOwn(fields, name)) {
-        refuseTrace(this.o.file, `${at} has no value for ${name}`, { code: 'variables' });
+        throwTraceError(this.options.file, `${location} has no value for ${name}`, {
+          code: 'variables',
+        });
       }
-      this.rows.push(this.internValue(`${at}[${JSON.stringify(name)}]`, fields[name]));
+      this.rows.push(this.internValue(`${location}[${JSON.stringify(name)}]`, fields[name]));
     }
     if (this.length > 0) this.named.push(step);
     this.length++;
   }
 
-  isSame(one: number, other: number): boolean {
+  areStatesEqual(one: number, other: number): boolean {
     const { rows, names } = this;
     return names.every((_, i) => rows[one * names.length + i] === rows[other * names.length + i]);
   }
 
   /** Parses an action with its arguments, which are either an object or a list. */
-  step(at: string, action: string, args: Json | undefined): NamedStep {
-    const isGiven = args === undefined || typeof args === 'object';
-    const entries = isGiven
+  step(location: string, action: string, args: Json | undefined): NamedStep {
+    const hasValidArgs = args === undefined || typeof args === 'object';
+    const entries = hasValidArgs
       ? Object.entries(args ?? {})
-      : refuseTrace(this.o.file, `${at}: "args" must be an object or a list`);
-    const known = ownNames(this.o.parameterNames, action);
-    const names = Array.isArray(args) && known?.length === args.length ? known : undefined;
-    const read = entries.map(([name, value], i): [string, TlaValue] => {
-      const id = this.internValue(`${at}.args[${JSON.stringify(name)}]`, value);
+      : throwTraceError(this.options.file, `${location}: "args" must be an object or a list`);
+    const declaredNames = parameterNamesOf(this.options.parameterNames, action);
+    const names =
+      Array.isArray(args) && declaredNames?.length === args.length ? declaredNames : undefined;
+    const parsedArgs = entries.map(([name, value], i): [string, TlaValue] => {
+      const id = this.internValue(`${location}.args[${JSON.stringify(name)}]`, value);
       return [names?.[i] ?? name, this.values.value(id)];
     });
-    return { action, args: new Map(read) };
+    return { action, args: new Map(parsedArgs) };
   }
 
   /**
    * Parses a constant, or returns undefined if that fails. A constant may be an infinite set, and
    * the states are usable without it.
    */
-  param(json: Json | undefined): TlaValue | undefined {
-    if (fieldsOf(json)?.['#unserializable'] !== undefined) return undefined;
+  parseConstant(json: Json | undefined): TlaValue | undefined {
+    if (asJsonObject(json)?.['#unserializable'] !== undefined) return undefined;
     try {
       return this.values.value(this.reader.id(json));
     } catch (error) {
@@ -244,22 +260,22 @@ export class StatesReader {
     }
   }
 
-  private internValue(at: string, json: Json | undefined): number {
+  private internValue(location: string, json: Json | undefined): number {
     try {
       return this.reader.id(json);
     } catch (error) {
       if (!(error instanceof ItfValueError)) throw error;
-      const message = `${at}${error.at}: ${error.message}`;
-      return refuseTrace(this.o.file, message, { code: 'bad-value', cause: error });
+      const message = `${location}${error.at}: ${error.message}`;
+      return throwTraceError(this.options.file, message, { code: 'bad-value', cause: error });
     }
   }
 
-  trace(loop: Json | undefined, facts: Readonly<Record<string, string>>): NamedTrace {
+  toTrace(loop: Json | undefined, facts: Readonly<Record<string, string>>): NamedTrace {
     const { length, named, variables, values } = this;
     const isLoop = typeof loop === 'number' && Number.isInteger(loop) && loop >= 0 && loop < length;
     if (loop !== undefined && !isLoop) {
-      return refuseTrace(
-        this.o.file,
+      return throwTraceError(
+        this.options.file,
         `the loop begins at ${JSON.stringify(loop)}, which is not a state of the trace`,
       );
     }
@@ -268,7 +284,7 @@ export class StatesReader {
       values,
       length,
       states: Int32Array.from(this.rows),
-      labels: named.map((step) => labelOf(step, this.o.parameterNames)),
+      labels: named.map((step) => labelOf(step, this.options.parameterNames)),
       named,
       ...(isLoop ? { loop } : {}),
       facts,
@@ -278,11 +294,11 @@ export class StatesReader {
 
 type State = { readonly [name: string]: Json };
 
-const inLoop = '__InLoop';
-const saved = '__saved_';
-const judging = '__temporal_';
+const inLoopVariable = '__InLoop';
+const savedPrefix = '__saved_';
+const temporalPrefix = '__temporal_';
 
-const isEncoded = (state: State): boolean => typeof state[inLoop] === 'boolean';
+const hasLoopEncoding = (state: State): boolean => typeof state[inLoopVariable] === 'boolean';
 
 /**
  * Whether Apalache added the variable to check a temporal property as an invariant (its
@@ -291,9 +307,10 @@ const isEncoded = (state: State): boolean => typeof state[inLoop] === 'boolean';
  * there, and the others evaluate parts of the formula.
  */
 function isAddedVariable(name: string, state: State): boolean {
-  if (!isEncoded(state) || !name.startsWith('__')) return false;
-  const isOfSpec = Object.hasOwn(state, saved + name) && !name.startsWith(judging);
-  return !isOfSpec;
+  if (!hasLoopEncoding(state) || !name.startsWith('__')) return false;
+  const isSpecVariable =
+    Object.hasOwn(state, savedPrefix + name) && !name.startsWith(temporalPrefix);
+  return !isSpecVariable;
 }
 
 /**
@@ -302,8 +319,8 @@ function isAddedVariable(name: string, state: State): boolean {
  */
 function encodedLoop(
   states: readonly State[],
-  isSame: (one: number, other: number) => boolean,
+  areStatesEqual: (one: number, other: number) => boolean,
 ): number | undefined {
-  const first = states.findIndex((state) => state[inLoop] === true);
-  return first > 0 && isSame(first - 1, states.length - 1) ? first : undefined;
+  const first = states.findIndex((state) => state[inLoopVariable] === true);
+  return first > 0 && areStatesEqual(first - 1, states.length - 1) ? first : undefined;
 }

@@ -54,7 +54,7 @@ export class ItfValueWriter {
   constructor(values: ValueTable, ids: Iterable<number>, integers: IntegerForm) {
     this.integers = integers;
     this.store = values.store;
-    const { strings, models } = namesIn(this.store, ids);
+    const { strings, models } = collectNames(this.store, ids);
     this.modelValues = [...models].filter((name) => !strings.has(name)).sort();
     this.asStrings = new Set(this.modelValues);
   }
@@ -73,7 +73,7 @@ export class ItfValueWriter {
     const kind = store.kinds[id];
     const form = store.forms[id];
     if (kind === BOOLEAN) return id === store.trueId ? 'true' : 'false';
-    if (kind === INTEGER) return this.integer(form as number | bigint);
+    if (kind === INTEGER) return this.formatInteger(form as number | bigint);
     if (kind === STRING) return JSON.stringify(form);
     if (kind === MODEL) {
       const { name } = form as ModelValue;
@@ -81,7 +81,7 @@ export class ItfValueWriter {
     }
     const texts = sortedParts(store, id).map((part) => this.text(part));
     if (kind === SEQUENCE) return `[${texts.join(',')}]`;
-    if (kind === FUNCTION) return mapText(pairsOf(texts));
+    if (kind === FUNCTION) return formatMap(pairsOf(texts));
     if (kind !== RECORD) return `{"#set":[${texts.join(',')}]}`;
     const names = store.namesOf(id);
     const fields = names.map((name, i): [string, string] => [JSON.stringify(name), texts[i]!]);
@@ -89,34 +89,34 @@ export class ItfValueWriter {
     // A value with a key that is not an identifier (`n-1`, `#set`) is written as a function.
     return names.every((name) => identifier.test(name))
       ? `{${fields.map(([name, text]) => `${name}:${text}`).join(',')}}`
-      : mapText(fields);
+      : formatMap(fields);
   }
 
-  private integer(value: number | bigint): string {
+  private formatInteger(value: number | bigint): string {
     const isPlain = this.integers === 'number' && typeof value === 'number';
     return isPlain ? String(value) : `{"#bigint":"${value}"}`;
   }
 }
 
-const mapText = (pairs: readonly [string, string][]): string =>
+const formatMap = (pairs: readonly [string, string][]): string =>
   `{"#map":[${pairs.map(([key, value]) => `[${key},${value}]`).join(',')}]}`;
 
 /** Collects all strings and model values that occur in the given values. */
-function namesIn(
+function collectNames(
   store: ValueStore,
   ids: Iterable<number>,
 ): { strings: ReadonlySet<string>; models: ReadonlySet<string> } {
   const strings = new Set<string>();
   const models = new Set<string>();
   const seen = new Set<number>();
-  const waiting = [...ids];
-  for (let id = waiting.pop(); id !== undefined; id = waiting.pop()) {
+  const stack = [...ids];
+  for (let id = stack.pop(); id !== undefined; id = stack.pop()) {
     if (seen.has(id)) continue;
     seen.add(id);
     const kind = store.kinds[id]!;
     if (kind === STRING) strings.add(store.forms[id] as string);
     else if (kind === MODEL) models.add((store.forms[id] as ModelValue).name);
-    else if (kind >= SEQUENCE) for (const part of store.partsOf(id)) waiting.push(part);
+    else if (kind >= SEQUENCE) for (const part of store.partsOf(id)) stack.push(part);
   }
   return { strings, models };
 }
@@ -127,7 +127,7 @@ export class ItfValueReader {
   private readonly store: ValueStore;
   private readonly modelValues: ReadonlySet<string>;
   /** The path from the root of the value to the current position, for error messages. */
-  private readonly way: (string | number)[] = [];
+  private readonly path: (string | number)[] = [];
 
   /** `modelValues` are the strings to read as model values. */
   constructor(values: ValueTable, modelValues: ReadonlySet<string>) {
@@ -141,26 +141,26 @@ export class ItfValueReader {
    * value.
    */
   id(json: Json | undefined): number {
-    this.way.length = 0;
+    this.path.length = 0;
     try {
-      return this.value(json, 0);
+      return this.parseValue(json, 0);
     } catch (error) {
       this.store.stackTop = 0;
       if (!(error instanceof ValueError)) throw error;
-      throw new ItfValueError(this.place(), error.message, error);
+      throw new ItfValueError(this.formatPath(), error.message, error);
     }
   }
 
-  private place(): string {
-    const steps = this.way.map((step) => `[${JSON.stringify(step)}]`);
+  private formatPath(): string {
+    const steps = this.path.map((step) => `[${JSON.stringify(step)}]`);
     return (steps.length <= 12 ? steps : [...steps.slice(0, 11), '…']).join('');
   }
 
   private fail(message: string): never {
-    throw new ItfValueError(this.place(), message);
+    throw new ItfValueError(this.formatPath(), message);
   }
 
-  private value(json: Json | undefined, depth: number): number {
+  private parseValue(json: Json | undefined, depth: number): number {
     if (depth > depthMax) this.fail(`the value is nested deeper than ${depthMax}`);
     if (typeof json === 'boolean') return json ? this.store.trueId : this.store.falseId;
     if (typeof json === 'string') return this.parseString(json);
@@ -170,13 +170,13 @@ export class ItfValueReader {
         : this.fail(`${json} is not an integer`);
     }
     if (json === null || json === undefined) return this.fail('null is not a TLA+ value');
-    if (Array.isArray(json)) return this.sequence(json, depth);
+    if (Array.isArray(json)) return this.parseSequence(json, depth);
     const names = Object.keys(json);
-    const [only = ''] = names;
-    if (names.length !== 1 || !only.startsWith('#')) return this.record(json, names, depth);
-    this.way.push(only);
-    const id = this.form(only, json[only], depth);
-    this.way.pop();
+    const [onlyKey = ''] = names;
+    if (names.length !== 1 || !onlyKey.startsWith('#')) return this.parseRecord(json, names, depth);
+    this.path.push(onlyKey);
+    const id = this.parseTagged(onlyKey, json[onlyKey], depth);
+    this.path.pop();
     return id;
   }
 
@@ -189,47 +189,47 @@ export class ItfValueReader {
       : this.store.string(text);
   }
 
-  private form(name: string, content: Json | undefined, depth: number): number {
-    if (name === '#bigint') return this.integer(content);
-    if (name === '#unserializable') return this.printed(content);
+  private parseTagged(name: string, content: Json | undefined, depth: number): number {
+    if (name === '#bigint') return this.parseInteger(content);
+    if (name === '#unserializable') return this.parseUnserializable(content);
     if (name !== '#tup' && name !== '#set' && name !== '#map') {
       this.fail(`ITF has no form ${JSON.stringify(name)}`);
     }
     if (!Array.isArray(content)) this.fail('expected a list');
-    if (name === '#tup') return this.sequence(content, depth);
-    if (name === '#map') return this.map(content, depth);
+    if (name === '#tup') return this.parseSequence(content, depth);
+    if (name === '#map') return this.parseMap(content, depth);
     const base = this.store.stackTop;
-    this.parts(content, depth);
+    this.pushElements(content, depth);
     return this.store.finishSet(base);
   }
 
-  private sequence(json: readonly Json[], depth: number): number {
+  private parseSequence(json: readonly Json[], depth: number): number {
     const base = this.store.stackTop;
-    this.parts(json, depth);
+    this.pushElements(json, depth);
     return this.store.finishSequence(base);
   }
 
-  private parts(json: readonly Json[], depth: number): void {
+  private pushElements(json: readonly Json[], depth: number): void {
     for (let i = 0; i < json.length; i++) {
-      this.way.push(i);
-      this.store.push(this.value(json[i], depth + 1));
-      this.way.pop();
+      this.path.push(i);
+      this.store.push(this.parseValue(json[i], depth + 1));
+      this.path.pop();
     }
   }
 
-  private map(pairs: readonly Json[], depth: number): number {
+  private parseMap(pairs: readonly Json[], depth: number): number {
     const base = this.store.stackTop;
     for (let i = 0; i < pairs.length; i++) {
       const pair = pairs[i];
-      this.way.push(i);
+      this.path.push(i);
       if (!Array.isArray(pair) || pair.length !== 2) this.fail('expected [argument, result]');
-      this.parts(pair, depth);
-      this.way.pop();
+      this.pushElements(pair, depth);
+      this.path.pop();
     }
     return this.store.finishFunction(base);
   }
 
-  private record(
+  private parseRecord(
     json: { readonly [name: string]: Json },
     names: readonly string[],
     depth: number,
@@ -239,14 +239,14 @@ export class ItfValueReader {
     for (const name of names) {
       if (name.startsWith('#')) this.fail(`ITF has no form ${JSON.stringify(name)} there`);
       node = node.step(name);
-      this.way.push(name);
-      this.store.push(this.value(json[name], depth + 1));
-      this.way.pop();
+      this.path.push(name);
+      this.store.push(this.parseValue(json[name], depth + 1));
+      this.path.pop();
     }
     return this.store.finishRecord(base, node.shape ?? this.store.shapes.shapeOf(node));
   }
 
-  private integer(content: Json | undefined): number {
+  private parseInteger(content: Json | undefined): number {
     const text = typeof content === 'number' ? String(content) : content;
     if (typeof text !== 'string' || !/^-?\d+$/.test(text)) return this.fail('expected digits');
     if (text.length > digitsMax) return this.fail(`an integer has more than ${digitsMax} digits`);
@@ -255,7 +255,7 @@ export class ItfValueReader {
   }
 
   /** Parses the text of an `#unserializable`, which is a model value or a TLA+ literal. */
-  private printed(content: Json | undefined): number {
+  private parseUnserializable(content: Json | undefined): number {
     if (typeof content !== 'string') return this.fail('expected text');
     const { stackTop } = this.store;
     try {

@@ -7,12 +7,18 @@
  * - A written trace reads back unchanged.
  * - A truncated last line is an error.
  */
-import { fieldsOf, factsOf, StatesReader, stepsWriter, textsOf } from './itf.ts';
+import {
+  asJsonObject,
+  stringMetadata,
+  StatesReader,
+  createStepsWriter,
+  asStringArray,
+} from './itf.ts';
 import type { Json } from '../../value/exactJson.ts';
 import type { Trace } from './simulation.ts';
 import {
   parseExactJson,
-  refuseTrace,
+  throwTraceError,
   traceCharsMax,
   type NamedTrace,
   type ReadTraceOptions,
@@ -22,115 +28,139 @@ import {
 const formatName = 'bisim.trace.1';
 
 /** Serializes a trace as NDJSON. The output for several traces can be concatenated. */
-export function writeNdjsonTrace(trace: Trace, o: TraceFacts = {}): string {
-  const steps = stepsWriter(trace, o, 'number');
+export function writeNdjsonTrace(trace: Trace, options: TraceFacts = {}): string {
+  const steps = createStepsWriter(trace, options, 'number');
   const { modelValues } = steps;
-  const head = {
+  const header = {
     format: formatName,
     vars: trace.variables,
-    ...(o.loop === undefined ? {} : { loop: o.loop }),
-    meta: { ...o.facts, ...(modelValues.length === 0 ? {} : { modelValues }) },
+    ...(options.loop === undefined ? {} : { loop: options.loop }),
+    meta: { ...options.facts, ...(modelValues.length === 0 ? {} : { modelValues }) },
   };
   const lines = Array.from({ length: trace.length }, (_, k) => {
-    const said = steps.step(k);
-    return `{"index":${k}${said === undefined ? '' : `,${said}`},"state":{${steps.fields(k)}}}`;
+    const stepText = steps.step(k);
+    return `{"index":${k}${stepText === undefined ? '' : `,${stepText}`},"state":{${steps.fields(k)}}}`;
   });
-  return [JSON.stringify(head), ...lines, ''].join('\n');
+  return [JSON.stringify(header), ...lines, ''].join('\n');
 }
 
 /** Parses NDJSON text that contains exactly one trace. */
-export function readNdjsonTrace(text: string, o: ReadTraceOptions = {}): NamedTrace {
-  const [trace, ...more] = readNdjsonTraces(text, o);
-  if (trace === undefined || more.length > 0) {
-    return refuseTrace(o.file, `it holds ${more.length + 1} traces; one was expected`);
+export function readNdjsonTrace(text: string, options: ReadTraceOptions = {}): NamedTrace {
+  const [trace, ...extraTraces] = readNdjsonTraces(text, options);
+  if (trace === undefined || extraTraces.length > 0) {
+    return throwTraceError(
+      options.file,
+      `it holds ${extraTraces.length + 1} traces; one was expected`,
+    );
   }
   return trace;
 }
 
 /** Parses NDJSON text that contains one or more traces. */
-export function readNdjsonTraces(text: string, o: ReadTraceOptions = {}): NamedTrace[] {
-  if (text.length > traceCharsMax) refuseTrace(o.file, 'the file is too large for a trace');
+export function readNdjsonTraces(text: string, options: ReadTraceOptions = {}): NamedTrace[] {
+  if (text.length > traceCharsMax)
+    throwTraceError(options.file, 'the file is too large for a trace');
   const lines = text.split('\n');
   const traces: NamedTrace[] = [];
-  let open: OpenTrace | undefined;
+  let builder: TraceBuilder | undefined;
   for (const [index, line] of lines.entries()) {
     if (line.trim() === '') continue;
-    const at = `line ${index + 1}`;
+    const location = `line ${index + 1}`;
     const isLast = index === lines.length - 1;
-    const fields = fieldsOf(readLine(line, at, isLast, o));
-    if (fields === undefined) return refuseTrace(o.file, `${at} is not a JSON object`);
+    const fields = asJsonObject(readLine(line, location, isLast, options));
+    if (fields === undefined)
+      return throwTraceError(options.file, `${location} is not a JSON object`);
     if (fields.format !== undefined) {
-      if (open !== undefined) traces.push(open.finish());
-      open = new OpenTrace(fields, at, o);
-    } else if (open === undefined) {
-      return refuseTrace(o.file, `${at}: a state appears before the line with the variables`);
+      if (builder !== undefined) traces.push(builder.finish());
+      builder = new TraceBuilder(fields, location, options);
+    } else if (builder === undefined) {
+      return throwTraceError(
+        options.file,
+        `${location}: a state appears before the line with the variables`,
+      );
     } else {
-      open.addState(fields, at);
+      builder.addState(fields, location);
     }
   }
-  if (open === undefined) {
-    return refuseTrace(o.file, 'the file holds no trace', { code: 'no-states' });
+  if (builder === undefined) {
+    return throwTraceError(options.file, 'the file holds no trace', { code: 'no-states' });
   }
-  return [...traces, open.finish()];
+  return [...traces, builder.finish()];
 }
 
 /**
  * Parses a line. An invalid last line without a newline is reported as truncated, because its
  * writer may have crashed.
  */
-function readLine(line: string, at: string, isLast: boolean, o: ReadTraceOptions): Json {
+function readLine(
+  line: string,
+  location: string,
+  isLast: boolean,
+  options: ReadTraceOptions,
+): Json {
   try {
-    return parseExactJson(line, o.file, `${at}: `);
+    return parseExactJson(line, options.file, `${location}: `);
   } catch (cause) {
     if (!isLast) throw cause;
-    return refuseTrace(o.file, `${at} is cut short`, { code: 'cut-short', cause });
+    return throwTraceError(options.file, `${location} is cut short`, { code: 'cut-short', cause });
   }
 }
 
 type Fields = { readonly [name: string]: Json };
 
-class OpenTrace {
+class TraceBuilder {
   private readonly reader: StatesReader;
   private readonly loop: Json | undefined;
   private readonly facts: Record<string, string>;
-  private readonly at: string;
-  private readonly o: ReadTraceOptions;
+  private readonly location: string;
+  private readonly options: ReadTraceOptions;
 
-  constructor(head: Fields, at: string, o: ReadTraceOptions) {
-    if (head.format !== formatName) {
-      const said = JSON.stringify(head.format) ?? 'nothing';
-      refuseTrace(o.file, `${at}: the format is ${said.slice(0, 80)}, not "${formatName}"`);
+  constructor(header: Fields, location: string, options: ReadTraceOptions) {
+    if (header.format !== formatName) {
+      const formatText = JSON.stringify(header.format) ?? 'nothing';
+      throwTraceError(
+        options.file,
+        `${location}: the format is ${formatText.slice(0, 80)}, not "${formatName}"`,
+      );
     }
-    const names = textsOf(head.vars) ?? [];
-    if (!Array.isArray(head.vars) || new Set(names).size !== head.vars.length) {
-      refuseTrace(o.file, `${at}: "vars" is not a list of distinct names`);
+    const names = asStringArray(header.vars) ?? [];
+    if (!Array.isArray(header.vars) || new Set(names).size !== header.vars.length) {
+      throwTraceError(options.file, `${location}: "vars" is not a list of distinct names`);
     }
-    const meta = fieldsOf(head.meta) ?? {};
-    this.reader = new StatesReader(names, meta, o);
-    this.loop = head.loop;
-    this.facts = factsOf(meta);
-    this.at = at;
-    this.o = o;
+    const meta = asJsonObject(header.meta) ?? {};
+    this.reader = new StatesReader(names, meta, options);
+    this.loop = header.loop;
+    this.facts = stringMetadata(meta);
+    this.location = location;
+    this.options = options;
   }
 
-  addState(fields: Fields, at: string): void {
+  addState(fields: Fields, location: string): void {
     const { reader } = this;
-    const state = fieldsOf(fields.state) ?? refuseTrace(this.o.file, `${at} has no "state"`);
+    const state =
+      asJsonObject(fields.state) ??
+      throwTraceError(this.options.file, `${location} has no "state"`);
     const { action, args, index } = fields;
     if (index !== undefined && index !== reader.length) {
-      refuseTrace(
-        this.o.file,
-        `${at}: its index is ${JSON.stringify(index)}, not ${reader.length}`,
+      throwTraceError(
+        this.options.file,
+        `${location}: its index is ${JSON.stringify(index)}, not ${reader.length}`,
       );
     }
     const isNamed = typeof action === 'string' && reader.length > 0;
-    reader.state(`${at}: state`, state, isNamed ? reader.step(at, action, args) : undefined);
+    reader.addState(
+      `${location}: state`,
+      state,
+      isNamed ? reader.step(location, action, args) : undefined,
+    );
   }
 
   finish(): NamedTrace {
     if (this.reader.length === 0) {
-      refuseTrace(this.o.file, `${this.at}: the trace has no states`, { code: 'no-states' });
+      throwTraceError(this.options.file, `${this.location}: the trace has no states`, {
+        code: 'no-states',
+      });
     }
-    return this.reader.trace(this.loop, this.facts);
+    return this.reader.toTrace(this.loop, this.facts);
   }
 }

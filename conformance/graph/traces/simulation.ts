@@ -37,14 +37,14 @@ export interface SimulationOptions {
   readonly actionVariable?: string | undefined;
 }
 
-const sliceBytesMax = 48 << 20;
-const next = 'run TLC again with another file= prefix, and read the files once it has ended';
+const valueCacheBytesMax = 48 << 20;
+const rerunAdvice = 'run TLC again with another file= prefix, and read the files once it has ended';
 
 export class SimulationReader {
   readonly values: ValueTable;
   private readonly actionVariable: string | undefined;
   private variables: readonly string[] | undefined;
-  private readonly slices = new ByteMemo(sliceBytesMax);
+  private readonly valueCache = new ByteMemo(valueCacheBytesMax);
   private readonly labelCache = new Map<number, EdgeLabel>();
 
   constructor(options: SimulationOptions = {}) {
@@ -57,25 +57,25 @@ export class SimulationReader {
   read(bytes: Uint8Array): Trace {
     const rows = new Int32List(256);
     const steps: (EdgeLabel | undefined)[] = [];
-    let comment: string | undefined;
-    let ended = false;
+    let commentAction: string | undefined;
+    let hasClosingLine = false;
     let at = 0;
     while (at < bytes.length) {
       const end = lineEnd(bytes, at);
       const line = Buffer.from(bytes.subarray(at, Math.min(end, at + 300))).toString('latin1');
-      if (line.startsWith('====')) ended = true;
-      const named = /^\\\* <([A-Za-z0-9_!]+)/.exec(line);
-      if (named !== null) comment = named[1];
+      if (line.startsWith('====')) hasClosingLine = true;
+      const actionMatch = /^\\\* <([A-Za-z0-9_!]+)/.exec(line);
+      if (actionMatch !== null) commentAction = actionMatch[1];
       at = end + 1;
       if (!/^STATE_\d+ ==/.test(line)) continue;
-      const name = comment;
-      comment = undefined;
-      at = this.state(bytes, at, rows, (label) => steps.push(label ?? namedOnly(name)));
+      const name = commentAction;
+      commentAction = undefined;
+      at = this.parseState(bytes, at, rows, (label) => steps.push(label ?? labelWithoutArgs(name)));
     }
     const width = this.variables?.length ?? 0;
-    if (!ended || steps.length === 0) {
-      const what = steps.length === 0 ? 'holds no states' : 'ends before its closing line';
-      throw new GraphError('bad-trace', `the simulation file ${what}`, next);
+    if (!hasClosingLine || steps.length === 0) {
+      const problem = steps.length === 0 ? 'holds no states' : 'ends before its closing line';
+      throw new GraphError('bad-trace', `the simulation file ${problem}`, rerunAdvice);
     }
     return {
       variables: this.variables ?? [],
@@ -90,11 +90,11 @@ export class SimulationReader {
    * Parses the conjuncts of one state, from `at` up to a blank line, and returns the position after
    * them.
    */
-  private state(
+  private parseState(
     bytes: Uint8Array,
     at: number,
     rows: Int32List,
-    add: (label: EdgeLabel | undefined) => void,
+    onLabel: (label: EdgeLabel | undefined) => void,
   ): number {
     const names: string[] = [];
     const ids: number[] = [];
@@ -115,21 +115,21 @@ export class SimulationReader {
       names.push(match[1]!);
       ids.push(id);
     }
-    this.row(names, ids, rows);
-    add(label);
+    this.appendRow(names, ids, rows);
+    onLabel(label);
     return at;
   }
 
-  private row(names: readonly string[], ids: readonly number[], rows: Int32List): void {
+  private appendRow(names: readonly string[], ids: readonly number[], rows: Int32List): void {
     this.variables ??= Object.freeze([...names]);
     const order = this.variables;
-    const same = names.length === order.length;
-    if (same && names.every((name, i) => name === order[i])) {
+    const hasSameLength = names.length === order.length;
+    if (hasSameLength && names.every((name, i) => name === order[i])) {
       for (const id of ids) rows.push(id);
       return;
     }
     const positions = order.map((name) => names.indexOf(name));
-    if (!same || positions.includes(-1)) {
+    if (!hasSameLength || positions.includes(-1)) {
       throw new GraphError(
         'variables',
         `a state of the trace has the variables ${names.join(', ')}; expected ${order.join(', ')}`,
@@ -141,18 +141,18 @@ export class SimulationReader {
 
   private internValue(bytes: Uint8Array, start: number, end: number): number {
     const hash = hashBytes(bytes, start, end);
-    const known = this.slices.get(bytes, start, end, hash);
-    if (known >= 0) return known;
+    const cached = this.valueCache.get(bytes, start, end, hash);
+    if (cached >= 0) return cached;
     try {
       const id = this.values.parseBytes(bytes, start, end);
-      this.slices.set(bytes, start, end, hash, id);
+      this.valueCache.set(bytes, start, end, hash, id);
       return id;
     } catch (error) {
       if (!(error instanceof ValueError)) throw error;
       throw new GraphError(
         'bad-value',
         `a trace contains an invalid value: ${error.message}`,
-        next,
+        rerunAdvice,
         error,
       );
     }
@@ -160,8 +160,8 @@ export class SimulationReader {
 
   /** Parses a label of the form <<"Action">> or <<"Action", <<arguments>>>>. */
   private parseLabel(id: number): EdgeLabel {
-    const known = this.labelCache.get(id);
-    if (known !== undefined) return known;
+    const cached = this.labelCache.get(id);
+    if (cached !== undefined) return cached;
     const value = this.values.value(id);
     const [action, args = []] = Array.isArray(value) ? (value as readonly TlaValue[]) : [];
     if (typeof action !== 'string' || !Array.isArray(args)) {
@@ -174,8 +174,12 @@ export class SimulationReader {
     return label;
   }
 
-  private fail(what: string): never {
-    throw new GraphError('bad-trace', `the simulation file is not as TLC writes it: ${what}`, next);
+  private fail(problem: string): never {
+    throw new GraphError(
+      'bad-trace',
+      `the simulation file is not as TLC writes it: ${problem}`,
+      rerunAdvice,
+    );
   }
 }
 
@@ -183,7 +187,7 @@ export class SimulationReader {
  * Builds a label without arguments from the action name that newer versions of TLC write in a
  * comment.
  */
-function namedOnly(name: string | undefined): EdgeLabel | undefined {
+function labelWithoutArgs(name: string | undefined): EdgeLabel | undefined {
   return name === undefined ? undefined : { action: name, args: [] };
 }
 

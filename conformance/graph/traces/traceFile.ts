@@ -60,15 +60,21 @@ export interface ReadTraceOptions {
   readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
 }
 
-const next = 'Give a trace in ITF (Apalache, Quint, bisim) or NDJSON, whole and unchanged.';
+const defaultAdvice =
+  'Give a trace in ITF (Apalache, Quint, bisim) or NDJSON, whole and unchanged.';
 
-export function refuseTrace(
+export function throwTraceError(
   file: string | undefined,
-  what: string,
-  o: { code?: GraphErrorCode; cause?: unknown; next?: string } = {},
+  problem: string,
+  options: { code?: GraphErrorCode; cause?: unknown; next?: string } = {},
 ): never {
-  const { code = 'bad-trace', cause } = o;
-  throw new GraphError(code, `${file ?? 'the trace'}: ${what}`, o.next ?? next, cause);
+  const { code = 'bad-trace', cause } = options;
+  throw new GraphError(
+    code,
+    `${file ?? 'the trace'}: ${problem}`,
+    options.next ?? defaultAdvice,
+    cause,
+  );
 }
 
 /**
@@ -80,7 +86,7 @@ export function labelOf(
   parameterNames: ReadTraceOptions['parameterNames'],
 ): EdgeLabel | undefined {
   if (step === undefined) return undefined;
-  const names = ownNames(parameterNames, step.action) ?? [...step.args.keys()];
+  const names = parameterNamesOf(parameterNames, step.action) ?? [...step.args.keys()];
   const args = names.map((name, index) => step.args.get(name) ?? step.args.get(String(index)));
   return { action: step.action, args: args.includes(undefined) ? [] : (args as TlaValue[]) };
 }
@@ -89,25 +95,25 @@ export function labelOf(
  * Returns one warning for each distinct way in which the steps in a file do not match the spec's
  * actions and parameters.
  */
-export function unfitArguments(
+export function argumentWarnings(
   { named, labels }: NamedTrace,
   parameterNames: ReadTraceOptions['parameterNames'],
 ): string[] {
-  const found = named.flatMap((step, at) => {
-    const names = step && ownNames(parameterNames, step.action);
-    const used = labels[at]?.args.length;
+  const warnings = named.flatMap((step, index) => {
+    const names = step && parameterNamesOf(parameterNames, step.action);
+    const usedCount = labels[index]?.args.length;
     if (step === undefined) return [];
     if (names === undefined) return [`${step.action} is not an action of the spec`];
-    if (used === step.args.size && used === names.length) return [];
-    const given = `${step.action}(${names.join(', ')}) is given ${[...step.args.keys()].join(', ') || 'nothing'}`;
+    if (usedCount === step.args.size && usedCount === names.length) return [];
+    const mismatch = `${step.action}(${names.join(', ')}) is given ${[...step.args.keys()].join(', ') || 'nothing'}`;
     return [
-      `${given}: ${used === names.length ? 'the rest is left out' : 'any arguments are tried'}`,
+      `${mismatch}: ${usedCount === names.length ? 'the rest is left out' : 'any arguments are tried'}`,
     ];
   });
-  return [...new Set(found)];
+  return [...new Set(warnings)];
 }
 
-export function ownNames(
+export function parameterNamesOf(
   names: Readonly<Record<string, readonly string[]>> | undefined,
   action: string,
 ): readonly string[] | undefined {
@@ -118,27 +124,30 @@ export function ownNames(
  * Returns the column order, which is the caller's if given and otherwise the file's. Throws if the
  * two have different variables.
  */
-export function columnsOf(names: readonly string[], o: ReadTraceOptions): readonly string[] {
-  const { variables } = o;
+export function resolveColumns(
+  names: readonly string[],
+  options: ReadTraceOptions,
+): readonly string[] {
+  const { variables } = options;
   if (variables === undefined) return names;
-  const lacks = variables.filter((name) => !names.includes(name));
-  const more = names.filter((name) => !variables.includes(name));
-  if (lacks.length === 0 && more.length === 0) return variables;
-  const says = `its variables are ${names.join(', ') || 'none'}; expected ${variables.join(', ')}`;
-  return refuseTrace(o.file, says, {
+  const missing = variables.filter((name) => !names.includes(name));
+  const extra = names.filter((name) => !variables.includes(name));
+  if (missing.length === 0 && extra.length === 0) return variables;
+  const problem = `its variables are ${names.join(', ') || 'none'}; expected ${variables.join(', ')}`;
+  return throwTraceError(options.file, problem, {
     code: 'variables',
     next: 'Give a trace of this spec, or the binding of the trace’s own spec.',
   });
 }
 
-/** Parses JSON without rounding any number. `at` prefixes the error message with a location. */
-export function parseExactJson(text: string, file: string | undefined, at = ''): Json {
+/** Parses JSON without rounding any number. `location` prefixes the error message. */
+export function parseExactJson(text: string, file: string | undefined, location = ''): Json {
   try {
     // JSON allows no byte-order mark, but many tools write one.
     return JSON.parse(withExactIntegers(text.replace(/^\ufeff/, ''))) as Json;
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    const message = `${at}not JSON: ${reason.replaceAll(/\s+/g, ' ').slice(0, 200)}`;
-    return refuseTrace(file, message, { cause });
+    const message = `${location}not JSON: ${reason.replaceAll(/\s+/g, ' ').slice(0, 200)}`;
+    return throwTraceError(file, message, { cause });
   }
 }

@@ -12,7 +12,7 @@ import { LineRuns, linesOfRun } from '../../sources/lineRuns.ts';
 import { readHead } from '../../sources/readHead.ts';
 import type { Columns } from '../columns.ts';
 import { HistoryError } from '../operation.ts';
-import { HistoryFileError, LineReader, MisshapenLine, type ReadOptions } from './lineReader.ts';
+import { HistoryFileError, LineReader, InvalidLineError, type ReadOptions } from './lineReader.ts';
 
 /** The longest accepted line. No report could show a larger value. */
 const lineBytesMax = 64 * 1024 * 1024;
@@ -29,9 +29,9 @@ export async function readHistory(
   options: ReadOptions = {},
 ): Promise<Columns> {
   try {
-    return await readAny(source, options);
+    return await readAnyFormat(source, options);
   } catch (cause) {
-    if (!(cause instanceof MisshapenLine)) throw cause;
+    if (!(cause instanceof InvalidLineError)) throw cause;
     const { explainLine } = await import('./historySchema.ts');
     const { file, line, kind, parsed } = cause;
     throw new HistoryFileError(file, line, explainLine(kind, parsed), cause);
@@ -41,7 +41,10 @@ export async function readHistory(
 /** The number of bytes from which the format is detected. It exceeds any header or log line. */
 const headBytes = 1 << 16;
 
-async function readAny(source: AsyncIterable<Uint8Array>, options: ReadOptions): Promise<Columns> {
+async function readAnyFormat(
+  source: AsyncIterable<Uint8Array>,
+  options: ReadOptions,
+): Promise<Columns> {
   const reader = new LineReader(options);
   await readInto(reader, source, options);
   return reader.columns();
@@ -53,40 +56,41 @@ export async function readInto(
   source: AsyncIterable<Uint8Array>,
   { name = 'history', recover = false, history }: ReadOptions,
 ): Promise<void> {
-  let { head, all } = await peeked(source, headBytes);
-  while (!isPlain(head)) {
-    const { unpacked: unpack } = await import('./unpacked.ts');
-    const inside = unpack(all, head, name);
-    if (inside === undefined) break;
-    ({ head, all } = await peeked(inside, headBytes));
+  let { head, all } = await peek(source, headBytes);
+  while (!isPlainJsonLines(head)) {
+    const { unpack } = await import('./unpack.ts');
+    const decoded = unpack(all, head, name);
+    if (decoded === undefined) break;
+    ({ head, all } = await peek(decoded, headBytes));
   }
-  if (!ownLine.test(head.toString('latin1', 0, 200))) {
-    const { formatOf: detectFormat } = await import('./formatOf.ts');
-    const format = detectFormat(withoutMark(head).toString('utf8'));
+  if (!nativeLineStart.test(head.toString('latin1', 0, 200))) {
+    const { detectFormat } = await import('./detectFormat.ts');
+    const format = detectFormat(stripByteOrderMark(head).toString('utf8'));
     if (format !== 'lines') {
       const { readForeign } = await import('./foreign/foreignHistory.ts');
-      const which = history === undefined ? {} : { history };
-      return readForeign(all, format, { name, recover, ...which }, reader);
+      const selection = history === undefined ? {} : { history };
+      return readForeign(all, format, { name, recover, ...selection }, reader);
     }
   }
-  refuseNumber(history, name);
+  checkSingleHistory(history, name);
   return readLines(reader, all);
 }
 
 /** Throws if a history other than the first is requested from a format that holds only one. */
-export function refuseNumber(history: number | undefined, name: string): void {
+export function checkSingleHistory(history: number | undefined, name: string): void {
   if (history !== undefined && history > 1)
     throw new HistoryError(`${name}: the file contains one history`);
 }
 
 /** The usual start of a line in Bisim's format. A match skips format detection. */
-const ownLine = /^\s*\{"(?:process":[^,]*,"op"|type":"(?:invoke|return)","process":[^,]*,"op")/;
+const nativeLineStart =
+  /^\s*\{"(?:process":[^,]*,"op"|type":"(?:invoke|return)","process":[^,]*,"op")/;
 
 /**
  * A quick test for uncompressed UTF-8 JSON Lines. UTF-16 has a zero byte after the brace, and no
  * compressed format starts with a brace.
  */
-function isPlain(head: Buffer): boolean {
+function isPlainJsonLines(head: Buffer): boolean {
   return head.length < 2 || (head[0] === brace && head[1] !== 0 && head.includes(newline));
 }
 
@@ -95,53 +99,53 @@ async function readLines(reader: LineReader, source: AsyncIterable<Buffer>): Pro
   let isFirst = true;
   for await (const chunk of source) {
     for (const run of lines.runs(chunk)) {
-      takeLines(reader, isFirst ? withoutMark(run) : run);
+      feedLines(reader, isFirst ? stripByteOrderMark(run) : run);
       isFirst = false;
     }
-    if (lines.rest.length > lineBytesMax) reader.tooLong(lineBytesMax);
+    if (lines.rest.length > lineBytesMax) reader.failTooLong(lineBytesMax);
   }
-  const rest = isFirst ? withoutMark(lines.rest) : lines.rest;
+  const rest = isFirst ? stripByteOrderMark(lines.rest) : lines.rest;
   if (rest.length > 0) reader.lastLine(isUtf8(rest) ? rest.toString('utf8') : rest);
 }
 
-function takeLines(reader: LineReader, run: Buffer): void {
+function feedLines(reader: LineReader, run: Buffer): void {
   if (isUtf8(run)) {
     for (const line of run.toString('utf8', 0, run.length - 1).split('\n')) reader.line(line);
     return;
   }
   for (const line of linesOfRun(run)) {
-    if (!isUtf8(line)) reader.notText();
+    if (!isUtf8(line)) reader.failNotUtf8();
     reader.line(line.toString('utf8'));
   }
 }
 
 /** Removes the byte order mark with which some editors start a file. */
-function withoutMark(bytes: Buffer): Buffer {
+function stripByteOrderMark(bytes: Buffer): Buffer {
   return bytes[0] === 0xef && bytes[1] === 0xbb && bytes[2] === 0xbf ? bytes.subarray(3) : bytes;
 }
 
-const pieceBytes = 1 << 20;
+const chunkBytes = 1 << 20;
 
 /**
  * Reads the first chunk synchronously, because creating a stream costs more than checking a short
  * file. The rest is streamed, so that other tasks can run between chunks.
  */
-async function* piecesOf(path: string): AsyncIterable<Uint8Array> {
-  const begun = beginningOf(path);
-  if (begun !== undefined) yield begun;
-  if (begun !== undefined && begun.length < pieceBytes) return;
-  const from = begun === undefined ? {} : { start: begun.length };
-  yield* createReadStream(path, { ...from, highWaterMark: pieceBytes });
+async function* readChunks(path: string): AsyncIterable<Uint8Array> {
+  const firstChunk = readFirstChunk(path);
+  if (firstChunk !== undefined) yield firstChunk;
+  if (firstChunk !== undefined && firstChunk.length < chunkBytes) return;
+  const from = firstChunk === undefined ? {} : { start: firstChunk.length };
+  yield* createReadStream(path, { ...from, highWaterMark: chunkBytes });
 }
 
 /**
  * Reads the first chunk of a regular, non-empty file. Returns undefined otherwise, because a pipe
  * may block and can be read only once.
  */
-function beginningOf(path: string): Buffer | undefined {
-  const there = statSync(path, { throwIfNoEntry: false });
-  if (there?.isFile() !== true || there.size === 0) return undefined;
-  return readHead(path, Math.min(there.size, pieceBytes));
+function readFirstChunk(path: string): Buffer | undefined {
+  const stats = statSync(path, { throwIfNoEntry: false });
+  if (stats?.isFile() !== true || stats.size === 0) return undefined;
+  return readHead(path, Math.min(stats.size, chunkBytes));
 }
 
 /**
@@ -150,25 +154,25 @@ function beginningOf(path: string): Buffer | undefined {
  * @throws {@link HistoryError} if the input is unreadable or malformed.
  */
 export async function readHistoryFile(path: string, options: ReadOptions = {}): Promise<Columns> {
-  const named = { name: path, ...options };
+  const namedOptions = { name: path, ...options };
   try {
-    if (path === '-') return await readHistory(process.stdin, named);
-    if (!path.includes('#')) return await readHistory(piecesOf(path), named);
-    const { placeOf: parseHistoryPath } = await import('./severalHistories.ts');
-    const { file, ...which } = parseHistoryPath(path);
-    return await readHistory(piecesOf(file), { ...named, ...which });
+    if (path === '-') return await readHistory(process.stdin, namedOptions);
+    if (!path.includes('#')) return await readHistory(readChunks(path), namedOptions);
+    const { parseHistoryPath } = await import('./multipleHistories.ts');
+    const { file, ...selection } = parseHistoryPath(path);
+    return await readHistory(readChunks(file), { ...namedOptions, ...selection });
   } catch (cause) {
     if (cause instanceof HistoryError) throw cause;
     if ((cause as NodeJS.ErrnoException).code === 'EISDIR') {
       const { readFolder } = await import('./foreign/folder.ts');
-      return readFolder(path, named);
+      return readFolder(path, namedOptions);
     }
     const message = cause instanceof Error ? cause.message : String(cause);
-    throw new HistoryError(`${named.name}: cannot be read: ${message}`, { cause });
+    throw new HistoryError(`${namedOptions.name}: cannot be read: ${message}`, { cause });
   }
 }
 
-interface Peeked {
+interface PeekedStream {
   /** The first bytes of the stream: at least the requested number, unless the stream is shorter. */
   readonly head: Buffer;
   /** The whole stream, including the first bytes. */
@@ -176,22 +180,22 @@ interface Peeked {
 }
 
 /** Reads the start of a stream without consuming it, so that its format can be detected. */
-async function peeked(source: AsyncIterable<Uint8Array>, bytes: number): Promise<Peeked> {
+async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Promise<PeekedStream> {
   const iterator = source[Symbol.asyncIterator]();
-  const begun: Buffer[] = [];
+  const buffered: Buffer[] = [];
   let size = 0;
   let ended = false;
   while (size < bytes && !ended) {
     const step = await iterator.next();
     if (step.done === true) ended = true;
     else {
-      begun.push(bufferOf(step.value));
+      buffered.push(bufferOf(step.value));
       size += step.value.length;
     }
   }
   async function* all(): AsyncIterable<Buffer> {
     try {
-      yield* begun;
+      yield* buffered;
       while (!ended) {
         const step = await iterator.next();
         if (step.done === true) return;
@@ -201,8 +205,8 @@ async function peeked(source: AsyncIterable<Uint8Array>, bytes: number): Promise
       await iterator.return?.();
     }
   }
-  const [first = Buffer.alloc(0)] = begun;
-  return { head: begun.length > 1 ? Buffer.concat(begun) : first, all: all() };
+  const [first = Buffer.alloc(0)] = buffered;
+  return { head: buffered.length > 1 ? Buffer.concat(buffered) : first, all: all() };
 }
 
 function bufferOf(bytes: Uint8Array): Buffer {

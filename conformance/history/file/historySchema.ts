@@ -30,19 +30,19 @@ export const operationLine = z
     },
     'an object, one operation per line',
   )
-  .refine((o) => o.status === 'info' || typeof o.return === 'number', {
+  .refine((line) => line.status === 'info' || typeof line.return === 'number', {
     path: ['return'],
     error: 'a time, as the status is not info',
   })
-  .refine((o) => o.status !== 'info' || typeof o.return !== 'number', {
+  .refine((line) => line.status !== 'info' || typeof line.return !== 'number', {
     path: ['return'],
     error: 'null, as the status is info',
   })
-  .refine((o) => o.op !== 'cas' || (Array.isArray(o.value) && o.value.length === 2), {
+  .refine((line) => line.op !== 'cas' || (Array.isArray(line.value) && line.value.length === 2), {
     path: ['value'],
     error: '[from, to], as the operation is cas',
   })
-  .refine((o) => o.op !== 'cas' || o.status !== 'ok' || typeof o.result === 'boolean', {
+  .refine((line) => line.op !== 'cas' || line.status !== 'ok' || typeof line.result === 'boolean', {
     path: ['result'],
     error: 'true or false, as the operation is cas',
   });
@@ -68,15 +68,15 @@ export function explainLine(kind: 'operation' | 'event', parsed: unknown): strin
   const { error } = (kind === 'event' ? eventLine : operationLine).safeParse(parsed);
   const issue = error?.issues[0];
   if (issue === undefined) return `not a history ${kind}`;
-  const at = issue.path.join('.');
-  const there = (parsed as Record<string, unknown> | null)?.[at];
-  if (at === '') return `expected ${issue.message}, found ${cut(parsed)}`;
-  const found = there === undefined ? 'nothing' : cut(there);
-  return `field "${at}": expected ${issue.message}, found ${found}`;
+  const field = issue.path.join('.');
+  const actual = (parsed as Record<string, unknown> | null)?.[field];
+  if (field === '') return `expected ${issue.message}, found ${excerpt(parsed)}`;
+  const found = actual === undefined ? 'nothing' : excerpt(actual);
+  return `field "${field}": expected ${issue.message}, found ${found}`;
 }
 
-function cut(value: unknown): string {
-  const whole = (value as { '#bigint'?: string } | null)?.['#bigint'];
-  const text = whole ?? JSON.stringify(value);
+function excerpt(value: unknown): string {
+  const digits = (value as { '#bigint'?: string } | null)?.['#bigint'];
+  const text = digits ?? JSON.stringify(value);
   return text.length > 60 ? `${text.slice(0, 60)}…` : text;
 }

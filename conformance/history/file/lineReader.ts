@@ -5,9 +5,9 @@
  */
 import { withExactNumbers } from '../../value/exactJson.ts';
 import { shareClass } from '../../value/sharedClass.ts';
-import { ColumnBuilder, type Columns, type Suggested } from '../columns.ts';
+import { ColumnBuilder, type Columns, type FormatDefaults } from '../columns.ts';
 import type { Model, Shape } from '../model.ts';
-import { seenByModel } from '../models/seenByModel.ts';
+import { toModelOperation } from '../models/bigInts.ts';
 import { HistoryError, type Operation, type ProcessName, type Status } from '../operation.ts';
 import { sortByTime } from '../search/partition.ts';
 
@@ -56,7 +56,7 @@ interface EventLine {
  * Thrown for a line of the wrong shape. The caller then loads the schema, which is slow, to produce
  * a detailed message.
  */
-export class MisshapenLine extends HistoryFileError {
+export class InvalidLineError extends HistoryFileError {
   readonly kind: 'operation' | 'event';
   readonly parsed: unknown;
 
@@ -70,7 +70,7 @@ export class MisshapenLine extends HistoryFileError {
 const commonFields = 'process op key value result status token position eventual'.split(' ');
 const operationFields = new Set([...commonFields, 'invoke', 'return']);
 const eventFields = new Set([...commonFields, 'type', 'time']);
-const unreadMax = 100;
+const ignoredFieldsMax = 100;
 
 export class LineReader {
   #file: string;
@@ -83,16 +83,16 @@ export class LineReader {
    * Rows that merge several lines with the same idempotency token. Such retries may overlap other
    * calls.
    */
-  readonly #retried = new Set<number>();
+  readonly #retriedRows = new Set<number>();
   /** Whether events have timestamps. The first event decides. */
-  #timed: boolean | undefined;
-  #torn: number | undefined;
+  #hasTimestamps: boolean | undefined;
+  #truncatedLine: number | undefined;
   /** The pending operation of each process, in a file of events. */
-  readonly #open = new Map<ProcessName, { readonly row: number; time: number }>();
-  readonly #times = new Times();
-  readonly #absent = new Map<string, number>();
-  readonly #unread = new Set<string>();
-  #suggested: Suggested | undefined;
+  readonly #pending = new Map<ProcessName, { readonly row: number; time: number }>();
+  readonly #times = new TimestampParser();
+  readonly #missingFields = new Map<string, number>();
+  readonly #ignoredFields = new Set<string>();
+  #suggested: FormatDefaults | undefined;
 
   constructor(options: ReadOptions) {
     this.#file = options.name ?? 'history';
@@ -100,7 +100,7 @@ export class LineReader {
   }
 
   /** Continues with another file of the same history. */
-  begin(file: string): void {
+  startFile(file: string): void {
     this.#file = file;
     this.#line = 0;
   }
@@ -118,36 +118,36 @@ export class LineReader {
       const message = (cause as Error).message;
       this.#fail(`each line must be one JSON value: ${message}`, cause);
     }
-    this.#counted(parsed);
+    this.#addWithTimes(parsed);
   }
 
   /** Adds a record that an adapter has converted from another format. */
   record(record: unknown, line: number): void {
     this.#line = line;
-    this.#counted(record);
+    this.#addWithTimes(record);
   }
 
   /** Stores the defaults that the source format implies. */
-  suggest(suggested: Suggested): void {
+  suggest(suggested: FormatDefaults): void {
     this.#suggested = suggested;
   }
 
   /** Records an ignored field for the report: it may be a misspelling of one that matters. */
-  noteUnread(field: string): void {
-    if (this.#unread.size < unreadMax) this.#unread.add(field);
+  noteIgnoredField(field: string): void {
+    if (this.#ignoredFields.size < ignoredFieldsMax) this.#ignoredFields.add(field);
   }
 
-  #noteOthers(record: object, known: ReadonlySet<string>): void {
-    for (const field in record) if (!known.has(field)) this.noteUnread(field);
+  #noteUnknownFields(record: object, known: ReadonlySet<string>): void {
+    for (const field in record) if (!known.has(field)) this.noteIgnoredField(field);
   }
 
   /** Converts a record's timestamps to numbers if necessary, and adds the record. */
-  #counted(parsed: unknown): void {
-    if (this.#times.origin !== undefined || hasOddTime(parsed)) this.#count(parsed);
-    this.#take(parsed);
+  #addWithTimes(parsed: unknown): void {
+    if (this.#times.origin !== undefined || hasNonNumericTime(parsed)) this.#normalizeTimes(parsed);
+    this.#addRecord(parsed);
   }
 
-  notText(): never {
+  failNotUtf8(): never {
     this.#line += 1;
     return this.#fail('not UTF-8 text: different bytes would be read as the same value');
   }
@@ -165,10 +165,10 @@ export class LineReader {
     if (this.#options.recover !== true) {
       this.#fail('the last line is truncated; use --recover to skip it');
     }
-    this.#torn = this.#line;
+    this.#truncatedLine = this.#line;
   }
 
-  tooLong(limit: number): never {
+  failTooLong(limit: number): never {
     this.#line += 1;
     return this.#fail(`the line is longer than ${limit} bytes`);
   }
@@ -180,122 +180,126 @@ export class LineReader {
   columns(): Columns {
     const columns = this.#builder.columns();
     const line = this.#lines.subarray(0, columns.count);
-    this.#oneAtATime(columns, line);
+    this.#checkProcessOrder(columns, line);
     const { origin } = this.#times;
     return {
       ...columns,
       line,
-      absent: this.#absent,
-      ...(this.#unread.size === 0 ? {} : { unread: [...this.#unread] }),
+      absent: this.#missingFields,
+      ...(this.#ignoredFields.size === 0 ? {} : { unread: [...this.#ignoredFields] }),
       ...(this.#suggested === undefined ? {} : { suggested: this.#suggested }),
-      ...(this.#torn === undefined ? {} : { torn: this.#torn }),
+      ...(this.#truncatedLine === undefined ? {} : { torn: this.#truncatedLine }),
       ...(origin === undefined ? {} : { origin }),
     };
   }
 
-  #count(parsed: unknown): void {
+  #normalizeTimes(parsed: unknown): void {
     if (typeof parsed !== 'object' || parsed === null) return;
     const before = this.#times.origin;
     const first = this.#builder.firstTime;
-    const far = this.#times.count(parsed as Record<string, unknown>, first);
+    const outOfRange = this.#times.normalize(parsed as Record<string, unknown>, first);
     const { origin } = this.#times;
     if (before === undefined && origin !== undefined && first !== undefined) {
-      this.#builder.countFrom(Number(origin));
-      for (const open of this.#open.values()) open.time -= Number(origin);
+      this.#builder.shiftTimes(Number(origin));
+      for (const pending of this.#pending.values()) pending.time -= Number(origin);
     }
-    if (far === undefined) return;
-    this.#fail(`${far} is more than 2^53 away from the first timestamp: use a coarser time unit`);
+    if (outOfRange === undefined) return;
+    this.#fail(
+      `${outOfRange} is more than 2^53 away from the first timestamp: use a coarser time unit`,
+    );
   }
 
-  #take(parsed: unknown): void {
+  #addRecord(parsed: unknown): void {
     const isEvent = typeof parsed === 'object' && parsed !== null && 'type' in parsed;
     const form = isEvent ? 'events' : 'operations';
     this.#form ??= form;
     if (this.#form !== form) this.#fail(`a line of ${form} in a file of ${this.#form}`);
     try {
-      if (isEvent) this.#event(parsed);
-      else this.#operation(parsed);
+      if (isEvent) this.#addEvent(parsed);
+      else this.#addOperation(parsed);
     } catch (cause) {
       if (cause instanceof HistoryFileError || !(cause instanceof HistoryError)) throw cause;
       this.#fail(cause.message.replace(/^operation \d+: /, ''), cause);
     }
   }
 
-  #operation(parsed: unknown): void {
-    if (!isOperation(parsed)) this.#misshapen('operation', parsed);
-    this.#noteOthers(parsed, operationFields);
-    this.#known(parsed.op, parsed, parsed.status === 'ok');
-    this.#fits(parsed);
-    this.#place(this.#builder.add(parsed));
+  #addOperation(parsed: unknown): void {
+    if (!isOperation(parsed)) this.#failInvalidLine('operation', parsed);
+    this.#noteUnknownFields(parsed, operationFields);
+    this.#checkFields(parsed.op, parsed, parsed.status === 'ok');
+    this.#checkShape(parsed);
+    this.#recordLine(this.#builder.add(parsed));
   }
 
-  #event(given: object): void {
-    const parsed = this.#ended(given as Record<string, unknown>);
-    if (!isEventLine(parsed)) this.#misshapen('event', parsed);
-    this.#noteOthers(parsed, eventFields);
+  #addEvent(rawEvent: object): void {
+    const parsed = this.#normalizeCompletion(rawEvent as Record<string, unknown>);
+    if (!isEventLine(parsed)) this.#failInvalidLine('event', parsed);
+    this.#noteUnknownFields(parsed, eventFields);
     const { process, time = this.#line } = parsed;
-    this.#timed ??= parsed.time !== undefined;
-    if (this.#timed !== (parsed.time !== undefined)) {
-      const before = this.#timed ? 'have one' : 'have none';
+    this.#hasTimestamps ??= parsed.time !== undefined;
+    if (this.#hasTimestamps !== (parsed.time !== undefined)) {
+      const before = this.#hasTimestamps ? 'have one' : 'have none';
       this.#fail(`field "time": expected on all events or on none; those before ${before}`);
     }
     if (parsed.type === 'invoke') {
-      this.#invoked(parsed, time);
+      this.#addInvocation(parsed, time);
       return;
     }
-    const open = this.#open.get(process);
-    if (open === undefined) this.#fail(`process ${process} returns, but has no pending operation`);
-    const { row } = open;
-    if (time < open.time) this.#fail(`returns at ${time}, before its invoke`);
-    this.#open.delete(process);
+    const pending = this.#pending.get(process);
+    if (pending === undefined)
+      this.#fail(`process ${process} returns, but has no pending operation`);
+    const { row } = pending;
+    if (time < pending.time) this.#fail(`returns at ${time}, before its invoke`);
+    this.#pending.delete(process);
     const op = this.#builder.nameOf(row);
     if (parsed.status === 'ok') {
-      this.#known(op, 'result' in parsed ? answered : silent, true);
+      this.#checkFields(op, 'result' in parsed ? fieldsWithResult : fieldsWithoutResult, true);
       if (op === 'cas' && typeof parsed.result !== 'boolean') {
         this.#fail('field "result": expected true or false, as the operation is cas');
       }
     }
     if (this.#options.model?.refuses !== undefined) {
       const { status, result } = parsed;
-      this.#fits({ op, status, value: this.#builder.valueOf(row), result });
+      this.#checkShape({ op, status, value: this.#builder.valueOf(row), result });
     }
-    if (parsed.position !== undefined) this.#builder.place(row, parsed.position);
-    if (parsed.status !== 'info') this.#builder.answer(row, parsed.status, time, parsed.result);
+    if (parsed.position !== undefined) this.#builder.setPosition(row, parsed.position);
+    if (parsed.status !== 'info')
+      this.#builder.finishAttempt(row, parsed.status, time, parsed.result);
   }
 
   /**
    * Converts a Jepsen-style completion to a return event. Such an event has its status in `type`,
    * and a read's result in `value`.
    */
-  #ended(event: Record<string, unknown>): object {
+  #normalizeCompletion(event: Record<string, unknown>): object {
     const { type: status, value = null, ...rest } = event;
     if (status !== 'ok' && status !== 'fail' && status !== 'info') return event;
-    const open = this.#open.get(event['process'] as string | number);
-    const op = open === undefined ? '' : this.#builder.nameOf(open.row);
-    const result = op === 'cas' ? true : asking.includes(op) ? value : null;
+    const pending = this.#pending.get(event['process'] as string | number);
+    const op = pending === undefined ? '' : this.#builder.nameOf(pending.row);
+    const result = op === 'cas' ? true : valueReturningOps.includes(op) ? value : null;
     return { result, ...rest, type: 'return', status };
   }
 
-  #invoked(parsed: EventLine, time: number): void {
+  #addInvocation(parsed: EventLine, time: number): void {
     const { process } = parsed;
-    this.#known(parsed.op, parsed, false);
-    const before = this.#open.get(process);
+    this.#checkFields(parsed.op, parsed, false);
+    const before = this.#pending.get(process);
     if (before !== undefined) {
       this.#fail(
         `process ${process} has an operation pending since line ${this.#lines[before.row]}; ` +
           'a restarted process needs a new name',
       );
     }
-    const called = openOperation(parsed, time);
-    this.#fits(called);
-    const row = this.#builder.add(called);
-    this.#place(row);
-    this.#open.set(process, { row, time });
+    const operation = pendingOperation(parsed, time);
+    this.#checkShape(operation);
+    const row = this.#builder.add(operation);
+    this.#recordLine(row);
+    this.#pending.set(process, { row, time });
   }
 
   /** Checks that the model supports the operation, and that the required fields are present. */
-  #known(op: string, parsed: object, answered: boolean): void {
-    this.#noteAbsent(op, parsed, answered);
+  #checkFields(op: string, parsed: object, isCompleted: boolean): void {
+    this.#noteMissingFields(op, parsed, isCompleted);
     const { model } = this.#options;
     if (model === undefined) return;
     if (!model.operations.includes(op)) {
@@ -303,7 +307,7 @@ export class LineReader {
       this.#fail(`operation "${op}" is unknown to the model ${model.name}, which has ${all}`);
     }
     for (const field of model.requires?.(op) ?? []) {
-      if (field in parsed || (field === 'result' && !answered)) continue;
+      if (field in parsed || (field === 'result' && !isCompleted)) continue;
       this.#fail(`field "${field}": expected with ${op}, found nothing`);
     }
   }
@@ -312,32 +316,32 @@ export class LineReader {
    * Records missing fields. They are checked after all lines are read, once it is known which model
    * applies and whether the history has keys.
    */
-  #noteAbsent(op: string, parsed: object, answered: boolean): void {
+  #noteMissingFields(op: string, parsed: object, isCompleted: boolean): void {
     for (const field of ['key', 'value', 'result']) {
-      if (field in parsed || (field === 'result' && !answered)) continue;
-      const what = `${op} ${field}`;
-      if (!this.#absent.has(what)) this.#absent.set(what, this.#line);
+      if (field in parsed || (field === 'result' && !isCompleted)) continue;
+      const fieldKey = `${op} ${field}`;
+      if (!this.#missingFields.has(fieldKey)) this.#missingFields.set(fieldKey, this.#line);
     }
   }
 
   /** Checks that the operation's value and result have the shape that the model expects. */
-  #fits(operation: Shape): void {
-    const refused = this.#options.model?.refuses?.(seenByModel(operation));
-    if (refused !== undefined) this.#fail(refused);
+  #checkShape(operation: Shape): void {
+    const problem = this.#options.model?.refuses?.(toModelOperation(operation));
+    if (problem !== undefined) this.#fail(problem);
   }
 
-  #place(row: number): void {
+  #recordLine(row: number): void {
     if (row === this.#lines.length) {
       const grown = new Int32Array(2 * row);
       grown.set(this.#lines);
       this.#lines = grown;
     }
     if (this.#lines[row] === 0) this.#lines[row] = this.#line;
-    else this.#retried.add(row);
+    else this.#retriedRows.add(row);
   }
 
   /** Checks that each process runs one operation at a time, and that no call is recorded twice. */
-  #oneAtATime(columns: Columns, line: Int32Array): void {
+  #checkProcessOrder(columns: Columns, line: Int32Array): void {
     const order = new Int32Array(columns.count);
     for (let row = 0; row < order.length; row += 1) order[row] = row;
     sortByTime(order, columns.invoke);
@@ -346,25 +350,26 @@ export class LineReader {
       const process = columns.process[row] as number;
       const before = last.get(process);
       last.set(process, row);
-      if (before === undefined || this.#retried.has(row) || this.#retried.has(before)) continue;
+      if (before === undefined || this.#retriedRows.has(row) || this.#retriedRows.has(before))
+        continue;
       const name = String(columns.table.value(process));
-      const began = columns.invoke[row] as number;
+      const invokeTime = columns.invoke[row] as number;
       this.#line = line[row] as number;
-      if (columns.invoke[before] === began && columns.op[before] === columns.op[row]) {
-        this.#fail(`duplicate: process ${name} calls at ${began} on line ${line[before]} too`);
+      if (columns.invoke[before] === invokeTime && columns.op[before] === columns.op[row]) {
+        this.#fail(`duplicate: process ${name} calls at ${invokeTime} on line ${line[before]} too`);
       }
       const end = columns.end[before] as number;
-      if (end !== Infinity && end > began) {
+      if (end !== Infinity && end > invokeTime) {
         this.#fail(
-          `process ${name} calls at ${began} while its operation of line ${line[before]} ` +
+          `process ${name} calls at ${invokeTime} while its operation of line ${line[before]} ` +
             `is pending until ${end}`,
         );
       }
     }
   }
 
-  #misshapen(kind: 'operation' | 'event', parsed: unknown): never {
-    throw new MisshapenLine(this.#file, this.#line, kind, parsed);
+  #failInvalidLine(kind: 'operation' | 'event', parsed: unknown): never {
+    throw new InvalidLineError(this.#file, this.#line, kind, parsed);
   }
 
   #fail(message: string, cause?: unknown): never {
@@ -373,34 +378,41 @@ export class LineReader {
 }
 
 /** The operations whose result is a value that they observed. */
-export const asking: readonly string[] = ['get', 'read', 'dequeue', 'pop', 'size', 'empty'];
+export const valueReturningOps: readonly string[] = [
+  'get',
+  'read',
+  'dequeue',
+  'pop',
+  'size',
+  'empty',
+];
 
 /**
  * Placeholders that show which fields a completed operation has, without and with a result. Its key
  * and value were checked at the call.
  */
-const silent = { key: null, value: null };
-const answered = { ...silent, result: null };
+const fieldsWithoutResult = { key: null, value: null };
+const fieldsWithResult = { ...fieldsWithoutResult, result: null };
 
 /**
  * Builds a pending operation. The fields are listed explicitly, because spreading objects of
  * varying shapes is slow.
  */
-function openOperation(event: EventLine, time: number): Operation {
+function pendingOperation(event: EventLine, time: number): Operation {
   const { process, op, key, value, token, eventual } = event;
-  const called = { process, op, key, value, result: null, invoke: time, return: null };
-  const open: Operation = { ...called, status: 'info' };
-  if (token === undefined && eventual === undefined) return open;
-  return { ...open, ...(token && { token }), ...(eventual && { eventual }) };
+  const operation = { process, op, key, value, result: null, invoke: time, return: null };
+  const pending: Operation = { ...operation, status: 'info' };
+  if (token === undefined && eventual === undefined) return pending;
+  return { ...pending, ...(token && { token }), ...(eventual && { eventual }) };
 }
 
 /** Returns true if a timestamp is a date, or a number with more digits than a double can hold. */
-function hasOddTime(parsed: unknown): boolean {
+function hasNonNumericTime(parsed: unknown): boolean {
   const { invoke, time, return: end } = (parsed ?? {}) as Partial<Record<string, unknown>>;
-  return isOdd(invoke) || isOdd(time) || isOdd(end);
+  return isNonNumeric(invoke) || isNonNumeric(time) || isNonNumeric(end);
 }
 
-const isOdd = (time: unknown): boolean =>
+const isNonNumeric = (time: unknown): boolean =>
   typeof time === 'string' || (typeof time === 'object' && time !== null);
 
 function isJson(text: string): boolean {
@@ -413,35 +425,36 @@ function isJson(text: string): boolean {
 }
 
 function isOperation(parsed: unknown): parsed is Operation {
-  const o = parsed as Record<string, unknown> | null;
-  if (typeof o !== 'object' || o === null || typeof o['op'] !== 'string') return false;
-  if (typeof o['process'] !== 'string' && typeof o['process'] !== 'number') return false;
-  if (!Number.isFinite(o['invoke'])) return false;
-  const { status, return: end } = o;
+  const fields = parsed as Record<string, unknown> | null;
+  if (typeof fields !== 'object' || fields === null || typeof fields['op'] !== 'string')
+    return false;
+  if (typeof fields['process'] !== 'string' && typeof fields['process'] !== 'number') return false;
+  if (!Number.isFinite(fields['invoke'])) return false;
+  const { status, return: end } = fields;
   if (status === 'info' ? end !== null && end !== undefined : !Number.isFinite(end)) {
     return false;
   }
   if (status !== 'ok' && status !== 'fail' && status !== 'info') return false;
-  if (o['token'] !== undefined && typeof o['token'] !== 'string') return false;
-  if (o['eventual'] !== undefined && typeof o['eventual'] !== 'boolean') return false;
-  if (o['position'] !== undefined && !Number.isSafeInteger(o['position'])) return false;
-  return o['op'] !== 'cas' || isCas(o);
+  if (fields['token'] !== undefined && typeof fields['token'] !== 'string') return false;
+  if (fields['eventual'] !== undefined && typeof fields['eventual'] !== 'boolean') return false;
+  if (fields['position'] !== undefined && !Number.isSafeInteger(fields['position'])) return false;
+  return fields['op'] !== 'cas' || isCas(fields);
 }
 
-function isCas(o: Record<string, unknown>): boolean {
-  if (!Array.isArray(o['value']) || o['value'].length !== 2) return false;
-  return o['status'] !== 'ok' || typeof o['result'] === 'boolean';
+function isCas(fields: Record<string, unknown>): boolean {
+  if (!Array.isArray(fields['value']) || fields['value'].length !== 2) return false;
+  return fields['status'] !== 'ok' || typeof fields['result'] === 'boolean';
 }
 
 function isEventLine(parsed: unknown): parsed is EventLine {
-  const e = parsed as Record<string, unknown>;
-  if (typeof e['process'] !== 'string' && typeof e['process'] !== 'number') return false;
-  if (e['time'] !== undefined && !Number.isFinite(e['time'])) return false;
-  if (e['position'] !== undefined && !Number.isSafeInteger(e['position'])) return false;
-  if (e['token'] !== undefined && typeof e['token'] !== 'string') return false;
-  if (e['eventual'] !== undefined && typeof e['eventual'] !== 'boolean') return false;
-  if (e['type'] === 'invoke') return typeof e['op'] === 'string';
-  const { type, status } = e;
+  const fields = parsed as Record<string, unknown>;
+  if (typeof fields['process'] !== 'string' && typeof fields['process'] !== 'number') return false;
+  if (fields['time'] !== undefined && !Number.isFinite(fields['time'])) return false;
+  if (fields['position'] !== undefined && !Number.isSafeInteger(fields['position'])) return false;
+  if (fields['token'] !== undefined && typeof fields['token'] !== 'string') return false;
+  if (fields['eventual'] !== undefined && typeof fields['eventual'] !== 'boolean') return false;
+  if (fields['type'] === 'invoke') return typeof fields['op'] === 'string';
+  const { type, status } = fields;
   return type === 'return' && (status === 'ok' || status === 'fail' || status === 'info');
 }
 
@@ -460,7 +473,7 @@ interface Time {
  * counted from the file's first time, so that they stay distinct and reports stay short. A date
  * without a zone is read as UTC, since only differences matter.
  */
-class Times {
+class TimestampParser {
   /**
    * The offset that is subtracted from all timestamps. Undefined as long as doubles represent them
    * exactly.
@@ -471,10 +484,10 @@ class Times {
    * Converts the times of a parsed line in place. `first` is the file's first time so far. Returns
    * the text of a time that cannot be represented, if any.
    */
-  count(line: Record<string, unknown>, first: number | undefined): string | undefined {
-    const times = timeFields.map((field) => timeOf(line[field]));
+  normalize(line: Record<string, unknown>, first: number | undefined): string | undefined {
+    const times = timeFields.map((field) => parseTime(line[field]));
     if (this.origin === undefined) {
-      if (!timeFields.some((field, at) => times[at] !== undefined && isLong(line[field]))) {
+      if (!timeFields.some((field, at) => times[at] !== undefined && needsOrigin(line[field]))) {
         for (const [at, field] of timeFields.entries()) {
           if (times[at] !== undefined) line[field] = Number(line[field]);
         }
@@ -485,29 +498,29 @@ class Times {
     }
     for (const [at, time] of times.entries()) {
       if (time === undefined) continue;
-      const counted = Number(time.whole - (this.origin as bigint));
-      if (!Number.isSafeInteger(counted)) return String(time.whole);
-      line[timeFields[at] as string] = counted + time.fraction;
+      const offset = Number(time.whole - (this.origin as bigint));
+      if (!Number.isSafeInteger(offset)) return String(time.whole);
+      line[timeFields[at] as string] = offset + time.fraction;
     }
     return undefined;
   }
 }
 
 /** A bigint, a date, or a decimal with more digits than a double is sure to hold. */
-function isLong(value: unknown): boolean {
-  return typeof value === 'string' ? value.length > digitsSure : typeof value !== 'number';
+function needsOrigin(value: unknown): boolean {
+  return typeof value === 'string' ? value.length > exactDigitsMax : typeof value !== 'number';
 }
 
-const digitsSure = 15;
+const exactDigitsMax = 15;
 
-function timeOf(value: unknown): Time | undefined {
-  if (typeof value === 'number') return decimalOf(String(value)) ?? undefined;
-  if (typeof value === 'string') return decimalOf(value.trim()) ?? dateOf(value.trim());
+function parseTime(value: unknown): Time | undefined {
+  if (typeof value === 'number') return parseDecimal(String(value)) ?? undefined;
+  if (typeof value === 'string') return parseDecimal(value.trim()) ?? parseDate(value.trim());
   const text = (value as { '#bigint'?: unknown } | null | undefined)?.['#bigint'];
   return typeof text === 'string' ? { whole: BigInt(text), fraction: 0 } : undefined;
 }
 
-function decimalOf(text: string): Time | undefined {
+function parseDecimal(text: string): Time | undefined {
   const match = /^(-?\d+)(?:\.(\d+))?$/.exec(text);
   if (match === null) return undefined;
   const [, whole = '', digits = '0'] = match;
@@ -516,10 +529,10 @@ function decimalOf(text: string): Time | undefined {
   return { whole: BigInt(whole) - 1n, fraction: 1 - fraction };
 }
 
-const date = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?\s*(Z|[+-]\d\d:?\d\d)?$/i;
+const datePattern = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?\s*(Z|[+-]\d\d:?\d\d)?$/i;
 
-function dateOf(text: string): Time | undefined {
-  const match = date.exec(text);
+function parseDate(text: string): Time | undefined {
+  const match = datePattern.exec(text);
   if (match === null) return undefined;
   const [, day, clock, digits = '0', zone = 'Z'] = match;
   const ms = Date.parse(

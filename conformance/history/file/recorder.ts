@@ -65,11 +65,11 @@ export interface HistoryRecorder {
  */
 export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder {
   const { to, clock = microseconds } = options;
-  const file = typeof to === 'string' ? continued(to, clock) : undefined;
-  const open = new Set<ProcessName>();
-  let closed: string | undefined;
+  const file = typeof to === 'string' ? openForAppend(to, clock) : undefined;
+  const pendingProcesses = new Set<ProcessName>();
+  let closedReason: string | undefined;
   const write = (record: object): void => {
-    if (closed !== undefined) throw new HistoryError(closed);
+    if (closedReason !== undefined) throw new HistoryError(closedReason);
     const time = clock();
     if (!Number.isSafeInteger(time)) throw new HistoryError(`the clock returned ${time}`);
     const line = `${JSON.stringify({ ...record, time })}\n`;
@@ -78,31 +78,31 @@ export function createHistoryRecorder(options: RecorderOptions): HistoryRecorder
       else writeWhole(file as number, line);
     } catch (cause) {
       // The file may now end in the middle of a line, and another line would be joined to it.
-      closed = 'the recorder stopped when a line could not be written';
+      closedReason = 'the recorder stopped when a line could not be written';
       throw cause;
     }
   };
   return {
     invoke: (call) => {
-      if (open.has(call.process)) {
+      if (pendingProcesses.has(call.process)) {
         throw new HistoryError(`process ${call.process} already has a pending operation`);
       }
-      refuseLoss(call.key, 'the key');
-      refuseLoss(call.value, 'the value');
+      checkSerializable(call.key, 'the key');
+      checkSerializable(call.value, 'the value');
       write({ type: 'invoke', ...call });
-      open.add(call.process);
+      pendingProcesses.add(call.process);
     },
     return: (process, status, result = null, extra = {}) => {
-      if (!open.has(process)) {
+      if (!pendingProcesses.has(process)) {
         throw new HistoryError(`process ${process} returns, but has no pending operation`);
       }
-      refuseLoss(result, 'the result');
+      checkSerializable(result, 'the result');
       write({ type: 'return', process, status, result, ...extra });
-      open.delete(process);
+      pendingProcesses.delete(process);
     },
     close: () => {
-      if (file !== undefined && closed !== 'the recorder is closed') closeSync(file);
-      closed = 'the recorder is closed';
+      if (file !== undefined && closedReason !== 'the recorder is closed') closeSync(file);
+      closedReason = 'the recorder is closed';
     },
   };
 }
@@ -116,7 +116,7 @@ function microseconds(): number {
  * Opens a file for appending. Removes an incomplete last line, unless another process is still
  * writing it.
  */
-function continued(path: string, clock: () => number): number {
+function openForAppend(path: string, clock: () => number): number {
   const file = openSync(path, 'a+');
   try {
     const { size } = fstatSync(file);
@@ -130,10 +130,10 @@ function continued(path: string, clock: () => number): number {
       throw new HistoryError(`${path} ends at ${last}, later than the clock: start a new file`);
     }
     if (end === tail.length) return file;
-    if (grows(file, size)) {
-      const again = continued(path, clock);
+    if (isGrowing(file, size)) {
+      const reopened = openForAppend(path, clock);
       closeSync(file);
-      return again;
+      return reopened;
     }
     ftruncateSync(file, size - tail.length + end);
     return file;
@@ -144,10 +144,10 @@ function continued(path: string, clock: () => number): number {
 }
 
 /** How long to wait for another process to finish a line that it is writing. */
-const momentMs = 50;
+const writeGraceMs = 50;
 
-function grows(file: number, size: number): boolean {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, momentMs);
+function isGrowing(file: number, size: number): boolean {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, writeGraceMs);
   return fstatSync(file).size !== size;
 }
 
@@ -167,24 +167,24 @@ function writeWhole(file: number, line: string): void {
 }
 
 /** Throws if JSON would drop or change any part of the value. */
-function refuseLoss(value: unknown, what: string): void {
+function checkSerializable(value: unknown, description: string): void {
   if (value === null || typeof value === 'string' || typeof value === 'boolean') return;
   if (value === undefined || Number.isSafeInteger(value)) return;
   if (typeof value === 'number' && Number.isFinite(value) && !Number.isInteger(value)) return;
   if (Array.isArray(value)) {
-    for (const part of value) refuseLoss(part ?? null, what);
+    for (const part of value) checkSerializable(part ?? null, description);
     return;
   }
   if (typeof value === 'object') {
     const prototype: unknown = Object.getPrototypeOf(value);
     if (prototype === null || prototype === Object.prototype) {
-      for (const part of Object.values(value)) refuseLoss(part, what);
+      for (const part of Object.values(value)) checkSerializable(part, description);
       return;
     }
   }
   const kind = typeof value === 'object' ? `a ${value.constructor.name}` : String(value);
   throw new HistoryError(
-    `${what} contains ${kind}, which JSON cannot represent: record strings or plain data`,
+    `${description} contains ${kind}, which JSON cannot represent: record strings or plain data`,
   );
 }
 

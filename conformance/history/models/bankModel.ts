@@ -26,8 +26,8 @@ function balanceOf(balances: Balances, account: Account): number {
   return Object.hasOwn(balances, account) ? (balances[account] as number) : 0;
 }
 
-function addToBalance(balances: Balances, account: Account, by: number): Balances {
-  return { ...balances, [account]: balanceOf(balances, account) + by };
+function addToBalance(balances: Balances, account: Account, delta: number): Balances {
+  return { ...balances, [account]: balanceOf(balances, account) + delta };
 }
 
 function step(balances: Balances, operation: Operation): Balances | undefined {
@@ -40,28 +40,29 @@ function step(balances: Balances, operation: Operation): Balances | undefined {
     return addToBalance(balances, account, amount);
   }
   const { from, to, amount } = value as Transfer;
-  const covered = balanceOf(balances, from) >= amount;
-  if (status === 'ok' && covered === (result === false)) return undefined;
-  return covered ? addToBalance(addToBalance(balances, from, -amount), to, amount) : balances;
+  const hasFunds = balanceOf(balances, from) >= amount;
+  if (status === 'ok' && hasFunds === (result === false)) return undefined;
+  return hasFunds ? addToBalance(addToBalance(balances, from, -amount), to, amount) : balances;
 }
 
 function sameBalances(balances: Balances, result: unknown): boolean {
-  const seen = (result ?? {}) as Balances;
-  const accounts = new Set([...Object.keys(balances), ...Object.keys(seen)]);
+  const observed = (result ?? {}) as Balances;
+  const accounts = new Set([...Object.keys(balances), ...Object.keys(observed)]);
   return [...accounts].every(
-    (account) => balanceOf(balances, account) === balanceOf(seen, account),
+    (account) => balanceOf(balances, account) === balanceOf(observed, account),
   );
 }
 
-function refuses({ op, value, result, status }: Shape): string | undefined {
+function validate({ op, value, result, status }: Shape): string | undefined {
   if (op === 'read') {
-    const numbers = isRecord(result) && Object.values(result).every((b) => typeof b === 'number');
-    if (status !== 'ok' || numbers) return undefined;
+    const areAllNumbers =
+      isRecord(result) && Object.values(result).every((b) => typeof b === 'number');
+    if (status !== 'ok' || areAllNumbers) return undefined;
     return 'field "result": expected all balances, as {account: number}';
   }
   const fields = op === 'deposit' ? ['account'] : ['from', 'to'];
-  const named = isRecord(value) && fields.every((field) => isAccount(value[field]));
-  if (named && typeof value['amount'] === 'number') return undefined;
+  const hasAccounts = isRecord(value) && fields.every((field) => isAccount(value[field]));
+  if (hasAccounts && typeof value['amount'] === 'number') return undefined;
   return `field "value": expected {${fields.join(', ')}, amount}, as the operation is ${op}`;
 }
 
@@ -80,7 +81,7 @@ export function bankModel(init: Balances = {}): Model<Balances> {
     step,
     pure: ({ op, status, result }) => op === 'read' || (status === 'ok' && result === false),
     requires: (op) => (op === 'read' ? ['result'] : ['value']),
-    refuses,
+    refuses: validate,
   };
 }
 
@@ -88,7 +89,7 @@ export function bankModel(init: Balances = {}): Model<Balances> {
 export const bank: Model<Balances> = bankModel();
 
 /** The state before the first read, which holds the net change of each account so far. */
-interface Unseen {
+interface UnknownBalances {
   readonly moved: Balances;
 }
 
@@ -96,13 +97,13 @@ interface Unseen {
  * A bank whose initial balances are unknown, as in Jepsen's histories. The first read determines
  * the balances.
  */
-export const openedBank: Model<Unseen | Balances> = {
+export const bankWithUnknownBalances: Model<UnknownBalances | Balances> = {
   ...bankModel(),
   init: { moved: {} },
   // Not even reads are pure, because the first one determines the balances.
   pure: () => false,
   step: (state, operation) => {
-    const { moved: before } = state as Unseen;
+    const { moved: before } = state as UnknownBalances;
     if (typeof before !== 'object') return step(state as Balances, operation);
     const { op, value, result, status } = operation;
     if (op === 'read') return status === 'info' ? state : (result as Balances);

@@ -36,45 +36,48 @@ interface Step {
   readonly lease?: unknown;
 }
 
-interface Stepped {
+interface StepResult {
   readonly keys: ReadonlyMap<string, Entry>;
-  readonly told: Fields;
+  readonly response: Fields;
 }
 
-const empty: Store = { revision: 1, keys: new Map(), leases: new Set() };
+const emptyStore: Store = { revision: 1, keys: new Map(), leases: new Set() };
 
-const changes = ['put', 'delete', 'commit', 'grant', 'revoke'];
-const others = ['get', 'range', 'compact', 'defragment'];
+const writeOperations = ['put', 'delete', 'commit', 'grant', 'revoke'];
+const readOnlyOperations = ['get', 'range', 'compact', 'defragment'];
 
 function step(store: Store, operation: Operation): Store | undefined {
   const { result, status } = operation;
-  const [after, told] = applied(store, operation);
+  const [after, response] = applyOperation(store, operation);
   if (status === 'info') return after;
-  return agrees({ ...told, revision: after.revision }, result) ? after : undefined;
+  return matchesResponse({ ...response, revision: after.revision }, result) ? after : undefined;
 }
 
 /** Returns true if every field of the recorded result matches the model's response. */
-function agrees(told: Fields, result: unknown): boolean {
-  return Object.entries((result ?? {}) as Fields).every(([name, seen]) => {
-    if (!(name in told)) return true;
-    const there = told[name];
-    if (name !== 'results' && name !== 'kvs') return sameValue(there, seen);
-    const [answers, all] = [(seen ?? []) as Fields[], there as Fields[]];
-    return answers.length === all.length && all.every((one, at) => agrees(one, answers[at]));
+function matchesResponse(response: Fields, result: unknown): boolean {
+  return Object.entries((result ?? {}) as Fields).every(([name, actual]) => {
+    if (!(name in response)) return true;
+    const expected = response[name];
+    if (name !== 'results' && name !== 'kvs') return sameValue(expected, actual);
+    const [actualItems, expectedItems] = [(actual ?? []) as Fields[], expected as Fields[]];
+    return (
+      actualItems.length === expectedItems.length &&
+      expectedItems.every((item, at) => matchesResponse(item, actualItems[at]))
+    );
   });
 }
 
-function applied(store: Store, operation: Step): readonly [Store, Fields] {
+function applyOperation(store: Store, operation: Step): readonly [Store, Fields] {
   const { op, value } = operation;
   if (op === 'grant') return [{ ...store, leases: new Set([...store.leases, value]) }, {}];
-  if (op === 'revoke') return [revoked(store, value), {}];
+  if (op === 'revoke') return [revokeLease(store, value), {}];
   if (op === 'compact' || op === 'defragment') return [store, {}];
-  if (op === 'commit') return committed(store, value as Commit);
-  const { keys, told } = stepped(store, store.keys, operation);
-  return [changed(store, keys), told];
+  if (op === 'commit') return applyCommit(store, value as Commit);
+  const { keys, response } = applyStep(store, store.keys, operation);
+  return [withKeys(store, keys), response];
 }
 
-const changed = (store: Store, keys: Store['keys']): Store =>
+const withKeys = (store: Store, keys: Store['keys']): Store =>
   keys === store.keys ? store : { ...store, keys, revision: store.revision + 1 };
 
 interface Commit {
@@ -83,71 +86,78 @@ interface Commit {
   readonly else?: readonly Step[];
 }
 
-function committed(store: Store, commit: Commit): readonly [Store, Fields] {
-  const holds = (commit.if ?? []).every(({ key, ...wanted }) => {
-    const there = store.keys.get(String(key)) ?? absent;
-    return Object.entries(wanted).every(([name, one]) =>
-      sameValue(there[name as keyof Entry], one),
+function applyCommit(store: Store, commit: Commit): readonly [Store, Fields] {
+  const conditionsHold = (commit.if ?? []).every(({ key, ...wanted }) => {
+    const current = store.keys.get(String(key)) ?? missingEntry;
+    return Object.entries(wanted).every(([name, expected]) =>
+      sameValue(current[name as keyof Entry], expected),
     );
   });
   let { keys } = store;
-  const results = ((holds ? commit.then : commit.else) ?? []).map((each) => {
-    const { keys: next, told } = stepped(store, keys, each);
+  const results = ((conditionsHold ? commit.then : commit.else) ?? []).map((each) => {
+    const { keys: next, response } = applyStep(store, keys, each);
     keys = next;
-    return told;
+    return response;
   });
-  return [changed(store, keys), { failed: !holds, results }];
+  return [withKeys(store, keys), { failed: !conditionsHold, results }];
 }
 
-const absent: Entry = { value: null, modRevision: 0, version: 0, lease: undefined };
+const missingEntry: Entry = { value: null, modRevision: 0, version: 0, lease: undefined };
 
-function stepped(store: Store, keys: Store['keys'], { op, key, value, lease }: Step): Stepped {
+function applyStep(store: Store, keys: Store['keys'], { op, key, value, lease }: Step): StepResult {
   const name = String(key);
-  const there = keys.get(name);
+  const existing = keys.get(name);
   if (op === 'put') {
     // A put with an expired or revoked lease does nothing.
-    if (lease !== undefined && !store.leases.has(lease)) return { keys, told: {} };
-    const version = (there?.version ?? 0) + 1;
+    if (lease !== undefined && !store.leases.has(lease)) return { keys, response: {} };
+    const version = (existing?.version ?? 0) + 1;
     const entry = { value: value ?? null, modRevision: store.revision + 1, version, lease };
-    return { keys: new Map(keys).set(name, entry), told: {} };
+    return { keys: new Map(keys).set(name, entry), response: {} };
   }
   if (op === 'delete') {
-    if (there === undefined) return { keys, told: { deleted: 0 } };
-    const left = new Map(keys);
-    left.delete(name);
-    return { keys: left, told: { deleted: 1 } };
+    if (existing === undefined) return { keys, response: { deleted: 0 } };
+    const remainingKeys = new Map(keys);
+    remainingKeys.delete(name);
+    return { keys: remainingKeys, response: { deleted: 1 } };
   }
-  const at = (value as Fields | null)?.['revision'];
-  if (at !== undefined && at !== store.revision) return { keys, told: {} };
+  const readRevision = (value as Fields | null)?.['revision'];
+  if (readRevision !== undefined && readRevision !== store.revision) return { keys, response: {} };
   return {
     keys,
-    told: op === 'get' ? visibleFields(there ?? absent) : ranged(keys, (value ?? {}) as Fields),
+    response:
+      op === 'get'
+        ? visibleFields(existing ?? missingEntry)
+        : readRange(keys, (value ?? {}) as Fields),
   };
 }
 
-const visibleFields = ({ value, modRevision, version }: Entry): Fields => ({ value, modRevision, version });
+const visibleFields = ({ value, modRevision, version }: Entry): Fields => ({
+  value,
+  modRevision,
+  version,
+});
 
-function ranged(keys: Store['keys'], { from, to, prefix, limit }: Fields): Fields {
-  const isIn = (name: string): boolean =>
+function readRange(keys: Store['keys'], { from, to, prefix, limit }: Fields): Fields {
+  const isInRange = (name: string): boolean =>
     prefix === undefined
       ? name >= String(from) && name < String(to)
       : name.startsWith(String(prefix));
-  const names = [...keys.keys()].filter(isIn).sort();
-  const shown = names.slice(0, typeof limit === 'number' && limit > 0 ? limit : undefined);
-  const kvs = shown.map((key) => ({ key, ...visibleFields(keys.get(key) as Entry) }));
+  const names = [...keys.keys()].filter(isInRange).sort();
+  const limited = names.slice(0, typeof limit === 'number' && limit > 0 ? limit : undefined);
+  const kvs = limited.map((key) => ({ key, ...visibleFields(keys.get(key) as Entry) }));
   return { kvs, count: names.length };
 }
 
-function revoked(store: Store, ended: unknown): Store {
-  const leases = new Set([...store.leases].filter((lease) => !sameValue(lease, ended)));
-  const left = [...store.keys].filter(
-    ([, { lease }]) => lease === undefined || !sameValue(lease, ended),
+function revokeLease(store: Store, revokedLease: unknown): Store {
+  const leases = new Set([...store.leases].filter((lease) => !sameValue(lease, revokedLease)));
+  const remainingEntries = [...store.keys].filter(
+    ([, { lease }]) => lease === undefined || !sameValue(lease, revokedLease),
   );
-  const keys = left.length === store.keys.size ? store.keys : new Map(left);
-  return { ...changed(store, keys), leases };
+  const keys = remainingEntries.length === store.keys.size ? store.keys : new Map(remainingEntries);
+  return { ...withKeys(store, keys), leases };
 }
 
-function refuses({ op, result, status }: Shape): string | undefined {
+function validate({ op, result, status }: Shape): string | undefined {
   if (status !== 'ok' || result === null || result === undefined) return undefined;
   if (typeof result === 'object' && !Array.isArray(result)) return undefined;
   return `field "result": expected the response to ${op}, such as {revision: 7}`;
@@ -155,11 +165,11 @@ function refuses({ op, result, status }: Shape): string | undefined {
 
 export const etcd: Model<Store> = {
   name: 'etcd',
-  operations: [...changes, ...others],
-  init: empty,
+  operations: [...writeOperations, ...readOnlyOperations],
+  init: emptyStore,
   step,
-  pure: ({ op }) => others.includes(op),
+  pure: ({ op }) => readOnlyOperations.includes(op),
   requires: (op) =>
     op === 'get' || op === 'delete' ? ['key'] : op === 'put' ? ['key', 'value'] : [],
-  refuses,
+  refuses: validate,
 };

@@ -15,66 +15,72 @@ import type { Operation } from '../operation.ts';
  * The first this many steps of each operation name are run twice, and checked for mutation of the
  * state.
  */
-const watchedMax = 32;
+const checkedStepsMax = 32;
 
-const known = new WeakMap<Model, Model>();
+const guardedModels = new WeakMap<Model, Model>();
 
 /** Returns a cached wrapper of the model whose functions are checked. */
-export function guarded(model: Model): Model {
-  const there = known.get(model) ?? watching(model);
-  known.set(model, there);
-  return there;
+export function guardModel(model: Model): Model {
+  const wrapper = guardedModels.get(model) ?? wrapModel(model);
+  guardedModels.set(model, wrapper);
+  return wrapper;
 }
 
-function watching(model: Model): Model {
+function wrapModel(model: Model): Model {
   const { name, operations, init, hash, equal, partition, pure } = model;
-  const taken = new Map<string, number>();
+  const stepCounts = new Map<string, number>();
   return {
     name,
     operations,
     init,
     step: (state, operation) => {
-      const count = taken.get(operation.op) ?? 0;
-      if (count >= watchedMax) return stepped(model, state, operation);
-      taken.set(operation.op, count + 1);
-      return steppedTwice(model, state, operation);
+      const count = stepCounts.get(operation.op) ?? 0;
+      if (count >= checkedStepsMax) return callStep(model, state, operation);
+      stepCounts.set(operation.op, count + 1);
+      return callStepTwice(model, state, operation);
     },
     ...(pure === undefined
       ? {}
-      : { pure: (o) => calling(model, 'pure', o, () => pure.call(model, o)) }),
+      : {
+          pure: (operation) =>
+            callModel(model, 'pure', operation, () => pure.call(model, operation)),
+        }),
     ...(partition === undefined
       ? {}
-      : { partition: (o) => calling(model, 'partition', o, () => partition.call(model, o)) }),
+      : {
+          partition: (operation) =>
+            callModel(model, 'partition', operation, () => partition.call(model, operation)),
+        }),
     ...(model.describeState && { describeState: model.describeState.bind(model) }),
-    ...(hash === undefined ? {} : { hash: (state) => hashed(model, state) }),
+    ...(hash === undefined ? {} : { hash: (state) => callHash(model, state) }),
     ...(equal === undefined
       ? {}
-      : { equal: (a, b) => calling(model, 'equal', undefined, () => equal.call(model, a, b)) }),
+      : { equal: (a, b) => callModel(model, 'equal', undefined, () => equal.call(model, a, b)) }),
   };
 }
 
-function stepped(model: Model, state: unknown, operation: Operation): unknown {
-  const after = calling(model, 'step', operation, () => model.step(state, operation));
+function callStep(model: Model, state: unknown, operation: Operation): unknown {
+  const after = callModel(model, 'step', operation, () => model.step(state, operation));
   if (!isPromise(after)) return after;
   throw new HistoryError(`model ${model.name}: step returned a promise; expected a state`);
 }
 
-function steppedTwice(model: Model, state: unknown, operation: Operation): unknown {
+function callStepTwice(model: Model, state: unknown, operation: Operation): unknown {
   const table = new Interner();
   const before = table.intern(state);
-  const after = stepped(model, state, operation);
-  const what =
+  const after = callStep(model, state, operation);
+  const problem =
     table.intern(state) === before
-      ? agree(model, after, stepped(model, state, operation))
+      ? areStatesEqual(model, after, callStep(model, state, operation))
         ? undefined
         : 'step is nondeterministic; it must depend only on its arguments'
       : 'step mutates its input state; it must return a new one';
-  if (what === undefined) return after;
-  throw new HistoryError(`model ${model.name}: ${what} (${operationText(operation)})`);
+  if (problem === undefined) return after;
+  throw new HistoryError(`model ${model.name}: ${problem} (${operationText(operation)})`);
 }
 
-function hashed(model: Model, state: unknown): string | number {
-  const value: unknown = calling(model, 'hash', undefined, () => model.hash?.(state));
+function callHash(model: Model, state: unknown): string | number {
+  const value: unknown = callModel(model, 'hash', undefined, () => model.hash?.(state));
   if (typeof value === 'string' || (typeof value === 'number' && !Number.isNaN(value))) {
     return value;
   }
@@ -84,30 +90,35 @@ function hashed(model: Model, state: unknown): string | number {
   );
 }
 
-function calling<T>(model: Model, what: string, on: Operation | undefined, work: () => T): T {
+function callModel<T>(
+  model: Model,
+  method: string,
+  operation: Operation | undefined,
+  work: () => T,
+): T {
   try {
     return work();
   } catch (cause) {
     if (cause instanceof HistoryError) throw cause;
-    const where = on === undefined ? '' : ` on ${operationText(on)}`;
+    const where = operation === undefined ? '' : ` on ${operationText(operation)}`;
     const message = cause instanceof Error ? cause.message : String(cause);
-    throw new HistoryError(`model ${model.name}: ${what} fails${where}: ${message}`, { cause });
+    throw new HistoryError(`model ${model.name}: ${method} fails${where}: ${message}`, { cause });
   }
 }
 
-function agree(model: Model, one: unknown, other: unknown): boolean {
+function areStatesEqual(model: Model, one: unknown, other: unknown): boolean {
   if (one === undefined || other === undefined) return one === other;
   const { equal } = model;
   if (equal !== undefined) {
-    return calling(model, 'equal', undefined, () => equal.call(model, one, other));
+    return callModel(model, 'equal', undefined, () => equal.call(model, one, other));
   }
-  if (model.hash !== undefined) return hashed(model, one) === hashed(model, other);
+  if (model.hash !== undefined) return callHash(model, one) === callHash(model, other);
   const table = new Interner();
   // Class instances are compared by identity, so two results cannot be compared.
-  return isOfClass(one) || table.intern(one) === table.intern(other);
+  return isClassInstance(one) || table.intern(one) === table.intern(other);
 }
 
-function isOfClass(value: unknown): boolean {
+function isClassInstance(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return false;
   if (value instanceof Map || value instanceof Set) return false;
   const prototype: unknown = Object.getPrototypeOf(value);

@@ -1,6 +1,6 @@
 /**
  * The key-value and register models, with get, put, append, cas and delete on independent keys. A
- * missing key reads as null, unless the store returns something else for it (see `missingAs`). A
+ * missing key reads as null, unless the store returns something else for it (see `inferMissingValue`). A
  * cas whose result is false is a read that saw a value other than its `from`. The results of put,
  * append and delete are ignored. An append concatenates strings, and otherwise builds a list.
  */
@@ -25,9 +25,9 @@ const registerKinds = {
   put: 'put',
 } as const satisfies Record<string, RegisterKind>;
 
-type Required = Readonly<Record<string, readonly ('key' | 'value' | 'result')[]>>;
+type RequiredFields = Readonly<Record<string, readonly ('key' | 'value' | 'result')[]>>;
 
-const kvRequired: Required = {
+const kvRequired: RequiredFields = {
   get: ['key', 'result'],
   put: ['key', 'value'],
   append: ['key', 'value'],
@@ -36,7 +36,7 @@ const kvRequired: Required = {
 };
 
 /** A single register needs no key. */
-const registerRequired: Required = {
+const registerRequired: RequiredFields = {
   read: ['result'],
   write: ['value'],
   cas: ['value', 'result'],
@@ -44,13 +44,13 @@ const registerRequired: Required = {
   put: ['key', 'value'],
 };
 
-function stepOf(kinds: Readonly<Record<string, RegisterKind>>, missing: unknown) {
+function createStep(kinds: Readonly<Record<string, RegisterKind>>, missing: unknown) {
   return (state: unknown, operation: Operation): unknown => {
     const { value, status } = operation;
     const kind = kinds[operation.op];
     if (kind === 'put') return value ?? null;
     if (kind === 'delete') return missing;
-    if (kind === 'append') return appended(state, value ?? null);
+    if (kind === 'append') return appendValue(state, value ?? null);
     if (kind === 'get') {
       return status === 'info' || sameValue(state, operation.result) ? state : undefined;
     }
@@ -61,17 +61,17 @@ function stepOf(kinds: Readonly<Record<string, RegisterKind>>, missing: unknown)
   };
 }
 
-function registers(
+function createRegisterModel(
   name: string,
   { init, missing }: Omit<Registers, 'kinds'>,
   kinds: Readonly<Record<string, RegisterKind>>,
-  required: Required,
+  required: RequiredFields,
 ): Model {
   return {
     name,
     operations: Object.keys(kinds),
     init,
-    step: stepOf(kinds, missing),
+    step: createStep(kinds, missing),
     pure: (operation) =>
       kinds[operation.op] === 'get' || (operation.op === 'cas' && operation.result === false),
     requires: (op) => required[op] ?? [],
@@ -84,12 +84,12 @@ function registers(
 
 /** Creates a {@link kv} model in which keys start as `init` and deleted keys read as `missing`. */
 export function kvModel(init: unknown = null, missing: unknown = null): Model {
-  return registers('kv', { init, missing }, kvKinds, kvRequired);
+  return createRegisterModel('kv', { init, missing }, kvKinds, kvRequired);
 }
 
 /** Creates a {@link register} model in which every register starts as `init`. */
 export function registerModel(init: unknown = null): Model {
-  return registers('register', { init, missing: null }, registerKinds, registerRequired);
+  return createRegisterModel('register', { init, missing: null }, registerKinds, registerRequired);
 }
 
 /** A key-value store with `get`, `put`, `append`, `cas` and `delete`. Keys start as null. */
@@ -113,19 +113,19 @@ function valueSteps(
   const { op, value, to, result, status, table } = columns;
   const kindOf = columns.names.map((name) => kinds[name]);
   const deleted = table.intern(missing);
-  const [yes, no] = [table.intern(true), table.intern(false)];
+  const [trueId, falseId] = [table.intern(true), table.intern(false)];
 
   const append = (state: number, piece: number): number => {
     const old = table.value(state);
     const isLong = (typeof old === 'string' || Array.isArray(old)) && old.length > lengthMax;
-    return isLong ? impossible : table.intern(appended(old, table.value(piece)));
+    return isLong ? impossible : table.intern(appendValue(old, table.value(piece)));
   };
 
   return {
     initial: table.intern(init),
     reads: (row) => {
       const kind = kindOf[op[row] as number];
-      return kind === 'get' || (kind === 'cas' && result[row] === no && status[row] !== INFO);
+      return kind === 'get' || (kind === 'cas' && result[row] === falseId && status[row] !== INFO);
     },
     after: (state, row) => {
       const kind = kindOf[op[row] as number];
@@ -134,10 +134,10 @@ function valueSteps(
       if (kind === 'delete') return deleted;
       if (kind === 'append') return append(state, value[row] as number);
       const swaps = state === value[row];
-      if (status[row] === INFO || result[row] === yes) {
+      if (status[row] === INFO || result[row] === trueId) {
         return swaps ? (to[row] as number) : impossible;
       }
-      return result[row] === no && !swaps ? state : impossible;
+      return result[row] === falseId && !swaps ? state : impossible;
     },
   };
 }
@@ -146,7 +146,7 @@ function valueSteps(
  * The value that a deleted key reads as: null if any read returns null, otherwise the initial
  * value. Stores without null return 0 or the empty string for both.
  */
-export function missingAs(columns: Columns, init: unknown): unknown {
+export function inferMissingValue(columns: Columns, init: unknown): unknown {
   const { count, names, op, status, result } = columns;
   const get = names.indexOf('get');
   if (!names.includes('delete')) return null;
@@ -160,8 +160,8 @@ export function missingAs(columns: Columns, init: unknown): unknown {
  * The result of `append`, shared with kvMachine.ts. Strings are joined and lists grow; null is the
  * empty value of both.
  */
-export function appended(old: unknown, more: unknown): unknown {
-  if (typeof more === 'string' && typeof old === 'string') return old + more;
-  if (old === null || old === undefined) return typeof more === 'string' ? more : [more];
-  return Array.isArray(old) ? [...(old as unknown[]), more] : [old, more];
+export function appendValue(old: unknown, suffix: unknown): unknown {
+  if (typeof suffix === 'string' && typeof old === 'string') return old + suffix;
+  if (old === null || old === undefined) return typeof suffix === 'string' ? suffix : [suffix];
+  return Array.isArray(old) ? [...(old as unknown[]), suffix] : [old, suffix];
 }

@@ -7,12 +7,19 @@
  */
 import { INFO, type Columns } from '../columns.ts';
 import { sameValue, showValue, type Interner } from '../interner.ts';
-import type { KnownEffects, Machine, Partition, RegisterKind, Registers, Start } from '../model.ts';
+import type {
+  KnownEffects,
+  Machine,
+  Partition,
+  RegisterKind,
+  Registers,
+  MachineOptions,
+} from '../model.ts';
 import { HistoryError } from '../operation.ts';
-import { betweenPieces, betweenYields, type Turns } from '../turns.ts';
-import { appended } from './kv.ts';
+import { slowYieldMask, yieldMask, type Coroutine } from '../coroutine.ts';
+import { appendValue } from './kv.ts';
 
-interface RegisterDialect extends Registers {
+interface RegisterOptions extends Registers {
   /** If true, an append is not restricted to the one step that the reads allow. */
   readonly plain?: boolean;
   /**
@@ -23,26 +30,26 @@ interface RegisterDialect extends Registers {
 }
 
 /** One zeroed scratch column per check, shared by the machines of its keys. */
-const scratches = new WeakMap<object, { zeros: Int32Array }>();
+const scratchByColumns = new WeakMap<object, { zeros: Int32Array }>();
 
 function scratchOf(columns: Columns): { zeros: Int32Array } {
-  const there = scratches.get(columns) ?? { zeros: new Int32Array(0) };
-  scratches.set(columns, there);
-  return there;
+  const scratch = scratchByColumns.get(columns) ?? { zeros: new Int32Array(0) };
+  scratchByColumns.set(columns, scratch);
+  return scratch;
 }
 
 export function registerMachine(
   columns: Columns,
   partition: Partition,
   registers: Registers,
-  start: Start = {},
-): Turns<Machine> {
-  const dialect = { ...registers, scratch: scratchOf(columns), ...start };
-  return KvMachine.compile(columns, partition, dialect);
+  start: MachineOptions = {},
+): Coroutine<Machine> {
+  const options = { ...registers, scratch: scratchOf(columns), ...start };
+  return KvMachine.compile(columns, partition, options);
 }
 
 /** The effect of a get with an unknown outcome, which the search never tries. */
-const none = -1;
+const noEffect = -1;
 
 class KvMachine implements Machine {
   initial = 0;
@@ -67,14 +74,14 @@ class KvMachine implements Machine {
    * The pieces that can lead to a relevant state. Appending any other piece acts like a put of the
    * unread state.
    */
-  readonly #seen = new Set<number>();
+  readonly #relevantPieces = new Set<number>();
   /** Maps state * piece count + piece to the next state, if that state is relevant. */
-  readonly #appends = new Map<number, number>();
-  readonly #from: number[] = [];
-  readonly #to: number[] = [];
-  readonly #pairs = new Map<number, number>();
+  readonly #appendTransitions = new Map<number, number>();
+  readonly #casFrom: number[] = [];
+  readonly #casTo: number[] = [];
+  readonly #casEffects = new Map<number, number>();
 
-  private constructor(columns: Columns, { kinds, missing }: RegisterDialect) {
+  private constructor(columns: Columns, { kinds, missing }: RegisterOptions) {
     this.#missing = columns.table.intern(missing);
     this.#columns = columns;
     this.#kinds = columns.names.map((name) => kinds[name]);
@@ -83,10 +90,10 @@ class KvMachine implements Machine {
   static *compile(
     columns: Columns,
     partition: Partition,
-    dialect: RegisterDialect,
-  ): Turns<KvMachine> {
-    const machine = new KvMachine(columns, dialect);
-    yield* machine.#compile(partition, dialect);
+    options: RegisterOptions,
+  ): Coroutine<KvMachine> {
+    const machine = new KvMachine(columns, options);
+    yield* machine.#compile(partition, options);
     return machine;
   }
 
@@ -94,13 +101,13 @@ class KvMachine implements Machine {
    * The scratch array may be in use across a yield, so the caller must compile the keys of a
    * history one at a time.
    */
-  *#compile(partition: Partition, dialect: RegisterDialect): Turns<void> {
-    const { scratch } = dialect;
+  *#compile(partition: Partition, options: RegisterOptions): Coroutine<void> {
+    const { scratch } = options;
     const columns = this.#columns;
-    const init = columns.table.intern(dialect.init);
+    const init = columns.table.intern(options.init);
     const { table } = columns;
     if (scratch.zeros.length < table.size) scratch.zeros = new Int32Array(2 * table.size);
-    let values = yield* this.#look(partition, scratch.zeros);
+    let values = yield* this.#collectValues(partition, scratch.zeros);
     let steps: Step[] = [];
     if (this.#pieces.size > 0) {
       const relevant = new Set(values);
@@ -109,26 +116,28 @@ class KvMachine implements Machine {
     }
     this.#values = values;
     this.#unread = values.length;
-    const locals = this.#locals(scratch);
-    this.initial = this.#local(locals, init);
+    const stateIndex = this.#buildStateIndex(scratch);
+    this.initial = this.#stateOf(stateIndex, init);
     this.#appendBase = 3 * (this.#unread + 1);
     this.#casBase = this.#appendBase + this.#pieces.size;
     for (const { from, piece, to } of steps) {
-      this.#seen.add(piece);
-      const key = this.#local(locals, from) * this.#pieces.size + this.#piece(piece);
-      this.#appends.set(key, this.#local(locals, to));
+      this.#relevantPieces.add(piece);
+      const key = this.#stateOf(stateIndex, from) * this.#pieces.size + this.#pieceIndex(piece);
+      this.#appendTransitions.set(key, this.#stateOf(stateIndex, to));
     }
-    const free = steps.length === 0 || dialect.plain === true;
-    const forced = free ? undefined : yield* this.#forced(partition, steps, init);
+    const isUnrestricted = steps.length === 0 || options.plain === true;
+    const forced = isUnrestricted
+      ? undefined
+      : yield* this.#findForcedAppends(partition, steps, init);
     this.effect = new Int32Array(partition.rows.length);
     for (let op = 0; op < this.effect.length; op += 1) {
-      if ((op & betweenYields) === betweenYields) yield;
-      this.effect[op] = this.#effectOf(partition.rows[op] as number, locals, forced);
+      if ((op & yieldMask) === yieldMask) yield;
+      this.effect[op] = this.#effectOf(partition.rows[op] as number, stateIndex, forced);
     }
-    for (const value of this.#values) locals[value] = 0;
+    for (const value of this.#values) stateIndex[value] = 0;
     const reads = this.#unread + 1;
-    this.pure = new Uint8Array(this.#casBase + this.#from.length).fill(1, reads, 3 * reads);
-    this.known = yield* this.#facts();
+    this.pure = new Uint8Array(this.#casBase + this.#casFrom.length).fill(1, reads, 3 * reads);
+    this.known = yield* this.#describeEffects();
   }
 
   next(state: number, effect: number): number {
@@ -138,10 +147,10 @@ class KvMachine implements Machine {
     if (effect < 3 * count) return state === effect - 2 * count ? -1 : state;
     if (effect < this.#casBase) {
       const key = state * this.#pieces.size + effect - this.#appendBase;
-      return this.#appends.get(key) ?? this.#unread;
+      return this.#appendTransitions.get(key) ?? this.#unread;
     }
     const pair = effect - this.#casBase;
-    return this.#from[pair] === state ? (this.#to[pair] as number) : -1;
+    return this.#casFrom[pair] === state ? (this.#casTo[pair] as number) : -1;
   }
 
   show(state: number): string {
@@ -153,7 +162,7 @@ class KvMachine implements Machine {
    * Fills the scratch array with the state + 1 of each relevant interned value. Other entries
    * remain 0.
    */
-  #locals(scratch: { zeros: Int32Array }): Int32Array {
+  #buildStateIndex(scratch: { zeros: Int32Array }): Int32Array {
     const { size } = this.#columns.table;
     if (scratch.zeros.length < size) scratch.zeros = new Int32Array(size + (size >> 2));
     for (let local = 0; local < this.#values.length; local += 1) {
@@ -162,12 +171,12 @@ class KvMachine implements Machine {
     return scratch.zeros;
   }
 
-  #local(locals: Int32Array, value: number): number {
-    const there = locals[value] as number;
-    return there === 0 ? this.#unread : there - 1;
+  #stateOf(stateIndex: Int32Array, value: number): number {
+    const entry = stateIndex[value] as number;
+    return entry === 0 ? this.#unread : entry - 1;
   }
 
-  #piece(value: number): number {
+  #pieceIndex(value: number): number {
     return this.#pieces.get(value) as number;
   }
 
@@ -175,12 +184,12 @@ class KvMachine implements Machine {
    * Returns the values that operations observe, and marks them in `seen`. Also collects the
    * appended pieces.
    */
-  *#look(partition: Partition, seen: Int32Array): Turns<number[]> {
+  *#collectValues(partition: Partition, seen: Int32Array): Coroutine<number[]> {
     const { value, result, op, status } = this.#columns;
     const values: number[] = [];
     const { rows } = partition;
     for (let at = 0; at < rows.length; at += 1) {
-      if ((at & betweenYields) === betweenYields) yield;
+      if ((at & yieldMask) === yieldMask) yield;
       const row = rows[at] as number;
       const kind = this.#kinds[op[row] as number];
       if (kind === 'append') {
@@ -189,16 +198,20 @@ class KvMachine implements Machine {
         continue;
       }
       if (kind !== 'cas' && (kind !== 'get' || status[row] === INFO)) continue;
-      const looked = (kind === 'get' ? result[row] : value[row]) as number;
-      if (seen[looked] !== 0) continue;
-      seen[looked] = 1;
-      values.push(looked);
+      const observed = (kind === 'get' ? result[row] : value[row]) as number;
+      if (seen[observed] !== 0) continue;
+      seen[observed] = 1;
+      values.push(observed);
     }
     return values;
   }
 
   /** Finds the appends that can only be one particular step, and returns those steps by piece. */
-  *#forced(partition: Partition, steps: readonly Step[], init: number): Turns<Map<number, Step>> {
+  *#findForcedAppends(
+    partition: Partition,
+    steps: readonly Step[],
+    init: number,
+  ): Coroutine<Map<number, Step>> {
     const { value, to, result, op, status, table } = this.#columns;
     const needed = new Set<number>();
     const written = new Map<number, number>();
@@ -207,7 +220,7 @@ class KvMachine implements Machine {
       counts.set(id as number, (counts.get(id as number) ?? 0) + 1);
     };
     for (let at = 0; at < partition.rows.length; at += 1) {
-      if ((at & betweenYields) === betweenYields) yield;
+      if ((at & yieldMask) === yieldMask) yield;
       const row = partition.rows[at] as number;
       const kind = this.#kinds[op[row] as number];
       if (kind === 'get') {
@@ -220,42 +233,45 @@ class KvMachine implements Machine {
         if (status[row] !== INFO) needed.add(value[row] as number);
       } else count(written, kind === 'delete' ? this.#missing : value[row]);
     }
-    return yield* onlySteps(needed, steps, { written, appended: pieces }, init);
+    return yield* forcedSteps(needed, steps, { written, appended: pieces }, init);
   }
 
-  #effectOf(row: number, locals: Int32Array, forced: Map<number, Step> | undefined): number {
+  #effectOf(row: number, stateIndex: Int32Array, forced: Map<number, Step> | undefined): number {
     const { value, to, result, op, status, table } = this.#columns;
     const kind = this.#kinds[op[row] as number];
     const count = this.#unread + 1;
-    const of = (id: number | undefined): number => this.#local(locals, id as number);
-    if (kind === 'put') return of(value[row]);
-    if (kind === 'delete') return of(this.#missing);
+    const stateOf = (id: number | undefined): number => this.#stateOf(stateIndex, id as number);
+    if (kind === 'put') return stateOf(value[row]);
+    if (kind === 'delete') return stateOf(this.#missing);
     if (kind === 'append') {
       const piece = value[row] as number;
-      const only = forced?.get(piece);
-      if (only !== undefined) return this.#pair(of(only.from), of(only.to));
-      return this.#seen.has(piece) ? this.#appendBase + this.#piece(piece) : this.#unread;
+      const forcedStep = forced?.get(piece);
+      if (forcedStep !== undefined)
+        return this.#casEffect(stateOf(forcedStep.from), stateOf(forcedStep.to));
+      return this.#relevantPieces.has(piece)
+        ? this.#appendBase + this.#pieceIndex(piece)
+        : this.#unread;
     }
-    if (kind === 'get') return status[row] === INFO ? none : count + of(result[row]);
+    if (kind === 'get') return status[row] === INFO ? noEffect : count + stateOf(result[row]);
     const outcome = table.value(result[row] as number);
     if (status[row] !== INFO && outcome !== true) {
-      if (outcome === false) return 2 * count + of(value[row]);
+      if (outcome === false) return 2 * count + stateOf(value[row]);
       throw new HistoryError(`operation ${row}: the result of cas must be true or false`);
     }
-    return this.#pair(of(value[row]), of(to[row]));
+    return this.#casEffect(stateOf(value[row]), stateOf(to[row]));
   }
 
-  #pair(from: number, to: number): number {
+  #casEffect(from: number, to: number): number {
     const key = from * (this.#unread + 1) + to;
-    const seen = this.#pairs.get(key);
-    if (seen !== undefined) return seen;
-    this.#from.push(from);
-    const effect = this.#casBase + this.#to.push(to) - 1;
-    this.#pairs.set(key, effect);
+    const existing = this.#casEffects.get(key);
+    if (existing !== undefined) return existing;
+    this.#casFrom.push(from);
+    const effect = this.#casBase + this.#casTo.push(to) - 1;
+    this.#casEffects.set(key, effect);
     return effect;
   }
 
-  *#facts(): Turns<KnownEffects> {
+  *#describeEffects(): Coroutine<KnownEffects> {
     const states = this.#unread + 1;
     const count = this.pure.length;
     const needs = new Int32Array(count).fill(-1);
@@ -264,15 +280,15 @@ class KvMachine implements Machine {
       sets[v] = v;
       needs[states + v] = v;
     }
-    needs.set(this.#from, this.#casBase);
-    sets.set(this.#to, this.#casBase);
+    needs.set(this.#casFrom, this.#casBase);
+    sets.set(this.#casTo, this.#casBase);
     const observes = new Uint8Array(count).fill(1, 2 * states, 3 * states);
     const steps: [from: number, to: number][][] = Array.from(this.#pieces, () => []);
-    for (const [key, to] of this.#appends) {
+    for (const [key, to] of this.#appendTransitions) {
       steps[key % steps.length]?.push([Math.floor(key / steps.length), to]);
     }
     const offset = new Int32Array(count + 1);
-    const made = new Int32Array(states + this.#appends.size + this.#to.length);
+    const made = new Int32Array(states + this.#appendTransitions.size + this.#casTo.length);
     const madeFrom = new Int32Array(made.length);
     let filled = 0;
     const add = (to: number, from: number): void => {
@@ -281,7 +297,7 @@ class KvMachine implements Machine {
       filled += 1;
     };
     for (let effect = 0; effect < count; effect += 1) {
-      if ((effect & betweenYields) === betweenYields) yield;
+      if ((effect & yieldMask) === yieldMask) yield;
       if (sets[effect] !== -1) add(sets[effect] as number, needs[effect] as number);
       else if (effect >= this.#appendBase) {
         for (const [from, to] of steps[effect - this.#appendBase] ?? []) add(to, from);
@@ -294,7 +310,7 @@ class KvMachine implements Machine {
   }
 }
 
-interface MakerCounts {
+interface ProducerCounts {
   /** For each interned value, the number of puts and cas operations that may have written it. */
   readonly written: ReadonlyMap<number, number>;
   /** For each interned piece, the number of operations that append it. */
@@ -312,51 +328,55 @@ interface MakerCounts {
  * If two needed values can only come from the same append, one of them never existed. Steps from
  * unreachable values may show which.
  */
-function* onlySteps(
+function* forcedSteps(
   needed: ReadonlySet<number>,
   steps: readonly Step[],
-  counts: MakerCounts,
+  counts: ProducerCounts,
   initial: number,
-): Turns<Map<number, Step>> {
+): Coroutine<Map<number, Step>> {
   const byTarget = new Map<number, Step[]>();
-  let looked = 0;
+  let iterations = 0;
   for (const step of steps) {
-    if ((++looked & betweenPieces) === 0) yield;
-    const there = byTarget.get(step.to);
-    if (there === undefined) byTarget.set(step.to, [step]);
-    else there.push(step);
+    if ((++iterations & slowYieldMask) === 0) yield;
+    const existing = byTarget.get(step.to);
+    if (existing === undefined) byTarget.set(step.to, [step]);
+    else existing.push(step);
   }
   const forced = new Map<number, Step>();
   const claimedTwice = new Set<number>();
   const queue = new Set(needed);
   for (const value of queue) {
-    if ((++looked & betweenPieces) === 0) yield;
-    const ways = byTarget.get(value);
-    const [only] = ways ?? [];
-    if (only === undefined || ways?.length !== 1 || value === initial) continue;
-    if (counts.written.has(value) || counts.appended.get(only.piece) !== 1) continue;
-    if (forced.has(only.piece)) {
-      claimedTwice.add(only.piece);
+    if ((++iterations & slowYieldMask) === 0) yield;
+    const producingSteps = byTarget.get(value);
+    const [forcedStep] = producingSteps ?? [];
+    if (forcedStep === undefined || producingSteps?.length !== 1 || value === initial) continue;
+    if (counts.written.has(value) || counts.appended.get(forcedStep.piece) !== 1) continue;
+    if (forced.has(forcedStep.piece)) {
+      claimedTwice.add(forcedStep.piece);
       continue;
     }
-    forced.set(only.piece, only);
-    queue.add(only.from);
+    forced.set(forcedStep.piece, forcedStep);
+    queue.add(forcedStep.from);
   }
   if (claimedTwice.size === 0) return forced;
   const possible = possibleSteps(steps, counts, initial);
-  if (possible.length < steps.length) return yield* onlySteps(needed, possible, counts, initial);
+  if (possible.length < steps.length) return yield* forcedSteps(needed, possible, counts, initial);
   for (const piece of claimedTwice) forced.delete(piece);
   return forced;
 }
 
 /** Drops the steps that start from a value that no operation can have produced. */
-function possibleSteps(steps: readonly Step[], { written }: MakerCounts, initial: number): Step[] {
-  const left = new Set([initial, ...written.keys()]);
-  for (let before = -1; before < left.size;) {
-    before = left.size;
-    for (const { from, to } of steps) if (left.has(from)) left.add(to);
+function possibleSteps(
+  steps: readonly Step[],
+  { written }: ProducerCounts,
+  initial: number,
+): Step[] {
+  const reachable = new Set([initial, ...written.keys()]);
+  for (let before = -1; before < reachable.size;) {
+    before = reachable.size;
+    for (const { from, to } of steps) if (reachable.has(from)) reachable.add(to);
   }
-  return steps.filter(({ from }) => left.has(from));
+  return steps.filter(({ from }) => reachable.has(from));
 }
 
 /** Appending `piece` in state `from` leaves `to`; all are interned values. */
@@ -381,7 +401,7 @@ function* appendSteps(
   table: Interner,
   relevant: Set<number>,
   pieces: ReadonlySet<number>,
-): Turns<Step[]> {
+): Coroutine<Step[]> {
   const texts = new Map<string, number>();
   for (const piece of pieces) {
     const text = table.value(piece);
@@ -389,12 +409,12 @@ function* appendSteps(
   }
   const lengths = [...new Set([...texts.keys()].map((text) => text.length))];
   const steps: Step[] = [];
-  let looked = 0;
+  let iterations = 0;
   for (const to of relevant) {
-    if ((++looked & betweenPieces) === 0) yield;
+    if ((++iterations & slowYieldMask) === 0) yield;
     const whole = table.value(to);
-    for (const [before, piece] of lastPieces(table, whole, texts, lengths, pieces)) {
-      if (!sameValue(appended(before, table.value(piece)), whole)) continue;
+    for (const [before, piece] of splitLastPiece(table, whole, texts, lengths, pieces)) {
+      if (!sameValue(appendValue(before, table.value(piece)), whole)) continue;
       const from = table.intern(before);
       relevant.add(from);
       steps.push({ from, piece, to });
@@ -404,7 +424,7 @@ function* appendSteps(
 }
 
 /** Yields every way to split `whole` into a previous value and an appended piece. */
-function* lastPieces(
+function* splitLastPiece(
   table: Interner,
   whole: unknown,
   texts: ReadonlyMap<string, number>,

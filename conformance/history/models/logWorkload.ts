@@ -12,11 +12,11 @@ const operations = [
   'debug-topic-partitions',
 ];
 
-export const logsRefused =
+export const logWorkloadError =
   "these are logs with offsets (send, poll), as in Jepsen's Kafka workload, which no built-in model supports: " +
   'use its own checker (jepsen.tests.kafka), or pass a file that exports a model: --model ./model.ts';
 
-export function isOfLogs(names: readonly string[]): boolean {
+export function isLogWorkload(names: readonly string[]): boolean {
   return names.includes('poll') && names.every((name) => operations.includes(name));
 }
 

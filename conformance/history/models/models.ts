@@ -10,8 +10,8 @@ const isRead = (op: string): boolean => op === 'read' || op === 'get';
 
 function counterStep(count: number, { op, value, result, status }: Operation): number | undefined {
   if (isRead(op)) return status === 'info' || result === count ? count : undefined;
-  const by = op === 'add' ? Number(value) : op === 'increment' ? 1 : -1;
-  const after = count + by;
+  const delta = op === 'add' ? Number(value) : op === 'increment' ? 1 : -1;
+  const after = count + delta;
   if (status === 'ok' && typeof result === 'number' && result !== after) return undefined;
   return after;
 }
@@ -29,8 +29,8 @@ export const counter: Model<number> = {
   pure: ({ op }) => isRead(op),
   refuses: ({ op, value, result, status }) => {
     if (op === 'add' && typeof value !== 'number') return 'field "value": expected a number';
-    const seen = !isRead(op) || status !== 'ok' || typeof result === 'number';
-    return seen ? undefined : `field "result": expected a number, as the operation is ${op}`;
+    const isValid = !isRead(op) || status !== 'ok' || typeof result === 'number';
+    return isValid ? undefined : `field "result": expected a number, as the operation is ${op}`;
   },
   requires: (op) => (isRead(op) ? ['result'] : op === 'add' ? ['value'] : []),
 };
@@ -59,29 +59,30 @@ const mutex: Model<boolean> = {
 const reads = ['get', 'read'];
 const puts = ['put', 'write'];
 
-function numbersStep(now: number | null, operation: Operation): number | null | undefined {
+function numbersStep(current: number | null, operation: Operation): number | null | undefined {
   const { op, value, result, status } = operation;
-  if (reads.includes(op)) return status === 'info' || numberIn(result) === now ? now : undefined;
+  if (reads.includes(op))
+    return status === 'info' || coerceNumber(result) === current ? current : undefined;
   if (op === 'delete') return null;
-  if (puts.includes(op)) return numberIn(value) as number | null;
-  const by = op === 'add' ? (numberIn(value) as number) : op === 'increment' ? 1 : -1;
-  const after = (now ?? 0) + by;
-  const told = numberIn(result);
-  return status === 'ok' && typeof told === 'number' && told !== after ? undefined : after;
+  if (puts.includes(op)) return coerceNumber(value) as number | null;
+  const delta = op === 'add' ? (coerceNumber(value) as number) : op === 'increment' ? 1 : -1;
+  const after = (current ?? 0) + delta;
+  const returned = coerceNumber(result);
+  return status === 'ok' && typeof returned === 'number' && returned !== after ? undefined : after;
 }
 
-function numberIn(given: unknown): unknown {
-  const isText = typeof given === 'string' && /^-?\d+(?:\.\d+)?$/.test(given);
-  return isText ? Number(given) : (given ?? null);
+function coerceNumber(raw: unknown): unknown {
+  const isText = typeof raw === 'string' && /^-?\d+(?:\.\d+)?$/.test(raw);
+  return isText ? Number(raw) : (raw ?? null);
 }
 
-function refuses({ op, value, result, status }: Shape): string | undefined {
-  const isNumber = (given: unknown): boolean => typeof numberIn(given) === 'number';
+function validateNumbers({ op, value, result, status }: Shape): string | undefined {
+  const isNumber = (raw: unknown): boolean => typeof coerceNumber(raw) === 'number';
   if (reads.includes(op) && status === 'ok' && (result ?? null) !== null && !isNumber(result)) {
     return `field "result": expected a number or null, as the operation is ${op}`;
   }
-  const gives = op === 'add' || puts.includes(op);
-  return gives && !isNumber(value) ? 'field "value": expected a number' : undefined;
+  const needsValue = op === 'add' || puts.includes(op);
+  return needsValue && !isNumber(value) ? 'field "value": expected a number' : undefined;
 }
 
 /**
@@ -97,23 +98,23 @@ export const numbers: Model<number | null> = {
   partition: ({ key }) => key,
   pure: ({ op }) => reads.includes(op),
   requires: (op) => (reads.includes(op) ? ['result'] : puts.includes(op) ? ['value'] : []),
-  refuses,
+  refuses: validateNumbers,
 };
 
 /**
  * The queries that sets, queues and stacks share: `size` returns a number, and `empty` a boolean.
  */
-const sizes: readonly string[] = ['size', 'empty'];
+const sizeQueries: readonly string[] = ['size', 'empty'];
 
-function isOfSize(held: readonly unknown[], { op, result, status }: Operation): boolean {
-  return status === 'info' || result === (op === 'size' ? held.length : held.length === 0);
+function matchesSize(items: readonly unknown[], { op, result, status }: Operation): boolean {
+  return status === 'info' || result === (op === 'size' ? items.length : items.length === 0);
 }
 
 type Queue = readonly unknown[];
 
 function queueStep(items: Queue, operation: Operation): Queue | undefined {
   const { op, value, result, status } = operation;
-  if (sizes.includes(op)) return isOfSize(items, operation) ? items : undefined;
+  if (sizeQueries.includes(op)) return matchesSize(items, operation) ? items : undefined;
   if (op === 'enqueue') return [...items, value];
   const [first = null, ...rest] = items;
   if (status === 'info') return rest;
@@ -127,11 +128,11 @@ function queueStep(items: Queue, operation: Operation): Queue | undefined {
  */
 export const queue: Model<Queue> = {
   name: 'queue',
-  operations: ['enqueue', 'dequeue', ...sizes],
+  operations: ['enqueue', 'dequeue', ...sizeQueries],
   init: [],
   step: queueStep,
   partition: (operation) => operation.key,
-  pure: ({ op }) => sizes.includes(op),
+  pure: ({ op }) => sizeQueries.includes(op),
   requires: (op) => (op === 'enqueue' ? ['value'] : ['result']),
 };
 
@@ -139,7 +140,7 @@ type Stack = readonly unknown[];
 
 function stackStep(items: Stack, operation: Operation): Stack | undefined {
   const { op, value, result, status } = operation;
-  if (sizes.includes(op)) return isOfSize(items, operation) ? items : undefined;
+  if (sizeQueries.includes(op)) return matchesSize(items, operation) ? items : undefined;
   if (op === 'push') return [...items, value];
   return status === 'info' || sameValue(items.at(-1) ?? null, result)
     ? items.slice(0, -1)
@@ -152,11 +153,11 @@ function stackStep(items: Stack, operation: Operation): Stack | undefined {
  */
 export const stack: Model<Stack> = {
   name: 'stack',
-  operations: ['push', 'pop', ...sizes],
+  operations: ['push', 'pop', ...sizeQueries],
   init: [],
   step: stackStep,
   partition: (operation) => operation.key,
-  pure: ({ op }) => sizes.includes(op),
+  pure: ({ op }) => sizeQueries.includes(op),
   requires: (op) => (op === 'push' ? ['value'] : ['result']),
 };
 
@@ -166,28 +167,29 @@ function has(members: Members, value: unknown): boolean {
   return members.some((member) => sameValue(member, value));
 }
 
-function changed(operation: Operation, changes: boolean): boolean {
-  const told = operation.status === 'ok' && typeof operation.result === 'boolean';
-  return !told || operation.result === changes;
+function matchesChangeFlag(operation: Operation, changes: boolean): boolean {
+  const hasBooleanResult = operation.status === 'ok' && typeof operation.result === 'boolean';
+  return !hasBooleanResult || operation.result === changes;
 }
 
 function setStep(members: Members, operation: Operation): Members | undefined {
   const { op, value, result, status } = operation;
-  if (sizes.includes(op)) return isOfSize(members, operation) ? members : undefined;
+  if (sizeQueries.includes(op)) return matchesSize(members, operation) ? members : undefined;
   if (op === 'add' || op === 'write') {
-    const fresh = !has(members, value);
-    if (!changed(operation, fresh)) return undefined;
-    return fresh ? [...members, value] : members;
+    const isNew = !has(members, value);
+    if (!matchesChangeFlag(operation, isNew)) return undefined;
+    return isNew ? [...members, value] : members;
   }
   if (op === 'remove') {
-    const there = has(members, value);
-    if (!changed(operation, there)) return undefined;
-    return there ? members.filter((member) => !sameValue(member, value)) : members;
+    const isMember = has(members, value);
+    if (!matchesChangeFlag(operation, isMember)) return undefined;
+    return isMember ? members.filter((member) => !sameValue(member, value)) : members;
   }
   if (status === 'info') return members;
   if (op === 'contains') return has(members, value) === result ? members : undefined;
-  const all = Array.isArray(result) ? (result as Members) : [];
-  const same = all.length === members.length && all.every((member) => has(members, member));
+  const returned = Array.isArray(result) ? (result as Members) : [];
+  const same =
+    returned.length === members.length && returned.every((member) => has(members, member));
   return same ? members : undefined;
 }
 
@@ -205,27 +207,27 @@ function hash(members: Members): string {
  */
 export const set: Model<Members> = {
   name: 'set',
-  operations: ['add', 'write', 'remove', 'contains', 'read', ...sizes],
+  operations: ['add', 'write', 'remove', 'contains', 'read', ...sizeQueries],
   init: [],
   step: setStep,
   hash,
   partition: (operation) => operation.key,
-  pure: ({ op }) => op === 'contains' || op === 'read' || sizes.includes(op),
+  pure: ({ op }) => op === 'contains' || op === 'read' || sizeQueries.includes(op),
   refuses: ({ op, result, status }) => {
     if (status !== 'ok') return undefined;
     if (op === 'read' && !Array.isArray(result)) return 'field "result": expected all members';
-    const told = op !== 'contains' || typeof result === 'boolean';
-    return told ? undefined : 'field "result": expected true or false';
+    const isValid = op !== 'contains' || typeof result === 'boolean';
+    return isValid ? undefined : 'field "result": expected true or false';
   },
   requires: (op) =>
-    op === 'read' || sizes.includes(op)
+    op === 'read' || sizeQueries.includes(op)
       ? ['result']
       : op === 'contains'
         ? ['value', 'result']
         : ['value'],
 };
 
-const all: Readonly<Record<string, Model>> = {
+const builtInModels: Readonly<Record<string, Model>> = {
   kv,
   register,
   set,
@@ -239,9 +241,9 @@ const all: Readonly<Record<string, Model>> = {
 };
 
 /** The names of the built-in models. */
-export const modelNames: readonly string[] = Object.keys(all);
+export const modelNames: readonly string[] = Object.keys(builtInModels);
 
 /** Returns the built-in model with this name, or undefined. */
 export function modelNamed(name: string): Model | undefined {
-  return Object.hasOwn(all, name) ? all[name] : undefined;
+  return Object.hasOwn(builtInModels, name) ? builtInModels[name] : undefined;
 }

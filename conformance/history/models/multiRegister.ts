@@ -4,7 +4,7 @@
  */
 import { sameValue, Interner } from '../interner.ts';
 import type { Model } from '../model.ts';
-import { withBigInts } from './seenByModel.ts';
+import { withBigInts } from './bigInts.ts';
 
 type Part = readonly [kind: 'r' | 'w', key: unknown, value: unknown];
 

@@ -1,21 +1,21 @@
 /**
  * A `Machine` for any model that defines only `step`. States and effects are interned, and the
  * result of each (state, effect) pair is memoized. An effect is an operation without its process
- * and timestamps, unless the model reads them (see conformance/history/models/lookedAt.ts). The
+ * and timestamps, unless the model reads them (see conformance/history/models/fieldTracking.ts). The
  * effect of an info operation also excludes its result.
  */
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
-import { guarded } from './guardedModel.ts';
+import { guardModel } from './guardedModel.ts';
 import { Interner, showValue } from '../interner.ts';
-import type { Machine, Model, Partition, Start } from '../model.ts';
+import type { Machine, Model, Partition, MachineOptions } from '../model.ts';
 import type { Operation } from '../operation.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 import { registerMachine } from './kvMachine.ts';
-import { lookedAtBy, LooksAtMore, watched } from './lookedAt.ts';
-import type { LookedAt } from './lookedAt.ts';
-import { seenByModel } from './seenByModel.ts';
+import { fieldsAccessedBy, NewFieldAccessError, trackFieldAccess } from './fieldTracking.ts';
+import type { AccessedFields } from './fieldTracking.ts';
+import { toModelOperation } from './bigInts.ts';
 
 class StepMachine implements Machine {
   readonly initial = 0;
@@ -29,53 +29,58 @@ class StepMachine implements Machine {
    * not read.
    */
   readonly #samples: Operation[] = [];
-  readonly #looks: LookedAt;
+  readonly #accessedFields: AccessedFields;
   readonly #states: unknown[] = [];
   readonly #table = new Interner();
   readonly #ids = new Map<number | string, number[]>();
   readonly #memo = new Map<number, number>();
-  #distinguished = 0;
+  #effectFieldCount = 0;
 
-  constructor(columns: Columns, partition: Partition, model: Model, { init = model.init }: Start) {
+  constructor(
+    columns: Columns,
+    partition: Partition,
+    model: Model,
+    { init = model.init }: MachineOptions,
+  ) {
     this.#columns = columns;
     this.#partition = partition;
     this.#model = model;
-    this.#looks = lookedAtBy(model);
+    this.#accessedFields = fieldsAccessedBy(model);
     this.effect = new Int32Array(partition.rows.length);
-    this.#state(init);
+    this.#internState(init);
   }
 
   /** Numbers the effects. Call this once, before any other method. */
-  *compile(): Turns<void> {
+  *compile(): Coroutine<void> {
     const { rows } = this.#partition;
     const effects = new Interner();
     effects.intern('');
-    const besides = [...this.#looks];
+    const extraFields = [...this.#accessedFields];
     for (let op = 0; op < rows.length; op += 1) {
-      if ((op & (betweenYields >> 3)) === 0) yield;
-      const operation = seenByModel(operationAt(this.#columns, rows[op] as number));
+      if ((op & (yieldMask >> 3)) === 0) yield;
+      const operation = toModelOperation(operationAt(this.#columns, rows[op] as number));
       const result = operation.status === 'info' ? 'unknown' : ['known', operation.result];
       const { op: name, key, value } = operation;
-      const more = besides.map((field) => operation[field]);
-      const effect = effects.intern([name, key, value, result, operation.status, ...more]);
+      const extraValues = extraFields.map((field) => operation[field]);
+      const effect = effects.intern([name, key, value, result, operation.status, ...extraValues]);
       this.effect[op] = effect;
-      this.#samples[effect] ??= watched(operation, this.#looks);
+      this.#samples[effect] ??= trackFieldAccess(operation, this.#accessedFields);
     }
     this.pure = Uint8Array.from({ length: effects.size }, (_, effect) => {
       const sample = this.#samples[effect];
       return sample !== undefined && this.#model.pure?.(sample) === true ? 1 : 0;
     });
-    if (this.#looks.size > besides.length) throw new LooksAtMore();
-    this.#distinguished = besides.length;
+    if (this.#accessedFields.size > extraFields.length) throw new NewFieldAccessError();
+    this.#effectFieldCount = extraFields.length;
   }
 
   next(state: number, effect: number): number {
     const memo = state * this.pure.length + effect;
-    const seen = this.#memo.get(memo);
-    if (seen !== undefined) return seen;
+    const cached = this.#memo.get(memo);
+    if (cached !== undefined) return cached;
     const after = this.#model.step(this.#states[state], this.#samples[effect] as Operation);
-    if (this.#looks.size > this.#distinguished) throw new LooksAtMore();
-    const id = after === undefined ? -1 : this.#state(after);
+    if (this.#accessedFields.size > this.#effectFieldCount) throw new NewFieldAccessError();
+    const id = after === undefined ? -1 : this.#internState(after);
     this.#memo.set(memo, id);
     return id;
   }
@@ -85,20 +90,20 @@ class StepMachine implements Machine {
     return this.#model.describeState?.(value) ?? showValue(value);
   }
 
-  #state(value: unknown): number {
+  #internState(value: unknown): number {
     const { hash, equal } = this.#model;
     const key = hash === undefined && equal === undefined ? this.#table.intern(value) : 0;
     const bucket = hash === undefined ? key : hash(value);
-    const there = this.#ids.get(bucket);
-    if (there === undefined) {
+    const bucketIds = this.#ids.get(bucket);
+    if (bucketIds === undefined) {
       const id = this.#states.push(value) - 1;
       this.#ids.set(bucket, [id]);
       return id;
     }
-    const same = there.find((id) => equal === undefined || equal(this.#states[id], value));
-    if (same !== undefined) return same;
+    const existing = bucketIds.find((id) => equal === undefined || equal(this.#states[id], value));
+    if (existing !== undefined) return existing;
     const id = this.#states.push(value) - 1;
-    there.push(id);
+    bucketIds.push(id);
     return id;
   }
 }
@@ -107,60 +112,65 @@ class StepMachine implements Machine {
  * Compiles a model for one partition, using the register machine, the model's own `compile`, or
  * else `step`.
  */
-export function* machineOf(
+export function* compileMachine(
   columns: Columns,
   partition: Partition,
   model: Model,
-  start: Start = {},
-): Turns<Machine> {
+  start: MachineOptions = {},
+): Coroutine<Machine> {
   const { registers } = model;
   if (registers !== undefined) return yield* registerMachine(columns, partition, registers, start);
   // A custom machine always starts in the model's initial state.
   if (model.compile !== undefined && start.init === undefined)
     return yield* model.compile(columns, partition);
-  const machine = new StepMachine(columns, partition, guarded(model), start);
+  const machine = new StepMachine(columns, partition, guardModel(model), start);
   yield* machine.compile();
   return machine;
 }
 
 /** Combines a model's partitions into one state, to check a history without splitting it by key. */
-export function unsplit(model: Model): Model {
+export function withoutPartitions(model: Model): Model {
   const { partition } = model;
   if (partition === undefined) return model;
   const { init, hash, equal, ...others } = model;
-  const { partitionColumn: _column, registers: _registers, ...unread } = others;
+  const { partitionColumn: _column, registers: _registers, ...unpartitioned } = others;
   const {
     compile: _compile,
     valueSteps: _steps,
     describeState: _state,
     whyNot: _why,
     ...rest
-  } = unread;
-  type Whole = ReadonlyMap<number, unknown>;
+  } = unpartitioned;
+  type CombinedState = ReadonlyMap<number, unknown>;
   const table = new Interner();
-  const part = (operation: Operation): number => table.intern(partition(operation));
+  const partitionIdOf = (operation: Operation): number => table.intern(partition(operation));
   return {
     ...rest,
     init: new Map(),
     step: (state, operation) => {
-      const key = part(operation);
-      const whole = state as Whole;
-      const before = whole.has(key) ? whole.get(key) : init;
+      const key = partitionIdOf(operation);
+      const combined = state as CombinedState;
+      const before = combined.has(key) ? combined.get(key) : init;
       const after = model.step(before, operation);
-      return after === undefined ? undefined : new Map(whole).set(key, after);
+      return after === undefined ? undefined : new Map(combined).set(key, after);
     },
     ...(hash === undefined && equal === undefined
       ? {}
-      : { hash: (state) => wholeHash(state as Whole, hash), equal: sameWhole(equal) }),
+      : {
+          hash: (state) => combinedHash(state as CombinedState, hash),
+          equal: combinedEqual(equal),
+        }),
   };
 }
 
-function wholeHash(whole: ReadonlyMap<number, unknown>, hash: Model['hash']): string {
-  const parts = [...whole].map(([key, state]) => `${key}=${hash === undefined ? '' : hash(state)}`);
+function combinedHash(combined: ReadonlyMap<number, unknown>, hash: Model['hash']): string {
+  const parts = [...combined].map(
+    ([key, state]) => `${key}=${hash === undefined ? '' : hash(state)}`,
+  );
   return parts.sort().join('\n');
 }
 
-function sameWhole(equal: Model['equal']): (a: unknown, b: unknown) => boolean {
+function combinedEqual(equal: Model['equal']): (a: unknown, b: unknown) => boolean {
   return (a, b) => {
     const [one, two] = [a as ReadonlyMap<number, unknown>, b as ReadonlyMap<number, unknown>];
     if (one.size !== two.size) return false;

@@ -4,7 +4,7 @@
  * never searched, because transactions.ts checks a dependency graph instead.
  */
 import type { Model, Shape } from '../model.ts';
-import { hasLogParts, logsRefused } from './logWorkload.ts';
+import { hasLogParts, logWorkloadError } from './logWorkload.ts';
 
 export const transactionModel: Model = {
   name: 'transactions',
@@ -12,11 +12,11 @@ export const transactionModel: Model = {
   init: null,
   step: (state) => state,
   requires: () => ['value', 'result'],
-  refuses,
+  refuses: validate,
 };
 
-function refuses({ value, result, status }: Shape): string | undefined {
-  if (hasLogParts(value)) return logsRefused;
+function validate({ value, result, status }: Shape): string | undefined {
+  if (hasLogParts(value)) return logWorkloadError;
   if (!Array.isArray(value) || !value.every(isPart)) {
     return 'field "value": expected a list of ["r", key, null] and ["w", key, value], or "append"';
   }

@@ -15,20 +15,20 @@
  * operation in the window needs, possibly through a chain of info cas operations.
  */
 import type { Machine, Partition } from '../model.ts';
-import type { Memory } from './visited.ts';
+import type { VisitedSet } from './visited.ts';
 
 interface Group {
   readonly effect: number;
   /** The group's local operations, in call order. */
   readonly ops: number[];
   /** The group's index in `usage`. */
-  readonly at: number;
+  readonly index: number;
 }
 
 /**
  * A group that produces some state when applied in the state `from`, or in any state if that is -1.
  */
-interface Maker {
+interface Producer {
   readonly group: Group;
   readonly from: number;
 }
@@ -41,11 +41,11 @@ export class InfoGroups {
   /**
    * Maps each state to the groups that produce it. Undefined if all groups must always be tried.
    */
-  readonly #makers: Map<number, Maker[]> | undefined;
+  readonly #producers: Map<number, Producer[]> | undefined;
   /** The number of linearized operations in each group. */
   readonly usage: Int32Array;
-  readonly #demand: number[] = [];
-  #any = false;
+  readonly #demandedStates: number[] = [];
+  #isAnyStateDemanded = false;
 
   constructor(partition: Partition, machine: Machine, onDemand: boolean) {
     this.#machine = machine;
@@ -57,55 +57,55 @@ export class InfoGroups {
       if (effect < 0 || machine.pure[effect] === 1) continue;
       const at = byEffect.get(effect) ?? this.#groups.length;
       byEffect.set(effect, at);
-      if (at === this.#groups.length) this.#groups.push({ effect, ops: [op], at });
+      if (at === this.#groups.length) this.#groups.push({ effect, ops: [op], index: at });
       else (this.#groups[at] as Group).ops.push(op);
       this.#groupOf[op - partition.definite] = at;
     }
     this.usage = new Int32Array(this.#groups.length);
-    this.#makers = onDemand ? this.#makersByState() : undefined;
+    this.#producers = onDemand ? this.#producersByState() : undefined;
   }
 
-  /** Whether the usage counts fit into the entries of `DominanceMemory`. */
-  get countable(): boolean {
-    const most = this.#groups.reduce((max, { ops }) => Math.max(max, ops.length), 0);
-    return !this.none && this.#groups.length <= dominanceGroupsMax && most < 65_536;
+  /** Whether the usage counts fit into the entries of `DominanceVisitedSet`. */
+  get fitsDominanceTable(): boolean {
+    const largestGroup = this.#groups.reduce((max, { ops }) => Math.max(max, ops.length), 0);
+    return !this.isEmpty && this.#groups.length <= dominanceGroupsMax && largestGroup < 65_536;
   }
 
-  get none(): boolean {
+  get isEmpty(): boolean {
     return this.#groups.length === 0;
   }
 
-  count(op: number, by: number): void {
+  addUsage(op: number, delta: number): void {
     const at = this.#groupOf[op - this.#partition.definite] as number;
-    this.usage[at] = (this.usage[at] as number) + by;
+    this.usage[at] = (this.usage[at] as number) + delta;
   }
 
-  forget(): void {
-    this.#demand.length = 0;
-    this.#any = false;
+  clearDemand(): void {
+    this.#demandedStates.length = 0;
+    this.#isAnyStateDemanded = false;
   }
 
   /**
    * Records which states an operation in the window demands. `after` is the result of its `effect`
    * in the current state, or -1 if it is illegal there.
    */
-  notice(effect: number, after: number): void {
+  recordDemand(effect: number, after: number): void {
     const { known } = this.#machine;
     if (known === undefined) return;
     if (known.observes[effect] === 1) {
-      if (after === -1) this.#any = true;
-    } else if (after === -1) this.#ask(known.needs[effect] as number);
+      if (after === -1) this.#isAnyStateDemanded = true;
+    } else if (after === -1) this.#demandState(known.needs[effect] as number);
     else if (known.sets[effect] === -1 && this.#machine.pure[effect] !== 1) {
-      if (after !== known.unread) this.#any = true;
+      if (after !== known.unread) this.#isAnyStateDemanded = true;
       const end = known.offset[effect + 1] as number;
       for (let at = known.offset[effect] as number; at < end; at += 1) {
-        this.#ask(known.madeFrom[at] as number);
+        this.#demandState(known.madeFrom[at] as number);
       }
     }
   }
 
-  #ask(state: number): void {
-    if (!this.#demand.includes(state)) this.#demand.push(state);
+  #demandState(state: number): void {
+    if (!this.#demandedStates.includes(state)) this.#demandedStates.push(state);
   }
 
   /**
@@ -113,51 +113,51 @@ export class InfoGroups {
    * of the first return, which ends the window.
    */
   offer(state: number, boundary: number, offer: (op: number, after: number) => void): void {
-    if (this.#makers === undefined || this.#any) {
-      for (const group of this.#groups) this.#try(group, state, boundary, offer);
+    if (this.#producers === undefined || this.#isAnyStateDemanded) {
+      for (const group of this.#groups) this.#tryGroup(group, state, boundary, offer);
       return;
     }
-    for (let at = 0; at < this.#demand.length; at += 1) {
-      for (const { group, from } of this.#makers.get(this.#demand[at] as number) ?? []) {
-        if (from === -1 || from === state) this.#try(group, state, boundary, offer);
-        else if (this.#ready(group, boundary)) this.#ask(from);
+    for (let at = 0; at < this.#demandedStates.length; at += 1) {
+      for (const { group, from } of this.#producers.get(this.#demandedStates[at] as number) ?? []) {
+        if (from === -1 || from === state) this.#tryGroup(group, state, boundary, offer);
+        else if (this.#hasCalledOperation(group, boundary)) this.#demandState(from);
       }
     }
   }
 
-  #try(
+  #tryGroup(
     group: Group,
     state: number,
     boundary: number,
     offer: (op: number, after: number) => void,
   ): void {
-    if (!this.#ready(group, boundary)) return;
+    if (!this.#hasCalledOperation(group, boundary)) return;
     const after = this.#machine.next(state, group.effect);
     if (after !== -1 && after !== state)
-      offer(group.ops[this.usage[group.at] as number] as number, after);
+      offer(group.ops[this.usage[group.index] as number] as number, after);
   }
 
-  #ready(group: Group, boundary: number): boolean {
-    const op = group.ops[this.usage[group.at] as number];
+  #hasCalledOperation(group: Group, boundary: number): boolean {
+    const op = group.ops[this.usage[group.index] as number];
     if (op === undefined) return false;
     return (this.#partition.infoAt[op - this.#partition.definite] as number) <= boundary;
   }
 
-  #makersByState(): Map<number, Maker[]> | undefined {
+  #producersByState(): Map<number, Producer[]> | undefined {
     const { known } = this.#machine;
     if (known === undefined) return undefined;
-    const makers = new Map<number, Maker[]>();
+    const producers = new Map<number, Producer[]>();
     for (const group of this.#groups) {
       const end = known.offset[group.effect + 1] as number;
       for (let at = known.offset[group.effect] as number; at < end; at += 1) {
         const state = known.made[at] as number;
-        const maker = { group, from: known.madeFrom[at] as number };
-        const there = makers.get(state);
-        if (there === undefined) makers.set(state, [maker]);
-        else there.push(maker);
+        const producer = { group, from: known.madeFrom[at] as number };
+        const existing = producers.get(state);
+        if (existing === undefined) producers.set(state, [producer]);
+        else existing.push(producer);
       }
     }
-    return makers;
+    return producers;
   }
 }
 
@@ -177,7 +177,7 @@ const dominanceGroupsMax = 256;
  * other can. If it is still being explored, its path is no longer, so that exploration finds it (by
  * induction on the length of the shortest path).
  */
-export class DominanceMemory implements Memory {
+export class DominanceVisitedSet implements VisitedSet {
   /** Used info operations by group, kept current by the search. */
   readonly #usage: Int32Array;
   /**
@@ -202,27 +202,27 @@ export class DominanceMemory implements Memory {
 
   add(low: number, high: number, state: number): boolean {
     const slot = 4 * this.#find(this.#table, this.#mask, low, high, state + 1);
-    const fresh = this.#table[slot] === 0;
-    const first = fresh ? -1 : (this.#table[slot + 3] as number);
-    if (this.#dominated(first)) return false;
-    if (fresh) {
+    const isNewKey = this.#table[slot] === 0;
+    const first = isNewKey ? -1 : (this.#table[slot + 3] as number);
+    if (this.#isDominated(first)) return false;
+    if (isNewKey) {
       this.#table[slot] = state + 1;
       this.#table[slot + 1] = low;
       this.#table[slot + 2] = high;
     }
     this.#table[slot + 3] = this.#store(first);
-    if (fresh) {
+    if (isNewKey) {
       this.#keys += 1;
       if (2 * this.#keys > this.#mask) this.#grow();
     }
     return true;
   }
 
-  #dominated(first: number): boolean {
+  #isDominated(first: number): boolean {
     const usage = this.#usage;
     const width = usage.length;
     let entry = first;
-    for (let seen = 0; entry !== -1 && seen < chainMax; seen += 1) {
+    for (let scanned = 0; entry !== -1 && scanned < chainMax; scanned += 1) {
       const from = entry * width;
       let group = 0;
       while (group < width && (this.#pool[from + group] as number) <= (usage[group] as number)) {
@@ -250,14 +250,14 @@ export class DominanceMemory implements Memory {
     return this.#entries - 1;
   }
 
-  #find(table: Int32Array, mask: number, low: number, high: number, mark: number): number {
-    let h = low ^ Math.imul(mark, 0x9e3779b1) ^ Math.imul(high, 0x85ebca6b);
+  #find(table: Int32Array, mask: number, low: number, high: number, stateTag: number): number {
+    let h = low ^ Math.imul(stateTag, 0x9e3779b1) ^ Math.imul(high, 0x85ebca6b);
     h = Math.imul(h ^ (h >>> 15), 0x2c1b3c6d);
     let slot = (h ^ (h >>> 13)) & mask;
     for (;;) {
       const at = 4 * slot;
       if (table[at] === 0) return slot;
-      if (table[at] === mark && table[at + 1] === low && table[at + 2] === high) return slot;
+      if (table[at] === stateTag && table[at + 1] === low && table[at + 2] === high) return slot;
       slot = (slot + 1) & mask;
     }
   }
@@ -267,10 +267,10 @@ export class DominanceMemory implements Memory {
     const mask = 2 * this.#mask + 1;
     const table = new Int32Array(4 * (mask + 1));
     for (let at = 0; at < old.length; at += 4) {
-      const mark = old[at] as number;
-      if (mark === 0) continue;
+      const stateTag = old[at] as number;
+      if (stateTag === 0) continue;
       const [low, high] = [old[at + 1] as number, old[at + 2] as number];
-      table.set(old.subarray(at, at + 4), 4 * this.#find(table, mask, low, high, mark));
+      table.set(old.subarray(at, at + 4), 4 * this.#find(table, mask, low, high, stateTag));
     }
     this.#table = table;
     this.#mask = mask;

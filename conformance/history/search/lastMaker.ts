@@ -15,11 +15,11 @@
  * missed.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 /** One ordered, doubly linked list per state. Removed nodes must be restored in reverse order. */
-class Lists {
+class StateLists {
   readonly next: Int32Array;
   readonly #prev: Int32Array;
   readonly #nodes: number;
@@ -64,7 +64,7 @@ class Lists {
   }
 }
 
-export class LastMaker {
+export class ProducerTracker {
   readonly #known: KnownEffects;
   readonly #partition: Partition;
   readonly #effect: Int32Array;
@@ -72,115 +72,123 @@ export class LastMaker {
    * For each operation, its first node in the producer lists. It has one node per state that it can
    * produce.
    */
-  readonly #base: Int32Array;
+  readonly #firstNode: Int32Array;
   /** For each producer node, the entry of its operation's call. */
-  readonly #called: Int32Array;
-  readonly #needers: Lists;
-  readonly #makers: Lists;
+  readonly #callEntries: Int32Array;
+  readonly #consumers: StateLists;
+  readonly #producers: StateLists;
 
   private constructor(
     partition: Partition,
     machine: Machine,
     known: KnownEffects,
-    base: Int32Array,
+    firstNode: Int32Array,
   ) {
-    const nodes = base[partition.rows.length] as number;
+    const nodes = firstNode[partition.rows.length] as number;
     this.#known = known;
     this.#partition = partition;
     this.#effect = machine.effect;
-    this.#base = base;
-    this.#called = new Int32Array(nodes);
-    this.#needers = new Lists(partition.definite, known.states);
-    this.#makers = new Lists(nodes, known.states);
+    this.#firstNode = firstNode;
+    this.#callEntries = new Int32Array(nodes);
+    this.#consumers = new StateLists(partition.definite, known.states);
+    this.#producers = new StateLists(nodes, known.states);
   }
 
-  static *of(partition: Partition, machine: Machine, known: KnownEffects): Turns<LastMaker> {
-    const base = new Int32Array(partition.rows.length + 1);
+  static *create(
+    partition: Partition,
+    machine: Machine,
+    known: KnownEffects,
+  ): Coroutine<ProducerTracker> {
+    const firstNode = new Int32Array(partition.rows.length + 1);
     for (let op = 0; op < partition.rows.length; op += 1) {
-      if ((op & betweenYields) === betweenYields) yield;
+      if ((op & yieldMask) === yieldMask) yield;
       const effect = machine.effect[op] as number;
       const { offset } = known;
-      const makes = effect < 0 ? 0 : (offset[effect + 1] as number) - (offset[effect] as number);
-      base[op + 1] = (base[op] as number) + makes;
+      const producedCount =
+        effect < 0 ? 0 : (offset[effect + 1] as number) - (offset[effect] as number);
+      firstNode[op + 1] = (firstNode[op] as number) + producedCount;
     }
-    const lists = new LastMaker(partition, machine, known, base);
-    yield* lists.#fill();
-    return lists;
+    const tracker = new ProducerTracker(partition, machine, known, firstNode);
+    yield* tracker.#fill();
+    return tracker;
   }
 
   /**
    * Fills the lists: consumers in return order, and producers, including info operations, in call
    * order.
    */
-  *#fill(): Turns<void> {
+  *#fill(): Coroutine<void> {
     const { entryOp, infoAt, definite } = this.#partition;
     let info = 0;
     for (let entry = 0; entry <= entryOp.length; entry += 1) {
-      if ((entry & betweenYields) === betweenYields) yield;
+      if ((entry & yieldMask) === yieldMask) yield;
       while (info < infoAt.length && (infoAt[info] as number) <= entry) {
-        this.#makes(definite + info, infoAt[info] as number);
+        this.#addProducer(definite + info, infoAt[info] as number);
         info += 1;
       }
       const at = entryOp[entry];
       if (at === undefined) break;
-      if (at >= 0) this.#makes(at, entry);
+      if (at >= 0) this.#addProducer(at, entry);
       else {
         const need = this.#known.needs[this.#effect[~at] as number] as number;
-        if (need !== -1) this.#needers.append(~at, need);
+        if (need !== -1) this.#consumers.append(~at, need);
       }
     }
   }
 
-  #makes(op: number, called: number): void {
+  #addProducer(op: number, callEntry: number): void {
     const effect = this.#effect[op] as number;
     if (effect < 0) return;
     let from = this.#known.offset[effect] as number;
-    const end = this.#base[op + 1] as number;
-    for (let node = this.#base[op] as number; node < end; node += 1) {
-      this.#called[node] = called;
-      this.#makers.append(node, this.#known.made[from] as number);
+    const end = this.#firstNode[op + 1] as number;
+    for (let node = this.#firstNode[op] as number; node < end; node += 1) {
+      this.#callEntries[node] = callEntry;
+      this.#producers.append(node, this.#known.made[from] as number);
       from += 1;
     }
   }
 
   take(op: number): void {
-    if (op < this.#partition.definite && this.#needs(op)) this.#needers.remove(op);
-    const end = this.#base[op + 1] as number;
-    for (let node = this.#base[op] as number; node < end; node += 1) this.#makers.remove(node);
+    if (op < this.#partition.definite && this.#isConsumer(op)) this.#consumers.remove(op);
+    const end = this.#firstNode[op + 1] as number;
+    for (let node = this.#firstNode[op] as number; node < end; node += 1)
+      this.#producers.remove(node);
   }
 
   putBack(op: number): void {
-    const from = this.#base[op] as number;
-    for (let node = (this.#base[op + 1] as number) - 1; node >= from; node -= 1) {
-      this.#makers.restore(node);
+    const from = this.#firstNode[op] as number;
+    for (let node = (this.#firstNode[op + 1] as number) - 1; node >= from; node -= 1) {
+      this.#producers.restore(node);
     }
-    if (op < this.#partition.definite && this.#needs(op)) this.#needers.restore(op);
+    if (op < this.#partition.definite && this.#isConsumer(op)) this.#consumers.restore(op);
   }
 
   /**
    * Returns true if no linearization can follow, now that an operation with `effect` has been taken
    * and has led from the state `from` to `to`.
    */
-  dead(from: number, to: number, effect: number): boolean {
-    if (from !== to && from < this.#known.states && this.#lost(from)) return true;
+  isDeadEnd(from: number, to: number, effect: number): boolean {
+    if (from !== to && from < this.#known.states && this.#isUnreachableInTime(from)) return true;
     const { offset, made } = this.#known;
     const end = offset[effect + 1] as number;
     for (let at = offset[effect] as number; at < end; at += 1) {
       const state = made[at] as number;
-      if (state !== to && this.#lost(state)) return true;
+      if (state !== to && this.#isUnreachableInTime(state)) return true;
     }
     return false;
   }
 
-  #needs(op: number): boolean {
+  #isConsumer(op: number): boolean {
     return this.#known.needs[this.#effect[op] as number] !== -1;
   }
 
-  #lost(state: number): boolean {
-    const needer = this.#needers.first(state);
-    if (needer >= this.#partition.definite) return false;
-    const maker = this.#makers.first(state);
-    if (maker >= this.#called.length) return true;
-    return (this.#called[maker] as number) > (this.#partition.returnEntry[needer] as number);
+  #isUnreachableInTime(state: number): boolean {
+    const consumer = this.#consumers.first(state);
+    if (consumer >= this.#partition.definite) return false;
+    const producer = this.#producers.first(state);
+    if (producer >= this.#callEntries.length) return true;
+    return (
+      (this.#callEntries[producer] as number) > (this.#partition.returnEntry[consumer] as number)
+    );
   }
 }

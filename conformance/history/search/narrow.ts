@@ -12,16 +12,16 @@
  * chain, such as a sequence of appends.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { placeInTime, sortTurns } from './partition.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { buildEntries, sortByTimeYielding } from './partition.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 /** Limits the passes, because a chain that runs against the call order needs one pass per link. */
 const passesMax = 8;
-const nobody = -1;
-const several = -2;
+const noProducer = -1;
+const severalProducers = -2;
 
-export interface Spans {
+export interface NarrowedPartition {
   readonly partition: Partition;
   readonly machine: Machine;
 }
@@ -30,7 +30,10 @@ export interface Spans {
  * Returns the operations with narrower intervals, renumbered. Returns the original partition and
  * machine if no interval changes.
  */
-export function* narrowed(partition: Partition, machine: Machine): Turns<Spans> {
+export function* narrowIntervals(
+  partition: Partition,
+  machine: Machine,
+): Coroutine<NarrowedPartition> {
   const { known } = machine;
   if (known === undefined) return { partition, machine };
   const { callEntry, returnEntry, infoAt, rows, definite } = partition;
@@ -42,13 +45,13 @@ export function* narrowed(partition: Partition, machine: Machine): Turns<Spans> 
   for (let at = 0; at < infoAt.length; at += 1) {
     invoke[definite + at] = (infoAt[at] as number) - 0.5;
   }
-  const soleProducers = yield* soleMakers(partition, machine, known);
+  const soleProducers = yield* findSoleProducers(partition, machine, known);
   let changed = false;
   for (let pass = 0; pass < passesMax; pass += 1) {
     const times = { invoke, end, soleProducers };
-    const later = yield* laterCalls(machine, known, times);
-    const sooner = yield* soonerReturns(machine, known, times);
-    if (!later && !sooner) break;
+    const callsChanged = yield* delayCalls(machine, known, times);
+    const returnsChanged = yield* advanceReturns(machine, known, times);
+    if (!callsChanged && !returnsChanged) break;
     changed = true;
   }
   for (let op = 0; op < rows.length; op += 1) {
@@ -57,63 +60,71 @@ export function* narrowed(partition: Partition, machine: Machine): Turns<Spans> 
     if ((end[op] as number) < (invoke[op] as number)) return { partition, machine };
   }
   return changed
-    ? yield* numbered(partition, machine, { invoke, end, known })
+    ? yield* renumber(partition, machine, { invoke, end, known })
     : { partition, machine };
 }
 
 /** The call and return time of each operation, measured in entries of the original partition. */
-interface Ends {
+interface Intervals {
   readonly invoke: Float64Array;
   readonly end: Float64Array;
 }
 
-interface Times extends Ends {
+interface NarrowingState extends Intervals {
   readonly soleProducers: Int32Array;
 }
 
 /** Returns, for each state, its only producer, or a marker for no producer or for several. */
-function* soleMakers(
+function* findSoleProducers(
   partition: Partition,
   machine: Machine,
   known: KnownEffects,
-): Turns<Int32Array> {
-  const soleProducers = new Int32Array(known.states).fill(nobody);
-  soleProducers[machine.initial] = several;
+): Coroutine<Int32Array> {
+  const soleProducers = new Int32Array(known.states).fill(noProducer);
+  soleProducers[machine.initial] = severalProducers;
   for (let op = 0; op < partition.rows.length; op += 1) {
-    if ((op & betweenYields) === betweenYields) yield;
+    if ((op & yieldMask) === yieldMask) yield;
     const effect = machine.effect[op] as number;
     if (effect < 0) continue;
     const to = known.offset[effect + 1] as number;
     for (let at = known.offset[effect] as number; at < to; at += 1) {
       const state = known.made[at] as number;
-      const there = soleProducers[state] as number;
-      if (there !== op) soleProducers[state] = there === nobody ? op : several;
+      const existing = soleProducers[state] as number;
+      if (existing !== op) soleProducers[state] = existing === noProducer ? op : severalProducers;
     }
   }
   return soleProducers;
 }
 
-function* laterCalls(machine: Machine, known: KnownEffects, times: Times): Turns<boolean> {
+function* delayCalls(
+  machine: Machine,
+  known: KnownEffects,
+  times: NarrowingState,
+): Coroutine<boolean> {
   const { invoke, soleProducers } = times;
   let changed = false;
   for (let op = 0; op < invoke.length; op += 1) {
-    if ((op & betweenYields) === betweenYields) yield;
-    const maker = makerFor(machine, known, soleProducers, op);
-    if (maker < 0 || (invoke[maker] as number) <= (invoke[op] as number)) continue;
-    invoke[op] = invoke[maker] as number;
+    if ((op & yieldMask) === yieldMask) yield;
+    const producer = producerFor(machine, known, soleProducers, op);
+    if (producer < 0 || (invoke[producer] as number) <= (invoke[op] as number)) continue;
+    invoke[op] = invoke[producer] as number;
     changed = true;
   }
   return changed;
 }
 
-function* soonerReturns(machine: Machine, known: KnownEffects, times: Times): Turns<boolean> {
+function* advanceReturns(
+  machine: Machine,
+  known: KnownEffects,
+  times: NarrowingState,
+): Coroutine<boolean> {
   const { end, soleProducers } = times;
   let changed = false;
   for (let op = end.length - 1; op >= 0; op -= 1) {
-    if ((op & betweenYields) === betweenYields) yield;
-    const maker = makerFor(machine, known, soleProducers, op);
-    if (maker < 0 || (end[op] as number) >= (end[maker] as number)) continue;
-    end[maker] = end[op] as number;
+    if ((op & yieldMask) === yieldMask) yield;
+    const producer = producerFor(machine, known, soleProducers, op);
+    if (producer < 0 || (end[op] as number) >= (end[producer] as number)) continue;
+    end[producer] = end[op] as number;
     changed = true;
   }
   return changed;
@@ -123,22 +134,27 @@ function* soonerReturns(machine: Machine, known: KnownEffects, times: Times): Tu
  * Returns the only producer of the state that `op` needs, or a negative number if there is no
  * single one.
  */
-function makerFor(machine: Machine, known: KnownEffects, soleProducers: Int32Array, op: number): number {
+function producerFor(
+  machine: Machine,
+  known: KnownEffects,
+  soleProducers: Int32Array,
+  op: number,
+): number {
   const effect = machine.effect[op] as number;
   const need = effect < 0 ? -1 : (known.needs[effect] as number);
-  const maker = need === -1 ? nobody : (soleProducers[need] as number);
-  return maker === op ? nobody : maker;
+  const producer = need === -1 ? noProducer : (soleProducers[need] as number);
+  return producer === op ? noProducer : producer;
 }
 
-function* numbered(
+function* renumber(
   partition: Partition,
   machine: Machine,
-  { invoke, end, known }: Ends & { readonly known: KnownEffects },
-): Turns<Spans> {
+  { invoke, end, known }: Intervals & { readonly known: KnownEffects },
+): Coroutine<NarrowedPartition> {
   const size = partition.rows.length;
   const byCall = new Int32Array(size);
   for (let op = 0; op < size; op += 1) byCall[op] = op;
-  yield* sortTurns(byCall, invoke);
+  yield* sortByTimeYielding(byCall, invoke);
   const order = new Int32Array(size);
   let definite = 0;
   for (const op of byCall) if (end[op] !== Infinity) order[definite++] = op;
@@ -146,15 +162,15 @@ function* numbered(
   for (const op of byCall) if (end[op] === Infinity) order[last++] = op;
   const effect = order.map((op) => machine.effect[op] as number);
   const rows = order.map((op) => partition.rows[op] as number);
-  const placed = yield* placeInTime({ invoke, end }, order, definite);
+  const entries = yield* buildEntries({ invoke, end }, order, definite);
   return {
-    partition: { key: partition.key, rows, definite, ...placed },
-    machine: new Renumbered(machine, known, effect),
+    partition: { key: partition.key, rows, definite, ...entries },
+    machine: new RenumberedMachine(machine, known, effect),
   };
 }
 
 /** The same machine, for operations that have been renumbered. */
-class Renumbered implements Machine {
+class RenumberedMachine implements Machine {
   readonly initial: number;
   readonly effect: Int32Array;
   readonly pure: Uint8Array;

@@ -7,14 +7,14 @@
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
 import type { Partition } from '../model.ts';
-import { betweenYields, inOneGo } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { yieldMask, runSync } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 /** Returns all row indexes, sorted by call time. */
-function* rowsByInvoke(columns: Columns): Turns<Int32Array> {
+function* rowsByInvoke(columns: Columns): Coroutine<Int32Array> {
   const order = new Int32Array(columns.count);
   for (let row = 0; row < order.length; row += 1) order[row] = row;
-  return yield* sortTurns(order, columns.invoke);
+  return yield* sortByTimeYielding(order, columns.invoke);
 }
 
 /**
@@ -23,11 +23,11 @@ function* rowsByInvoke(columns: Columns): Turns<Int32Array> {
  * many moves, it falls back to merge sort.
  */
 export function sortByTime(order: Int32Array, time: Float64Array): Int32Array {
-  return inOneGo(sortTurns(order, time));
+  return runSync(sortByTimeYielding(order, time));
 }
 
-export function* sortTurns(order: Int32Array, time: Float64Array): Turns<Int32Array> {
-  let moves = 64 * order.length + 64;
+export function* sortByTimeYielding(order: Int32Array, time: Float64Array): Coroutine<Int32Array> {
+  let movesLeft = 64 * order.length + 64;
   for (let at = 1; at < order.length; at += 1) {
     const item = order[at] as number;
     const when = time[item] as number;
@@ -37,17 +37,17 @@ export function* sortTurns(order: Int32Array, time: Float64Array): Turns<Int32Ar
       to -= 1;
     }
     order[to] = item;
-    moves -= at - to;
-    if (moves < 0) return yield* merged(order, time);
-    if ((at & betweenYields) === 0) yield;
+    movesLeft -= at - to;
+    if (movesLeft < 0) return yield* mergeSort(order, time);
+    if ((at & yieldMask) === 0) yield;
   }
   return order;
 }
 
 /** A bottom-up merge sort, by time and then by index. */
-function* merged(order: Int32Array, time: Float64Array): Turns<Int32Array> {
+function* mergeSort(order: Int32Array, time: Float64Array): Coroutine<Int32Array> {
   const size = order.length;
-  const run = betweenYields + 1;
+  const run = yieldMask + 1;
   for (let from = 0; from < size; from += run) {
     order
       .subarray(from, Math.min(size, from + run))
@@ -64,15 +64,15 @@ function* merged(order: Int32Array, time: Float64Array): Turns<Int32Array> {
       for (let at = from; at < end; at += 1) {
         const one = source[left] as number;
         const other = source[right] as number;
-        const first =
+        const takesLeft =
           left < middle &&
           (right >= end ||
             (time[one] as number) < (time[other] as number) ||
             (time[one] === time[other] && one < other));
-        target[at] = first ? one : other;
-        if (first) left += 1;
+        target[at] = takesLeft ? one : other;
+        if (takesLeft) left += 1;
         else right += 1;
-        if ((at & betweenYields) === 0) yield;
+        if ((at & yieldMask) === 0) yield;
       }
     }
     [source, target] = [target, source];
@@ -85,11 +85,11 @@ function* merged(order: Int32Array, time: Float64Array): Turns<Int32Array> {
  * Returns the partitions of a history in order of first appearance. Failed operations and the rows
  * marked in `skip` are omitted.
  */
-export function* partitions(
+export function* splitPartitions(
   columns: Columns,
-  by: Int32Array | undefined,
+  rowPartitions: Int32Array | undefined,
   skip: Uint8Array,
-): Turns<Partition[]> {
+): Coroutine<Partition[]> {
   const order = yield* rowsByInvoke(columns);
   const slots = new Map<number, number>();
   const counts: number[] = [];
@@ -97,10 +97,10 @@ export function* partitions(
   let last = -1;
   let slot = -1;
   for (let at = 0; at < order.length; at += 1) {
-    if ((at & betweenYields) === 0) yield;
+    if ((at & yieldMask) === 0) yield;
     const row = order[at] as number;
     if (columns.status[row] === FAIL || skip[row] === 1) continue;
-    const key = by === undefined ? 0 : (by[row] as number);
+    const key = rowPartitions === undefined ? 0 : (rowPartitions[row] as number);
     if (key !== last) {
       last = key;
       slot = slots.get(key) ?? -1;
@@ -115,23 +115,27 @@ export function* partitions(
   const members = counts.map((count) => new Int32Array(count));
   const filled = new Int32Array(counts.length);
   for (let at = 0; at < order.length; at += 1) {
-    if ((at & betweenYields) === 0) yield;
+    if ((at & yieldMask) === 0) yield;
     const row = order[at] as number;
-    const mine = slotOf[row] as number;
-    if (mine === -1) continue;
-    (members[mine] as Int32Array)[filled[mine] as number] = row;
-    filled[mine] = (filled[mine] as number) + 1;
+    const partitionIndex = slotOf[row] as number;
+    if (partitionIndex === -1) continue;
+    (members[partitionIndex] as Int32Array)[filled[partitionIndex] as number] = row;
+    filled[partitionIndex] = (filled[partitionIndex] as number) + 1;
   }
   const parts: Partition[] = [];
-  for (const [key, mine] of slots) {
-    parts.push(yield* layOut(columns, key, members[mine] as Int32Array));
+  for (const [key, partitionIndex] of slots) {
+    parts.push(yield* buildPartition(columns, key, members[partitionIndex] as Int32Array));
     yield;
   }
   return parts;
 }
 
 /** Builds the partition of one key. `rows` must be in call order and exclude failed operations. */
-export function* layOut(columns: Columns, key: number, rows: Int32Array): Turns<Partition> {
+export function* buildPartition(
+  columns: Columns,
+  key: number,
+  rows: Int32Array,
+): Coroutine<Partition> {
   const ordered = new Int32Array(rows.length);
   let definite = 0;
   for (let at = 0; at < rows.length; at += 1) {
@@ -139,25 +143,25 @@ export function* layOut(columns: Columns, key: number, rows: Int32Array): Turns<
       ordered[definite] = rows[at] as number;
       definite += 1;
     }
-    if ((at & betweenYields) === betweenYields) yield;
+    if ((at & yieldMask) === yieldMask) yield;
   }
   for (let from = 0, to = definite; to < rows.length; from += 1) {
     if (columns.status[rows[from] as number] !== INFO) continue;
     ordered[to] = rows[from] as number;
     to += 1;
   }
-  return { key, rows: ordered, definite, ...(yield* placeInTime(columns, ordered, definite)) };
+  return { key, rows: ordered, definite, ...(yield* buildEntries(columns, ordered, definite)) };
 }
 
 /**
  * Numbers the calls and returns in time order. `rows` must list the definite operations first, and
  * each kind in call order.
  */
-export function* placeInTime(
+export function* buildEntries(
   columns: Pick<Columns, 'invoke' | 'end'>,
   rows: Int32Array,
   definite: number,
-): Turns<Pick<Partition, 'callEntry' | 'returnEntry' | 'entryOp' | 'infoAt'>> {
+): Coroutine<Pick<Partition, 'callEntry' | 'returnEntry' | 'entryOp' | 'infoAt'>> {
   const { invoke, end } = columns;
   const ends = new Float64Array(definite);
   const byEnd = new Int32Array(definite);
@@ -165,7 +169,7 @@ export function* placeInTime(
     ends[op] = end[rows[op] as number] as number;
     byEnd[op] = op;
   }
-  yield* sortTurns(byEnd, ends);
+  yield* sortByTimeYielding(byEnd, ends);
   const callEntry = new Int32Array(definite);
   const returnEntry = new Int32Array(definite);
   const entryOp = new Int32Array(2 * definite);
@@ -173,21 +177,21 @@ export function* placeInTime(
   let call = 0;
   let info = 0;
   let entry = 0;
-  for (let back = 0; back < definite; back += 1) {
-    if ((back & betweenYields) === betweenYields) yield;
-    const ended = byEnd[back] as number;
-    const when = ends[ended] as number;
+  for (let returnIndex = 0; returnIndex < definite; returnIndex += 1) {
+    if ((returnIndex & yieldMask) === yieldMask) yield;
+    const returningOp = byEnd[returnIndex] as number;
+    const when = ends[returningOp] as number;
     while (call < definite && (invoke[rows[call] as number] as number) <= when) {
-      const before = invoke[rows[call] as number] as number;
-      info = placeInfo(infoAt, info, entry, rows, definite, invoke, before);
+      const callTime = invoke[rows[call] as number] as number;
+      info = placeInfo(infoAt, info, entry, rows, definite, invoke, callTime);
       callEntry[call] = entry;
       entryOp[entry] = call;
       entry += 1;
       call += 1;
     }
     info = placeInfo(infoAt, info, entry, rows, definite, invoke, when);
-    returnEntry[ended] = entry;
-    entryOp[entry] = ~ended;
+    returnEntry[returningOp] = entry;
+    entryOp[entry] = ~returningOp;
     entry += 1;
   }
   infoAt.fill(entry, info);

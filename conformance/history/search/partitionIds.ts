@@ -4,16 +4,16 @@
 import { operationAt } from '../columns.ts';
 import type { Columns } from '../columns.ts';
 import type { Model } from '../model.ts';
-import { guarded } from '../models/guardedModel.ts';
-import { seenByModel } from '../models/seenByModel.ts';
+import { guardModel } from '../models/guardedModel.ts';
+import { toModelOperation } from '../models/bigInts.ts';
 
 export function partitionIds(columns: Columns, model: Model): Int32Array | undefined {
   if (model.partitionColumn !== undefined) return model.partitionColumn(columns);
-  const { partition } = guarded(model);
+  const { partition } = guardModel(model);
   if (partition === undefined) return undefined;
   const ids = new Int32Array(columns.count);
   for (let row = 0; row < ids.length; row += 1) {
-    ids[row] = columns.table.intern(partition(seenByModel(operationAt(columns, row))));
+    ids[row] = columns.table.intern(partition(toModelOperation(operationAt(columns, row))));
   }
   return ids;
 }

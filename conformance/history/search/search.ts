@@ -5,14 +5,14 @@
  * definite operations.
  *
  * switches.ts lists the optimizations. The search can be paused and resumed, so that keys can share
- * a budget (see conformance/history/search/decided.ts).
+ * a budget (see conformance/history/search/decideHistory.ts).
  */
 import type { Machine, Partition } from '../model.ts';
-import { betweenYields, type Turns } from '../turns.ts';
-import { DominanceMemory, InfoGroups } from './infoGroups.ts';
-import { LastMaker } from './lastMaker.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
+import { DominanceVisitedSet, InfoGroups } from './infoGroups.ts';
+import { ProducerTracker } from './lastMaker.ts';
 import type { Switches } from './switches.ts';
-import { ExactMemory, Visited, type Memory } from './visited.ts';
+import { ExactVisitedSet, HashedVisitedSet, type VisitedSet } from './visited.ts';
 
 export type SearchVerdict = 'ok' | 'violation' | 'paused';
 
@@ -24,21 +24,21 @@ export class Search {
   readonly #machine: Machine;
   readonly #list: CallList;
   readonly #info: InfoGroups;
-  readonly #lastMaker: LastMaker | undefined;
-  readonly #memory: Memory;
+  readonly #producers: ProducerTracker | undefined;
+  readonly #visited: VisitedSet;
   /**
    * True if the visited set compares info operations by dominance, in which case they are left out
    * of the hash.
    */
-  readonly #dominance: boolean;
-  readonly #atOnce: Uint8Array;
-  readonly #shared: Uint8Array;
-  readonly #keys: Int32Array;
+  readonly #usesDominance: boolean;
+  readonly #immediateEffects: Uint8Array;
+  readonly #sharedEffects: Uint8Array;
+  readonly #zobristKeys: Int32Array;
   /** A stack of the linearized operations, in order. */
   readonly #order: Int32Array;
   #length = 0;
-  #low = 0;
-  #high = 0;
+  #hashLow = 0;
+  #hashHigh = 0;
   /** The candidates of all frames, as pairs of an operation and the state that it produces. */
   #candidates: Int32Array = new Int32Array(64);
   #top = 0;
@@ -48,28 +48,30 @@ export class Search {
    */
   #frames: Int32Array = new Int32Array(64);
   #depth = 0;
-  #begun = false;
+  #hasStarted = false;
   #done = false;
   readonly #best: Int32Array;
   #bestLength = 0;
   /** The entry of the first return that the best order does not include. */
   #bestReturn = 0;
   /** The length of the prefix that the current order shares with the best one. */
-  #common = 0;
+  #commonPrefixLength = 0;
   bestState: number;
   steps = 0;
 
-  static *over(
+  static *create(
     partition: Partition,
     machine: Machine,
     switches: Switches,
     seed: number,
-  ): Turns<Search> {
-    const list = yield* CallList.of(partition);
-    const keys = yield* zobrist(partition.rows.length, seed);
-    const counted = switches.lastMaker && machine.known !== undefined;
-    const lastMaker = counted ? yield* LastMaker.of(partition, machine, machine.known) : undefined;
-    return new Search(partition, machine, switches, { list, keys, lastMaker });
+  ): Coroutine<Search> {
+    const list = yield* CallList.create(partition);
+    const keys = yield* createZobristKeys(partition.rows.length, seed);
+    const tracksProducers = switches.lastMaker && machine.known !== undefined;
+    const producers = tracksProducers
+      ? yield* ProducerTracker.create(partition, machine, machine.known)
+      : undefined;
+    return new Search(partition, machine, switches, { list, keys, producers });
   }
 
   private constructor(
@@ -79,24 +81,25 @@ export class Search {
     {
       list,
       keys,
-      lastMaker,
-    }: { list: CallList; keys: Int32Array; lastMaker: LastMaker | undefined },
+      producers,
+    }: { list: CallList; keys: Int32Array; producers: ProducerTracker | undefined },
   ) {
     const size = partition.rows.length;
     this.#partition = partition;
     this.#machine = machine;
     this.#list = list;
     this.#info = new InfoGroups(partition, machine, switches.infoOnDemand);
-    this.#lastMaker = lastMaker;
-    this.#dominance = switches.hashedMemory && switches.infoDominance && this.#info.countable;
-    this.#memory = this.#dominance
-      ? new DominanceMemory(this.#info.usage)
+    this.#producers = producers;
+    this.#usesDominance =
+      switches.hashedMemory && switches.infoDominance && this.#info.fitsDominanceTable;
+    this.#visited = this.#usesDominance
+      ? new DominanceVisitedSet(this.#info.usage)
       : switches.hashedMemory
-        ? new Visited()
-        : new ExactMemory();
-    this.#atOnce = takenAtOnce(machine, switches.readsAtOnce);
-    this.#shared = sharedEffects(machine, switches.sameEffectOnce);
-    this.#keys = keys;
+        ? new HashedVisitedSet()
+        : new ExactVisitedSet();
+    this.#immediateEffects = immediateEffects(machine, switches.readsAtOnce);
+    this.#sharedEffects = sharedEffects(machine, switches.sameEffectOnce);
+    this.#zobristKeys = keys;
     this.#order = new Int32Array(size);
     this.#best = new Int32Array(size);
     this.bestState = machine.initial;
@@ -104,7 +107,7 @@ export class Search {
 
   get memoryBytes(): number {
     const arrays = this.#candidates.length + this.#frames.length + 10 * this.#order.length;
-    return this.#memory.bytes + 4 * arrays;
+    return this.#visited.bytes + 4 * arrays;
   }
 
   /** The linearizable prefix that reaches furthest in time. Ties go to the longer prefix. */
@@ -113,15 +116,15 @@ export class Search {
   }
 
   /** The number of operations in the best order or the current one, whichever is longer. */
-  get deepest(): number {
+  get placedCount(): number {
     return Math.max(this.#bestLength, this.#length);
   }
 
   /** Continues the search for about `steps` more steps. */
   run(steps: number): SearchVerdict {
     const until = this.steps + steps;
-    if (!this.#begun) {
-      this.#begun = true;
+    if (!this.#hasStarted) {
+      this.#hasStarted = true;
       this.#enter(this.#machine.initial, 0);
     }
     while (this.#depth > 0 && !this.#done) {
@@ -139,63 +142,66 @@ export class Search {
     if (at === this.#top) {
       this.#top = frames[frame] as number;
       this.#depth -= 1;
-      const reached = frames[frame + 4] as number;
+      const firstReturn = frames[frame + 4] as number;
       if (
-        reached > this.#bestReturn ||
-        (reached === this.#bestReturn && this.#length > this.#bestLength)
+        firstReturn > this.#bestReturn ||
+        (firstReturn === this.#bestReturn && this.#length > this.#bestLength)
       ) {
-        this.#remember(frames[frame + 3] as number);
-        this.#bestReturn = reached;
+        this.#saveBest(frames[frame + 3] as number);
+        this.#bestReturn = firstReturn;
       }
       this.#undo(frames[frame + 2] as number);
       return;
     }
     frames[frame + 1] = at + 2;
-    const mark = this.#length;
+    const undoLength = this.#length;
     const op = this.#candidates[at] as number;
     const after = this.#candidates[at + 1] as number;
     this.#take(op);
     const effect = this.#machine.effect[op] as number;
-    if (this.#lastMaker?.dead(frames[frame + 3] as number, after, effect) === true) {
-      this.#undo(mark);
+    if (this.#producers?.isDeadEnd(frames[frame + 3] as number, after, effect) === true) {
+      this.#undo(undoLength);
       return;
     }
-    this.#enter(after, mark);
+    this.#enter(after, undoLength);
   }
 
   /**
-   * Enters `state`, and pushes a frame unless the configuration was visited before. `mark` is the
+   * Enters `state`, and pushes a frame unless the configuration was visited before. `undoLength` is the
    * length of the order before the step that led here.
    */
-  #enter(state: number, mark: number): void {
+  #enter(state: number, undoLength: number): void {
     this.steps += 1;
     const start = this.#top;
-    const reached = this.#walk(state);
+    const firstReturn = this.#scanWindow(state);
     if (this.#list.empty) {
       this.#done = true;
-      this.#remember(state);
+      this.#saveBest(state);
       return;
     }
     const taken = this.#order.subarray(0, this.#length);
-    if (!this.#memory.add(this.#low, this.#high, state, taken)) {
+    if (!this.#visited.add(this.#hashLow, this.#hashHigh, state, taken)) {
       this.#top = start;
-      this.#undo(mark);
+      this.#undo(undoLength);
       return;
     }
     const frame = frameSize * this.#depth;
-    if (frame + frameSize > this.#frames.length) this.#frames = doubled(this.#frames);
+    if (frame + frameSize > this.#frames.length) this.#frames = doubleCapacity(this.#frames);
     this.#frames[frame] = start;
     this.#frames[frame + 1] = start;
-    this.#frames[frame + 2] = mark;
+    this.#frames[frame + 2] = undoLength;
     this.#frames[frame + 3] = state;
-    this.#frames[frame + 4] = reached;
+    this.#frames[frame + 4] = firstReturn;
     this.#depth += 1;
   }
 
-  #remember(state: number): void {
-    this.#best.set(this.#order.subarray(this.#common, this.#length), this.#common);
+  #saveBest(state: number): void {
+    this.#best.set(
+      this.#order.subarray(this.#commonPrefixLength, this.#length),
+      this.#commonPrefixLength,
+    );
     this.#bestLength = this.#length;
-    this.#common = this.#length;
+    this.#commonPrefixLength = this.#length;
     this.bestState = state;
   }
 
@@ -203,37 +209,37 @@ export class Search {
    * Scans the window once, taking legal reads immediately and collecting the other candidates.
    * Returns the entry of the return that ends the window.
    */
-  #walk(state: number): number {
+  #scanWindow(state: number): number {
     const { entryOp } = this.#partition;
     const { effect } = this.#machine;
     const list = this.#list;
     const next = list.next;
-    const info = this.#info.none ? undefined : this.#info;
-    info?.forget();
+    const info = this.#info.isEmpty ? undefined : this.#info;
+    info?.clearDemand();
     const start = this.#top;
     let before = list.head;
     let entry = next[before] as number;
     while (entry !== list.head) {
       const op = entryOp[entry] as number;
       if (op < 0) break;
-      const does = effect[op] as number;
-      const after = this.#machine.next(state, does);
+      const opEffect = effect[op] as number;
+      const after = this.#machine.next(state, opEffect);
       // A read that narrows a set of possible states may belong later, so it is a branch point.
-      if (after === state && this.#atOnce[does] === 1) {
+      if (after === state && this.#immediateEffects[opEffect] === 1) {
         this.#take(op);
         entry = next[before] as number;
         continue;
       }
-      if (after !== -1) this.#offer(start, op, after);
-      info?.notice(does, after);
+      if (after !== -1) this.#addCandidate(start, op, after);
+      info?.recordDemand(opEffect, after);
       before = entry;
       entry = next[entry] as number;
     }
     if (info !== undefined && entry !== list.head) {
-      info.offer(state, entry, (op, after) => this.#offer(start, op, after));
+      info.offer(state, entry, (op, after) => this.#addCandidate(start, op, after));
     }
     if (entry !== list.head && this.#top > start + 2)
-      this.#prefer(start, ~(entryOp[entry] as number));
+      this.#prioritizeProducer(start, ~(entryOp[entry] as number));
     return entry;
   }
 
@@ -242,7 +248,7 @@ export class Search {
    * that produces the state it needs is therefore moved to the front. This only reorders
    * candidates, and drops none.
    */
-  #prefer(start: number, first: number): void {
+  #prioritizeProducer(start: number, first: number): void {
     const need = this.#machine.known?.needs[this.#machine.effect[first] as number] ?? -1;
     if (need === -1) return;
     const list = this.#candidates;
@@ -261,24 +267,25 @@ export class Search {
    * Adds a candidate. Candidates stay sorted by return, with info operations last, and only one is
    * kept for each shared effect.
    */
-  #offer(start: number, op: number, after: number): void {
-    if (this.#top + 2 > this.#candidates.length) this.#candidates = doubled(this.#candidates);
+  #addCandidate(start: number, op: number, after: number): void {
+    if (this.#top + 2 > this.#candidates.length)
+      this.#candidates = doubleCapacity(this.#candidates);
     const list = this.#candidates;
-    const does = this.#machine.effect[op] as number;
-    const back = this.#returnOf(op);
+    const opEffect = this.#machine.effect[op] as number;
+    const returnEntry = this.#returnOf(op);
     let to = this.#top;
-    if (this.#shared[does] === 1) {
+    if (this.#sharedEffects[opEffect] === 1) {
       for (let at = start; at < this.#top; at += 2) {
         const other = list[at] as number;
-        if (this.#machine.effect[other] !== does) continue;
-        if (this.#returnOf(other) <= back) return;
+        if (this.#machine.effect[other] !== opEffect) continue;
+        if (this.#returnOf(other) <= returnEntry) return;
         list.copyWithin(at, at + 2, this.#top);
         to -= 2;
         break;
       }
     }
     this.#top = to + 2;
-    while (to > start && this.#returnOf(list[to - 2] as number) > back) {
+    while (to > start && this.#returnOf(list[to - 2] as number) > returnEntry) {
       list[to] = list[to - 2] as number;
       list[to + 1] = list[to - 1] as number;
       to -= 2;
@@ -297,32 +304,32 @@ export class Search {
     this.#order[this.#length] = op;
     this.#length += 1;
     const definite = op < this.#partition.definite;
-    if (definite || !this.#dominance) this.#toggle(op);
-    this.#lastMaker?.take(op);
+    if (definite || !this.#usesDominance) this.#toggleHash(op);
+    this.#producers?.take(op);
     if (definite) this.#list.lift(op);
-    else this.#info.count(op, 1);
+    else this.#info.addUsage(op, 1);
   }
 
-  #toggle(op: number): void {
-    this.#low ^= this.#keys[2 * op] as number;
-    this.#high ^= this.#keys[2 * op + 1] as number;
+  #toggleHash(op: number): void {
+    this.#hashLow ^= this.#zobristKeys[2 * op] as number;
+    this.#hashHigh ^= this.#zobristKeys[2 * op + 1] as number;
   }
 
-  #undo(mark: number): void {
-    while (this.#length > mark) {
+  #undo(undoLength: number): void {
+    while (this.#length > undoLength) {
       this.#length -= 1;
       const op = this.#order[this.#length] as number;
       const definite = op < this.#partition.definite;
-      if (definite || !this.#dominance) this.#toggle(op);
-      this.#lastMaker?.putBack(op);
+      if (definite || !this.#usesDominance) this.#toggleHash(op);
+      this.#producers?.putBack(op);
       if (definite) this.#list.unlift(op);
-      else this.#info.count(op, -1);
+      else this.#info.addUsage(op, -1);
     }
-    if (this.#common > mark) this.#common = mark;
+    if (this.#commonPrefixLength > undoLength) this.#commonPrefixLength = undoLength;
   }
 }
 
-function doubled(old: Int32Array): Int32Array {
+function doubleCapacity(old: Int32Array): Int32Array {
   const grown = new Int32Array(2 * old.length);
   grown.set(old);
   return grown;
@@ -339,22 +346,22 @@ class CallList {
   readonly prev: Int32Array;
   /** The sentinel entry, which comes before the first entry and after the last. */
   readonly head: number;
-  readonly #call: Int32Array;
-  readonly #back: Int32Array;
+  readonly #callEntries: Int32Array;
+  readonly #returnEntries: Int32Array;
 
   private constructor(partition: Partition) {
     this.head = 2 * partition.definite;
     this.next = new Int32Array(this.head + 1);
     this.prev = new Int32Array(this.head + 1);
-    this.#call = partition.callEntry;
-    this.#back = partition.returnEntry;
+    this.#callEntries = partition.callEntry;
+    this.#returnEntries = partition.returnEntry;
   }
 
-  static *of(partition: Partition): Turns<CallList> {
+  static *create(partition: Partition): Coroutine<CallList> {
     const list = new CallList(partition);
     const { head, next, prev } = list;
     for (let entry = 0; entry <= head; entry += 1) {
-      if ((entry & betweenYields) === betweenYields) yield;
+      if ((entry & yieldMask) === yieldMask) yield;
       next[entry] = entry === head ? 0 : entry + 1;
       prev[entry] = entry === 0 ? head : entry - 1;
     }
@@ -367,24 +374,24 @@ class CallList {
 
   lift(op: number): void {
     const { next, prev } = this;
-    const call = this.#call[op] as number;
-    const back = this.#back[op] as number;
+    const call = this.#callEntries[op] as number;
+    const returnEntry = this.#returnEntries[op] as number;
     const before = prev[call] as number;
     const after = next[call] as number;
     next[before] = after;
     prev[after] = before;
-    const left = prev[back] as number;
-    const right = next[back] as number;
+    const left = prev[returnEntry] as number;
+    const right = next[returnEntry] as number;
     next[left] = right;
     prev[right] = left;
   }
 
   unlift(op: number): void {
     const { next, prev } = this;
-    const call = this.#call[op] as number;
-    const back = this.#back[op] as number;
-    next[prev[back] as number] = back;
-    prev[next[back] as number] = back;
+    const call = this.#callEntries[op] as number;
+    const returnEntry = this.#returnEntries[op] as number;
+    next[prev[returnEntry] as number] = returnEntry;
+    prev[next[returnEntry] as number] = returnEntry;
     next[prev[call] as number] = call;
     prev[next[call] as number] = call;
   }
@@ -399,8 +406,8 @@ class CallList {
  * the same state as before. A put of the current value does not qualify: later it might change
  * something.
  */
-function takenAtOnce(machine: Machine, on: boolean): Uint8Array {
-  return on ? machine.pure : new Uint8Array(machine.pure.length);
+function immediateEffects(machine: Machine, isEnabled: boolean): Uint8Array {
+  return isEnabled ? machine.pure : new Uint8Array(machine.pure.length);
 }
 
 /**
@@ -413,9 +420,9 @@ function takenAtOnce(machine: Machine, on: boolean): Uint8Array {
  * operations return last, in the order of their calls, so none is tried beside a definite operation
  * with its effect.
  */
-function sharedEffects(machine: Machine, on: boolean): Uint8Array {
+function sharedEffects(machine: Machine, isEnabled: boolean): Uint8Array {
   const shared = new Uint8Array(machine.pure.length);
-  if (!on) return shared;
+  if (!isEnabled) return shared;
   const seen = new Uint8Array(machine.pure.length);
   for (const effect of machine.effect) {
     if (effect < 0) continue;
@@ -430,11 +437,11 @@ function sharedEffects(machine: Machine, on: boolean): Uint8Array {
  * or removing an operation costs O(1) (Zobrist 1970). Two sets collide with probability 2^-64.
  * Another seed gives unrelated keys, so a false violation does not repeat.
  */
-function* zobrist(size: number, seed: number): Turns<Int32Array> {
+function* createZobristKeys(size: number, seed: number): Coroutine<Int32Array> {
   const keys = new Int32Array(2 * size);
   const salt = mix(seed ^ 0x51ed270b);
   for (let op = 0; op < size; op += 1) {
-    if ((op & betweenYields) === betweenYields) yield;
+    if ((op & yieldMask) === yieldMask) yield;
     keys[2 * op] = mix(Math.imul(op + 1, 0x9e3779b1) + seed);
     keys[2 * op + 1] = mix(Math.imul(op + 1, 0x85ebca77) ^ salt);
   }

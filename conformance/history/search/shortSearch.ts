@@ -12,9 +12,9 @@ const none = -1;
 const operationsMax = 500;
 
 /** The budget of model steps for each operation of the key. */
-const looksEach = 16;
+const stepsPerOperation = 16;
 
-export function isSoonLegal(partition: Partition, steps: ValueSteps): boolean {
+export function passesShortSearch(partition: Partition, steps: ValueSteps): boolean {
   if (partition.rows.length > operationsMax) return false;
   return new ShortSearch(partition, steps).isLegal();
 }
@@ -28,41 +28,41 @@ class ShortSearch {
    * candidates (`none` for a read that was taken without branching).
    */
   readonly #taken: number[] = [];
-  readonly #before: number[] = [];
-  readonly #choice: number[] = [];
+  readonly #previousStates: number[] = [];
+  readonly #choices: number[] = [];
   /** The first operation that has not been linearized. */
   #first = 0;
   #state: number;
-  #looks: number;
+  #stepsLeft: number;
   /** The operations that may be linearized next. The one that returns first is at the front. */
-  readonly #open: number[] = [];
+  readonly #candidates: number[] = [];
 
   constructor(partition: Partition, steps: ValueSteps) {
     this.#partition = partition;
     this.#steps = steps;
     this.#isTaken = new Uint8Array(partition.rows.length);
     this.#state = steps.initial;
-    this.#looks = looksEach * partition.rows.length;
+    this.#stepsLeft = stepsPerOperation * partition.rows.length;
   }
 
   isLegal(): boolean {
     const { definite } = this.#partition;
     let choice = 0;
-    while (this.#looks > 0) {
+    while (this.#stepsLeft > 0) {
       while (this.#first < definite && this.#isTaken[this.#first] === 1) this.#first += 1;
       if (this.#first === definite) return true;
-      const read = choice === 0 ? this.#openNow() : none;
+      const read = choice === 0 ? this.#collectCandidates() : none;
       if (read !== none) {
         this.#take(read, none);
         continue;
       }
       choice = this.#nextChoice(choice);
       if (choice === none) {
-        choice = this.#takeBack();
+        choice = this.#backtrack();
         if (choice === none) return false;
-        this.#openNow();
+        this.#collectCandidates();
       } else {
-        this.#take(this.#open[choice] as number, choice);
+        this.#take(this.#candidates[choice] as number, choice);
         choice = 0;
       }
     }
@@ -73,23 +73,23 @@ class ShortSearch {
    * Collects the candidates. Returns a legal read as soon as it finds one, because that can be
    * taken without branching, and otherwise `none`.
    */
-  #openNow(): number {
+  #collectCandidates(): number {
     const { rows, definite, callEntry, returnEntry, infoAt } = this.#partition;
-    const open = this.#open;
-    open.length = 0;
-    let due = 2 * definite;
-    for (let op = this.#first; op < definite && (callEntry[op] as number) < due; op += 1) {
+    const candidates = this.#candidates;
+    candidates.length = 0;
+    let firstReturn = 2 * definite;
+    for (let op = this.#first; op < definite && (callEntry[op] as number) < firstReturn; op += 1) {
       if (this.#isTaken[op] === 1) continue;
       const row = rows[op] as number;
-      if (this.#steps.reads(row) && this.#after(this.#state, op) !== none) return op;
+      if (this.#steps.reads(row) && this.#step(this.#state, op) !== none) return op;
       const end = returnEntry[op] as number;
-      open.push(op);
-      if (end > due) continue;
-      due = end;
-      [open[0], open[open.length - 1]] = [op, open[0] as number];
+      candidates.push(op);
+      if (end > firstReturn) continue;
+      firstReturn = end;
+      [candidates[0], candidates[candidates.length - 1]] = [op, candidates[0] as number];
     }
-    for (let info = 0; info < infoAt.length && (infoAt[info] as number) <= due; info += 1) {
-      if (this.#isTaken[definite + info] === 0) open.push(definite + info);
+    for (let info = 0; info < infoAt.length && (infoAt[info] as number) <= firstReturn; info += 1) {
+      if (this.#isTaken[definite + info] === 0) candidates.push(definite + info);
     }
     return none;
   }
@@ -97,19 +97,19 @@ class ShortSearch {
   /** Returns the index of the first legal candidate at or after `choice`. */
   #nextChoice(choice: number): number {
     const { rows, definite } = this.#partition;
-    for (let at = choice; at < this.#open.length; at += 1) {
-      const op = this.#open[at] as number;
-      const isUnseen = op >= definite && this.#steps.reads(rows[op] as number);
-      if (!isUnseen && this.#after(this.#state, op) !== none) return at;
+    for (let at = choice; at < this.#candidates.length; at += 1) {
+      const op = this.#candidates[at] as number;
+      const isInfoRead = op >= definite && this.#steps.reads(rows[op] as number);
+      if (!isInfoRead && this.#step(this.#state, op) !== none) return at;
     }
     return none;
   }
 
   #take(op: number, choice: number): void {
     this.#taken.push(op);
-    this.#before.push(this.#state);
-    this.#choice.push(choice);
-    this.#state = this.#after(this.#state, op);
+    this.#previousStates.push(this.#state);
+    this.#choices.push(choice);
+    this.#state = this.#step(this.#state, op);
     this.#isTaken[op] = 1;
   }
 
@@ -117,20 +117,20 @@ class ShortSearch {
    * Undoes operations back to the last branch point, and returns the index of the next candidate
    * there.
    */
-  #takeBack(): number {
+  #backtrack(): number {
     let choice = none;
     while (choice === none && this.#taken.length > 0) {
       const op = this.#taken.pop() as number;
-      this.#state = this.#before.pop() as number;
-      choice = this.#choice.pop() as number;
+      this.#state = this.#previousStates.pop() as number;
+      choice = this.#choices.pop() as number;
       this.#isTaken[op] = 0;
       if (op < this.#first) this.#first = op;
     }
     return choice === none ? none : choice + 1;
   }
 
-  #after(state: number, op: number): number {
-    this.#looks -= 1;
+  #step(state: number, op: number): number {
+    this.#stepsLeft -= 1;
     return this.#steps.after(state, this.#partition.rows[op] as number);
   }
 }

@@ -13,24 +13,24 @@
  * history is linearizable.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 export interface StaleRead {
   readonly kind: 'phantom' | 'future' | 'stale';
   readonly read: number;
   readonly state: number;
   /** The producer that returned last, or -1 if the state is the initial one or has no producer. */
-  readonly maker: number;
+  readonly producer: number;
   /** The write that overwrote the state, or -1 if there is none. */
-  readonly over: number;
+  readonly overwriter: number;
 }
 
 /**
  * Tracks the completed write with the latest call, and the latest one that wrote a different state.
  * For any needed state, one of the two wrote something else.
  */
-class Latest {
+class LatestWrites {
   call = -1;
   op = -1;
   state = -1;
@@ -52,37 +52,40 @@ interface Sweep {
   readonly machine: Machine;
   readonly known: KnownEffects;
   readonly lastReturn: Int32Array;
-  readonly lastMaker: Int32Array;
+  readonly lastProducer: Int32Array;
   readonly firstInfo: Int32Array;
 }
 
-export function* staleRead(partition: Partition, machine: Machine): Turns<StaleRead | undefined> {
+export function* findStaleRead(
+  partition: Partition,
+  machine: Machine,
+): Coroutine<StaleRead | undefined> {
   const { known } = machine;
   if (known === undefined) return undefined;
   const lastReturn = new Int32Array(known.states).fill(-2);
-  const lastMaker = new Int32Array(known.states).fill(-1);
+  const lastProducer = new Int32Array(known.states).fill(-1);
   lastReturn[machine.initial] = -1;
-  const firstInfo = infoMakers(partition, machine, known);
-  const sweep: Sweep = { partition, machine, known, lastReturn, lastMaker, firstInfo };
-  const over = new Int32Array(partition.definite);
-  const latest = new Latest();
+  const firstInfo = firstInfoProducers(partition, machine, known);
+  const sweep: Sweep = { partition, machine, known, lastReturn, lastProducer, firstInfo };
+  const overwriters = new Int32Array(partition.definite);
+  const latest = new LatestWrites();
   for (let entry = 0; entry < partition.entryOp.length; entry += 1) {
-    if ((entry & betweenYields) === betweenYields) yield;
+    if ((entry & yieldMask) === yieldMask) yield;
     const at = partition.entryOp[entry] as number;
     const op = at < 0 ? ~at : at;
     const effect = machine.effect[op] as number;
     const need = known.needs[effect] as number;
     if (at >= 0) {
-      called(sweep, op, effect);
-      if (need !== -1) over[op] = need === latest.state ? latest.otherOp : latest.op;
+      recordCall(sweep, op, effect);
+      if (need !== -1) overwriters[op] = need === latest.state ? latest.otherOp : latest.op;
       continue;
     }
     if (need !== -1) {
-      const found = judge(sweep, op, need, over[op] as number, entry);
+      const found = checkRead(sweep, op, need, overwriters[op] as number, entry);
       if (found !== undefined) return found;
     }
     if (machine.pure[effect] === 1) continue;
-    const state = leaves(known, effect);
+    const state = producedState(known, effect);
     if (state !== -1) latest.add(partition.callEntry[op] as number, op, state);
   }
   return undefined;
@@ -92,44 +95,45 @@ export function* staleRead(partition: Partition, machine: Machine): Turns<StaleR
  * Returns the only relevant state that a write can produce, -2 if it produces none, or -1 if it can
  * produce several.
  */
-function leaves(known: KnownEffects, effect: number): number {
+function producedState(known: KnownEffects, effect: number): number {
   const from = known.offset[effect] as number;
-  const makes = (known.offset[effect + 1] as number) - from;
-  return makes === 0 ? -2 : makes === 1 ? (known.made[from] as number) : -1;
+  const producedCount = (known.offset[effect + 1] as number) - from;
+  return producedCount === 0 ? -2 : producedCount === 1 ? (known.made[from] as number) : -1;
 }
 
-function called(sweep: Sweep, op: number, effect: number): void {
-  const { known, lastReturn, lastMaker, partition } = sweep;
-  const back = partition.returnEntry[op] as number;
+function recordCall(sweep: Sweep, op: number, effect: number): void {
+  const { known, lastReturn, lastProducer, partition } = sweep;
+  const returnEntry = partition.returnEntry[op] as number;
   const end = known.offset[effect + 1] as number;
   for (let at = known.offset[effect] as number; at < end; at += 1) {
     const state = known.made[at] as number;
-    if (back < (lastReturn[state] as number)) continue;
-    lastReturn[state] = back;
-    lastMaker[state] = op;
+    if (returnEntry < (lastReturn[state] as number)) continue;
+    lastReturn[state] = returnEntry;
+    lastProducer[state] = op;
   }
 }
 
-function judge(
+function checkRead(
   sweep: Sweep,
   read: number,
   state: number,
-  over: number,
+  overwriter: number,
   entry: number,
 ): StaleRead | undefined {
   const last = sweep.lastReturn[state] as number;
   const info = sweep.firstInfo[state] as number;
   if (info <= entry) return undefined;
-  const maker = sweep.lastMaker[state] as number;
+  const producer = sweep.lastProducer[state] as number;
   if (last === -2) {
-    const kind = madeAtAll(sweep, state) ? 'future' : 'phantom';
-    return { kind, read, state, maker: -1, over: -1 };
+    const kind = hasProducer(sweep, state) ? 'future' : 'phantom';
+    return { kind, read, state, producer: -1, overwriter: -1 };
   }
-  if (over === -1 || (sweep.partition.callEntry[over] as number) < last) return undefined;
-  return { kind: 'stale', read, state, maker, over };
+  if (overwriter === -1 || (sweep.partition.callEntry[overwriter] as number) < last)
+    return undefined;
+  return { kind: 'stale', read, state, producer, overwriter };
 }
 
-function madeAtAll({ partition, machine, known }: Sweep, state: number): boolean {
+function hasProducer({ partition, machine, known }: Sweep, state: number): boolean {
   for (let op = 0; op < partition.rows.length; op += 1) {
     const effect = machine.effect[op] as number;
     if (effect < 0) continue;
@@ -143,7 +147,11 @@ function madeAtAll({ partition, machine, known }: Sweep, state: number): boolean
  * Returns, for each state, the entry before which the first info operation that could produce it
  * was called.
  */
-function infoMakers(partition: Partition, machine: Machine, known: KnownEffects): Int32Array {
+function firstInfoProducers(
+  partition: Partition,
+  machine: Machine,
+  known: KnownEffects,
+): Int32Array {
   const first = new Int32Array(known.states).fill(0x7fffffff);
   for (let op = partition.definite; op < partition.rows.length; op += 1) {
     const effect = machine.effect[op] as number;

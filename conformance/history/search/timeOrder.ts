@@ -8,9 +8,9 @@
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
 import type { ValueSteps } from '../model.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
-import { sortTurns } from './partition.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
+import { sortByTimeYielding } from './partition.ts';
 
 const none = -1;
 
@@ -26,11 +26,11 @@ const operationsMax = 100;
  */
 export function* settledRows(
   columns: Columns,
-  by: Int32Array | undefined,
+  rowPartitions: Int32Array | undefined,
   steps: ValueSteps,
-): Turns<Uint8Array> {
+): Coroutine<Uint8Array> {
   const { invoke, end, status, eventual, count } = columns;
-  if (count > operationsMax * keysIn(columns, by)) return eventual;
+  if (count > operationsMax * countKeys(columns, rowPartitions)) return eventual;
   const byCall = new Int32Array(count);
   let size = 0;
   for (let row = 0; row < count; row += 1) {
@@ -38,24 +38,24 @@ export function* settledRows(
     byCall[size] = row;
     size += 1;
   }
-  const calls = yield* sortTurns(byCall.subarray(0, size), invoke);
+  const calls = yield* sortByTimeYielding(byCall.subarray(0, size), invoke);
   // Info operations are excluded. They never return, so the insertion sort would move each past all
   // other rows.
-  const returns = yield* sortTurns(
+  const returns = yield* sortByTimeYielding(
     calls.filter((row) => status[row] !== INFO),
     end,
   );
-  const sweep = new Sweep(columns, by, steps);
+  const sweep = new Sweep(columns, rowPartitions, steps);
   let call = 0;
   for (let at = 0; at < returns.length; at += 1) {
-    if ((at & betweenYields) === betweenYields) yield;
+    if ((at & yieldMask) === yieldMask) yield;
     const row = returns[at] as number;
     for (; call < size; call += 1) {
-      const called = calls[call] as number;
-      if ((invoke[called] as number) > (end[row] as number)) break;
-      sweep.called(called);
+      const calledRow = calls[call] as number;
+      if ((invoke[calledRow] as number) > (end[row] as number)) break;
+      sweep.onCall(calledRow);
     }
-    sweep.returned(row);
+    sweep.onReturn(row);
   }
   const settled = Uint8Array.from(eventual);
   for (let at = 0; at < size; at += 1) {
@@ -65,11 +65,11 @@ export function* settledRows(
   return settled;
 }
 
-function keysIn({ table }: Columns, by: Int32Array | undefined): number {
-  if (by === undefined) return 1;
+function countKeys({ table }: Columns, rowPartitions: Int32Array | undefined): number {
+  if (rowPartitions === undefined) return 1;
   const seen = new Uint8Array(table.size);
   let keys = 0;
-  for (const key of by) {
+  for (const key of rowPartitions) {
     if (seen[key] === 0) keys += 1;
     seen[key] = 1;
   }
@@ -79,7 +79,7 @@ function keysIn({ table }: Columns, by: Int32Array | undefined): number {
 class Sweep {
   readonly #status: Uint8Array;
   readonly #end: Float64Array;
-  readonly #by: Int32Array | undefined;
+  readonly #rowPartitions: Int32Array | undefined;
   readonly #steps: ValueSteps;
   /** The current value of each key, or `none` if this order has failed for the key. */
   readonly #state: Int32Array;
@@ -87,37 +87,37 @@ class Sweep {
    * Linked lists of the operations that were called but have not taken effect: the head for each
    * key, and the successor of each row.
    */
-  readonly #open: Int32Array;
-  readonly #next: Int32Array;
+  readonly #pendingHead: Int32Array;
+  readonly #pendingNext: Int32Array;
   readonly #taken: Uint8Array;
   /**
    * The remaining budget of visits to pending operations. Keys with many concurrent operations are
    * left to the search.
    */
-  #looks: number;
+  #visitsLeft: number;
 
   constructor(
     { status, end, count, table }: Columns,
-    by: Int32Array | undefined,
+    rowPartitions: Int32Array | undefined,
     steps: ValueSteps,
   ) {
-    const keys = by === undefined ? 1 : table.size;
+    const keys = rowPartitions === undefined ? 1 : table.size;
     this.#status = status;
     this.#end = end;
-    this.#by = by;
+    this.#rowPartitions = rowPartitions;
     this.#steps = steps;
     this.#state = new Int32Array(keys).fill(steps.initial);
-    this.#open = new Int32Array(keys).fill(none);
-    this.#next = new Int32Array(count);
+    this.#pendingHead = new Int32Array(keys).fill(none);
+    this.#pendingNext = new Int32Array(count);
     this.#taken = new Uint8Array(count);
-    this.#looks = 64 * count;
+    this.#visitsLeft = 64 * count;
   }
 
   isLegal(row: number): boolean {
     return this.#state[this.#keyOf(row)] !== none;
   }
 
-  called(row: number): void {
+  onCall(row: number): void {
     const key = this.#keyOf(row);
     const state = this.#state[key] as number;
     if (state === none) return;
@@ -128,38 +128,38 @@ class Sweep {
         return;
       }
     }
-    this.#next[row] = this.#open[key] as number;
-    this.#open[key] = row;
+    this.#pendingNext[row] = this.#pendingHead[key] as number;
+    this.#pendingHead[key] = row;
   }
 
-  returned(row: number): void {
+  onReturn(row: number): void {
     const key = this.#keyOf(row);
     if (this.#taken[row] === 1 || this.#state[key] === none) return;
     if (this.#steps.after(this.#state[key] as number, row) === none) {
-      const maker = this.#makerFor(row, key);
-      if (maker !== none) this.#take(maker, key);
+      const producer = this.#producerFor(row, key);
+      if (producer !== none) this.#take(producer, key);
       if (this.#taken[row] === 1) return;
     }
     this.#take(row, key);
   }
 
   #keyOf(row: number): number {
-    return this.#by === undefined ? 0 : (this.#by[row] as number);
+    return this.#rowPartitions === undefined ? 0 : (this.#rowPartitions[row] as number);
   }
 
   /** Among the pending writes that would make `row` legal, returns the one that returns first. */
-  #makerFor(row: number, key: number): number {
+  #producerFor(row: number, key: number): number {
     const state = this.#state[key] as number;
     let best = none;
     for (
-      let other = this.#open[key] as number;
+      let other = this.#pendingHead[key] as number;
       other !== none;
-      other = this.#next[other] as number
+      other = this.#pendingNext[other] as number
     ) {
-      this.#looks -= 1;
+      this.#visitsLeft -= 1;
       if (other === row || this.#steps.reads(other)) continue;
-      const between = this.#steps.after(state, other);
-      if (between === none || this.#steps.after(between, row) === none) continue;
+      const intermediate = this.#steps.after(state, other);
+      if (intermediate === none || this.#steps.after(intermediate, row) === none) continue;
       if (best === none || (this.#end[other] as number) < (this.#end[best] as number)) best = other;
     }
     return best;
@@ -167,23 +167,23 @@ class Sweep {
 
   /** Applies an operation, and then every pending read that has become legal. */
   #take(row: number, key: number): void {
-    const state = this.#looks < 0 ? none : this.#steps.after(this.#state[key] as number, row);
+    const state = this.#visitsLeft < 0 ? none : this.#steps.after(this.#state[key] as number, row);
     this.#state[key] = state;
     this.#taken[row] = 1;
     if (state === none) return;
-    let before = none;
+    let previous = none;
     for (
-      let other = this.#open[key] as number;
+      let other = this.#pendingHead[key] as number;
       other !== none;
-      other = this.#next[other] as number
+      other = this.#pendingNext[other] as number
     ) {
-      this.#looks -= 1;
+      this.#visitsLeft -= 1;
       if (this.#taken[other] === 0 && this.#steps.reads(other)) {
         if (this.#steps.after(state, other) !== none) this.#taken[other] = 1;
       }
-      if (this.#taken[other] === 0) before = other;
-      else if (before === none) this.#open[key] = this.#next[other] as number;
-      else this.#next[before] = this.#next[other] as number;
+      if (this.#taken[other] === 0) previous = other;
+      else if (previous === none) this.#pendingHead[key] = this.#pendingNext[other] as number;
+      else this.#pendingNext[previous] = this.#pendingNext[other] as number;
     }
   }
 }

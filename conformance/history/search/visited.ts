@@ -5,14 +5,14 @@
  * a violation but never the reverse, so every violation is confirmed with a second seed.
  */
 
-export interface Memory {
+export interface VisitedSet {
   /** Adds a configuration, and returns true if it is new. `state` must be at least 0. */
   add(low: number, high: number, state: number, taken: Int32Array): boolean;
   readonly bytes: number;
 }
 
 /** A visited set without hashing, which tests use as a reference. */
-export class ExactMemory implements Memory {
+export class ExactVisitedSet implements VisitedSet {
   readonly #seen = new Set<string>();
   bytes = 0;
 
@@ -25,7 +25,7 @@ export class ExactMemory implements Memory {
   }
 }
 
-export class Visited implements Memory {
+export class HashedVisitedSet implements VisitedSet {
   #table: Int32Array;
   #mask: number;
   #count = 0;
@@ -41,20 +41,20 @@ export class Visited implements Memory {
 
   add(low: number, high: number, state: number): boolean {
     const table = this.#table;
-    const mark = state + 1;
-    let slot = slotOf(low, high, mark) & this.#mask;
+    const stateTag = state + 1;
+    let slot = slotOf(low, high, stateTag) & this.#mask;
     for (;;) {
       const at = 3 * slot;
-      const there = table[at] as number;
-      if (there === 0) {
-        table[at] = mark;
+      const storedTag = table[at] as number;
+      if (storedTag === 0) {
+        table[at] = stateTag;
         table[at + 1] = low;
         table[at + 2] = high;
         this.#count += 1;
         if (2 * this.#count > this.#mask) this.#grow();
         return true;
       }
-      if (there === mark && table[at + 1] === low && table[at + 2] === high) return false;
+      if (storedTag === stateTag && table[at + 1] === low && table[at + 2] === high) return false;
       slot = (slot + 1) & this.#mask;
     }
   }
@@ -65,11 +65,11 @@ export class Visited implements Memory {
     const table = new Int32Array(3 * capacity);
     const mask = capacity - 1;
     for (let at = 0; at < old.length; at += 3) {
-      const mark = old[at] as number;
-      if (mark === 0) continue;
-      let slot = slotOf(old[at + 1] as number, old[at + 2] as number, mark) & mask;
+      const stateTag = old[at] as number;
+      if (stateTag === 0) continue;
+      let slot = slotOf(old[at + 1] as number, old[at + 2] as number, stateTag) & mask;
       while (table[3 * slot] !== 0) slot = (slot + 1) & mask;
-      table[3 * slot] = mark;
+      table[3 * slot] = stateTag;
       table[3 * slot + 1] = old[at + 1] as number;
       table[3 * slot + 2] = old[at + 2] as number;
     }
@@ -78,8 +78,8 @@ export class Visited implements Memory {
   }
 }
 
-function slotOf(low: number, high: number, mark: number): number {
-  let h = low ^ Math.imul(mark, 0x9e3779b1) ^ Math.imul(high, 0x85ebca6b);
+function slotOf(low: number, high: number, stateTag: number): number {
+  let h = low ^ Math.imul(stateTag, 0x9e3779b1) ^ Math.imul(high, 0x85ebca6b);
   h = Math.imul(h ^ (h >>> 15), 0x2c1b3c6d);
   return (h ^ (h >>> 13)) >>> 0;
 }

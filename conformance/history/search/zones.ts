@@ -13,8 +13,8 @@
  * checks this.
  */
 import type { KnownEffects, Machine, Partition } from '../model.ts';
-import { betweenYields } from '../turns.ts';
-import type { Turns } from '../turns.ts';
+import { yieldMask } from '../coroutine.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 export interface ZoneClash {
   /** The local operations that together form a violation. */
@@ -40,15 +40,15 @@ interface Zones {
  * Returns a violation, null if the partition is linearizable, or undefined if this algorithm does
  * not apply.
  */
-export function* zoneClash(
+export function* findZoneClash(
   partition: Partition,
   machine: Machine,
-): Turns<ZoneClash | null | undefined> {
+): Coroutine<ZoneClash | null | undefined> {
   const { known } = machine;
   if (known === undefined) return undefined;
   const writer = yield* uniqueWriters(partition, machine, known);
   if (writer === undefined) return undefined;
-  const zones = yield* zonesOf(partition, machine, known, writer);
+  const zones = yield* buildZones(partition, machine, known, writer);
   return 'operations' in zones ? zones : yield* sweep(partition, machine, known, zones);
 }
 
@@ -60,10 +60,10 @@ function* uniqueWriters(
   partition: Partition,
   machine: Machine,
   known: KnownEffects,
-): Turns<Int32Array | undefined> {
+): Coroutine<Int32Array | undefined> {
   const writer = new Int32Array(known.states).fill(-1);
   for (let op = 0; op < partition.rows.length; op += 1) {
-    if ((op & betweenYields) === betweenYields) yield;
+    if ((op & yieldMask) === yieldMask) yield;
     const effect = machine.effect[op] as number;
     if (effect < 0) continue;
     const sets = known.sets[effect] as number;
@@ -80,12 +80,12 @@ function* uniqueWriters(
   return writer;
 }
 
-function* zonesOf(
+function* buildZones(
   partition: Partition,
   machine: Machine,
   known: KnownEffects,
   writer: Int32Array,
-): Turns<Zones | ZoneClash> {
+): Coroutine<Zones | ZoneClash> {
   const { definite, callEntry, returnEntry, infoAt } = partition;
   const first = new Int32Array(known.states).fill(2 * definite);
   const last = new Int32Array(known.states).fill(-1);
@@ -93,23 +93,23 @@ function* zonesOf(
   const lastOp = new Int32Array(known.states).fill(-1);
   first[machine.initial] = -1;
   for (let op = 0; op < definite; op += 1) {
-    if ((op & betweenYields) === betweenYields) yield;
+    if ((op & yieldMask) === yieldMask) yield;
     const effect = machine.effect[op] as number;
-    const reads = known.sets[effect] === -1;
-    const state = (reads ? known.needs[effect] : known.sets[effect]) as number;
+    const isRead = known.sets[effect] === -1;
+    const state = (isRead ? known.needs[effect] : known.sets[effect]) as number;
     if (state === known.unread) continue;
     const call = callEntry[op] as number;
-    const back = returnEntry[op] as number;
-    if (reads && state !== machine.initial) {
+    const opReturn = returnEntry[op] as number;
+    if (isRead && state !== machine.initial) {
       const write = writer[state] as number;
-      const begun =
-        write === -1 ? back : write < definite ? callEntry[write] : infoAt[write - definite];
-      if (write === -1 || (begun as number) > back) {
+      const writeCall =
+        write === -1 ? opReturn : write < definite ? callEntry[write] : infoAt[write - definite];
+      if (write === -1 || (writeCall as number) > opReturn) {
         return { operations: write === -1 ? [op] : [op, write], state, other: state };
       }
     }
-    if (back < (first[state] as number)) {
-      first[state] = back;
+    if (opReturn < (first[state] as number)) {
+      first[state] = opReturn;
       firstOp[state] = op;
     }
     if (call > (last[state] as number)) {
@@ -125,36 +125,37 @@ function* sweep(
   machine: Machine,
   known: KnownEffects,
   zones: Zones,
-): Turns<ZoneClash | null> {
+): Coroutine<ZoneClash | null> {
   const { first, last } = zones;
   const { entryOp, infoAt, definite } = partition;
-  let inside = machine.initial;
-  let until = last[machine.initial] as number;
+  let currentState = machine.initial;
+  let currentZoneEnd = last[machine.initial] as number;
   for (let entry = 0; entry < entryOp.length; entry += 1) {
-    if ((entry & betweenYields) === betweenYields) yield;
+    if ((entry & yieldMask) === yieldMask) yield;
     const at = entryOp[entry] as number;
     const effect = machine.effect[at < 0 ? ~at : at] as number;
     const sets = known.sets[effect] as number;
     const state = sets === -1 ? (known.needs[effect] as number) : sets;
     if (sets === known.unread) {
-      if (at >= 0 && (partition.returnEntry[at] as number) < until)
-        return within(zones, inside, sets, at);
+      if (at >= 0 && (partition.returnEntry[at] as number) < currentZoneEnd)
+        return unreadWriteClash(zones, currentState, sets, at);
       continue;
     }
     const begin = first[state] as number;
     const end = last[state] as number;
-    if (state === inside) continue;
+    if (state === currentState) continue;
     if (at < 0 && entry === begin && begin < end) {
-      if (entry < until) return clash(zones, inside, state);
-      inside = state;
-      until = end;
-    } else if (at >= 0 && entry === end && end < begin && begin < until) {
-      return clash(zones, inside, state);
-    } else if (entry === begin && begin < until) {
+      if (entry < currentZoneEnd) return clashBetween(zones, currentState, state);
+      currentState = state;
+      currentZoneEnd = end;
+    } else if (at >= 0 && entry === end && end < begin && begin < currentZoneEnd) {
+      return clashBetween(zones, currentState, state);
+    } else if (entry === begin && begin < currentZoneEnd) {
       // A write with an unknown outcome has no entry, but its call may be the last one of its zone.
       const info = (zones.writer[state] as number) - definite;
-      const isCalledInside = info >= 0 && (infoAt[info] as number) > (first[inside] as number);
-      if (isCalledInside) return clash(zones, inside, state);
+      const isCalledInside =
+        info >= 0 && (infoAt[info] as number) > (first[currentState] as number);
+      if (isCalledInside) return clashBetween(zones, currentState, state);
     }
   }
   return null;
@@ -163,12 +164,12 @@ function* sweep(
 /**
  * Reports a write that is never read and that lies entirely inside another value's forward zone.
  */
-function within(zones: Zones, state: number, unread: number, write: number): ZoneClash {
-  const { operations } = clash(zones, state, state);
+function unreadWriteClash(zones: Zones, state: number, unread: number, write: number): ZoneClash {
+  const { operations } = clashBetween(zones, state, state);
   return { operations: [...operations, write], state, other: unread };
 }
 
-function clash(zones: Zones, state: number, other: number): ZoneClash {
+function clashBetween(zones: Zones, state: number, other: number): ZoneClash {
   const all = [state, other].flatMap((s) => [
     zones.writer[s] as number,
     zones.firstOp[s] as number,

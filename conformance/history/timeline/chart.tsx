@@ -4,13 +4,13 @@
  */
 import type { VNode } from 'preact';
 import type { Band } from './data.ts';
-import { listedMax, whoAndWhen, type Facts } from './explanation.tsx';
+import { listedOffendersMax, formatClientAndTime, type TimelineAnalysis } from './explanation.tsx';
 import { characterWidth, firstEventFrom, positionOf, type Bar, type Layout } from './layout.ts';
 import { orderOf, outcomeOf } from './selection.ts';
 import { clamp, toScreen, type Viewport } from './viewport.ts';
 
 interface ChartProps {
-  readonly analysis: Facts;
+  readonly analysis: TimelineAnalysis;
   readonly layout: Layout;
   readonly view: Viewport;
   readonly selected: number;
@@ -24,11 +24,15 @@ const lineHeight = 17;
 const topOf = (index: number): number => 9 + index * rowHeight;
 const px = (value: number): string => `${Math.round(value)}px`;
 /** Clips a position to the viewport, so that the label of a long bar stays visible. */
-const clipped = (view: Viewport, x: number): number => clamp(toScreen(view, x), -3, view.width + 3);
+const clipToViewport = (view: Viewport, x: number): number =>
+  clamp(toScreen(view, x), -3, view.width + 3);
 
 export function Chart(props: ChartProps): VNode {
   const { analysis, layout, view, selected } = props;
-  const pinned = new Set([selected, ...[...analysis.offenders.keys()].slice(0, listedMax)]);
+  const pinned = new Set([
+    selected,
+    ...[...analysis.offenders.keys()].slice(0, listedOffendersMax),
+  ]);
   const rows = visibleRows(layout, view, pinned);
   const bands = visibleBands(analysis.data.bands, layout, view);
   const lines = 1 + Math.max(0, ...bands.map(({ line }) => line + 1));
@@ -78,8 +82,8 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
   const { data, offenders } = analysis;
   const { operation } = bar;
   const offender = offenders.get(operation);
-  const left = clipped(view, bar.left);
-  const width = clipped(view, bar.right) - left;
+  const left = clipToViewport(view, bar.left);
+  const width = clipToViewport(view, bar.right) - left;
   const isNarrow = width < (offender ? 32 : 22);
   const point = toScreen(view, bar.point);
   const classes = [
@@ -93,7 +97,7 @@ function OperationBar(props: ChartProps & { readonly bar: Bar; readonly top: num
       <div
         class={classes.filter(Boolean).join(' ')}
         style={{ left: px(left), top: px(top), width: px(width) }}
-        title={`${data.label[operation]} (${whoAndWhen(data, operation)})`}
+        title={`${data.label[operation]} (${formatClientAndTime(data, operation)})`}
         onClick={() => onSelect(operation)}
       >
         {offender && !isNarrow && <span class="tl-number">{offender.number}</span>}
@@ -115,7 +119,7 @@ function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNod
   const { analysis, view, rows, selected } = props;
   const { data, points } = analysis;
   const paths = { lanes: '', runs: '', tails: '', order: '', refused: '' };
-  const drawn = new Map<number | undefined, { bar: Bar; top: number }>();
+  const visibleBars = new Map<number | undefined, { bar: Bar; top: number }>();
   rows.forEach(({ bars, runs }, index) => {
     const middle = topOf(index) + barHeight / 2;
     paths.lanes += `M0 ${middle}H${view.width}`;
@@ -123,24 +127,28 @@ function Lines(props: ChartProps & { readonly rows: readonly SceneRow[] }): VNod
       paths.runs += `M${Math.floor(left)} ${middle}H${Math.floor(right) + 1}`;
     }
     for (const bar of bars) {
-      drawn.set(bar.operation, { bar, top: topOf(index) });
+      visibleBars.set(bar.operation, { bar, top: topOf(index) });
       if (outcomeOf(data, bar.operation) !== 'info') continue;
-      paths.tails += `M${clipped(view, bar.right)} ${middle}H${view.width}`;
+      paths.tails += `M${clipToViewport(view, bar.right)} ${middle}H${view.width}`;
     }
   });
   // Each key has its own order. The line is drawn only for the key of the selected operation.
   const { operations = [], refusals = [] } = orderOf(data, selected) ?? {};
-  const at = (x: number, top: number): string => `${Math.round(toScreen(view, x))} ${top}`;
-  for (const { bar, top } of drawn.values()) {
+  const coordinates = (x: number, top: number): string => `${Math.round(toScreen(view, x))} ${top}`;
+  for (const { bar, top } of visibleBars.values()) {
     if (data.key[bar.operation] !== data.key[selected]) continue;
-    const from = drawn.get(operations[(points.step[bar.operation] as number) - 1]);
-    if (from) paths.order += `M${at(from.bar.point, from.top)}L${at(bar.point, top)}`;
+    const from = visibleBars.get(operations[(points.step[bar.operation] as number) - 1]);
+    if (from)
+      paths.order += `M${coordinates(from.bar.point, from.top)}L${coordinates(bar.point, top)}`;
   }
-  const [last, blocked] = [drawn.get(operations.at(-1)), drawn.get(refusals[0]?.operation)];
+  const [last, blocked] = [
+    visibleBars.get(operations.at(-1)),
+    visibleBars.get(refusals[0]?.operation),
+  ];
   if (last && blocked) {
     const x = (Math.max(last.bar.point, blocked.bar.left) + blocked.bar.right) / 2;
     const edge = blocked.top + (blocked.top < last.top ? barHeight : 0);
-    paths.refused = `M${at(last.bar.point, last.top)}L${at(x, edge)}`;
+    paths.refused = `M${coordinates(last.bar.point, last.top)}L${coordinates(x, edge)}`;
   }
   return (
     <>
@@ -185,20 +193,20 @@ function visibleRows(
   const rowAt = (row: number): SceneRow => (byRow[row] ??= { row, bars: [], runs: [] });
   if (layout.rows.length <= fixedRowsMax) layout.rows.forEach((_, row) => rowAt(row));
   const widthMin = layout.bars.length <= barsMax ? 0 : barWidthMin;
-  let drawn = 0;
+  let barCount = 0;
   for (const bar of layout.bars) {
     if (bar.right < view.left) continue;
     const left = toScreen(view, bar.left);
     if (left > view.width) break;
     const right = toScreen(view, bar.right);
     const row = rowAt(bar.row);
-    if (pinned.has(bar.operation) || (right - left >= widthMin && drawn < barsMax)) {
+    if (pinned.has(bar.operation) || (right - left >= widthMin && barCount < barsMax)) {
       row.bars.push(bar);
-      drawn += 1;
+      barCount += 1;
     } else addRun(row.runs, left, right);
   }
   const rows = byRow.filter((row) => row !== undefined);
-  return rows.length > rowsMax ? merged(rows) : rows;
+  return rows.length > rowsMax ? mergeUnlabelledRows(rows) : rows;
 }
 
 function addRun(runs: Span[], left: number, right: number): void {
@@ -208,7 +216,7 @@ function addRun(runs: Span[], left: number, right: number): void {
 }
 
 /** Merges the rows that have no label to show. */
-function merged(rows: readonly SceneRow[]): SceneRow[] {
+function mergeUnlabelledRows(rows: readonly SceneRow[]): SceneRow[] {
   const spans = rows.flatMap((row) => (row.bars.length === 0 ? row.runs : []));
   const runs: Span[] = [];
   for (const { left, right } of spans.sort((a, b) => a.left - b.left)) addRun(runs, left, right);

@@ -6,26 +6,26 @@ import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
 import type { TimelineKey } from './data.ts';
 import { leftRange, pan, scrollTo, zoomBy } from './viewport.ts';
-import type { Move, Viewport } from './viewport.ts';
+import type { UpdateViewport, Viewport } from './viewport.ts';
 
 const optionsMax = 200;
 const dragThreshold = 4;
 const sliderSteps = 1000;
 
-interface KeyChoiceProps {
+interface KeySelectorProps {
   readonly keys: readonly TimelineKey[];
   readonly chosen: number | undefined;
   readonly onChoose: (key: number | undefined) => void;
 }
 
-export function KeyChoice({ keys, chosen, onChoose }: KeyChoiceProps): VNode {
+export function KeySelector({ keys, chosen, onChoose }: KeySelectorProps): VNode {
   const [filter, setFilter] = useState('');
   const options = useMemo(() => {
     const matching = keys
       .map(({ name, order }, key) => ({ key, name, fails: order?.isComplete === false }))
       .filter(({ key, name }) => key === chosen || name.includes(filter))
       .sort((a, b) => Number(b.fails) - Number(a.fails));
-    const listed = matching.filter(({ key }, at) => key === chosen || at < optionsMax);
+    const listed = matching.filter(({ key }, index) => key === chosen || index < optionsMax);
     const more = matching.length - listed.length;
     return (
       <>
@@ -63,7 +63,7 @@ export function KeyChoice({ keys, chosen, onChoose }: KeyChoiceProps): VNode {
 }
 
 /** `onFind` returns whether anything matched. */
-export function Find({ onFind }: { readonly onFind: (text: string) => boolean }): VNode {
+export function SearchBox({ onFind }: { readonly onFind: (text: string) => boolean }): VNode {
   const [hasFailed, setFailed] = useState(false);
   return (
     <>
@@ -82,7 +82,7 @@ export function Find({ onFind }: { readonly onFind: (text: string) => boolean })
 
 interface ZoomProps {
   readonly view: Viewport;
-  readonly move: Move;
+  readonly move: UpdateViewport;
   readonly zoom: (factor: number) => void;
   readonly onReset: () => void;
 }
@@ -108,7 +108,7 @@ export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
         disabled={isAllVisible}
         value={isAllVisible ? 0 : Math.round((view.left - low) / step)}
         onInput={({ currentTarget: { valueAsNumber } }) =>
-          move((now) => scrollTo(now, low + valueAsNumber * step))
+          move((current) => scrollTo(current, low + valueAsNumber * step))
         }
       />
     </div>
@@ -116,7 +116,7 @@ export function ZoomControls({ view, move, zoom, onReset }: ZoomProps): VNode {
 }
 
 interface SurfaceProps {
-  readonly move: Move;
+  readonly move: UpdateViewport;
   /** The width of the column of client names, in pixels. */
   readonly gutter: number;
   readonly selected: number;

@@ -12,7 +12,7 @@ export interface Band {
 /**
  * An operation that real time allows after the longest legal order, and why it is illegal there.
  */
-export interface Refusal {
+export interface RejectedOperation {
   readonly operation: number;
   readonly why: string;
 }
@@ -24,7 +24,7 @@ export interface KeyOrder {
   readonly operations: readonly number[];
   /** The initial state, followed by the state after each operation. */
   readonly states: readonly string[];
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly RejectedOperation[];
 }
 
 export interface TimelineKey {
@@ -51,7 +51,7 @@ export interface TimelineData {
   /** The operations that demonstrate the reported violation. */
   readonly involved: readonly number[];
   /** The operations that cannot extend the longest legal order of the reported violation. */
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly RejectedOperation[];
   /** The key to show first. Default: all keys. */
   readonly firstKey?: number | undefined;
   readonly bands: readonly Band[];

@@ -2,21 +2,21 @@
 import type { VNode } from 'preact';
 import type { KeyOrder, OperationOutcome, TimelineData } from './data.ts';
 import { orderOf, outcomeOf } from './selection.ts';
-import type { Offenders, Points } from './selection.ts';
+import type { Offenders, LinearizationPoints } from './selection.ts';
 
 /** Timeline data, with the linearization points and offending operations derived from it. */
-export interface Facts {
+export interface TimelineAnalysis {
   readonly data: TimelineData;
-  readonly points: Points;
+  readonly points: LinearizationPoints;
   readonly offenders: Offenders;
 }
 
 interface OperationProps {
-  readonly analysis: Facts;
+  readonly analysis: TimelineAnalysis;
   readonly operation: number;
 }
 
-export const listedMax = 40;
+export const listedOffendersMax = 40;
 
 const outcomeNotes: Record<OperationOutcome, string> = {
   ok: '',
@@ -25,12 +25,12 @@ const outcomeNotes: Record<OperationOutcome, string> = {
   eventual: 'An eventually consistent read, which needs no linearization point. ',
 };
 
-export function whoAndWhen(data: TimelineData, operation: number): string {
+export function formatClientAndTime(data: TimelineData, operation: number): string {
   const client = data.clients[data.client[operation] as number];
   return `client ${client}, time ${data.invoke[operation]} to ${data.end[operation] ?? '?'}`;
 }
 
-function PlaceInOrder({ analysis, operation }: OperationProps): VNode {
+function OrderPosition({ analysis, operation }: OperationProps): VNode {
   const { data, points, offenders } = analysis;
   const order = orderOf(data, operation);
   const step = points.step[operation] as number;
@@ -58,21 +58,21 @@ export function OperationDetails({ analysis, operation }: OperationProps): VNode
     <div class="tl-details" role="status">
       <div>
         <code>{analysis.data.label[operation]}</code>{' '}
-        <span class="muted">{whoAndWhen(analysis.data, operation)}</span>
+        <span class="muted">{formatClientAndTime(analysis.data, operation)}</span>
       </div>
-      <PlaceInOrder analysis={analysis} operation={operation} />
+      <OrderPosition analysis={analysis} operation={operation} />
     </div>
   );
 }
 
-function lastChange(data: TimelineData, { operations, states }: KeyOrder): string {
+function describeLastChange(data: TimelineData, { operations, states }: KeyOrder): string {
   const operation = operations.findLast((_, step) => states[step] !== states[step + 1]);
   if (operation === undefined) return '';
-  return `, reached by ${data.label[operation]} (${whoAndWhen(data, operation)})`;
+  return `, reached by ${data.label[operation]} (${formatClientAndTime(data, operation)})`;
 }
 
 interface ListProps {
-  readonly analysis: Facts;
+  readonly analysis: TimelineAnalysis;
   readonly onSelect: ((operation: number) => void) | undefined;
 }
 
@@ -85,7 +85,7 @@ export function OffenderList({ analysis, onSelect }: ListProps): VNode | null {
   const others = all.slice(involved.length);
   const list = (entries: typeof all): VNode => (
     <ol>
-      {entries.slice(0, listedMax).map(([operation, { number }]) => (
+      {entries.slice(0, listedOffendersMax).map(([operation, { number }]) => (
         <li key={operation}>
           <span class="tl-number">{number}</span>
           <div>
@@ -94,9 +94,9 @@ export function OffenderList({ analysis, onSelect }: ListProps): VNode | null {
             ) : (
               <button onClick={() => onSelect(operation)}>{data.label[operation]}</button>
             )}{' '}
-            <span class="muted">{whoAndWhen(data, operation)}</span>
+            <span class="muted">{formatClientAndTime(data, operation)}</span>
           </div>
-          <PlaceInOrder analysis={analysis} operation={operation} />
+          <OrderPosition analysis={analysis} operation={operation} />
         </li>
       ))}
     </ol>
@@ -109,12 +109,14 @@ export function OffenderList({ analysis, onSelect }: ListProps): VNode | null {
           <>
             The longest legal order found has length {order.operations.length} and ends in the state{' '}
             <code>{order.states.at(-1)}</code>
-            {lastChange(data, order)}.
+            {describeLastChange(data, order)}.
           </>
         )}
       </p>
       {list(involved)}
-      {involved.length > listedMax && <p class="muted">and {involved.length - listedMax} more</p>}
+      {involved.length > listedOffendersMax && (
+        <p class="muted">and {involved.length - listedOffendersMax} more</p>
+      )}
       {others.length > 0 && (
         <details class="tl-others" open={others.length <= 3}>
           <summary>Other candidates for the next step ({others.length})</summary>

@@ -4,7 +4,7 @@
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { TimelineData } from './data.ts';
-import type { Offenders, Points } from './selection.ts';
+import type { Offenders, LinearizationPoints } from './selection.ts';
 
 export interface Bar {
   readonly operation: number;
@@ -38,7 +38,7 @@ export interface Layout {
 }
 
 interface LayoutOptions {
-  readonly points: Points;
+  readonly points: LinearizationPoints;
   readonly offenders: Offenders;
   readonly isToScale: boolean;
 }
@@ -51,7 +51,7 @@ const eventGap = 10;
 const labelLengthMax = 64;
 export const characterWidth = 7.3;
 /** Bounds the search for a free row when thousands of a client's operations overlap. */
-const rowsSearched = 32;
+const rowsSearchedMax = 32;
 
 export function layOut(
   data: TimelineData,
@@ -91,7 +91,11 @@ function labelWidth(label: string, isNumbered: boolean): number {
   return Math.min(label.length + wide, labelLengthMax) * characterWidth + (isNumbered ? 44 : 16);
 }
 
-function eventsOf(data: TimelineData, operations: readonly number[], points: Points): AxisEvent[] {
+function eventsOf(
+  data: TimelineData,
+  operations: readonly number[],
+  points: LinearizationPoints,
+): AxisEvent[] {
   const events: AxisEvent[] = [];
   for (const operation of operations) {
     const bar: Bar = { operation, left: NaN, right: NaN, point: NaN, row: 0 };
@@ -120,14 +124,14 @@ function rescale(events: readonly AxisEvent[], width: number): number {
       bar.right = Math.max(bar.right, event.x);
     } else bar.right = event.x;
   }
-  return events.reduce((most, { bar }) => Math.max(most, bar.right), width);
+  return events.reduce((widest, { bar }) => Math.max(widest, bar.right), width);
 }
 
 function assignRows(data: TimelineData, bars: readonly Bar[]): number[] {
   const rowEnds = data.clients.map((): number[] => []);
   for (const bar of bars) {
     const ends = rowEnds[data.client[bar.operation] as number] as number[];
-    bar.row = Math.max(0, ends.length - rowsSearched);
+    bar.row = Math.max(0, ends.length - rowsSearchedMax);
     while ((ends[bar.row] ?? -Infinity) > bar.left) bar.row += 1;
     ends[bar.row] = bar.right;
   }
@@ -147,8 +151,8 @@ export function firstEventFrom({ events }: Layout, field: 'time' | 'x', value: n
 
 /** The position of a time, interpolated between events. It is infinite outside their range. */
 export function positionOf(layout: Layout, time: number): number {
-  const at = firstEventFrom(layout, 'time', time);
-  const [before, after] = [layout.events[at - 1], layout.events[at]];
+  const index = firstEventFrom(layout, 'time', time);
+  const [before, after] = [layout.events[index - 1], layout.events[index]];
   if (after === undefined) return Infinity;
   if (before === undefined) return after.time === time ? after.x : -Infinity;
   return before.x + ((time - before.time) / (after.time - before.time)) * (after.x - before.x);

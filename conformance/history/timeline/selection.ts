@@ -5,7 +5,7 @@
 import { outcomes, type KeyOrder, type OperationOutcome, type TimelineData } from './data.ts';
 import type { Bar, Layout } from './layout.ts';
 
-export interface Points {
+export interface LinearizationPoints {
   /** Each operation's position in its key's order, or -1. */
   readonly step: Int32Array;
   /** The earliest time at which that order lets the operation take effect. */
@@ -29,14 +29,14 @@ export const outcomeOf = (data: TimelineData, operation: number): OperationOutco
 export const orderOf = (data: TimelineData, operation: number): KeyOrder | undefined =>
   data.keys[data.key[operation] as number]?.order;
 
-export function pointsOf(data: TimelineData): Points {
+export function pointsOf(data: TimelineData): LinearizationPoints {
   const step = new Int32Array(data.label.length).fill(-1);
   const time = new Float64Array(data.label.length).fill(NaN);
   for (const { order } of data.keys) {
     let now = -Infinity;
-    order?.operations.forEach((operation, at) => {
+    order?.operations.forEach((operation, index) => {
       now = Math.max(now, data.invoke[operation] as number);
-      step[operation] = at;
+      step[operation] = index;
       time[operation] = now;
     });
   }
@@ -49,15 +49,15 @@ export function pointsOf(data: TimelineData): Points {
  */
 export function offendersOf(data: TimelineData, key: number | undefined): Offenders {
   const isShown = (operation: number): boolean => key === undefined || data.key[operation] === key;
-  const own = key === undefined ? undefined : data.keys[key]?.order?.refusals;
-  const refusals = (own ?? data.refusals).filter(({ operation }) => isShown(operation));
+  const keyRefusals = key === undefined ? undefined : data.keys[key]?.order?.refusals;
+  const refusals = (keyRefusals ?? data.refusals).filter(({ operation }) => isShown(operation));
   const reasons = new Map(refusals.map(({ operation, why }) => [operation, why]));
   const refused = [...reasons.keys()];
   const involved = new Set([...refused.slice(0, 1), ...data.involved.filter(isShown)]);
   return new Map(
-    [...new Set([...involved, ...refused])].map((operation, at) => [
+    [...new Set([...involved, ...refused])].map((operation, index) => [
       operation,
-      { number: at + 1, why: reasons.get(operation), isInvolved: involved.has(operation) },
+      { number: index + 1, why: reasons.get(operation), isInvolved: involved.has(operation) },
     ]),
   );
 }
@@ -72,7 +72,11 @@ export interface Filter {
 /**
  * Returns the operations that pass the filter. A condition that would hide all of them is ignored.
  */
-export function filtered(data: TimelineData, offenders: Offenders, filter: Filter): number[] {
+export function filterOperations(
+  data: TimelineData,
+  offenders: Offenders,
+  filter: Filter,
+): number[] {
   const { key, isOffendingOnly, showsFailed } = filter;
   if (isOffendingOnly && offenders.size > 0) return [...offenders.keys()];
   const all = [...data.key.keys()].filter((row) => key === undefined || data.key[row] === key);
@@ -85,7 +89,7 @@ type Direction = 1 | -1;
 /**
  * Returns the bar that a key press selects, or undefined if the key does not move the selection.
  */
-export function barAfterKey(
+export function barAfterKeyPress(
   key: string,
   data: TimelineData,
   layout: Layout,
@@ -106,9 +110,9 @@ export function barAfterKey(
     case 'End':
       return bars.at(-1);
     case 'p':
-      return alongOrder(data, layout, current, -1);
+      return stepAlongOrder(data, layout, current, -1);
     case 'n':
-      return alongOrder(data, layout, current, 1);
+      return stepAlongOrder(data, layout, current, 1);
     default:
       return undefined;
   }
@@ -121,7 +125,7 @@ function nearestInRow({ bars }: Layout, current: Bar, direction: Direction): Bar
 }
 
 /** Moves one step along the key's order, which ends with the operation that blocks it. */
-export function alongOrder(
+export function stepAlongOrder(
   data: TimelineData,
   { bars }: Layout,
   current: Bar,
@@ -135,8 +139,8 @@ export function alongOrder(
   const path = [...steps, ...(blocked === undefined ? [] : [blocked])]
     .map((operation) => shown[operation])
     .filter((bar) => bar !== undefined);
-  const at = path.indexOf(current);
-  if (at !== -1) return path[at + direction] ?? current;
+  const index = path.indexOf(current);
+  if (index !== -1) return path[index + direction] ?? current;
   const earlier = path.filter(({ point }) => point < current.right).length;
   return path[direction === 1 ? earlier : earlier - 1] ?? current;
 }

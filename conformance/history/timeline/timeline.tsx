@@ -1,11 +1,11 @@
 /** The timeline of a client history, shared by `linearize --html` and the HTML reports. */
 import type { VNode } from 'preact';
 import { Chart } from './chart.tsx';
-import { Find, KeyChoice, Surface, ZoomControls } from './controls.tsx';
+import { SearchBox, KeySelector, Surface, ZoomControls } from './controls.tsx';
 import { outcomes } from './data.ts';
 import type { TimelineData } from './data.ts';
 import { Legend, OffenderList, OperationDetails } from './explanation.tsx';
-import { alongOrder, barAfterKey, nextMatch, orderOf } from './selection.ts';
+import { stepAlongOrder, barAfterKeyPress, nextMatch, orderOf } from './selection.ts';
 import { useTimeline } from './useTimeline.ts';
 import type { TimelineState } from './useTimeline.ts';
 import { pan } from './viewport.ts';
@@ -70,7 +70,7 @@ function Toolbar({ analysis, layout, current, settings, configure, goTo }: Timel
   const { data, offenders } = analysis;
   const { isToScale, isOffendingOnly, showsFailed } = settings;
   const follow = (direction: 1 | -1): void =>
-    goTo(alongOrder(data, layout, current, direction).operation);
+    goTo(stepAlongOrder(data, layout, current, direction).operation);
   const find = (text: string): boolean => {
     const match = nextMatch(data, layout, current, text);
     if (match) goTo(match.operation);
@@ -79,7 +79,11 @@ function Toolbar({ analysis, layout, current, settings, configure, goTo }: Timel
   return (
     <div class="tl-controls">
       {data.keys.length > 1 && (
-        <KeyChoice keys={data.keys} chosen={settings.key} onChoose={(key) => configure({ key })} />
+        <KeySelector
+          keys={data.keys}
+          chosen={settings.key}
+          onChoose={(key) => configure({ key })}
+        />
       )}
       {offenders.size > 0 && (
         <button
@@ -103,7 +107,7 @@ function Toolbar({ analysis, layout, current, settings, configure, goTo }: Timel
           <button onClick={() => follow(1)}>Next step</button>
         </>
       )}
-      <Find onFind={find} />
+      <SearchBox onFind={find} />
     </div>
   );
 }
@@ -115,7 +119,7 @@ function handleKey(state: TimelineState, { key, shiftKey }: KeyboardEvent): bool
   else if (key === '-') state.zoom(0.5);
   else if (key === '0') state.resetZoom();
   else {
-    const bar = barAfterKey(key, state.analysis.data, state.layout, state.current);
+    const bar = barAfterKeyPress(key, state.analysis.data, state.layout, state.current);
     if (bar === undefined) return false;
     state.goTo(bar.operation);
   }

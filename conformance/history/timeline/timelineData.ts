@@ -3,23 +3,23 @@ import { operationAt, operationsOf, type Columns } from '../columns.ts';
 import { Interner, showValue } from '../interner.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Model, Partition } from '../model.ts';
-import { guarded } from '../models/guardedModel.ts';
-import { distinguishing } from '../models/lookedAt.ts';
-import { seenByModel } from '../models/seenByModel.ts';
-import { machineOf } from '../models/stepMachine.ts';
+import { guardModel } from '../models/guardedModel.ts';
+import { restartOnNewField } from '../models/fieldTracking.ts';
+import { toModelOperation } from '../models/bigInts.ts';
+import { compileMachine } from '../models/stepMachine.ts';
 import { HistoryError, type Operation } from '../operation.ts';
 import { printable } from '../printable.ts';
-import { Decision } from '../search/decide.ts';
-import { partitions } from '../search/partition.ts';
+import { Decision } from '../search/decidePartition.ts';
+import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
 import { allOn } from '../search/switches.ts';
-import { nowMs, type Turns } from '../turns.ts';
-import { candidates, frontierOf } from '../why/frontier.ts';
+import { nowMs, type Coroutine } from '../coroutine.ts';
+import { nextCandidates, findFrontier } from '../why/frontier.ts';
 import { callText, operationText } from '../why/operationText.ts';
-import type { Describe } from '../why/sentence.ts';
+import type { Describe } from '../why/shortcutViolation.ts';
 import { outcomes, type Band, type KeyOrder, type TimelineData } from './data.ts';
 
-interface DataOptions {
+interface TimelineDataOptions {
   readonly bands?: readonly Band[];
   readonly describe?: Describe | undefined;
   /**
@@ -38,8 +38,8 @@ const defaultOperationsMax = 500_000;
 export function* timelineData(
   history: Columns | readonly Operation[],
   result: HistoryResult,
-  options: DataOptions,
-): Turns<TimelineData> {
+  options: TimelineDataOptions,
+): Coroutine<TimelineData> {
   const { model, limitMs = orderLimitMs, operationsMax = defaultOperationsMax } = options;
   const all = 'table' in history ? operationsOf(history) : history;
   const table = 'table' in history ? history.table : new Interner();
@@ -50,7 +50,7 @@ export function* timelineData(
     return { ...data, notes: [note, ...data.notes] };
   }
   if (model === undefined || !('table' in history)) return assemble(all, table, result, options);
-  const found = yield* keyOrders(history, model, result, limitMs);
+  const found = yield* findKeyOrders(history, model, result, limitMs);
   return assemble(all, table, result, { ...options, found });
 }
 
@@ -60,7 +60,7 @@ export function* timelineData(
  */
 function excerpt(all: readonly Operation[], result: HistoryResult, size: number): Operation[] {
   const refused = result.longestPrefix?.refused.map(({ operation }) => operation) ?? [];
-  const rows = locate(all, [...(result.operationsInvolved ?? []), ...refused]);
+  const rows = findRows(all, [...(result.operationsInvolved ?? []), ...refused]);
   const centre = rows.reduce((a, b) => Math.max(a, b), 0);
   const from = Math.max(0, Math.min(centre - (size >> 1), all.length - size));
   const required = new Set(rows.slice(-size));
@@ -71,7 +71,7 @@ function assemble(
   operations: readonly Operation[],
   table: Interner,
   result: HistoryResult,
-  { bands = [], describe = callText, found }: DataOptions & { readonly found?: KeyOrders },
+  { bands = [], describe = callText, found }: TimelineDataOptions & { readonly found?: KeyOrders },
 ): TimelineData {
   const keyIds = operations.map(({ key }, row) =>
     found === undefined ? table.intern(key) : (found.partitionOf?.[row] ?? 0),
@@ -79,13 +79,13 @@ function assemble(
   const keys = enumerate(keyIds, (id) => showValue(table.value(id)));
   const processes = operations.map(({ process }) => process);
   const clients = enumerate(processes, String);
-  const involved = locate(operations, result.operationsInvolved ?? []).filter((row) => row >= 0);
-  const reported = result.key === undefined ? -1 : table.intern(result.key);
-  const isOneKey = involved.every((row) => keyIds[row] === reported);
+  const involved = findRows(operations, result.operationsInvolved ?? []).filter((row) => row >= 0);
+  const reportedKey = result.key === undefined ? -1 : table.intern(result.key);
+  const isOneKey = involved.every((row) => keyIds[row] === reportedKey);
   const refused = result.longestPrefix?.refused ?? [];
   const refusedOperations = refused.map(({ operation }) => operation);
-  const refusals = locate(operations, refusedOperations)
-    .map((operation, at) => ({ operation, why: refused[at]?.why ?? '' }))
+  const refusals = findRows(operations, refusedOperations)
+    .map((operation, index) => ({ operation, why: refused[index]?.why ?? '' }))
     .filter(({ operation }) => operation >= 0);
   return {
     clients: clients.entries.map(({ name }) => name),
@@ -102,8 +102,8 @@ function assemble(
     invoke: operations.map(({ invoke }) => invoke),
     end: operations.map((operation) => (operation.status === 'info' ? null : operation.return)),
     involved,
-    refusals: found?.orders.get(reported)?.refusals ?? refusals,
-    firstKey: isOneKey ? keys.index.get(reported) : undefined,
+    refusals: found?.orders.get(reportedKey)?.refusals ?? refusals,
+    firstKey: isOneKey ? keys.index.get(reportedKey) : undefined,
     // JSON has no infinity.
     bands: bands.map(({ from, to, label }) => ({
       from: Math.max(from, -Number.MAX_VALUE),
@@ -123,24 +123,26 @@ function enumerate<T>(
   const entries = [...new Set(values)]
     .map((value) => ({ value, name: printable(nameOf(value)) }))
     .sort((a, b) => collator.compare(a.name, b.name));
-  return { entries, index: new Map(entries.map(({ value }, at) => [value, at])) };
+  return { entries, index: new Map(entries.map(({ value }, index) => [value, index])) };
 }
 
 /**
  * Returns the row of each wanted operation, or -1. Operations are matched by content, because a
  * result holds copies of them in which retries are merged.
  */
-function locate(all: readonly Operation[], wanted: readonly Operation[]): number[] {
+function findRows(all: readonly Operation[], wanted: readonly Operation[]): number[] {
   const times = new Set(wanted.map(({ invoke }) => invoke));
-  const call = ({ process, invoke, op }: Operation): string =>
+  const callKey = ({ process, invoke, op }: Operation): string =>
     JSON.stringify([process, invoke, op]);
-  const whole = (operation: Operation): string =>
-    `${call(operation)} ${operation.status} ${operationText(operation)}`;
+  const fullKey = (operation: Operation): string =>
+    `${callKey(operation)} ${operation.status} ${operationText(operation)}`;
   const rows = new Map<string, number>();
   all.forEach((operation, row) => {
-    if (times.has(operation.invoke)) rows.set(call(operation), row).set(whole(operation), row);
+    if (times.has(operation.invoke)) rows.set(callKey(operation), row).set(fullKey(operation), row);
   });
-  return wanted.map((operation) => rows.get(whole(operation)) ?? rows.get(call(operation)) ?? -1);
+  return wanted.map(
+    (operation) => rows.get(fullKey(operation)) ?? rows.get(callKey(operation)) ?? -1,
+  );
 }
 
 interface KeyOrders {
@@ -154,49 +156,49 @@ interface KeyOrders {
 const sliceSteps = 1000;
 const refusalsMax = 20;
 const stateLengthMax = 500;
-const timeIsUp = 'the time limit for drawing was reached';
+const timeoutReason = 'the time limit for drawing was reached';
 
 /**
  * Finds a linearization for each key, which the check itself skips whenever it has a shortcut.
  * Every order is validated against real time and the model's `step` before it is shown.
  */
-function* keyOrders(
+function* findKeyOrders(
   history: Columns,
-  given: Model,
+  baseModel: Model,
   result: HistoryResult,
   limitMs: number,
-): Turns<KeyOrders> {
+): Coroutine<KeyOrders> {
   // Machines cache scratch space per `Columns` object, and an aborted search would leave it dirty.
   const columns = { ...history };
-  const partitionOf = partitionIds(columns, given);
-  const parts = yield* partitions(columns, partitionOf, columns.eventual);
+  const partitionOf = partitionIds(columns, baseModel);
+  const parts = yield* splitPartitions(columns, partitionOf, columns.eventual);
   const undecided = new Set(result.undecided?.map(({ key }) => columns.table.intern(key)));
-  const reported = columns.table.intern(result.key);
-  const cost = ({ key, rows }: Partition): number => (key === reported ? 0 : rows.length);
+  const reportedKey = columns.table.intern(result.key);
+  const cost = ({ key, rows }: Partition): number => (key === reportedKey ? 0 : rows.length);
   const queue = parts.filter(({ key }) => !undecided.has(key)).sort((a, b) => cost(a) - cost(b));
 
   const deadline = nowMs() + limitMs;
   const checkTime = (): void => {
-    if (nowMs() >= deadline) throw new HistoryError(timeIsUp);
+    if (nowMs() >= deadline) throw new HistoryError(timeoutReason);
   };
-  const model = interruptible(given, checkTime);
+  const model = withDeadlineCheck(baseModel, checkTime);
   const orders = new Map<number, KeyOrder>();
   let reason = 'the check was inconclusive';
   try {
     for (const partition of queue) {
-      const work = distinguishing(() => orderOf(columns, partition, model));
-      let turn;
+      const work = restartOnNewField(() => findKeyOrder(columns, partition, model));
+      let iteration;
       do {
         checkTime();
         yield;
-        turn = work.next();
-      } while (turn.done !== true);
-      orders.set(partition.key, turn.value);
+        iteration = work.next();
+      } while (iteration.done !== true);
+      orders.set(partition.key, iteration.value);
     }
   } catch (error) {
     // This search tries steps that the check did not. If the model throws on one, the verdict must
     // still be reported.
-    reason = nowMs() >= deadline ? timeIsUp : String(error);
+    reason = nowMs() >= deadline ? timeoutReason : String(error);
   }
   const missing = parts.length - orders.size;
   const note = `No linearization points for ${missing} of ${parts.length} keys: ${reason}.`;
@@ -207,10 +209,10 @@ function* keyOrders(
  * Checks the deadline before each step, because a custom model may be too slow to wait for the
  * search to yield.
  */
-function interruptible(model: Model, checkTime: () => void): Model {
+function withDeadlineCheck(model: Model, checkTime: () => void): Model {
   const { registers } = model;
   return {
-    ...guarded(model),
+    ...guardModel(model),
     ...(registers && { registers }),
     ...(model.compile && { compile: model.compile.bind(model) }),
     ...(model.whyNot && { whyNot: model.whyNot.bind(model) }),
@@ -221,12 +223,12 @@ function interruptible(model: Model, checkTime: () => void): Model {
   };
 }
 
-function* orderOf(columns: Columns, partition: Partition, model: Model): Turns<KeyOrder> {
-  const machine = yield* machineOf(columns, partition, model);
-  let decision = yield* Decision.of(partition, machine, allOn, 1);
+function* findKeyOrder(columns: Columns, partition: Partition, model: Model): Coroutine<KeyOrder> {
+  const machine = yield* compileMachine(columns, partition, model);
+  let decision = yield* Decision.create(partition, machine, allOn, 1);
   let isComplete = yield* isLinearizable(decision);
   if (isComplete && decision.search === undefined) {
-    decision = yield* Decision.of(partition, machine, { ...allOn, uniqueValues: false }, 1);
+    decision = yield* Decision.create(partition, machine, { ...allOn, uniqueValues: false }, 1);
     isComplete = yield* isLinearizable(decision);
   }
   if (isComplete) {
@@ -234,13 +236,13 @@ function* orderOf(columns: Columns, partition: Partition, model: Model): Turns<K
     const { states } = yield* replay(columns, operations, model);
     return { isComplete, operations, states, refusals: [] };
   }
-  const { order } = yield* frontierOf(columns, decision, model);
+  const { order } = yield* findFrontier(columns, decision, model);
   const rowOf = (op: number): number => partition.rows[op] as number;
   const operations = Array.from(order, rowOf);
   const { states, last } = yield* replay(columns, operations, model);
-  const next = candidates(partition, order).slice(0, refusalsMax).map(rowOf);
+  const next = nextCandidates(partition, order).slice(0, refusalsMax).map(rowOf);
   const refusals = next.map((row) => {
-    const operation = seenByModel(operationAt(columns, row));
+    const operation = toModelOperation(operationAt(columns, row));
     const why =
       model.step(last, operation) === undefined
         ? (model.whyNot?.(last, operation) ?? `impossible while the state is ${states.at(-1)}`)
@@ -250,7 +252,7 @@ function* orderOf(columns: Columns, partition: Partition, model: Model): Turns<K
   return { isComplete, operations, states, refusals };
 }
 
-function* isLinearizable(decision: Decision): Turns<boolean> {
+function* isLinearizable(decision: Decision): Coroutine<boolean> {
   for (;;) {
     const verdict = yield* decision.run(sliceSteps);
     if (verdict !== 'paused') return verdict === 'ok';
@@ -262,7 +264,7 @@ function* replay(
   columns: Columns,
   rows: readonly number[],
   model: Model,
-): Turns<{ states: string[]; last: unknown }> {
+): Coroutine<{ states: string[]; last: unknown }> {
   const describe = (state: unknown): string => {
     const text = model.describeState?.(state) ?? showValue(state);
     return text.length > stateLengthMax ? `${text.slice(0, stateLengthMax)}…` : text;
@@ -272,7 +274,7 @@ function* replay(
   const states = [describe(last)];
   for (const row of rows) {
     const operation = operationAt(columns, row);
-    const next = model.step(last, seenByModel(operation));
+    const next = model.step(last, toModelOperation(operation));
     time = Math.max(time, operation.invoke);
     if (next === undefined || time > (operation.return ?? Infinity)) {
       throw new HistoryError('the order found could not be replayed on the model');

@@ -8,10 +8,10 @@ import { toColumns } from '../columns.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Model } from '../model.ts';
 import type { Operation } from '../operation.ts';
-import { inOneGo } from '../turns.ts';
-import { describing } from '../why/explain.ts';
+import { runSync } from '../coroutine.ts';
+import { describerFor } from '../why/explain.ts';
 import { prefixLines } from '../why/prefixLines.ts';
-import type { Describe } from '../why/sentence.ts';
+import type { Describe } from '../why/shortcutViolation.ts';
 import type { Band, TimelineData } from './data.ts';
 import { standaloneStyle, timelineStyle } from './style.ts';
 import { Timeline } from './timeline.tsx';
@@ -35,9 +35,9 @@ export function timelineHtml(
   result: HistoryResult,
   options: TimelineOptions,
 ): string {
-  const { model, describe = model?.describe && describing(model) } = options;
+  const { model, describe = model?.describe && describerFor(model) } = options;
   const input = model === undefined ? history : toColumns(history);
-  const data = inOneGo(timelineData(input, result, { ...options, describe }));
+  const data = runSync(timelineData(input, result, { ...options, describe }));
   return timelinePage(data, result, options);
 }
 

@@ -1,13 +1,13 @@
 /** The state of a timeline: what is shown, which operation is selected, and the viewport. */
 import { useLayoutEffect, useMemo, useState } from 'preact/hooks';
 import type { TimelineData } from './data.ts';
-import type { Facts } from './explanation.tsx';
+import type { TimelineAnalysis } from './explanation.tsx';
 import { characterWidth, layOut } from './layout.ts';
 import type { Bar, Layout } from './layout.ts';
-import { filtered, offendersOf, pointsOf } from './selection.ts';
+import { filterOperations, offendersOf, pointsOf } from './selection.ts';
 import type { Filter } from './selection.ts';
 import { clamp, readableView, reveal, toScreen, zoomBy } from './viewport.ts';
-import type { Move, Viewport } from './viewport.ts';
+import type { UpdateViewport, Viewport } from './viewport.ts';
 
 interface Settings extends Filter {
   readonly isToScale: boolean;
@@ -15,13 +15,13 @@ interface Settings extends Filter {
 
 export interface TimelineState {
   readonly settings: Settings;
-  readonly analysis: Facts;
+  readonly analysis: TimelineAnalysis;
   readonly layout: Layout;
   readonly view: Viewport;
   readonly gutter: number;
   readonly current: Bar;
   readonly configure: (change: Partial<Settings>) => void;
-  readonly move: Move;
+  readonly move: UpdateViewport;
   /** Zooms around the selected operation if it is visible. */
   readonly zoom: (factor: number) => void;
   readonly resetZoom: () => void;
@@ -56,12 +56,12 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
     showsFailed: false,
   });
   const [selected, setSelected] = useState<number | undefined>(undefined);
-  const [moved, setMoved] = useState<Viewport | undefined>(undefined);
+  const [userViewport, setUserViewport] = useState<Viewport | undefined>(undefined);
   const { key, isToScale } = settings;
   const points = useMemo(() => pointsOf(data), [data]);
   const offenders = useMemo(() => offendersOf(data, key), [data, key]);
   const layout = useMemo(() => {
-    const operations = filtered(data, offenders, settings);
+    const operations = filterOperations(data, offenders, settings);
     return layOut(data, operations, { points, offenders, isToScale });
   }, [data, points, offenders, settings]);
   const barOf = (wanted: number | undefined): Bar | undefined =>
@@ -70,12 +70,13 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
   const current = (barOf(selected) ?? barOf(firstOffender) ?? layout.bars[0]) as Bar;
 
   const available = useWidth(container);
-  const nameLength = data.clients.reduce((most, name) => Math.max(most, name.length), 6);
+  const nameLength = data.clients.reduce((longest, name) => Math.max(longest, name.length), 6);
   const gutter = Math.round(Math.min(nameLength * characterWidth + 16, available / 5));
   const width = Math.max(100, available - gutter - frameWidth);
   const readable = readableView(width, layout.width, current);
-  const view = { ...(moved ?? readable), width };
-  const move: Move = (change) => setMoved((latest) => change({ ...(latest ?? view), width }));
+  const view = { ...(userViewport ?? readable), width };
+  const move: UpdateViewport = (change) =>
+    setUserViewport((latest) => change({ ...(latest ?? view), width }));
   const [left, right] = [toScreen(view, current.left), toScreen(view, current.right)];
   const anchor = right < 0 || left > width ? width / 2 : clamp((left + right) / 2, 0, width);
   return {
@@ -88,18 +89,18 @@ export function useTimeline(data: TimelineData, container: Element | undefined):
     move,
     configure: (change) => {
       setSettings({ ...settings, ...change });
-      setMoved(undefined);
+      setUserViewport(undefined);
       if (change.key !== undefined) setSelected(undefined);
     },
-    zoom: (factor) => move((now) => zoomBy(now, factor, anchor)),
-    resetZoom: () => setMoved(readable),
+    zoom: (factor) => move((viewport) => zoomBy(viewport, factor, anchor)),
+    resetZoom: () => setUserViewport(readable),
     select: (operation) => {
       setSelected(operation);
-      setMoved(view);
+      setUserViewport(view);
     },
     goTo: (operation) => {
       setSelected(operation);
-      move((now) => reveal(now, barOf(operation)));
+      move((viewport) => reveal(viewport, barOf(operation)));
     },
   };
 }

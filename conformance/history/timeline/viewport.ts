@@ -11,7 +11,7 @@ export interface Viewport {
   readonly extent: number;
 }
 
-export type Move = (change: (view: Viewport) => Viewport) => void;
+export type UpdateViewport = (change: (view: Viewport) => Viewport) => void;
 
 const margin = 14;
 const zoomMax = 1e6;

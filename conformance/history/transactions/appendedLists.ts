@@ -7,18 +7,18 @@
 /**
  * Reads that no single order of whole transactions explains, or a read with a duplicate element.
  */
-export type ListFault = 'incompatible-order' | 'duplicate-elements';
+export type ListAnomaly = 'incompatible-order' | 'duplicate-elements';
 
 export class AppendedLists {
   /** Maps each interned key to the longest list read from it, as interned elements. */
   readonly #longest = new Map<number, readonly number[]>();
 
   /** Records a read. All reads of a key must be prefixes of one list. */
-  observe(key: number, list: readonly number[]): ListFault | undefined {
+  observe(key: number, list: readonly number[]): ListAnomaly | undefined {
     if (new Set(list).size < list.length) return 'duplicate-elements';
     const known = this.#longest.get(key) ?? [];
     const [short, long] = list.length < known.length ? [list, known] : [known, list];
-    if (!short.every((element, at) => element === long[at])) return 'incompatible-order';
+    if (!short.every((element, index) => element === long[index])) return 'incompatible-order';
     this.#longest.set(key, long);
     return undefined;
   }
@@ -36,13 +36,14 @@ export class AppendedLists {
  * Returns the list without the transaction's own appends, or undefined if the list does not end
  * with them.
  */
-export function withoutOwn(
+export function withoutOwnAppends(
   list: readonly number[],
   own: readonly number[],
 ): readonly number[] | undefined {
-  const before = list.length - own.length;
-  if (before < 0 || !own.every((element, at) => element === list[before + at])) return undefined;
-  return list.slice(0, before);
+  const prefixLength = list.length - own.length;
+  if (prefixLength < 0 || !own.every((element, index) => element === list[prefixLength + index]))
+    return undefined;
+  return list.slice(0, prefixLength);
 }
 
 /**
@@ -53,16 +54,16 @@ export function withoutOwn(
  * Two anomalies have their own names and are not reported here: a list that ends within the
  * transaction's appends (G1b), and one that has them all, interleaved with other appends (G0).
  *
- * `places` maps each element of the list to its index.
+ * `positions` maps each element of the list to its index.
  */
-export function misplaced(
+export function findMisplacedNeighbour(
   element: number,
   own: readonly number[],
-  places: ReadonlyMap<number, number>,
+  positions: ReadonlyMap<number, number>,
 ): number | undefined {
-  const [at, place] = [own.indexOf(element), places.get(element) as number];
-  const [before, after] = [own[at - 1], own[at + 1]];
-  if (before !== undefined && (places.get(before) ?? Infinity) > place) return before;
-  const isLast = place === places.size - 1;
-  return after === undefined || isLast || places.has(after) ? undefined : after;
+  const [index, position] = [own.indexOf(element), positions.get(element) as number];
+  const [before, after] = [own[index - 1], own[index + 1]];
+  if (before !== undefined && (positions.get(before) ?? Infinity) > position) return before;
+  const isLast = position === positions.size - 1;
+  return after === undefined || isLast || positions.has(after) ? undefined : after;
 }

@@ -11,7 +11,7 @@ import type { IsolationLevel } from '../consistency.ts';
 import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
-import type { Search } from './foundOrder.ts';
+import type { OrderSearchInput } from './findOrder.ts';
 import { pushTo } from './keyWriters.ts';
 import { sessionsOf } from './realTime.ts';
 import { pathBetween, shortestCycle } from './transactionCycles.ts';
@@ -38,12 +38,12 @@ export function isAtomicVisibility(level: IsolationLevel): boolean {
 
 /** Expects a history that is read committed and whose reads are repeatable. */
 export class AtomicVisibility {
-  readonly #search: Search;
+  readonly #search: OrderSearchInput;
   readonly #reads: Read[][];
   readonly #writtenKeys: Set<number>[];
   readonly #observed: Edge[];
 
-  constructor(search: Search) {
+  constructor(search: OrderSearchInput) {
     const { transactions, keys } = search.dependencies;
     this.#search = search;
     this.#reads = transactions.map(() => []);
@@ -77,8 +77,8 @@ export class AtomicVisibility {
     const readers = [...new Set(first.unresolved.map(({ reader }) => reader))].slice(0, 50);
     const reason =
       'no-version-order: no choice of deletes explains the reads that found no value, ' +
-      `such as that of ${this.#text(readers[0]!)}`;
-    return { anomaly: 'no-version-order', reason, operations: this.#operations(readers) };
+      `such as that of ${this.#describe(readers[0]!)}`;
+    return { anomaly: 'no-version-order', reason, operations: this.#operationsAt(readers) };
   }
 
   /**
@@ -112,7 +112,8 @@ export class AtomicVisibility {
    */
   #deletesFor({ reader, key }: Read): number[] {
     const { transactions, keys } = this.#search.dependencies;
-    const age = (at: number): number => transactions[reader]!.invoke - transactions[at]!.invoke;
+    const age = (index: number): number =>
+      transactions[reader]!.invoke - transactions[index]!.invoke;
     return keys[key]!.deleters.filter((writer) => writer !== reader).sort(
       (a, b) => Number(age(a) < 0) - Number(age(b) < 0) || Math.abs(age(a)) - Math.abs(age(b)),
     );
@@ -140,7 +141,7 @@ export class AtomicVisibility {
     for (const cause of visible) {
       const { source } = cause.read;
       if (source === 'initial') {
-        return { kind: 'conflict', explain: () => this.#anomaly([cause], []) };
+        return { kind: 'conflict', explain: () => this.#buildAnomaly([cause], []) };
       }
       if (source === 'undecided') unresolved.push(cause.read);
       else order.push({ from: cause.writer, to: source, kind: 'ww', cause });
@@ -148,10 +149,10 @@ export class AtomicVisibility {
     const cycle = shortestCycle(size, order);
     if (cycle === undefined) return { kind: 'consistent', unresolved };
     const causes = cycle.flatMap(({ cause }) => cause ?? []);
-    return { kind: 'conflict', explain: () => this.#anomaly(causes, cycle) };
+    return { kind: 'conflict', explain: () => this.#buildAnomaly(causes, cycle) };
   }
 
-  #anomaly(causes: readonly VisibleWrite[], cycle: readonly CommitEdge[]): FoundAnomaly {
+  #buildAnomaly(causes: readonly VisibleWrite[], cycle: readonly CommitEdge[]): FoundAnomaly {
     // Reversed, so that a path prefers a read to session order.
     const outgoing = adjacency(this.#reads.length, this.#observed.toReversed());
     const paths = causes.map(({ writer, read }) =>
@@ -162,20 +163,20 @@ export class AtomicVisibility {
     const sentences = causes.map(({ writer, read: { reader, key, source } }) => {
       const name = showValue(this.#search.dependencies.keys[key]!.key);
       const version =
-        typeof source === 'number' ? `that of ${this.#text(source)}` : 'the initial value';
-      return `${this.#text(reader)} depends on ${this.#text(writer)}, but instead of its write to ${name} read ${version}`;
+        typeof source === 'number' ? `that of ${this.#describe(source)}` : 'the initial value';
+      return `${this.#describe(reader)} depends on ${this.#describe(writer)}, but instead of its write to ${name} read ${version}`;
     });
     if (cycle.length > 0) sentences.push('no commit order makes the version read the newer one');
     const involved = [...cycle, ...paths.flat()].flatMap(({ from, to }) => [from, to]);
-    const operations = this.#operations([...new Set(involved)].sort((a, b) => a - b));
+    const operations = this.#operationsAt([...new Set(involved)].sort((a, b) => a - b));
     return { anomaly, reason: `${anomaly}: ${sentences.join('; ')}`, operations };
   }
 
-  #operations(indexes: readonly number[]): Operation[] {
+  #operationsAt(indexes: readonly number[]): Operation[] {
     return indexes.map((index) => this.#search.dependencies.transactions[index]!);
   }
 
-  #text(index: number): string {
+  #describe(index: number): string {
     return operationText(this.#search.dependencies.transactions[index]!);
   }
 }
@@ -212,15 +213,15 @@ function* inTopologicalOrder({ reads, edges }: Observations): Generator<Visit> {
   const outgoing = adjacency(reads.length, edges);
   const incoming = reads.map((): Edge[] => []);
   for (const edge of edges) incoming[edge.to]!.push(edge);
-  const waiting = incoming.map(({ length }) => length);
-  const ready = [...reads.keys()].filter((each) => waiting[each] === 0);
+  const inDegree = incoming.map(({ length }) => length);
+  const ready = [...reads.keys()].filter((each) => inDegree[each] === 0);
   for (const transaction of ready) {
     yield { transaction, incoming: incoming[transaction]!, outgoing: outgoing[transaction]! };
-    for (const { to } of outgoing[transaction]!) if (--waiting[to]! === 0) ready.push(to);
+    for (const { to } of outgoing[transaction]!) if (--inDegree[to]! === 0) ready.push(to);
   }
 }
 
-const isSession = ({ kind }: Edge): boolean => kind === 'process';
+const isSessionEdge = ({ kind }: Edge): boolean => kind === 'process';
 
 /** Read atomic: a transaction observes those that it reads from, and its session's earlier ones. */
 function directlyVisible(
@@ -229,8 +230,8 @@ function directlyVisible(
 ): VisibleWrite[] {
   const found: VisibleWrite[] = [];
   const sources = reads.map(() => new Set<number>());
-  const hasSuccessor = new Set(edges.filter(isSession).map(({ from }) => from));
-  for (const edge of edges) if (!isSession(edge)) sources[edge.to]!.add(edge.from);
+  const hasSuccessor = new Set(edges.filter(isSessionEdge).map(({ from }) => from));
+  for (const edge of edges) if (!isSessionEdge(edge)) sources[edge.to]!.add(edge.from);
   for (const session of sessions) {
     const lastWriter = new Map<number, number>();
     for (const transaction of session) {
@@ -265,33 +266,33 @@ const clockEntriesMax = 2 ** 27;
  * writes that causally precede the read's source or a later visible write of the same chain.
  * Returns undefined if time or memory runs out.
  */
-function causallyVisible(all: Observations, untilMs: number): VisibleWrite[] | undefined {
+function causallyVisible(observations: Observations, untilMs: number): VisibleWrite[] | undefined {
   const found: VisibleWrite[] = [];
   const chains: Chain[] = [];
-  const chainOf = new Int32Array(all.reads.length);
-  const position = new Int32Array(all.reads.length);
+  const chainOf = new Int32Array(observations.reads.length);
+  const position = new Int32Array(observations.reads.length);
   const clocks = new Map<number, { readonly clock: Int32Array; uses: number }>();
   const writersByKeyAndChain = new Map<number, Map<number, number[]>>();
   let entries = 0;
-  for (const { transaction, incoming, outgoing } of inTopologicalOrder(all)) {
+  for (const { transaction, incoming, outgoing } of inTopologicalOrder(observations)) {
     if (entries > clockEntriesMax || performance.now() > untilMs) return undefined;
     const clock = new Int32Array(chains.length + 1);
     for (const { from } of incoming) mergeInto(clock, clocks.get(from)!.clock);
-    for (const read of all.reads[transaction]!) {
-      const known = typeof read.source === 'number' ? clocks.get(read.source)!.clock : [];
+    for (const read of observations.reads[transaction]!) {
+      const sourceClock = typeof read.source === 'number' ? clocks.get(read.source)!.clock : [];
       for (const [chain, writers] of writersByKeyAndChain.get(read.key) ?? []) {
-        const writer = lastUpTo(writers, position, clock[chain]!);
-        if (writer !== undefined && position[writer]! > (known[chain] ?? 0)) {
+        const writer = lastWriterUpTo(writers, position, clock[chain]!);
+        if (writer !== undefined && position[writer]! > (sourceClock[chain] ?? 0)) {
           found.push({ read, writer });
         }
       }
     }
-    const previous = incoming.find(isSession);
+    const previous = incoming.find(isSessionEdge);
     const chain = extendChain(chains, clock, previous && chainOf[previous.from]);
-    chains[chain]!.isReserved = outgoing.some(isSession);
+    chains[chain]!.isReserved = outgoing.some(isSessionEdge);
     chainOf[transaction] = chain;
     position[transaction] = clock[chain] = chains[chain]!.length;
-    for (const key of all.writtenKeys[transaction]!) {
+    for (const key of observations.writtenKeys[transaction]!) {
       if (!writersByKeyAndChain.has(key)) writersByKeyAndChain.set(key, new Map());
       pushTo(writersByKeyAndChain.get(key)!, chain, transaction);
     }
@@ -309,21 +310,23 @@ function causallyVisible(all: Observations, untilMs: number): VisibleWrite[] | u
 }
 
 function mergeInto(clock: Int32Array, other: Int32Array): void {
-  for (let at = 0; at < other.length; at += 1) clock[at] = Math.max(clock[at]!, other[at]!);
+  for (let index = 0; index < other.length; index += 1)
+    clock[index] = Math.max(clock[index]!, other[index]!);
 }
 
 /** Extends a chain that lies entirely within `clock`, or starts one, and returns its index. */
-function extendChain(chains: Chain[], clock: Int32Array, own: number | undefined): number {
+function extendChain(chains: Chain[], clock: Int32Array, sessionChain: number | undefined): number {
   const index = chains.findIndex(
-    ({ length, isReserved }, at) => (at === own || !isReserved) && clock[at] === length,
+    ({ length, isReserved }, index) =>
+      (index === sessionChain || !isReserved) && clock[index] === length,
   );
-  if (own !== undefined) chains[own]!.isReserved = false;
+  if (sessionChain !== undefined) chains[sessionChain]!.isReserved = false;
   if (index === -1) return chains.push({ length: 1, isReserved: false }) - 1;
   chains[index]!.length += 1;
   return index;
 }
 
-function lastUpTo(
+function lastWriterUpTo(
   writers: readonly number[],
   position: Int32Array,
   bound: number,

@@ -13,24 +13,25 @@
  */
 import type { IsolationLevel } from '../consistency.ts';
 import { isAtomicVisibility } from './atomicVisibility.ts';
-import { cycleWithOne, shortestCycle } from './transactionCycles.ts';
+import { cycleWithExactlyOne, shortestCycle } from './transactionCycles.ts';
 import type { Arc } from '../../value/components.ts';
 import type { Edge } from './transactionEdges.ts';
 
 /** An edge between begin (2n) and commit (2n + 1) nodes, and the dependency that it represents. */
-interface Moment extends Arc {
+interface BeginCommitArc extends Arc {
   readonly edge?: Edge;
 }
 
 /** Builds the graph of begins and commits for `size` transactions. */
-export function momentsOf(size: number, edges: readonly Edge[]): Moment[] {
-  const moments: Moment[] = [];
-  for (let at = 0; at < size; at += 1) moments.push({ from: 2 * at, to: 2 * at + 1 });
-  for (const edge of edges) moments.push(momentOf(edge));
-  return moments;
+export function beginCommitGraph(size: number, edges: readonly Edge[]): BeginCommitArc[] {
+  const arcs: BeginCommitArc[] = [];
+  for (let transaction = 0; transaction < size; transaction += 1)
+    arcs.push({ from: 2 * transaction, to: 2 * transaction + 1 });
+  for (const edge of edges) arcs.push(toBeginCommitArc(edge));
+  return arcs;
 }
 
-export function momentOf(edge: Edge): Moment {
+export function toBeginCommitArc(edge: Edge): BeginCommitArc {
   const { from, to, kind } = edge;
   return kind === 'rw'
     ? { from: 2 * from, to: 2 * to + 1, edge }
@@ -43,7 +44,7 @@ export function isSnapshot(level: IsolationLevel): boolean {
 }
 
 /** Returns the edges of the most severe cycle that the level forbids, if there is one. */
-export function forbiddenCycle(
+export function findForbiddenCycle(
   size: number,
   edges: readonly Edge[],
   level: IsolationLevel,
@@ -51,13 +52,15 @@ export function forbiddenCycle(
   const without = (...kinds: Edge['kind'][]): Edge[] =>
     edges.filter(({ kind }) => !kinds.includes(kind));
   if (level === 'read-uncommitted') return shortestCycle(size, without('wr', 'rw'));
-  const calm = without('rw');
-  const dirty = shortestCycle(size, without('wr', 'rw')) ?? shortestCycle(size, calm);
-  if (dirty !== undefined || level === 'read-committed' || isAtomicVisibility(level)) return dirty;
-  const tense = edges.filter(({ kind }) => kind === 'rw');
-  const single = cycleWithOne(size, tense, calm);
-  if (single !== undefined) return single;
+  const writeDependencies = without('rw');
+  const g0OrG1c =
+    shortestCycle(size, without('wr', 'rw')) ?? shortestCycle(size, writeDependencies);
+  if (g0OrG1c !== undefined || level === 'read-committed' || isAtomicVisibility(level))
+    return g0OrG1c;
+  const antiDependencies = edges.filter(({ kind }) => kind === 'rw');
+  const gSingle = cycleWithExactlyOne(size, antiDependencies, writeDependencies);
+  if (gSingle !== undefined) return gSingle;
   if (!isSnapshot(level)) return shortestCycle(size, edges);
-  const cycle = shortestCycle(2 * size, momentsOf(size, edges));
+  const cycle = shortestCycle(2 * size, beginCommitGraph(size, edges));
   return cycle?.flatMap(({ edge }) => (edge === undefined ? [] : [edge]));
 }

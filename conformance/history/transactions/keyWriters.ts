@@ -28,7 +28,7 @@ export interface KeyWriters {
 }
 
 /** The reads and writes of one transaction. */
-export interface Access {
+export interface TransactionAccess {
   /** The index of the transaction in the history. */
   readonly at: number;
   readonly operation: Operation;
@@ -40,12 +40,12 @@ export interface Access {
 
 /** The transaction that wrote a value, and whether that was its last write to the key. */
 export interface Write {
-  readonly access: Access;
+  readonly access: TransactionAccess;
   readonly final: boolean;
 }
 
-interface Accesses {
-  readonly accesses: readonly Access[];
+interface AccessIndex {
+  readonly accesses: readonly TransactionAccess[];
   /**
    * The write of each value, by key and then by value. Deletes are stored under negative values.
    */
@@ -55,28 +55,28 @@ interface Accesses {
   readonly lists: AppendedLists | undefined;
   readonly table: Interner;
   /** Maps an index in the history to an index among the transactions that took effect. */
-  readonly place: ReadonlyMap<number, number>;
+  readonly committedIndex: ReadonlyMap<number, number>;
 }
 
-export function keyWriters(all: Accesses): KeyWriters[] {
-  const { writers, place, table, deletedKeys } = all;
-  const { readers, initial } = readersOf(all);
+export function indexKeyWriters(index: AccessIndex): KeyWriters[] {
+  const { writers, committedIndex, table, deletedKeys } = index;
+  const { readers, initial } = readersOf(index);
   return [...writers].map(([key, writes]) => {
-    const wrote = [...new Set([...writes.values()].map(({ access }) => access))];
-    const known = wrote.filter(({ at }) => place.has(at));
+    const writingTransactions = [...new Set([...writes.values()].map(({ access }) => access))];
+    const committedWriters = writingTransactions.filter(({ at }) => committedIndex.has(at));
     const deleters = [...writes].flatMap(([value, { access, final }]) => {
-      const writer = place.get(access.at);
+      const writer = committedIndex.get(access.at);
       return value < 0 && final && writer !== undefined ? [writer] : [];
     });
-    const saw = initial.get(key) ?? [];
+    const initialReaders = initial.get(key) ?? [];
     return {
       key: table.value(key),
-      writers: known.map(({ at }) => place.get(at) as number),
-      readers: known.map((access) => readers.get(access)?.get(key) ?? []),
-      orderedWriters: toldOn(key, all),
+      writers: committedWriters.map(({ at }) => committedIndex.get(at) as number),
+      readers: committedWriters.map((access) => readers.get(access)?.get(key) ?? []),
+      orderedWriters: writersInListOrder(key, index),
       ...(deletedKeys.has(key)
-        ? { initial: [], deleters, nullReaders: saw }
-        : { initial: saw, deleters: [], nullReaders: [] }),
+        ? { initial: [], deleters, nullReaders: initialReaders }
+        : { initial: initialReaders, deleters: [], nullReaders: [] }),
     };
   });
 }
@@ -84,11 +84,11 @@ export function keyWriters(all: Accesses): KeyWriters[] {
 /**
  * Returns the readers of each version, by writer and key, and the readers of each initial version.
  */
-function readersOf({ accesses, writers, place }: Accesses) {
-  const readers = new Map<Access, Map<number, number[]>>();
+function readersOf({ accesses, writers, committedIndex }: AccessIndex) {
+  const readers = new Map<TransactionAccess, Map<number, number[]>>();
   const initial = new Map<number, number[]>();
   for (const access of accesses) {
-    const reader = place.get(access.at);
+    const reader = committedIndex.get(access.at);
     if (reader === undefined) continue;
     for (const [key, value] of access.reads) {
       if (value === 0) pushTo(initial, key, reader);
@@ -102,16 +102,19 @@ function readersOf({ accesses, writers, place }: Accesses) {
   return { readers, initial };
 }
 
-function toldOn(key: number, { lists, writers, place }: Accesses): number[] {
+function writersInListOrder(
+  key: number,
+  { lists, writers, committedIndex }: AccessIndex,
+): number[] {
   return (lists?.orderOf(key) ?? []).flatMap((element) => {
     const writer = writers.get(key)?.get(element)?.access;
-    const at = writer === undefined ? undefined : place.get(writer.at);
-    return at === undefined ? [] : [at];
+    const writerIndex = writer === undefined ? undefined : committedIndex.get(writer.at);
+    return writerIndex === undefined ? [] : [writerIndex];
   });
 }
 
 export function pushTo<T>(lists: Map<number, T[]>, key: number, item: T): void {
-  const there = lists.get(key);
-  if (there === undefined) lists.set(key, [item]);
-  else there.push(item);
+  const list = lists.get(key);
+  if (list === undefined) lists.set(key, [item]);
+  else list.push(item);
 }

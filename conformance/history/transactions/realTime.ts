@@ -29,7 +29,7 @@ export function timeEdges(transactions: readonly Operation[], level: IsolationLe
 }
 
 /** Whether the level enforces real-time order, at least between transactions that share a key. */
-export function isInTimeOnKeys(level: IsolationLevel): boolean {
+export function respectsRealTimePerKey(level: IsolationLevel): boolean {
   return (
     level === 'strict-serializable' ||
     level === 'strong-snapshot-isolation' ||
@@ -43,9 +43,9 @@ export function isInTimeOnKeys(level: IsolationLevel): boolean {
  */
 function sessionEdges(transactions: readonly Operation[]): Edge[] {
   const last = new Map<ProcessName, number>();
-  const begins = (at: number): number => (transactions[at] as Operation).invoke;
+  const callTime = (index: number): number => (transactions[index] as Operation).invoke;
   const edges: Edge[] = [];
-  for (const to of [...transactions.keys()].sort((a, b) => begins(a) - begins(b))) {
+  for (const to of [...transactions.keys()].sort((a, b) => callTime(a) - callTime(b))) {
     const { process, return: end } = transactions[to] as Operation;
     const from = last.get(process);
     if (from !== undefined) edges.push({ from, to, kind: 'process' });
@@ -70,35 +70,39 @@ export function sessionsOf(transactions: readonly Operation[]): number[][] {
 function itemEdges(transactions: readonly Operation[]): Edge[] {
   const table = new Interner();
   const byKey = new Map<number, number[]>();
-  transactions.forEach((transaction, at) => {
+  transactions.forEach((transaction, index) => {
     const keys = (transaction.value as [string, unknown, unknown][]).map(([, key]) => {
       return table.intern(key);
     });
     for (const key of new Set(keys)) {
-      const there = byKey.get(key);
-      if (there === undefined) byKey.set(key, [at]);
-      else there.push(at);
+      const group = byKey.get(key);
+      if (group === undefined) byKey.set(key, [index]);
+      else group.push(index);
     }
   });
   return [...byKey.values()].flatMap((members) => frontierEdges(transactions, members));
 }
 
 function frontierEdges(transactions: readonly Operation[], members: readonly number[]): Edge[] {
-  const begins = (at: number): number => (transactions[at] as Operation).invoke;
-  const ends = (at: number): number => (transactions[at] as Operation).return ?? Infinity;
-  const byCall = [...members].sort((a, b) => begins(a) - begins(b));
-  const byEnd = [...members].sort((a, b) => ends(a) - ends(b));
+  const callTime = (index: number): number => (transactions[index] as Operation).invoke;
+  const returnTime = (index: number): number =>
+    (transactions[index] as Operation).return ?? Infinity;
+  const byCall = [...members].sort((a, b) => callTime(a) - callTime(b));
+  const byEnd = [...members].sort((a, b) => returnTime(a) - returnTime(b));
   const edges: Edge[] = [];
   let frontier: number[] = [];
-  let ended = 0;
+  let completedCount = 0;
   for (const to of byCall) {
-    while (ended < byEnd.length && ends(byEnd[ended] as number) < begins(to)) {
-      const late = byEnd[ended] as number;
+    while (
+      completedCount < byEnd.length &&
+      returnTime(byEnd[completedCount] as number) < callTime(to)
+    ) {
+      const completed = byEnd[completedCount] as number;
       // A transaction that ended before this one began is ordered through it, so it leaves the
       // frontier.
-      frontier = frontier.filter((at) => ends(at) >= begins(late));
-      frontier.push(late);
-      ended += 1;
+      frontier = frontier.filter((index) => returnTime(index) >= callTime(completed));
+      frontier.push(completed);
+      completedCount += 1;
     }
     for (const from of frontier) edges.push({ from, to, kind: 'realtime' });
   }

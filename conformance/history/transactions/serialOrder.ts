@@ -3,7 +3,7 @@
  * ended first is chosen, because databases usually commit in that order.
  */
 import type { Operation } from '../operation.ts';
-import { momentsOf } from './isolation.ts';
+import { beginCommitGraph } from './isolation.ts';
 import type { Arc } from '../../value/components.ts';
 import type { Edge } from './transactionEdges.ts';
 
@@ -11,30 +11,30 @@ import type { Edge } from './transactionEdges.ts';
  * Sorts the nodes topologically, breaking ties by `ends`. The result omits some nodes if the edges
  * are cyclic.
  */
-export function orderOf(ends: Float64Array, edges: Iterable<Arc>): number[] {
-  const waits = new Int32Array(ends.length);
-  const after: number[][] = Array.from({ length: ends.length }, () => []);
+export function topologicalOrder(ends: Float64Array, edges: Iterable<Arc>): number[] {
+  const inDegree = new Int32Array(ends.length);
+  const successors: number[][] = Array.from({ length: ends.length }, () => []);
   for (const { from, to } of edges) {
-    (after[from] as number[]).push(to);
-    waits[to] = (waits[to] as number) + 1;
+    (successors[from] as number[]).push(to);
+    inDegree[to] = (inDegree[to] as number) + 1;
   }
-  const ready = new Ready(ends);
-  waits.forEach((count, at) => {
-    if (count === 0) ready.add(at);
+  const ready = new EndTimeHeap(ends);
+  inDegree.forEach((count, node) => {
+    if (count === 0) ready.push(node);
   });
   const order: number[] = [];
-  for (let at = ready.take(); at !== undefined; at = ready.take()) {
-    order.push(at);
-    for (const next of after[at] as number[]) {
-      waits[next] = (waits[next] as number) - 1;
-      if (waits[next] === 0) ready.add(next);
+  for (let node = ready.pop(); node !== undefined; node = ready.pop()) {
+    order.push(node);
+    for (const next of successors[node] as number[]) {
+      inDegree[next] = (inDegree[next] as number) - 1;
+      if (inDegree[next] === 0) ready.push(next);
     }
   }
   return order;
 }
 
 /** A min-heap of transactions, ordered by end time. */
-class Ready {
+class EndTimeHeap {
   readonly #ends: Float64Array;
   readonly #heap: number[] = [];
 
@@ -42,59 +42,59 @@ class Ready {
     this.#ends = ends;
   }
 
-  add(item: number): void {
+  push(item: number): void {
     const heap = this.#heap;
-    let at = heap.push(item) - 1;
-    while (at > 0) {
-      const up = (at - 1) >> 1;
-      if (!this.#before(item, heap[up] as number)) break;
-      heap[at] = heap[up] as number;
-      at = up;
+    let index = heap.push(item) - 1;
+    while (index > 0) {
+      const parent = (index - 1) >> 1;
+      if (!this.#endsBefore(item, heap[parent] as number)) break;
+      heap[index] = heap[parent] as number;
+      index = parent;
     }
-    heap[at] = item;
+    heap[index] = item;
   }
 
-  take(): number | undefined {
+  pop(): number | undefined {
     const heap = this.#heap;
     const [first] = heap;
     const last = heap.pop();
     if (last === undefined || heap.length === 0) return first;
-    let at = 0;
+    let index = 0;
     for (;;) {
-      let down = 2 * at + 1;
-      if (down >= heap.length) break;
-      const right = heap[down + 1];
-      if (right !== undefined && this.#before(right, heap[down] as number)) down += 1;
-      if (!this.#before(heap[down] as number, last)) break;
-      heap[at] = heap[down] as number;
-      at = down;
+      let child = 2 * index + 1;
+      if (child >= heap.length) break;
+      const right = heap[child + 1];
+      if (right !== undefined && this.#endsBefore(right, heap[child] as number)) child += 1;
+      if (!this.#endsBefore(heap[child] as number, last)) break;
+      heap[index] = heap[child] as number;
+      index = child;
     }
-    heap[at] = last;
+    heap[index] = last;
     return first;
   }
 
-  #before(a: number, b: number): boolean {
+  #endsBefore(a: number, b: number): boolean {
     return (this.#ends[a] as number) < (this.#ends[b] as number);
   }
 }
 
 /**
  * Each transaction's position in a likely commit order for snapshot isolation, from which
- * `repairedOrder` starts. The order respects the edges between begins and commits, and otherwise
+ * `repairVersionOrder` starts. The order respects the edges between begins and commits, and otherwise
  * follows time.
  */
-export function likelyCommits(
+export function likelyCommitOrder(
   transactions: readonly Operation[],
   edges: readonly Edge[],
 ): Int32Array {
   const times = new Float64Array(2 * transactions.length);
-  transactions.forEach((transaction, at) => {
-    times[2 * at] = transaction.invoke;
-    times[2 * at + 1] = transaction.return ?? Infinity;
+  transactions.forEach((transaction, id) => {
+    times[2 * id] = transaction.invoke;
+    times[2 * id + 1] = transaction.return ?? Infinity;
   });
-  const place = new Int32Array(transactions.length);
-  orderOf(times, momentsOf(transactions.length, edges)).forEach((node, index) => {
-    if (node % 2 === 1) place[node >> 1] = index;
+  const position = new Int32Array(transactions.length);
+  topologicalOrder(times, beginCommitGraph(transactions.length, edges)).forEach((node, index) => {
+    if (node % 2 === 1) position[node >> 1] = index;
   });
-  return place;
+  return position;
 }

@@ -9,7 +9,7 @@
  */
 import type { Arc } from '../../value/components.ts';
 import type { Operation } from '../operation.ts';
-import { orderOf } from './serialOrder.ts';
+import { topologicalOrder } from './serialOrder.ts';
 import type { KeyWriters } from './keyWriters.ts';
 
 /** The most rounds of narrowing. Most histories need only a few. */
@@ -22,50 +22,52 @@ export interface Spans {
 }
 
 /** Returns the narrowed spans, or undefined if no order respects real time. */
-export function narrowedSpans(
+export function narrowSpans(
   transactions: readonly Operation[],
   edges: readonly Arc[],
   keys: readonly KeyWriters[],
 ): Spans | undefined {
-  const from = Float64Array.from(transactions, (o) => o.invoke);
-  const to = Float64Array.from(transactions, (o) => o.return ?? Infinity);
-  const order = orderOf(to, edges);
+  const from = Float64Array.from(transactions, (transaction) => transaction.invoke);
+  const to = Float64Array.from(transactions, (transaction) => transaction.return ?? Infinity);
+  const order = topologicalOrder(to, edges);
   if (order.length < transactions.length) return undefined;
-  const moments = { from, to };
-  const sorted = inOrder(order, edges);
-  const groups = keys.filter(({ writers }) => writers.length > 1);
+  const spans = { from, to };
+  const sorted = sortEdgesBySource(order, edges);
+  const multiWriterKeys = keys.filter(({ writers }) => writers.length > 1);
   for (let round = 0; round < roundsMax; round += 1) {
-    let changed = alongEdges(moments, sorted);
-    for (const key of groups) if (apart(moments, key)) changed = true;
-    if (from.some((when, at) => when > (to[at] as number))) return undefined;
+    let changed = propagateAlongEdges(spans, sorted);
+    for (const key of multiWriterKeys) if (separateGroups(spans, key)) changed = true;
+    if (from.some((time, index) => time > (to[index] as number))) return undefined;
     if (!changed) break;
   }
-  return moments;
+  return spans;
 }
 
 /**
  * Sorts edges by the topological position of their source, so that one pass propagates bounds along
  * whole chains. The result holds `from` and `to` alternately.
  */
-function inOrder(order: readonly number[], edges: readonly Arc[]): Int32Array {
-  const place = new Int32Array(order.length);
-  order.forEach((at, index) => {
-    place[at] = index;
+function sortEdgesBySource(order: readonly number[], edges: readonly Arc[]): Int32Array {
+  const position = new Int32Array(order.length);
+  order.forEach((node, index) => {
+    position[node] = index;
   });
-  const sorted = [...edges].sort((a, b) => (place[a.from] as number) - (place[b.from] as number));
+  const sorted = [...edges].sort(
+    (a, b) => (position[a.from] as number) - (position[b.from] as number),
+  );
   return Int32Array.from(sorted.flatMap((edge) => [edge.from, edge.to]));
 }
 
-function alongEdges({ from, to }: Spans, edges: Int32Array): boolean {
+function propagateAlongEdges({ from, to }: Spans, edges: Int32Array): boolean {
   let changed = false;
-  for (let at = 0; at < edges.length; at += 2) {
-    const [before, after] = [edges[at] as number, edges[at + 1] as number];
+  for (let index = 0; index < edges.length; index += 2) {
+    const [before, after] = [edges[index] as number, edges[index + 1] as number];
     if ((from[before] as number) <= (from[after] as number)) continue;
     from[after] = from[before] as number;
     changed = true;
   }
-  for (let at = edges.length - 2; at >= 0; at -= 2) {
-    const [before, after] = [edges[at] as number, edges[at + 1] as number];
+  for (let index = edges.length - 2; index >= 0; index -= 2) {
+    const [before, after] = [edges[index] as number, edges[index + 1] as number];
     if ((to[after] as number) >= (to[before] as number)) continue;
     to[before] = to[after] as number;
     changed = true;
@@ -77,7 +79,7 @@ function alongEdges({ from, to }: Spans, edges: Int32Array): boolean {
  * The latest start among the current spans of a write and its readers. The group cannot be complete
  * before that time.
  */
-function lastOf({ from }: Spans, writer: number, readers: readonly number[]): number {
+function latestStart({ from }: Spans, writer: number, readers: readonly number[]): number {
   let last = from[writer] as number;
   for (const reader of readers) last = Math.max(last, from[reader] as number);
   return last;
@@ -89,39 +91,41 @@ function lastOf({ from }: Spans, writer: number, readers: readonly number[]): nu
  * case c's write starts after all members of a have started, and all members of a end by the end of
  * c's write.
  */
-function apart(moments: Spans, { writers, readers }: KeyWriters): boolean {
-  const { from, to } = moments;
-  const last = writers.map((writer, at) => lastOf(moments, writer, readers[at] as number[]));
-  const end = writers.map((writer) => to[writer] as number);
-  const byEnd = [...writers.keys()].sort((a, b) => compare(end, a, b));
-  const byLast = [...writers.keys()].sort((a, b) => compare(last, a, b));
+function separateGroups(spans: Spans, { writers, readers }: KeyWriters): boolean {
+  const { from, to } = spans;
+  const groupStart = writers.map((writer, index) =>
+    latestStart(spans, writer, readers[index] as number[]),
+  );
+  const writeEnd = writers.map((writer) => to[writer] as number);
+  const byEnd = [...writers.keys()].sort((a, b) => compare(writeEnd, a, b));
+  const byGroupStart = [...writers.keys()].sort((a, b) => compare(groupStart, a, b));
   let changed = false;
-  const latest = new Two(-Infinity, (a, b) => a > b);
-  let passed = 0;
-  for (const c of byLast) {
-    for (; passed < byEnd.length; passed += 1) {
-      const a = byEnd[passed] as number;
-      if ((end[a] as number) >= (last[c] as number)) break;
-      latest.add(a, last[a] as number);
+  const latest = new TopTwo(-Infinity, (a, b) => a > b);
+  let cursor = 0;
+  for (const c of byGroupStart) {
+    for (; cursor < byEnd.length; cursor += 1) {
+      const a = byEnd[cursor] as number;
+      if ((writeEnd[a] as number) >= (groupStart[c] as number)) break;
+      latest.add(a, groupStart[a] as number);
     }
-    const when = latest.without(c);
+    const time = latest.bestExcluding(c);
     const writer = writers[c] as number;
-    if (when <= (from[writer] as number)) continue;
-    from[writer] = when;
+    if (time <= (from[writer] as number)) continue;
+    from[writer] = time;
     changed = true;
   }
-  const soonest = new Two(Infinity, (a, b) => a < b);
-  passed = byLast.length - 1;
+  const soonest = new TopTwo(Infinity, (a, b) => a < b);
+  cursor = byGroupStart.length - 1;
   for (const a of byEnd.toReversed()) {
-    for (; passed >= 0; passed -= 1) {
-      const c = byLast[passed] as number;
-      if ((last[c] as number) <= (end[a] as number)) break;
-      soonest.add(c, end[c] as number);
+    for (; cursor >= 0; cursor -= 1) {
+      const c = byGroupStart[cursor] as number;
+      if ((groupStart[c] as number) <= (writeEnd[a] as number)) break;
+      soonest.add(c, writeEnd[c] as number);
     }
-    const when = soonest.without(a);
+    const time = soonest.bestExcluding(a);
     for (const member of [writers[a] as number, ...(readers[a] as number[])]) {
-      if (when >= (to[member] as number)) continue;
-      to[member] = when;
+      if (time >= (to[member] as number)) continue;
+      to[member] = time;
       changed = true;
     }
   }
@@ -129,28 +133,28 @@ function apart(moments: Spans, { writers, readers }: KeyWriters): boolean {
 }
 
 /** Tracks the two best values, so that it can return the best value without a given contributor. */
-class Two {
-  readonly #none: number;
-  readonly #better: (a: number, b: number) => boolean;
-  #who = -1;
+class TopTwo {
+  readonly #emptyValue: number;
+  readonly #isBetter: (a: number, b: number) => boolean;
+  #bestId = -1;
   #best: number;
   #second: number;
 
-  constructor(none: number, better: (a: number, b: number) => boolean) {
-    this.#none = none;
-    this.#better = better;
-    this.#best = this.#second = none;
+  constructor(emptyValue: number, isBetter: (a: number, b: number) => boolean) {
+    this.#emptyValue = emptyValue;
+    this.#isBetter = isBetter;
+    this.#best = this.#second = emptyValue;
   }
 
-  add(who: number, value: number): void {
-    if (this.#better(value, this.#best)) {
+  add(id: number, value: number): void {
+    if (this.#isBetter(value, this.#best)) {
       this.#second = this.#best;
-      [this.#who, this.#best] = [who, value];
-    } else if (this.#better(value, this.#second)) this.#second = value;
+      [this.#bestId, this.#best] = [id, value];
+    } else if (this.#isBetter(value, this.#second)) this.#second = value;
   }
 
-  without(who: number): number {
-    return who === this.#who && this.#best !== this.#none ? this.#second : this.#best;
+  bestExcluding(id: number): number {
+    return id === this.#bestId && this.#best !== this.#emptyValue ? this.#second : this.#best;
   }
 }
 

@@ -11,10 +11,10 @@ const startsMax = 100;
  */
 export function shortestCycle<E extends Arc>(size: number, edges: readonly E[]): E[] | undefined {
   let best: E[] | undefined;
-  const out = adjacency(size, edges);
+  const outgoing = adjacency(size, edges);
   for (const members of components(size, edges)) {
     for (const start of members.slice(0, startsMax)) {
-      const cycle = cycleFrom(start, out);
+      const cycle = cycleFrom(start, outgoing);
       if (cycle !== undefined && cycle.length < (best?.length ?? Infinity)) best = cycle;
       if (best?.length === 2) return best;
     }
@@ -23,29 +23,32 @@ export function shortestCycle<E extends Arc>(size: number, edges: readonly E[]):
 }
 
 /** Returns the shortest path from `start` back to itself. */
-function cycleFrom<E extends Arc>(start: number, out: readonly (readonly E[])[]): E[] | undefined {
-  return pathBetween(start, (node) => node === start, out);
+function cycleFrom<E extends Arc>(
+  start: number,
+  outgoing: readonly (readonly E[])[],
+): E[] | undefined {
+  return pathBetween(start, (node) => node === start, outgoing);
 }
 
 /** Returns the shortest non-empty path from `start` to a node that satisfies `isEnd`. */
 export function pathBetween<E extends Arc>(
   start: number,
   isEnd: (node: number) => boolean,
-  out: readonly (readonly E[])[],
+  outgoing: readonly (readonly E[])[],
 ): E[] | undefined {
-  const came = new Map<number, E>();
+  const parentEdge = new Map<number, E>();
   const queue = [start];
   for (const node of queue) {
-    for (const edge of out[node] ?? []) {
+    for (const edge of outgoing[node] ?? []) {
       if (isEnd(edge.to)) {
         const path = [edge];
-        for (let back = edge.from; back !== start; back = (path.at(-1) as E).from) {
-          path.push(came.get(back) as E);
+        for (let current = edge.from; current !== start; current = (path.at(-1) as E).from) {
+          path.push(parentEdge.get(current) as E);
         }
         return path.reverse();
       }
-      if (came.has(edge.to) || edge.to === start) continue;
-      came.set(edge.to, edge);
+      if (parentEdge.has(edge.to) || edge.to === start) continue;
+      parentEdge.set(edge.to, edge);
       queue.push(edge.to);
     }
   }
@@ -55,26 +58,26 @@ export function pathBetween<E extends Arc>(
 /**
  * Returns the shortest cycle that has exactly one edge from `single` and the rest from `others`.
  */
-export function cycleWithOne<E extends Arc>(
+export function cycleWithExactlyOne<E extends Arc>(
   size: number,
   single: readonly E[],
   others: readonly E[],
 ): E[] | undefined {
-  const out = adjacency(size, others);
-  const together = new Map<number, number>();
+  const outgoing = adjacency(size, others);
+  const componentOf = new Map<number, number>();
   components(size, [...single, ...others]).forEach((members, id) => {
-    for (const member of members) together.set(member, id);
+    for (const member of members) componentOf.set(member, id);
   });
   let best: E[] | undefined;
   let starts = 0;
   for (const edge of single) {
-    const component = together.get(edge.from);
-    if (component === undefined || component !== together.get(edge.to)) continue;
+    const component = componentOf.get(edge.from);
+    if (component === undefined || component !== componentOf.get(edge.to)) continue;
     starts += 1;
     if (starts > 10 * startsMax) break;
-    const back = pathBetween(edge.to, (node) => node === edge.from, out);
-    if (back === undefined || back.length + 1 >= (best?.length ?? Infinity)) continue;
-    best = [edge, ...back];
+    const returnPath = pathBetween(edge.to, (node) => node === edge.from, outgoing);
+    if (returnPath === undefined || returnPath.length + 1 >= (best?.length ?? Infinity)) continue;
+    best = [edge, ...returnPath];
   }
   return best;
 }

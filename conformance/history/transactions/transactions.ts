@@ -3,7 +3,7 @@
  * Partitioning by key would be unsound here. Instead, because written values are unique, the reads
  * reveal dependencies (transactionEdges.ts), and a forbidden cycle among them is an anomaly, named
  * after Adya as in Elle. A reported anomaly exists under every order. The verdict `ok` is proved,
- * within a budget, by an order that explains every read (foundOrder.ts) or by a version order
+ * within a budget, by an order that explains every read (findOrder.ts) or by a version order
  * without cycles (versionOrder.ts).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
@@ -12,24 +12,24 @@ import { showValue } from '../interner.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
 import { AtomicVisibility, isAtomicVisibility } from './atomicVisibility.ts';
-import { anyOrder, foundOrder, type Search } from './foundOrder.ts';
-import { forbiddenCycle, isSnapshot } from './isolation.ts';
+import { findAnyOrder, findOrderNearRealTime, type OrderSearchInput } from './findOrder.ts';
+import { findForbiddenCycle, isSnapshot } from './isolation.ts';
 import type { KeyWriters } from './keyWriters.ts';
-import { isInTimeOnKeys, timeEdges } from './realTime.ts';
-import { repairedOrder } from './versionOrder.ts';
-import { likelyCommits } from './serialOrder.ts';
+import { respectsRealTimePerKey, timeEdges } from './realTime.ts';
+import { repairVersionOrder } from './versionOrder.ts';
+import { likelyCommitOrder } from './serialOrder.ts';
 import { DependencyReader, type DirectAnomaly, type Edge } from './transactionEdges.ts';
 import type { Contradiction } from './versionOrder.ts';
 
 type CycleName = 'G0' | 'G1c' | 'G-single' | 'G-nonadjacent' | 'G2-item';
 
 /** A cycle that exists only with the session order of a process, or with real-time order. */
-type Timed = `${CycleName}-process` | `${CycleName}-realtime`;
+type TimedCycleName = `${CycleName}-process` | `${CycleName}-realtime`;
 
 export type AnomalyName =
   | DirectAnomaly['anomaly']
   | CycleName
-  | Timed
+  | TimedCycleName
   | 'fractured-read'
   | 'causality-violation'
   | 'no-version-order';
@@ -75,21 +75,22 @@ export function checkTransactions(
 ): TransactionResult {
   const untilMs = performance.now() + limitMs;
   const reader = new DependencyReader({ init, allowsDirtyReads: level === 'read-uncommitted' });
-  const dependencies = reader.read(history.map(withoutEnd));
-  const { transactions, edges, direct } = dependencies;
-  const anomalies = direct.flatMap(({ committed, ...told }): FoundAnomaly[] =>
-    isAllowed(told.anomaly, committed, level) ? [] : [told],
+  const dependencies = reader.read(history.map(withoutIndeterminateReturn));
+  const { transactions, edges, directAnomalies } = dependencies;
+  const anomalies = directAnomalies.flatMap(
+    ({ committed: isAllowedAtReadCommitted, ...found }): FoundAnomaly[] =>
+      isAllowed(found.anomaly, isAllowedAtReadCommitted, level) ? [] : [found],
   );
   const time = timeEdges(transactions, level);
-  const cycle = gravest(transactions.length, edges, time, level);
+  const cycle = findMostSevereCycle(transactions.length, edges, time, level);
   if (cycle !== undefined) anomalies.push(classifyCycle(cycle, transactions));
   const counts = { level, operations: history.length, anomalies };
   const [first] = anomalies;
-  if (first !== undefined) return { verdict: 'violation', ...counts, ...shown(first) };
+  if (first !== undefined) return { verdict: 'violation', ...counts, ...violationFields(first) };
   // These levels need no search: any order that extends ww and wr is a valid version order.
   if (level === 'read-committed' || level === 'read-uncommitted')
     return { verdict: 'ok', ...counts };
-  if (isAtomicVisibility(level) && !dependencies.whole && history.length > shortHistoryMax) {
+  if (isAtomicVisibility(level) && !dependencies.isComplete && history.length > shortHistoryMax) {
     // The search for a stronger level resolves ambiguous reads much faster, and often succeeds.
     const stronger =
       level === 'read-atomic' ? 'snapshot-isolation' : 'strong-session-snapshot-isolation';
@@ -97,11 +98,13 @@ export function checkTransactions(
     if (verdict === 'ok') return { verdict, ...counts };
   }
   const search = { dependencies, time, level, untilMs };
-  const left = isAtomicVisibility(level) ? new AtomicVisibility(search).check() : remaining(search);
-  if (left === 'ok') return { verdict: 'ok', ...counts };
-  if (left !== 'unknown') {
-    if ('order' in left) return { verdict: 'ok', ...counts, ...left };
-    return { verdict: 'violation', ...counts, ...shown(left), anomalies: [left] };
+  const result = isAtomicVisibility(level)
+    ? new AtomicVisibility(search).check()
+    : searchVersionOrder(search);
+  if (result === 'ok') return { verdict: 'ok', ...counts };
+  if (result !== 'unknown') {
+    if ('order' in result) return { verdict: 'ok', ...counts, ...result };
+    return { verdict: 'violation', ...counts, ...violationFields(result), anomalies: [result] };
   }
   const reason = isAtomicVisibility(level)
     ? 'time or memory limit reached before an anomaly or a valid commit order was found'
@@ -122,12 +125,12 @@ function isAllowed(anomaly: AnomalyName, atReadCommitted: boolean, level: Isolat
  * Drops the return time of an operation with an unknown outcome, which may take effect at any time
  * after its client gave up.
  */
-function withoutEnd(operation: Operation): Operation {
+function withoutIndeterminateReturn(operation: Operation): Operation {
   const hasEnd = operation.status === 'info' && operation.return !== null;
   return hasEnd ? { ...operation, return: null } : operation;
 }
 
-function shown({ reason, operations }: FoundAnomaly) {
+function violationFields({ reason, operations }: FoundAnomaly) {
   return { reason, operationsInvolved: operations };
 }
 
@@ -135,42 +138,43 @@ function shown({ reason, operations }: FoundAnomaly) {
  * Searches for a version order that the level allows, after the known dependencies showed no
  * anomaly.
  */
-function remaining(search: Search): Committed | 'unknown' | FoundAnomaly {
+function searchVersionOrder(search: OrderSearchInput): CommitOrder | 'unknown' | FoundAnomaly {
   const { dependencies, level } = search;
-  const { transactions, keys, whole } = dependencies;
-  const lost = isInTimeOnKeys(level) ? lostWrite(transactions, keys) : undefined;
+  const { transactions, keys, isComplete } = dependencies;
+  const lost = respectsRealTimePerKey(level) ? findLostWrite(transactions, keys) : undefined;
   if (lost !== undefined) {
     return { ...lost, anomaly: 'no-version-order', reason: `no-version-order: ${lost.reason}` };
   }
-  const inTime = foundOrder(search);
-  if (inTime.outcome === 'found') return toCommitOrder(transactions, inTime.events);
-  const found = withoutCycle(search);
+  const nearRealTime = findOrderNearRealTime(search);
+  if (nearRealTime.outcome === 'found') return toCommitOrder(transactions, nearRealTime.events);
+  const found = findAcyclicOrder(search);
   // A contradiction is conclusive even if the dependencies are incomplete, but an order is not.
-  if (found !== 'unknown' && !('events' in found)) return contradicted(found, transactions, level);
-  if (found !== 'unknown' && whole) return toCommitOrder(transactions, found.events);
-  const isLast = whole || level === 'strict-serializable';
-  const { outcome, events } = isLast ? inTime : anyOrder(search);
+  if (found !== 'unknown' && !('events' in found))
+    return contradictionAnomaly(found, transactions, level);
+  if (found !== 'unknown' && isComplete) return toCommitOrder(transactions, found.events);
+  const isFinalAttempt = isComplete || level === 'strict-serializable';
+  const { outcome, events } = isFinalAttempt ? nearRealTime : findAnyOrder(search);
   if (outcome === 'found') return toCommitOrder(transactions, events);
-  return outcome === 'none' ? stuck(transactions, events, level) : outcome;
+  return outcome === 'none' ? deadEndAnomaly(transactions, events, level) : outcome;
 }
 
-function withoutCycle(search: Search): ReturnType<typeof repairedOrder> {
+function findAcyclicOrder(search: OrderSearchInput): ReturnType<typeof repairVersionOrder> {
   const { dependencies, time, level, untilMs } = search;
   const { transactions, edges, keys } = dependencies;
   const snapshot = isSnapshot(level);
   const likely = snapshot
-    ? likelyCommits(transactions, edges)
-    : Float64Array.from(transactions, (o) => o.return ?? Infinity);
+    ? likelyCommitOrder(transactions, edges)
+    : Float64Array.from(transactions, (transaction) => transaction.return ?? Infinity);
   const size = transactions.length;
-  return repairedOrder({ size, snapshot, edges: [...edges, ...time], keys, likely, untilMs });
+  return repairVersionOrder({ size, snapshot, edges: [...edges, ...time], keys, likely, untilMs });
 }
 
-interface Committed {
+interface CommitOrder {
   readonly order: readonly Operation[];
 }
 
 /** Extracts the commit order from a sequence of begins (2n) and commits (2n + 1). */
-function toCommitOrder(transactions: readonly Operation[], events: readonly number[]): Committed {
+function toCommitOrder(transactions: readonly Operation[], events: readonly number[]): CommitOrder {
   const commits = events.filter((event) => event % 2 === 1);
   return { order: commits.map((event) => transactions[event >> 1] as Operation) };
 }
@@ -179,19 +183,21 @@ function toCommitOrder(transactions: readonly Operation[], events: readonly numb
  * Builds the anomaly for a search in which every allowed order reached a dead end. `events` is the
  * longest partial order.
  */
-function stuck(
+function deadEndAnomaly(
   transactions: readonly Operation[],
   events: readonly number[],
   level: IsolationLevel,
 ): FoundAnomaly {
   const done = new Set(events.filter((event) => event % 2 === 1).map((event) => event >> 1));
-  const left = transactions.filter((_, at) => !done.has(at));
-  const ends = ({ return: end }: Operation): number => end ?? Number.MAX_VALUE;
-  const first = left.reduce((one, other) => (ends(other) < ends(one) ? other : one));
-  const operations = left.filter(({ invoke }) => invoke <= ends(first)).slice(0, involvedMax);
-  const which = level === 'strict-serializable' ? 'in real time' : `that ${level} allows`;
+  const unplaced = transactions.filter((_, index) => !done.has(index));
+  const endTime = ({ return: end }: Operation): number => end ?? Number.MAX_VALUE;
+  const first = unplaced.reduce((one, other) => (endTime(other) < endTime(one) ? other : one));
+  const operations = unplaced
+    .filter(({ invoke }) => invoke <= endTime(first))
+    .slice(0, involvedMax);
+  const qualifier = level === 'strict-serializable' ? 'in real time' : `that ${level} allows`;
   const reason =
-    `no-version-order: no order ${which} explains all reads; after ${done.size} of ` +
+    `no-version-order: no order ${qualifier} explains all reads; after ${done.size} of ` +
     `${transactions.length} transactions ${operationText(first)} cannot be placed`;
   return { anomaly: 'no-version-order', reason, operations };
 }
@@ -200,15 +206,15 @@ function stuck(
  * Builds the anomaly for two writers that fit in neither order, or for several pairs of writers
  * that cannot be ordered together.
  */
-function contradicted(
+function contradictionAnomaly(
   { edges, sides }: Contradiction,
   transactions: readonly Operation[],
   level: IsolationLevel,
 ): FoundAnomaly {
   const cycles = (sides ?? []).flatMap((side) => {
     const all = [...edges, ...side];
-    const untimed = all.filter((edge) => !isTime(edge));
-    const cycle = gravest(transactions.length, untimed, all.filter(isTime), level);
+    const untimed = all.filter((edge) => !isTimeEdge(edge));
+    const cycle = findMostSevereCycle(transactions.length, untimed, all.filter(isTimeEdge), level);
     return cycle === undefined ? [] : [classifyCycle(cycle, transactions)];
   });
   const [one, other] = cycles;
@@ -228,25 +234,25 @@ function contradicted(
 /** The most operations to report when no smaller set is known. */
 const involvedMax = 50;
 
-const isTime = ({ kind }: Edge): boolean => kind === 'process' || kind === 'realtime';
+const isTimeEdge = ({ kind }: Edge): boolean => kind === 'process' || kind === 'realtime';
 
 /** Finds a forbidden cycle, preferring one that needs no session or real-time edges. */
-function gravest(
+function findMostSevereCycle(
   size: number,
   edges: readonly Edge[],
   time: readonly Edge[],
   level: IsolationLevel,
 ): Edge[] | undefined {
-  const cycle = forbiddenCycle(size, edges, level);
+  const cycle = findForbiddenCycle(size, edges, level);
   if (cycle !== undefined || time.length === 0) return cycle;
-  return forbiddenCycle(size, [...edges, ...time], level);
+  return findForbiddenCycle(size, [...edges, ...time], level);
 }
 
 function classifyCycle(cycle: readonly Edge[], transactions: readonly Operation[]): FoundAnomaly {
   const count = (kind: Edge['kind']): number => cycle.filter((e) => e.kind === kind).length;
   const name: CycleName =
     count('rw') > 1
-      ? apart(cycle)
+      ? hasNoAdjacentRw(cycle)
         ? 'G-nonadjacent'
         : 'G2-item'
       : count('rw') === 1
@@ -258,7 +264,7 @@ function classifyCycle(cycle: readonly Edge[], transactions: readonly Operation[
   const steps = cycle.map((edge) => {
     const one = operationText(transactions[edge.from] as Operation);
     const other = operationText(transactions[edge.to] as Operation);
-    return `${one} ${why(edge)} ${other}`;
+    return `${one} ${describeEdge(edge)} ${other}`;
   });
   const suffix = count('realtime') > 0 ? '-realtime' : count('process') > 0 ? '-process' : '';
   const anomaly = `${name}${suffix}` as const;
@@ -266,18 +272,18 @@ function classifyCycle(cycle: readonly Edge[], transactions: readonly Operation[
 }
 
 /** Whether the cycle has no two adjacent rw edges, in which case snapshot isolation forbids it. */
-function apart(cycle: readonly Edge[]): boolean {
-  return cycle.every(({ kind }, at) => kind !== 'rw' || cycle.at(at - 1)?.kind !== 'rw');
+function hasNoAdjacentRw(cycle: readonly Edge[]): boolean {
+  return cycle.every(({ kind }, index) => kind !== 'rw' || cycle.at(index - 1)?.kind !== 'rw');
 }
 
-function why({ kind, key }: Edge): string {
+function describeEdge({ kind, key }: Edge): string {
   if (kind === 'realtime') return 'ended before';
   if (kind === 'process') return 'was followed in its process by';
-  const on = `(${showValue(key)})`;
-  if (kind === 'wr') return `wrote ${on} a version read by`;
+  const keyText = `(${showValue(key)})`;
+  if (kind === 'wr') return `wrote ${keyText} a version read by`;
   return kind === 'ww'
-    ? `wrote ${on} a version overwritten by`
-    : `read ${on} a version overwritten by`;
+    ? `wrote ${keyText} a version overwritten by`
+    : `read ${keyText} a version overwritten by`;
 }
 
 interface LostWrite {
@@ -285,10 +291,10 @@ interface LostWrite {
   readonly operations: readonly Operation[];
 }
 
-type Moment = (operation: Operation) => number;
+type TimeOf = (operation: Operation) => number;
 
-const begins: Moment = ({ invoke }) => invoke;
-const ends: Moment = ({ return: end }) => end ?? Infinity;
+const callTime: TimeOf = ({ invoke }) => invoke;
+const returnTime: TimeOf = ({ return: end }) => end ?? Infinity;
 
 /**
  * Finds a read of null after a completed write of its key, with no possible delete between them.
@@ -297,22 +303,26 @@ const ends: Moment = ({ return: end }) => end ?? Infinity;
  * Such a read identifies no version, so it lies on no dependency cycle, and a search would have to
  * try every order to reject it.
  */
-function lostWrite(
+function findLostWrite(
   transactions: readonly Operation[],
   keys: readonly KeyWriters[],
 ): LostWrite | undefined {
-  const named = (all: readonly number[]): Operation[] =>
-    all.map((at) => transactions[at] as Operation);
+  const operationsAt = (all: readonly number[]): Operation[] =>
+    all.map((index) => transactions[index] as Operation);
   for (const { key, writers, deleters, nullReaders } of keys) {
     if (nullReaders.length === 0) continue;
     const deleterSet = new Set(deleters);
-    const puts = named(writers.filter((writer) => !deleterSet.has(writer)));
-    const lastPut = latestAmong(puts, { sortedBy: ends, latestBy: begins });
-    const lastDelete = latestAmong(named(deleters), { sortedBy: begins, latestBy: ends });
-    for (const reader of named(nullReaders)) {
-      const put = lastPut((each) => ends(each) < begins(reader));
-      const deleted = lastDelete((each) => begins(each) <= ends(reader));
-      if (put === undefined || (deleted !== undefined && ends(deleted) >= begins(put))) continue;
+    const puts = operationsAt(writers.filter((writer) => !deleterSet.has(writer)));
+    const lastPut = buildLatestLookup(puts, { sortedBy: returnTime, latestBy: callTime });
+    const lastDelete = buildLatestLookup(operationsAt(deleters), {
+      sortedBy: callTime,
+      latestBy: returnTime,
+    });
+    for (const reader of operationsAt(nullReaders)) {
+      const put = lastPut((each) => returnTime(each) < callTime(reader));
+      const deleted = lastDelete((each) => callTime(each) <= returnTime(reader));
+      if (put === undefined || (deleted !== undefined && returnTime(deleted) >= callTime(put)))
+        continue;
       const reason =
         `${operationText(reader)} read the initial value of ${showValue(key)} after ${operationText(put)} ` +
         'had ended, and no delete can be ordered between them';
@@ -326,9 +336,9 @@ function lostWrite(
  * Returns a lookup of the latest operation that satisfies `isEarly`. That predicate must hold for a
  * prefix of the operations in `sortedBy` order.
  */
-function latestAmong(
+function buildLatestLookup(
   all: readonly Operation[],
-  { sortedBy, latestBy }: { readonly sortedBy: Moment; readonly latestBy: Moment },
+  { sortedBy, latestBy }: { readonly sortedBy: TimeOf; readonly latestBy: TimeOf },
 ): (isEarly: (operation: Operation) => boolean) => Operation | undefined {
   const sorted = all.toSorted((a, b) => sortedBy(a) - sortedBy(b) || 0);
   const latest: Operation[] = [];

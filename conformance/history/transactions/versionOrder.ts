@@ -10,12 +10,12 @@
  * budget.
  */
 import { components, type Arc } from '../../value/components.ts';
-import { momentOf, momentsOf } from './isolation.ts';
+import { toBeginCommitArc, beginCommitGraph } from './isolation.ts';
 import type { KeyWriters } from './keyWriters.ts';
-import { orderOf } from './serialOrder.ts';
+import { topologicalOrder } from './serialOrder.ts';
 import type { Edge } from './transactionEdges.ts';
 
-export interface OpenOrder {
+export interface VersionOrderProblem {
   readonly size: number;
   readonly snapshot: boolean;
   readonly edges: readonly Edge[];
@@ -32,44 +32,53 @@ export interface Contradiction {
   readonly sides?: readonly [readonly Edge[], readonly Edge[]];
 }
 
-interface Pair {
+interface WriterPair {
   readonly first: readonly Edge[];
   readonly second: readonly Edge[];
 }
 
 /** Beyond these limits, the transitive closure and the list of pairs are too expensive. */
-const openNodesMax = 6000;
+const nodesMax = 6000;
 const pairsMax = 300_000;
 
 /** An acyclic set of edges: the known dependencies and the chosen side of every pair. */
-interface Settled {
+interface Solution {
   readonly chosen: readonly Edge[];
 }
 
 /**
  * Returns a solution, a contradiction, or `unknown` if time runs out or the history is too large.
  */
-export function settle(open: OpenOrder): Settled | 'unknown' | Contradiction {
-  const nodes = open.snapshot ? 2 * open.size : open.size;
-  if (nodes > openNodesMax) return 'unknown';
-  const reach = new Reach(nodes);
-  if (open.snapshot) for (let at = 0; at < open.size; at += 1) reach.add(2 * at, 2 * at + 1);
-  for (const edge of open.edges) if (!added(open, reach, edge)) return { edges: open.edges };
-  const pairs = pairsOf(open);
-  return pairs === undefined ? 'unknown' : tried(open, reach, pairs, [...open.edges], true);
+export function solveExactly(problem: VersionOrderProblem): Solution | 'unknown' | Contradiction {
+  const nodes = problem.snapshot ? 2 * problem.size : problem.size;
+  if (nodes > nodesMax) return 'unknown';
+  const closure = new TransitiveClosure(nodes);
+  if (problem.snapshot)
+    for (let transaction = 0; transaction < problem.size; transaction += 1)
+      closure.add(2 * transaction, 2 * transaction + 1);
+  for (const edge of problem.edges)
+    if (!tryAddEdge(problem, closure, edge)) return { edges: problem.edges };
+  const pairs = writerPairs(problem);
+  return pairs === undefined
+    ? 'unknown'
+    : searchPairs(problem, closure, pairs, [...problem.edges], true);
 }
 
-function pairsOf({ keys, likely }: OpenOrder): Pair[] | undefined {
-  const pairs: Pair[] = [];
+function writerPairs({ keys, likely }: VersionOrderProblem): WriterPair[] | undefined {
+  const pairs: WriterPair[] = [];
   for (const { key, writers, readers } of keys) {
     if (pairs.length + writers.length ** 2 / 2 > pairsMax) return undefined;
     for (let a = 0; a < writers.length; a += 1) {
       for (let b = a + 1; b < writers.length; b += 1) {
         const [one, other] = [writers[a] as number, writers[b] as number];
-        const ahead = side(key, one, other, readers[a] as number[]);
-        const behind = side(key, other, one, readers[b] as number[]);
-        const usual = (likely[one] as number) <= (likely[other] as number);
-        pairs.push(usual ? { first: ahead, second: behind } : { first: behind, second: ahead });
+        const forward = edgesIfBefore(key, one, other, readers[a] as number[]);
+        const backward = edgesIfBefore(key, other, one, readers[b] as number[]);
+        const isForwardLikely = (likely[one] as number) <= (likely[other] as number);
+        pairs.push(
+          isForwardLikely
+            ? { first: forward, second: backward }
+            : { first: backward, second: forward },
+        );
       }
     }
   }
@@ -77,7 +86,7 @@ function pairsOf({ keys, likely }: OpenOrder): Pair[] | undefined {
 }
 
 /** Returns the edges that follow if `from` wrote the key before `to`. */
-function side(key: unknown, from: number, to: number, readers: readonly number[]): Edge[] {
+function edgesIfBefore(key: unknown, from: number, to: number, readers: readonly number[]): Edge[] {
   const edges: Edge[] = [{ from, to, kind: 'ww', key }];
   for (const reader of readers) {
     if (reader !== to) edges.push({ from: reader, to, kind: 'rw', key });
@@ -85,22 +94,22 @@ function side(key: unknown, from: number, to: number, readers: readonly number[]
   return edges;
 }
 
-function tried(
-  open: OpenOrder,
-  reach: Reach,
-  pairs: readonly Pair[],
+function searchPairs(
+  problem: VersionOrderProblem,
+  closure: TransitiveClosure,
+  pairs: readonly WriterPair[],
   edges: Edge[],
-  certain: boolean,
-): Settled | 'unknown' | Contradiction {
-  const left = settled(open, reach, pairs, edges);
-  if ('edges' in left) return certain ? left : { edges };
-  const [pair] = left;
+  isBeforeFirstChoice: boolean,
+): Solution | 'unknown' | Contradiction {
+  const undecided = propagateForcedChoices(problem, closure, pairs, edges);
+  if ('edges' in undecided) return isBeforeFirstChoice ? undecided : { edges };
+  const [pair] = undecided;
   if (pair === undefined) return { chosen: edges };
-  if (performance.now() > open.untilMs) return 'unknown';
+  if (performance.now() > problem.untilMs) return 'unknown';
   for (const choice of [pair.first, pair.second]) {
-    const copy = reach.copy();
-    if (!choice.every((edge) => added(open, copy, edge))) continue;
-    const found = tried(open, copy, left.slice(1), [...edges, ...choice], false);
+    const copy = closure.copy();
+    if (!choice.every((edge) => tryAddEdge(problem, copy, edge))) continue;
+    const found = searchPairs(problem, copy, undecided.slice(1), [...edges, ...choice], false);
     if (found === 'unknown' || 'chosen' in found) return found;
   }
   return { edges };
@@ -110,47 +119,58 @@ function tried(
  * Propagates forced choices, appending their edges to `edges`. Returns the pairs that remain open,
  * or a contradiction.
  */
-function settled(
-  open: OpenOrder,
-  reach: Reach,
-  pairs: readonly Pair[],
+function propagateForcedChoices(
+  problem: VersionOrderProblem,
+  closure: TransitiveClosure,
+  pairs: readonly WriterPair[],
   edges: Edge[],
-): readonly Pair[] | Contradiction {
-  let left = pairs;
+): readonly WriterPair[] | Contradiction {
+  let undecided = pairs;
   for (;;) {
-    const next: Pair[] = [];
-    for (const pair of left) {
-      const [one, other] = [fits(open, reach, pair.first), fits(open, reach, pair.second)];
-      if (!one && !other) return { edges, sides: [pair.first, pair.second] };
-      if (one && other) {
+    const next: WriterPair[] = [];
+    for (const pair of undecided) {
+      const [firstFits, secondFits] = [
+        keepsAcyclic(problem, closure, pair.first),
+        keepsAcyclic(problem, closure, pair.second),
+      ];
+      if (!firstFits && !secondFits) return { edges, sides: [pair.first, pair.second] };
+      if (firstFits && secondFits) {
         next.push(pair);
         continue;
       }
-      const chosen = one ? pair.first : pair.second;
-      if (!chosen.every((edge) => added(open, reach, edge))) {
+      const chosen = firstFits ? pair.first : pair.second;
+      if (!chosen.every((edge) => tryAddEdge(problem, closure, edge))) {
         return { edges, sides: [pair.first, pair.second] };
       }
       for (const edge of chosen) edges.push(edge);
     }
-    if (next.length === left.length) return next;
-    left = next;
+    if (next.length === undecided.length) return next;
+    undecided = next;
   }
 }
 
-function fits({ snapshot }: OpenOrder, reach: Reach, edges: readonly Edge[]): boolean {
+function keepsAcyclic(
+  { snapshot }: VersionOrderProblem,
+  closure: TransitiveClosure,
+  edges: readonly Edge[],
+): boolean {
   return edges.every((edge) => {
-    const { from, to } = snapshot ? momentOf(edge) : edge;
-    return from !== to && !reach.has(to, from);
+    const { from, to } = snapshot ? toBeginCommitArc(edge) : edge;
+    return from !== to && !closure.has(to, from);
   });
 }
 
-function added({ snapshot }: OpenOrder, reach: Reach, edge: Edge): boolean {
-  const { from, to } = snapshot ? momentOf(edge) : edge;
-  return reach.add(from, to);
+function tryAddEdge(
+  { snapshot }: VersionOrderProblem,
+  closure: TransitiveClosure,
+  edge: Edge,
+): boolean {
+  const { from, to } = snapshot ? toBeginCommitArc(edge) : edge;
+  return closure.add(from, to);
 }
 
 /** The transitive closure of a growing acyclic graph, with one bit for each pair of nodes. */
-class Reach {
+class TransitiveClosure {
   readonly #size: number;
   readonly #words: number;
   readonly #bits: Int32Array;
@@ -161,8 +181,8 @@ class Reach {
     this.#bits = bits ?? new Int32Array(size * this.#words);
   }
 
-  copy(): Reach {
-    return new Reach(this.#size, this.#bits.slice());
+  copy(): TransitiveClosure {
+    return new TransitiveClosure(this.#size, this.#bits.slice());
   }
 
   has(from: number, to: number): boolean {
@@ -181,8 +201,8 @@ class Reach {
       for (let word = 0; word < this.#words; word += 1) {
         bits[row + word] = (bits[row + word] as number) | (bits[target + word] as number);
       }
-      const at = row + (to >> 5);
-      bits[at] = (bits[at] as number) | (1 << (to & 31));
+      const wordIndex = row + (to >> 5);
+      bits[wordIndex] = (bits[wordIndex] as number) | (1 << (to & 31));
     }
     return true;
   }
@@ -193,7 +213,7 @@ const roundsMax = 40;
 const clusterMax = 1000;
 
 /** The begins (2n) and commits (2n + 1) of an order. Without snapshots, it lists only commits. */
-interface Repaired {
+interface RepairedOrder {
   readonly events: readonly number[];
 }
 
@@ -204,33 +224,35 @@ interface Repaired {
  * overlap, until no cycle is left, which proves that the level holds. A cluster without a valid
  * order refutes the level, since an order of the whole history would include one.
  */
-export function repairedOrder(open: OpenOrder): Repaired | 'unknown' | Contradiction {
-  const place = ranks(open.likely);
-  const clusters = new Clusters(open.size);
+export function repairVersionOrder(
+  problem: VersionOrderProblem,
+): RepairedOrder | 'unknown' | Contradiction {
+  const position = ranks(problem.likely);
+  const clusters = new Clusters(problem.size);
   for (let round = 0; round < roundsMax; round += 1) {
-    const guessed = versionEdges(open.keys, place);
-    const edges = [...open.edges, ...guessed];
-    const nodes = open.snapshot ? 2 * open.size : open.size;
-    const arcs: readonly Arc[] = open.snapshot ? momentsOf(open.size, edges) : edges;
-    const found = components(nodes, arcs);
-    if (found.length === 0) {
-      const order = orderOf(
+    const guessed = versionEdges(problem.keys, position);
+    const edges = [...problem.edges, ...guessed];
+    const nodes = problem.snapshot ? 2 * problem.size : problem.size;
+    const arcs: readonly Arc[] = problem.snapshot ? beginCommitGraph(problem.size, edges) : edges;
+    const cyclicComponents = components(nodes, arcs);
+    if (cyclicComponents.length === 0) {
+      const order = topologicalOrder(
         Float64Array.from(
           { length: nodes },
-          (_, node) => place[open.snapshot ? node >> 1 : node] as number,
+          (_, node) => position[problem.snapshot ? node >> 1 : node] as number,
         ),
         arcs,
       );
-      return { events: open.snapshot ? order : order.map((node) => 2 * node + 1) };
+      return { events: problem.snapshot ? order : order.map((node) => 2 * node + 1) };
     }
-    const sets = found.map((component) => {
-      return new Set(open.snapshot ? component.map((node) => node >> 1) : component);
+    const sets = cyclicComponents.map((component) => {
+      return new Set(problem.snapshot ? component.map((node) => node >> 1) : component);
     });
-    withSources(sets, guessed);
+    addSourceWriters(sets, guessed);
     for (const members of sets) clusters.join([...members]);
-    for (const members of clusters.changed()) {
-      if (performance.now() > open.untilMs || members.length > clusterMax) return 'unknown';
-      const result = settledAlone(open, members, place);
+    for (const members of clusters.takeChanged()) {
+      if (performance.now() > problem.untilMs || members.length > clusterMax) return 'unknown';
+      const result = solveCluster(problem, members, position);
       if (result !== undefined) return result;
     }
   }
@@ -238,104 +260,108 @@ export function repairedOrder(open: OpenOrder): Repaired | 'unknown' | Contradic
 }
 
 /**
- * Solves a cluster in isolation and reorders its members in `place`. Returns undefined on success.
+ * Solves a cluster in isolation and reorders its members in `position`. Returns undefined on success.
  */
-function settledAlone(
-  open: OpenOrder,
+function solveCluster(
+  problem: VersionOrderProblem,
   members: readonly number[],
-  place: Int32Array,
+  position: Int32Array,
 ): 'unknown' | Contradiction | undefined {
-  const local = new Map(members.map((member, index) => [member, index]));
-  const inside = (edge: Edge): Edge[] => {
-    const [from, to] = [local.get(edge.from), local.get(edge.to)];
+  const localIndex = new Map(members.map((member, index) => [member, index]));
+  const toLocalEdge = (edge: Edge): Edge[] => {
+    const [from, to] = [localIndex.get(edge.from), localIndex.get(edge.to)];
     return from === undefined || to === undefined ? [] : [{ ...edge, from, to }];
   };
-  const likely = members.map((member) => place[member] as number);
-  const found = settle({
-    ...open,
+  const likely = members.map((member) => position[member] as number);
+  const found = solveExactly({
+    ...problem,
     size: members.length,
-    edges: open.edges.flatMap(inside),
-    keys: open.keys.flatMap((each) => restricted(each, local)),
+    edges: problem.edges.flatMap(toLocalEdge),
+    keys: problem.keys.flatMap((each) => restrictToCluster(each, localIndex)),
     likely,
   });
   if (found === 'unknown') return found;
-  const outside = (edge: Edge): Edge => {
+  const toGlobalEdge = (edge: Edge): Edge => {
     return { ...edge, from: members[edge.from] as number, to: members[edge.to] as number };
   };
   if (!('chosen' in found)) {
     const [one, other] = found.sides ?? [];
-    const edges = found.edges.map(outside);
+    const edges = found.edges.map(toGlobalEdge);
     if (one === undefined || other === undefined) return { edges };
-    return { edges, sides: [one.map(outside), other.map(outside)] };
+    return { edges, sides: [one.map(toGlobalEdge), other.map(toGlobalEdge)] };
   }
-  const order = open.snapshot
-    ? orderOf(
+  const order = problem.snapshot
+    ? topologicalOrder(
         Float64Array.from({ length: 2 * members.length }, (_, node) => likely[node >> 1] as number),
-        momentsOf(members.length, found.chosen),
+        beginCommitGraph(members.length, found.chosen),
       ).flatMap((node) => (node % 2 === 1 ? [node >> 1] : []))
-    : orderOf(Float64Array.from(likely), found.chosen);
+    : topologicalOrder(Float64Array.from(likely), found.chosen);
   const slots = [...likely].sort((a, b) => a - b);
   order.forEach((member, index) => {
-    place[members[member] as number] = slots[index] as number;
+    position[members[member] as number] = slots[index] as number;
   });
   return undefined;
 }
 
-function restricted(
+function restrictToCluster(
   { key, writers, readers, ...others }: KeyWriters,
-  local: ReadonlyMap<number, number>,
+  localIndex: ReadonlyMap<number, number>,
 ): KeyWriters[] {
-  const within = (all: readonly number[]): number[] =>
+  const toLocal = (all: readonly number[]): number[] =>
     all.flatMap((each) => {
-      const index = local.get(each);
+      const index = localIndex.get(each);
       return index === undefined ? [] : [index];
     });
-  const kept = [...writers.keys()].filter((at) => local.has(writers[at] as number));
-  if (kept.length < 2) return [];
+  const memberIndexes = [...writers.keys()].filter((writerIndex) =>
+    localIndex.has(writers[writerIndex] as number),
+  );
+  if (memberIndexes.length < 2) return [];
   return [
     {
       key,
-      writers: within(writers),
-      readers: kept.map((at) => within(readers[at] as readonly number[])),
-      orderedWriters: within(others.orderedWriters),
-      initial: within(others.initial),
-      deleters: within(others.deleters),
-      nullReaders: within(others.nullReaders),
+      writers: toLocal(writers),
+      readers: memberIndexes.map((writerIndex) =>
+        toLocal(readers[writerIndex] as readonly number[]),
+      ),
+      orderedWriters: toLocal(others.orderedWriters),
+      initial: toLocal(others.initial),
+      deleters: toLocal(others.deleters),
+      nullReaders: toLocal(others.nullReaders),
     },
   ];
 }
 
 /** An edge of the guessed order, and the writer of the overwritten version. */
-interface Guess extends Edge {
-  readonly over: number;
+interface GuessedEdge extends Edge {
+  readonly overwrittenWriter: number;
 }
 
 /**
  * Adds to each cycle's set the writers of the versions that its members read, because those writes
  * may have to move.
  */
-function withSources(sets: readonly Set<number>[], guessed: readonly Guess[]): void {
-  const home = new Map<number, Set<number>>();
-  for (const set of sets) for (const member of set) home.set(member, set);
-  for (const { from, to, over } of guessed) {
-    const set = home.get(from);
-    if (set !== undefined && set === home.get(to)) set.add(over);
+function addSourceWriters(sets: readonly Set<number>[], guessed: readonly GuessedEdge[]): void {
+  const setOfMember = new Map<number, Set<number>>();
+  for (const set of sets) for (const member of set) setOfMember.set(member, set);
+  for (const { from, to, overwrittenWriter } of guessed) {
+    const set = setOfMember.get(from);
+    if (set !== undefined && set === setOfMember.get(to)) set.add(overwrittenWriter);
   }
 }
 
 /** The `ww` and `rw` edges that follow from ordering versions by their writers' positions. */
-function versionEdges(keys: readonly KeyWriters[], place: Int32Array): Guess[] {
-  const edges: Guess[] = [];
+function versionEdges(keys: readonly KeyWriters[], position: Int32Array): GuessedEdge[] {
+  const edges: GuessedEdge[] = [];
   for (const { key, writers, readers } of keys) {
-    const at = (index: number): number => place[writers[index] as number] as number;
-    const order = [...writers.keys()].sort((a, b) => at(a) - at(b));
+    const positionOf = (index: number): number => position[writers[index] as number] as number;
+    const order = [...writers.keys()].sort((a, b) => positionOf(a) - positionOf(b));
     for (let next = 1; next < order.length; next += 1) {
       const before = order[next - 1] as number;
       const to = writers[order[next] as number] as number;
-      const over = writers[before] as number;
-      edges.push({ from: over, to, kind: 'ww', key, over });
+      const overwrittenWriter = writers[before] as number;
+      edges.push({ from: overwrittenWriter, to, kind: 'ww', key, overwrittenWriter });
       for (const from of readers[before] as readonly number[]) {
-        if (from !== to) edges.push({ from, to, kind: 'rw', key, over });
+        if (from !== to) edges.push({ from, to, kind: 'rw', key, overwrittenWriter });
       }
     }
   }
@@ -343,49 +369,49 @@ function versionEdges(keys: readonly KeyWriters[], place: Int32Array): Guess[] {
 }
 
 function ranks(likely: ArrayLike<number>): Int32Array {
-  const order = Array.from({ length: likely.length }, (_, at) => at);
+  const order = Array.from({ length: likely.length }, (_, transaction) => transaction);
   order.sort((a, b) => (likely[a] as number) - (likely[b] as number) || a - b);
-  const place = new Int32Array(order.length);
-  order.forEach((at, index) => {
-    place[at] = index;
+  const position = new Int32Array(order.length);
+  order.forEach((transaction, index) => {
+    position[transaction] = index;
   });
-  return place;
+  return position;
 }
 
 /** Disjoint sets of transactions, which can be merged but never split. */
 class Clusters {
-  readonly #of: Int32Array;
+  readonly #clusterOf: Int32Array;
   readonly #members = new Map<number, number[]>();
-  readonly #touched = new Set<number>();
+  readonly #changed = new Set<number>();
 
   constructor(size: number) {
-    this.#of = new Int32Array(size).fill(-1);
+    this.#clusterOf = new Int32Array(size).fill(-1);
   }
 
   join(members: readonly number[]): void {
-    const name = members[0] as number;
+    const clusterId = members[0] as number;
     const all = new Set<number>();
     for (const member of members) {
-      const cluster = this.#of[member] as number;
+      const cluster = this.#clusterOf[member] as number;
       if (cluster === -1) all.add(member);
       else if (this.#members.has(cluster)) {
         for (const other of this.#members.get(cluster) as number[]) all.add(other);
         this.#members.delete(cluster);
-        this.#touched.delete(cluster);
+        this.#changed.delete(cluster);
       }
     }
-    for (const member of all) this.#of[member] = name;
+    for (const member of all) this.#clusterOf[member] = clusterId;
     this.#members.set(
-      name,
+      clusterId,
       [...all].sort((a, b) => a - b),
     );
-    this.#touched.add(name);
+    this.#changed.add(clusterId);
   }
 
   /** Returns the clusters that were created or merged since the last call. */
-  changed(): number[][] {
-    const found = [...this.#touched].map((name) => this.#members.get(name) as number[]);
-    this.#touched.clear();
+  takeChanged(): number[][] {
+    const found = [...this.#changed].map((clusterId) => this.#members.get(clusterId) as number[]);
+    this.#changed.clear();
     return found;
   }
 }

@@ -17,28 +17,28 @@ export interface VersionTable {
   readonly writerOf: Int32Array;
   readonly readersOf: readonly (readonly number[])[];
   /** For each version, 1 if list reads determine the version that precedes it. */
-  readonly isTold: Uint8Array;
+  readonly hasKnownPredecessor: Uint8Array;
   /**
    * For each version, 1 if it is a delete or an initial version, which a read of null cannot tell
    * apart.
    */
-  readonly isEmpty: Uint8Array;
+  readonly isNull: Uint8Array;
   /** For each transaction, the deleted keys from which it read null. */
   readonly nullReadKeys: readonly (readonly number[])[];
 }
 
-export function versionTable(size: number, keys: readonly KeyWriters[]): VersionTable {
+export function buildVersionTable(size: number, keys: readonly KeyWriters[]): VersionTable {
   const reads: number[][] = Array.from({ length: size }, () => []);
   const writes: number[][] = Array.from({ length: size }, () => []);
   const keyOf = keys.map((_, key) => key);
   const writerOf = keys.map(() => -1);
   const readersOf: (readonly number[])[] = keys.map(({ initial }) => initial);
   keys.forEach(({ writers, readers }, key) => {
-    writers.forEach((writer, at) => {
+    writers.forEach((writer, index) => {
       (writes[writer] as number[]).push(keyOf.length);
       keyOf.push(key);
       writerOf.push(writer);
-      readersOf.push(readers[at] as readonly number[]);
+      readersOf.push(readers[index] as readonly number[]);
     });
   });
   readersOf.forEach((readers, version) => {
@@ -48,16 +48,19 @@ export function versionTable(size: number, keys: readonly KeyWriters[]): Version
   keys.forEach((each, key) => {
     for (const reader of each.nullReaders) (nullReadKeys[reader] as number[]).push(key);
   });
-  const marked = (of: (key: KeyWriters) => readonly number[], first: 0 | 1): Uint8Array => {
-    const sets = keys.map((key) => new Set(of(key)));
+  const flagVersions = (
+    selectWriters: (key: KeyWriters) => readonly number[],
+    initialFlag: 0 | 1,
+  ): Uint8Array => {
+    const sets = keys.map((key) => new Set(selectWriters(key)));
     return Uint8Array.from(writerOf, (writer, version) => {
-      if (writer === -1) return first;
+      if (writer === -1) return initialFlag;
       return sets[keyOf[version] as number]?.has(writer) === true ? 1 : 0;
     });
   };
   return {
-    isTold: marked(({ orderedWriters }) => orderedWriters, 0),
-    isEmpty: marked(({ deleters }) => deleters, 1),
+    hasKnownPredecessor: flagVersions(({ orderedWriters }) => orderedWriters, 0),
+    isNull: flagVersions(({ deleters }) => deleters, 1),
     nullReadKeys,
     size,
     keys: keys.length,

@@ -12,14 +12,14 @@
  *   forbids CyclicCF. If a read of v has another write of the key in its causal past, that write is
  *   ordered before the write of v. These conflict edges and the causal order must be acyclic.
  * - causal-memory: in addition, one order explains all the reads of each session. This forbids
- *   WriteHBInitRead and CyclicHB in the order that the session's reads force (`sessionView`).
+ *   WriteHBInitRead and CyclicHB in the order that the session's reads force (`checkSessionView`).
  */
 import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { CausalLevel } from '../consistency.ts';
 import type { HistoryResult } from '../linearizability.ts';
 import type { Operation } from '../operation.ts';
 import { shortestCycle } from '../transactions/transactionCycles.ts';
-import { inOneGo, type Turns } from '../turns.ts';
+import { runSync, type Coroutine } from '../coroutine.ts';
 import { operationText } from '../why/operationText.ts';
 import { versionsOf, type Versions } from './versions.ts';
 
@@ -42,76 +42,86 @@ export function checkCausal(
   level: CausalLevel = 'causal',
   options: CausalOptions = {},
 ): HistoryResult {
-  return inOneGo(causalTurns(history, level, options));
+  return runSync(checkCausalYielding(history, level, options));
 }
 
-export function* causalTurns(
+export function* checkCausalYielding(
   history: readonly Operation[],
   level: CausalLevel,
   options: CausalOptions,
-): Turns<HistoryResult> {
+): Coroutine<HistoryResult> {
   const counts = { operations: history.length, steps: 0 };
   const untilMs = performance.now() + (options.limitMs ?? Infinity);
   const versions = versionsOf(history, true, options.init);
-  const graph = causalEdges(versions);
+  const graph = buildCausalGraph(versions);
   if (graph.size * graph.sessions.length > causalCellsMax) {
     const reason = `${graph.size} operations in ${graph.sessions.length} sessions exceed the memory limit`;
     return { verdict: 'unknown', ...counts, reason, spent: 'memory' };
   }
   yield;
-  const judge = (found: BadPattern): HistoryResult => {
-    return { verdict: 'violation', ...counts, ...told(found, versions.operations) };
+  const toViolation = (found: BadPattern): HistoryResult => {
+    return { verdict: 'violation', ...counts, ...describePattern(found, versions.operations) };
   };
   const order = yield* CausalOrder.of(graph, graph.edges);
-  if (order === undefined) return judge(cycle('CyclicCO', graph, graph.edges));
+  if (order === undefined) return toViolation(cyclePattern('CyclicCO', graph, graph.edges));
   const patterns = new CausalPatterns(versions, graph);
-  const direct = yield* patterns.reads(order);
-  if (direct !== undefined) return judge(direct);
+  const readPattern = yield* patterns.findBadRead(order);
+  if (readPattern !== undefined) return toViolation(readPattern);
   if (level === 'causal-convergence') {
-    const conflicts = yield* patterns.conflicts(order);
+    const conflicts = yield* patterns.conflictEdges(order);
     const all = [...graph.edges, ...conflicts];
-    const agreed = yield* CausalOrder.of(graph, all);
-    if (agreed === undefined) return judge(cycle('CyclicCF', graph, all));
+    const convergedOrder = yield* CausalOrder.of(graph, all);
+    if (convergedOrder === undefined) return toViolation(cyclePattern('CyclicCF', graph, all));
   }
   if (level === 'causal-memory') {
     for (let session = 0; session < graph.sessions.length; session += 1) {
-      const found = yield* sessionView(patterns, order, session, untilMs);
+      const found = yield* checkSessionView(patterns, order, session, untilMs);
       if (found === 'late') {
         const reason = `time limit reached after ${session} of ${graph.sessions.length} sessions`;
         return { verdict: 'unknown', ...counts, reason, spent: 'time' };
       }
       if (found === undefined) continue;
-      return judge(Array.isArray(found) ? cycle('CyclicHB', graph, found) : found);
+      return toViolation(Array.isArray(found) ? cyclePattern('CyclicHB', graph, found) : found);
     }
   }
   return { verdict: 'ok', ...counts };
 }
 
-function cycle(
+function cyclePattern(
   name: BadPattern['name'],
-  graph: CausalEdges,
+  graph: CausalGraph,
   edges: readonly CausalEdge[],
 ): BadPattern {
   return { name, edges: shortestCycle(graph.size, edges) ?? [] };
 }
 
-const words = {
+const edgePhrases = {
   session: 'precedes, in its session,',
   'reads from': 'is read by',
   conflict: 'must come before',
 } as const;
 
-function told({ name, edges, operations = [] }: BadPattern, all: readonly Operation[]) {
-  const text = (at: number): string => operationText(all[at] as Operation);
-  const steps = edges.map(({ from, to, cause }) => `${text(from)} ${words[cause]} ${text(to)}`);
+function describePattern(
+  { name, edges, operations = [] }: BadPattern,
+  history: readonly Operation[],
+) {
+  const text = (op: number): string => operationText(history[op] as Operation);
+  const steps = edges.map(
+    ({ from, to, cause }) => `${text(from)} ${edgePhrases[cause]} ${text(to)}`,
+  );
   const involved = new Set([...operations, ...edges.flatMap(({ from, to }) => [from, to])]);
-  const operationsInvolved = [...involved].sort((a, b) => a - b).map((at) => all[at] as Operation);
-  const why = [...operations.slice(0, 1).map((at) => `${text(at)} ${meaning[name]}`), ...steps];
+  const operationsInvolved = [...involved]
+    .sort((a, b) => a - b)
+    .map((op) => history[op] as Operation);
+  const sentences = [
+    ...operations.slice(0, 1).map((op) => `${text(op)} ${patternDescriptions[name]}`),
+    ...steps,
+  ];
   const key = operationsInvolved.at(-1)?.key;
-  return { anomaly: name, key, reason: `${name}: ${why.join('; ')}`, operationsInvolved };
+  return { anomaly: name, key, reason: `${name}: ${sentences.join('; ')}`, operationsInvolved };
 }
 
-const meaning: Record<BadPattern['name'], string> = {
+const patternDescriptions: Record<BadPattern['name'], string> = {
   CyclicCO: '',
   CyclicCF: '',
   CyclicHB: '',
@@ -130,34 +140,34 @@ const meaning: Record<BadPattern['name'], string> = {
  * that write. The last operation forces every edge that the earlier ones do, so only it is
  * examined.
  */
-function* sessionView(
+function* checkSessionView(
   patterns: CausalPatterns,
   causal: CausalOrder,
   session: number,
   untilMs: number,
-): Turns<BadPattern | CausalEdge[] | 'late' | undefined> {
+): Coroutine<BadPattern | CausalEdge[] | 'late' | undefined> {
   const { graph, versions } = patterns;
   const members = graph.sessions[session] as readonly number[];
   const last = members.at(-1);
   if (last === undefined) return undefined;
-  const reads = members.filter((at) => versions.source[at] !== undefined);
-  const edges = graph.edges.filter(({ to }) => to === last || causal.before(to, last));
+  const reads = members.filter((op) => versions.source[op] !== undefined);
+  const edges = graph.edges.filter(({ to }) => to === last || causal.precedes(to, last));
   for (;;) {
     const order = yield* CausalOrder.of(graph, edges);
     if (order === undefined) return edges;
-    let grown = false;
+    let hasGrown = false;
     for (const read of reads) {
       const source = versions.source[read] as number;
-      for (const write of patterns.known(order, read)) {
+      for (const write of patterns.latestVisibleWrites(order, read)) {
         if (source === -1) {
           return { name: 'WriteHBInitRead', edges: [], operations: [read, write] };
         }
-        if (write === source || order.before(write, source)) continue;
+        if (write === source || order.precedes(write, source)) continue;
         edges.push({ from: write, to: source, cause: 'conflict' });
-        grown = true;
+        hasGrown = true;
       }
     }
-    if (!grown) return undefined;
+    if (!hasGrown) return undefined;
     if (performance.now() > untilMs) return 'late';
     yield;
   }
@@ -174,43 +184,47 @@ export interface CausalEdge {
  * outcome is omitted unless its write was read. It then forms its own session, which follows the
  * earlier operations of its process and precedes only its readers.
  */
-export interface CausalEdges {
+export interface CausalGraph {
   readonly size: number;
   readonly sessions: readonly (readonly number[])[];
   /** Each operation's session and position in it; -1 if it is omitted. */
   readonly session: Int32Array;
-  readonly place: Int32Array;
+  readonly indexInSession: Int32Array;
   readonly edges: readonly CausalEdge[];
 }
 
-function causalEdges({ operations, sessions: all, source }: Versions): CausalEdges {
-  const read = new Set(source);
+function buildCausalGraph({
+  operations,
+  sessions: processSessions,
+  source,
+}: Versions): CausalGraph {
+  const readWrites = new Set(source);
   const sessions: number[][] = [];
   const edges: CausalEdge[] = [];
-  for (const members of all) {
-    const own: number[] = [];
-    sessions.push(own);
-    for (const at of members) {
-      const known = operations[at]?.status === 'ok';
-      if (!known && !read.has(at)) continue;
-      const from = own.at(-1);
-      if (from !== undefined) edges.push({ from, to: at, cause: 'session' });
-      if (known) own.push(at);
-      else sessions.push([at]);
+  for (const members of processSessions) {
+    const mainSession: number[] = [];
+    sessions.push(mainSession);
+    for (const op of members) {
+      const succeeded = operations[op]?.status === 'ok';
+      if (!succeeded && !readWrites.has(op)) continue;
+      const from = mainSession.at(-1);
+      if (from !== undefined) edges.push({ from, to: op, cause: 'session' });
+      if (succeeded) mainSession.push(op);
+      else sessions.push([op]);
     }
   }
   source.forEach((from, to) => {
     if (from !== undefined && from >= 0) edges.push({ from, to, cause: 'reads from' });
   });
   const session = new Int32Array(operations.length).fill(-1);
-  const place = new Int32Array(operations.length);
-  sessions.forEach((members, name) => {
-    members.forEach((at, index) => {
-      session[at] = name;
-      place[at] = index;
+  const indexInSession = new Int32Array(operations.length);
+  sessions.forEach((members, sessionId) => {
+    members.forEach((op, index) => {
+      session[op] = sessionId;
+      indexInSession[op] = index;
     });
   });
-  return { size: operations.length, sessions, session, place, edges };
+  return { size: operations.length, sessions, session, indexInSession, edges };
 }
 
 /**
@@ -218,38 +232,38 @@ function causalEdges({ operations, sessions: all, source }: Versions): CausalEdg
  * pass in topological order computes it; if there is no such order, the relation is cyclic.
  */
 export class CausalOrder {
-  readonly #graph: CausalEdges;
+  readonly #graph: CausalGraph;
   readonly #width: number;
   /** One row per operation: the number of operations of each session that precede it. */
-  readonly #past: Int32Array;
+  readonly #clocks: Int32Array;
 
-  private constructor(graph: CausalEdges) {
+  private constructor(graph: CausalGraph) {
     this.#graph = graph;
     this.#width = graph.sessions.length;
-    this.#past = new Int32Array(graph.size * this.#width);
+    this.#clocks = new Int32Array(graph.size * this.#width);
   }
 
   /** Returns the transitive closure of the edges, or undefined if they are cyclic. */
-  static *of(graph: CausalEdges, edges: readonly CausalEdge[]): Turns<CausalOrder | undefined> {
+  static *of(graph: CausalGraph, edges: readonly CausalEdge[]): Coroutine<CausalOrder | undefined> {
     const order = new CausalOrder(graph);
     const { size } = graph;
-    const waits = new Int32Array(size);
-    const out: number[][] = Array.from({ length: size }, () => []);
+    const inDegree = new Int32Array(size);
+    const successors: number[][] = Array.from({ length: size }, () => []);
     for (const { from, to } of edges) {
-      (out[from] as number[]).push(to);
-      waits[to] = (waits[to] as number) + 1;
+      (successors[from] as number[]).push(to);
+      inDegree[to] = (inDegree[to] as number) + 1;
     }
     const sorted: number[] = [];
-    for (let at = 0; at < size; at += 1) if (waits[at] === 0) sorted.push(at);
-    let joined = 0;
-    for (const at of sorted) {
-      for (const to of out[at] as number[]) {
-        order.#join(to, at);
-        waits[to] = (waits[to] as number) - 1;
-        if (waits[to] === 0) sorted.push(to);
-        joined += order.#width;
-        if (joined > 1_000_000) {
-          joined = 0;
+    for (let op = 0; op < size; op += 1) if (inDegree[op] === 0) sorted.push(op);
+    let entriesSinceYield = 0;
+    for (const op of sorted) {
+      for (const to of successors[op] as number[]) {
+        order.#mergeClock(to, op);
+        inDegree[to] = (inDegree[to] as number) - 1;
+        if (inDegree[to] === 0) sorted.push(to);
+        entriesSinceYield += order.#width;
+        if (entriesSinceYield > 1_000_000) {
+          entriesSinceYield = 0;
           yield;
         }
       }
@@ -258,26 +272,26 @@ export class CausalOrder {
   }
 
   /** Whether `one` precedes `other` in this order. */
-  before(one: number, other: number): boolean {
-    const { session, place } = this.#graph;
-    return this.count(other, session[one] as number) > (place[one] as number);
+  precedes(one: number, other: number): boolean {
+    const { session, indexInSession } = this.#graph;
+    return this.countBefore(other, session[one] as number) > (indexInSession[one] as number);
   }
 
   /** The number of operations of `session` that precede the operation `at`. */
-  count(at: number, session: number): number {
-    return this.#past[at * this.#width + session] as number;
+  countBefore(op: number, session: number): number {
+    return this.#clocks[op * this.#width + session] as number;
   }
 
-  #join(to: number, from: number): void {
-    const past = this.#past;
+  #mergeClock(to: number, from: number): void {
+    const clocks = this.#clocks;
     const [target, origin] = [to * this.#width, from * this.#width];
     for (let s = 0; s < this.#width; s += 1) {
-      const there = past[origin + s] as number;
-      if (there > (past[target + s] as number)) past[target + s] = there;
+      const sourceCount = clocks[origin + s] as number;
+      if (sourceCount > (clocks[target + s] as number)) clocks[target + s] = sourceCount;
     }
-    const mine = target + (this.#graph.session[from] as number);
-    const reached = (this.#graph.place[from] as number) + 1;
-    if (reached > (past[mine] as number)) past[mine] = reached;
+    const sourceEntry = target + (this.#graph.session[from] as number);
+    const reached = (this.#graph.indexInSession[from] as number) + 1;
+    if (reached > (clocks[sourceEntry] as number)) clocks[sourceEntry] = reached;
   }
 }
 
@@ -308,38 +322,38 @@ interface SessionWrites {
  */
 class CausalPatterns {
   readonly versions: Versions;
-  readonly graph: CausalEdges;
+  readonly graph: CausalGraph;
   readonly #byKey = new Map<number, SessionWrites[]>();
 
-  constructor(versions: Versions, graph: CausalEdges) {
+  constructor(versions: Versions, graph: CausalGraph) {
     this.versions = versions;
     this.graph = graph;
     graph.sessions.forEach((members, session) => {
-      for (const at of members) {
-        if (versions.writes[at] !== true) continue;
-        const key = versions.keys[at] as number;
-        const there = this.#byKey.get(key) ?? [];
-        this.#byKey.set(key, there);
-        const last = there.at(-1);
-        if (last?.session === session) last.writes.push(at);
-        else there.push({ session, writes: [at] });
+      for (const op of members) {
+        if (versions.writes[op] !== true) continue;
+        const key = versions.keys[op] as number;
+        const keyWrites = this.#byKey.get(key) ?? [];
+        this.#byKey.set(key, keyWrites);
+        const last = keyWrites.at(-1);
+        if (last?.session === session) last.writes.push(op);
+        else keyWrites.push({ session, writes: [op] });
       }
     });
   }
 
   /** Finds the first ThinAirRead, WriteCOInitRead or WriteCORead. */
-  *reads(order: CausalOrder): Turns<BadPattern | undefined> {
+  *findBadRead(order: CausalOrder): Coroutine<BadPattern | undefined> {
     const { source } = this.versions;
     for (let read = 0; read < source.length; read += 1) {
       if (read % 1024 === 0) yield;
       const from = source[read];
       if (from === undefined) continue;
       if (from === -2) return { name: 'ThinAirRead', edges: [], operations: [read] };
-      for (const write of this.known(order, read)) {
+      for (const write of this.latestVisibleWrites(order, read)) {
         if (from === -1) {
           return { name: 'WriteCOInitRead', edges: [], operations: [read, write] };
         }
-        if (write === from || !order.before(from, write)) continue;
+        if (write === from || !order.precedes(from, write)) continue;
         return { name: 'WriteCORead', edges: [], operations: [read, from, write] };
       }
     }
@@ -350,27 +364,27 @@ class CausalPatterns {
    * Returns the conflict edges: any other write of the key in a read's causal past must precede the
    * write that the read returned.
    */
-  *conflicts(order: CausalOrder): Turns<CausalEdge[]> {
+  *conflictEdges(order: CausalOrder): Coroutine<CausalEdge[]> {
     const { source } = this.versions;
     const edges: CausalEdge[] = [];
     for (let read = 0; read < source.length; read += 1) {
       if (read % 1024 === 0) yield;
       const to = source[read];
       if (to === undefined || to < 0) continue;
-      for (const from of this.known(order, read)) {
-        if (from !== to && !order.before(from, to)) edges.push({ from, to, cause: 'conflict' });
+      for (const from of this.latestVisibleWrites(order, read)) {
+        if (from !== to && !order.precedes(from, to)) edges.push({ from, to, cause: 'conflict' });
       }
     }
     return edges;
   }
 
   /** Each session's last write of the read's key that precedes the read. */
-  *known(order: CausalOrder, read: number): Iterable<number> {
-    const { place } = this.graph;
+  *latestVisibleWrites(order: CausalOrder, read: number): Iterable<number> {
+    const { indexInSession } = this.graph;
     const key = this.versions.keys[read] as number;
     for (const { session, writes } of this.#byKey.get(key) ?? []) {
-      const count = order.count(read, session);
-      const visibleCount = partitionPoint(writes, (write) => place[write]! < count);
+      const count = order.countBefore(read, session);
+      const visibleCount = partitionPoint(writes, (write) => indexInSession[write]! < count);
       if (visibleCount > 0) yield writes[visibleCount - 1]!;
     }
   }

@@ -5,25 +5,29 @@
  * order refutes the whole history. Only then are all keys searched together (sequentialSearch.ts).
  * A violation is confirmed with a second hash seed, and then minimized.
  */
-import { columnTurns, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
+import { toColumnsYielding, FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
-import { checkingTurns, type CheckOptions, type HistoryResult } from '../linearizability.ts';
+import {
+  checkLinearizableYielding,
+  type CheckOptions,
+  type HistoryResult,
+} from '../linearizability.ts';
 import type { Machine, Model } from '../model.ts';
-import { distinguishing } from '../models/lookedAt.ts';
-import { machineOf } from '../models/stepMachine.ts';
+import { restartOnNewField } from '../models/fieldTracking.ts';
+import { compileMachine } from '../models/stepMachine.ts';
 import type { Operation } from '../operation.ts';
-import { linearizedRows } from '../search/orderFound.ts';
-import { partitions } from '../search/partition.ts';
+import { linearizedRows } from '../search/findOrder.ts';
+import { splitPartitions } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
-import { inOneGo, inTurns, type Turns } from '../turns.ts';
+import { runSync, runYielding, type Coroutine } from '../coroutine.ts';
 import type { LongestPrefix } from '../why/explain.ts';
 import { operationText } from '../why/operationText.ts';
-import { eventualReads } from './eventualReads.ts';
+import { findInvalidEventualRead } from './eventualReads.ts';
 import {
-  placedOf,
+  searchOperationsOf,
   SequentialSearch,
   type Guide,
-  type Placed,
+  type SearchOperation,
   type SequentialBudget,
   type SequentialInput,
 } from './sequentialSearch.ts';
@@ -37,7 +41,7 @@ export function checkSequential(
   model: Model,
   options: CheckOptions = {},
 ): HistoryResult {
-  return inOneGo(sequentialTurns(history, model, options));
+  return runSync(checkSequentialYielding(history, model, options));
 }
 
 /** Like {@link checkSequential}, but yields to the event loop and can be aborted. */
@@ -46,63 +50,70 @@ export function checkSequentialAsync(
   model: Model,
   options: CheckOptions & { readonly signal?: AbortSignal } = {},
 ): Promise<HistoryResult> {
-  return inTurns(sequentialTurns(history, model, options), options.signal);
+  return runYielding(checkSequentialYielding(history, model, options), options.signal);
 }
 
-function* sequentialTurns(
+function* checkSequentialYielding(
   history: readonly Operation[] | Columns,
   model: Model,
   options: CheckOptions,
-): Turns<HistoryResult> {
-  const columns = 'table' in history ? { ...history } : yield* columnTurns(history);
-  return yield* distinguishing(() => searchedTurns(columns, model, options));
+): Coroutine<HistoryResult> {
+  const columns = 'table' in history ? { ...history } : yield* toColumnsYielding(history);
+  return yield* restartOnNewField(() => searchSequentialOrder(columns, model, options));
 }
 
-function* searchedTurns(
+function* searchSequentialOrder(
   columns: Columns,
   model: Model,
   options: CheckOptions,
-): Turns<HistoryResult> {
+): Coroutine<HistoryResult> {
   const { limitMs = Infinity, maxSteps = Infinity, maxMemoryBytes = Infinity, seed = 1 } = options;
   const untilMs = performance.now() + limitMs;
-  const untied = withTiesBroken(columns);
-  const easyMs = limitMs / 2 / (untied.length + 1);
-  const easy = { maxSteps: Math.min(maxSteps, 1_000_000), limitMs: easyMs, explainMs: 0 };
+  const tieBrokenHistories = withTiesBroken(columns);
+  const quickCheckMs = limitMs / 2 / (tieBrokenHistories.length + 1);
+  const quickCheck = {
+    maxSteps: Math.min(maxSteps, 1_000_000),
+    limitMs: quickCheckMs,
+    explainMs: 0,
+  };
   const counts = { operations: columns.count, steps: 0 };
-  for (const timed of untied.length > 0 ? untied : [columns]) {
-    const linear = yield* checkingTurns(timed, model, easy);
+  for (const candidate of tieBrokenHistories.length > 0 ? tieBrokenHistories : [columns]) {
+    const linear = yield* checkLinearizableYielding(candidate, model, quickCheck);
     counts.steps += linear.steps;
     if (linear.verdict === 'ok') return { verdict: 'ok', ...counts };
   }
   // The search skips eventual reads, but they too must return a value that was written.
-  const unwritten = eventualReads(columns, model.init, false);
+  const unwritten = findInvalidEventualRead(columns, model.init, false);
   if (unwritten !== undefined) return { ...unwritten, ...counts };
   const budget = { maxSteps, untilMs, maxMemoryBytes };
-  const whole = yield* inputOf(columns, model);
+  const whole = yield* buildSearchInput(columns, model);
   // Breaking ties may have excluded the valid orders; they then lie close to a linearization.
-  if (untied.length > 0 && (yield* checkingTurns(columns, model, easy)).verdict === 'ok') {
+  if (
+    tieBrokenHistories.length > 0 &&
+    (yield* checkLinearizableYielding(columns, model, quickCheck)).verdict === 'ok'
+  ) {
     const guide = yield* linearizationGuide(columns, model, whole, untilMs);
     const search = new SequentialSearch(whole, seed, guide);
     const found = yield* search.run({
       ...budget,
-      maxSteps: Math.min(maxSteps, easy.maxSteps + columns.count),
+      maxSteps: Math.min(maxSteps, quickCheck.maxSteps + columns.count),
     });
     counts.steps += search.steps;
     if (found === 'ok') return { verdict: 'ok', ...counts };
   }
-  for (const input of [...alone(whole), whole]) {
-    const small = input === whole ? budget : { ...budget, maxSteps: attemptSteps };
+  for (const input of [...splitByPartition(whole), whole]) {
+    const inputBudget = input === whole ? budget : { ...budget, maxSteps: attemptSteps };
     const search = new SequentialSearch(input, seed);
-    const found = yield* search.run(small);
+    const found = yield* search.run(inputBudget);
     counts.steps += search.steps;
     if (found === 'violation') {
-      const again = yield* new SequentialSearch(input, seed ^ 0x5bd1e995).run(budget);
-      if (again !== 'violation') continue;
-      const within = performance.now() + (options.explainMs ?? 2000);
+      const confirmation = yield* new SequentialSearch(input, seed ^ 0x5bd1e995).run(budget);
+      if (confirmation !== 'violation') continue;
+      const explainUntilMs = performance.now() + (options.explainMs ?? 2000);
       return {
         verdict: 'violation',
         ...counts,
-        ...(yield* whySequential(columns, model, input, within)),
+        ...(yield* explainViolation(columns, model, input, explainUntilMs)),
       };
     }
     if (input !== whole) continue;
@@ -124,56 +135,56 @@ const seed = 7;
  * dropped, and a write may take effect at any later time or never. The remaining operations are
  * also a violation on their own, because removing the relaxed writes only excludes more orders.
  */
-function* whySequential(
+function* explainViolation(
   columns: Columns,
   model: Model,
   input: SequentialInput,
   untilMs: number,
-): Turns<Partial<HistoryResult>> {
+): Coroutine<Partial<HistoryResult>> {
   const members = new Set([...input.sessions.flat(), ...input.unknown.map(({ op }) => op)]);
   const status = columns.status.slice().fill(FAIL);
   for (const op of members) {
-    const { row } = input.operations[op] as Placed;
+    const { row } = input.operations[op] as SearchOperation;
     status[row] = columns.status[row] as number;
   }
   const limits: SequentialBudget = { maxSteps: attemptSteps, untilMs, maxMemoryBytes: Infinity };
   const relaxed = { ...columns, status };
-  const violates = function* (): Turns<boolean> {
-    const search = new SequentialSearch(yield* inputOf(relaxed, model), seed);
+  const violates = function* (): Coroutine<boolean> {
+    const search = new SequentialSearch(yield* buildSearchInput(relaxed, model), seed);
     return (yield* search.run(limits)) === 'violation';
   };
   const rows = (): number[] => [...status.keys()].filter((row) => status[row] === OK);
   const pure = new Set(input.operations.filter((each) => each.pure).map(({ row }) => row));
-  let complete = true;
+  let isMinimal = true;
   for (let chunk = Math.ceil(rows().length / 2); ; chunk = Math.ceil(chunk / 2)) {
-    const kept = rows();
-    for (let end = kept.length; end > 0; end -= chunk) {
-      const some = kept.slice(Math.max(0, end - chunk), end);
-      for (const row of some) status[row] = pure.has(row) ? FAIL : INFO;
-      if (!(yield* violates())) for (const row of some) status[row] = OK;
-      if (performance.now() > untilMs) complete = false;
-      if (!complete) break;
+    const remaining = rows();
+    for (let end = remaining.length; end > 0; end -= chunk) {
+      const batch = remaining.slice(Math.max(0, end - chunk), end);
+      for (const row of batch) status[row] = pure.has(row) ? FAIL : INFO;
+      if (!(yield* violates())) for (const row of batch) status[row] = OK;
+      if (performance.now() > untilMs) isMinimal = false;
+      if (!isMinimal) break;
     }
-    if (!complete || (chunk === 1 && rows().length === kept.length)) break;
+    if (!isMinimal || (chunk === 1 && rows().length === remaining.length)) break;
   }
   // Drop the relaxed writes from the report, since the violation does not depend on them.
   for (const row of status.keys())
     if (status[row] === INFO && columns.status[row] === OK) status[row] = FAIL;
-  const core = yield* inputOf(relaxed, model);
-  const last = new SequentialSearch(core, seed);
-  yield* last.run({ ...limits, untilMs: Infinity });
+  const core = yield* buildSearchInput(relaxed, model);
+  const finalSearch = new SequentialSearch(core, seed);
+  yield* finalSearch.run({ ...limits, untilMs: Infinity });
   const operationsInvolved = [...status.keys()]
     .filter((row) => status[row] !== FAIL)
     .map((row) => operationAt(columns, row));
-  const longestPrefix = prefixOf(relaxed, core, last);
+  const longestPrefix = prefixOf(relaxed, core, finalSearch);
   const reason =
     `no order of these ${operationsInvolved.length} operations preserves program order ` +
-    `and is legal${stuckAt(longestPrefix)}`;
+    `and is legal${describeDeadEnd(longestPrefix)}`;
   const key = operationsInvolved.at(-1)?.key;
-  return { reason, key, operationsInvolved, minimal: complete, longestPrefix };
+  return { reason, key, operationsInvolved, minimal: isMinimal, longestPrefix };
 }
 
-function stuckAt({ placed, refused }: LongestPrefix): string {
+function describeDeadEnd({ placed, refused }: LongestPrefix): string {
   const [first] = refused;
   if (first === undefined) return '';
   return `: at best ${placed} can be placed, and then ${operationText(first.operation)} is ${first.why}`;
@@ -188,22 +199,22 @@ function prefixOf(
   input: SequentialInput,
   search: SequentialSearch,
 ): LongestPrefix {
-  const rowOf = (op: number): number => (input.operations[op] as Placed).row;
+  const rowOf = (op: number): number => (input.operations[op] as SearchOperation).row;
   const taken = new Set(search.best);
-  const shown = (part: number): string => {
+  const formatState = (part: number): string => {
     return (input.machines[part] as Machine).show(search.bestStates[part] as number);
   };
   const refused = input.sessions.flatMap((members) => {
     const op = members.find((each) => !taken.has(each));
     if (op === undefined) return [];
     const operation = operationAt(columns, rowOf(op));
-    const state = shown((input.operations[op] as Placed).part);
+    const state = formatState((input.operations[op] as SearchOperation).part);
     const subject = operation.key === null ? 'the state' : showValue(operation.key);
     return [{ operation, why: `impossible, or a dead end, while ${subject} is ${state}` }];
   });
   const operations = search.best.map((op) => operationAt(columns, rowOf(op)));
   const placed = operations.length;
-  const state = input.machines.map((_, part) => shown(part)).join(', ');
+  const state = input.machines.map((_, part) => formatState(part)).join(', ');
   return { operations, placed, state, refused };
 }
 
@@ -211,30 +222,30 @@ function prefixOf(
  * Builds the search's input: a machine per partition, the operations in call order, and the
  * operations of each process.
  */
-function* inputOf(columns: Columns, model: Model): Turns<SequentialInput> {
-  const parts = yield* partitions(columns, partitionIds(columns, model), columns.eventual);
+function* buildSearchInput(columns: Columns, model: Model): Coroutine<SequentialInput> {
+  const parts = yield* splitPartitions(columns, partitionIds(columns, model), columns.eventual);
   const machines: Machine[] = [];
-  for (const partition of parts) machines.push(yield* machineOf(columns, partition, model));
+  for (const partition of parts) machines.push(yield* compileMachine(columns, partition, model));
   const all = parts.flatMap((partition, part) =>
-    placedOf(partition, machines[part] as Machine, part),
+    searchOperationsOf(partition, machines[part] as Machine, part),
   );
-  const invoke = (placed: Placed): number => columns.invoke[placed.row] as number;
+  const invoke = (operation: SearchOperation): number => columns.invoke[operation.row] as number;
   all.sort((a, b) => invoke(a) - invoke(b) || a.row - b.row);
-  return inSessions(columns, machines, all);
+  return groupBySession(columns, machines, all);
 }
 
-function inSessions(
+function groupBySession(
   columns: Columns,
   machines: SequentialInput['machines'],
-  operations: readonly Placed[],
+  operations: readonly SearchOperation[],
 ): SequentialInput {
   const sessions: number[][] = [];
-  const names = new Map<number, number>();
+  const sessionOfProcess = new Map<number, number>();
   const unknown: SequentialInput['unknown'][number][] = [];
   operations.forEach(({ row, effect, pure }, op) => {
     const process = columns.process[row] as number;
-    const session = names.get(process) ?? sessions.push([]) - 1;
-    names.set(process, session);
+    const session = sessionOfProcess.get(process) ?? sessions.push([]) - 1;
+    sessionOfProcess.set(process, session);
     const members = sessions[session] as number[];
     if (columns.status[row] === OK) members.push(op);
     else if (columns.status[row] === INFO && effect >= 0 && !pure) {
@@ -245,31 +256,31 @@ function inSessions(
 }
 
 /** Yields a separate input for each partition, if there are several. */
-function* alone(whole: SequentialInput): Iterable<SequentialInput> {
+function* splitByPartition(whole: SequentialInput): Iterable<SequentialInput> {
   if (whole.machines.length < 2) return;
   const parts = new Map<number, { sessions: number[][]; unknown: number[] }>();
-  const partOf = (op: number): number => (whole.operations[op] as Placed).part;
-  const at = (part: number) => {
-    const there = parts.get(part) ?? { sessions: [], unknown: [] };
-    parts.set(part, there);
-    return there;
+  const partOf = (op: number): number => (whole.operations[op] as SearchOperation).part;
+  const groupOf = (part: number) => {
+    const group = parts.get(part) ?? { sessions: [], unknown: [] };
+    parts.set(part, group);
+    return group;
   };
   const last = new Map<number, { session: number; name: number }>();
   whole.sessions.forEach((members, name) => {
     for (const op of members) {
-      const { sessions } = at(partOf(op));
-      const before = last.get(partOf(op));
-      const mine = before?.name === name ? before.session : sessions.push([]) - 1;
-      last.set(partOf(op), { session: mine, name });
-      (sessions[mine] as number[]).push(op);
+      const { sessions } = groupOf(partOf(op));
+      const previous = last.get(partOf(op));
+      const localSession = previous?.name === name ? previous.session : sessions.push([]) - 1;
+      last.set(partOf(op), { session: localSession, name });
+      (sessions[localSession] as number[]).push(op);
     }
   });
-  for (const { op } of whole.unknown) at(partOf(op)).unknown.push(op);
+  for (const { op } of whole.unknown) groupOf(partOf(op)).unknown.push(op);
   for (const { sessions, unknown } of parts.values()) {
     // Let operations of unknown outcome occur at any time. This is sound, as it only allows more
     // orders.
-    const free = unknown.map((op) => ({ op, session: 0, after: 0 }));
-    yield { ...whole, sessions, unknown: free };
+    const unconstrained = unknown.map((op) => ({ op, session: 0, after: 0 }));
+    yield { ...whole, sessions, unknown: unconstrained };
   }
 }
 
@@ -298,12 +309,12 @@ function withTiesBroken(columns: Columns): Columns[] {
   }
   if (ties.length === 0) return [];
   return [
-    retimed(columns, ties, ([, later]) => later),
-    retimed(columns, ties, ([earlier]) => earlier),
+    retime(columns, ties, ([, later]) => later),
+    retime(columns, ties, ([earlier]) => earlier),
   ];
 }
 
-function retimed(columns: Columns, ties: readonly Tie[], rankOf: (tie: Tie) => number): Columns {
+function retime(columns: Columns, ties: readonly Tie[], rankOf: (tie: Tie) => number): Columns {
   const { count, invoke, end } = columns;
   // Each instant becomes a range of ticks that is wide enough for any chain of ties.
   const width = count + ties.length + 1;
@@ -331,8 +342,8 @@ function* linearizationGuide(
   model: Model,
   { operations, sessions }: SequentialInput,
   untilMs: number,
-): Turns<Guide> {
-  const parts = yield* partitions(columns, partitionIds(columns, model), columns.eventual);
+): Coroutine<Guide> {
+  const parts = yield* splitPartitions(columns, partitionIds(columns, model), columns.eventual);
   const rows = (yield* linearizedRows(columns, model, parts, untilMs)) ?? [];
   const byRow = new Map(operations.map(({ row }, op) => [row, op]));
   const ranks = new Int32Array(operations.length).fill(2 * rows.length);
@@ -350,9 +361,9 @@ function* linearizationGuide(
     latest[part]!.push(op);
   }
   return (candidates, heads, isTaken) => {
-    const deadline = sessions.reduce((least, members, session) => {
+    const deadline = sessions.reduce((earliest, members, session) => {
       const op = members[heads[session]!];
-      return op === undefined ? least : Math.min(least, columns.end[operations[op]!.row]!);
+      return op === undefined ? earliest : Math.min(earliest, columns.end[operations[op]!.row]!);
     }, Infinity);
     const cost = (op: number): number => {
       const isEarly = predecessors.get(op)?.some((each) => isTaken[each] === 0) ?? false;

@@ -10,14 +10,14 @@
  * process, or never.
  */
 import type { Machine, Partition } from '../model.ts';
-import type { Turns } from '../turns.ts';
-import { Visited } from '../search/visited.ts';
+import type { Coroutine } from '../coroutine.ts';
+import { HashedVisitedSet } from '../search/visited.ts';
 
 /**
  * An operation in the search: its row, its partition, its effect in that partition's machine, and
  * whether it is read-only.
  */
-export interface Placed {
+export interface SearchOperation {
   readonly row: number;
   readonly part: number;
   readonly effect: number;
@@ -26,7 +26,7 @@ export interface Placed {
 
 export interface SequentialInput {
   readonly machines: readonly Machine[];
-  readonly operations: readonly Placed[];
+  readonly operations: readonly SearchOperation[];
   /** The successful operations of each process, in order, as indexes into `operations`. */
   readonly sessions: readonly (readonly number[])[];
   /**
@@ -63,17 +63,17 @@ export class SequentialSearch {
   readonly #seed: number;
   readonly #heads: Int32Array;
   readonly #states: Int32Array;
-  readonly #used: Uint8Array;
+  readonly #isUnknownTaken: Uint8Array;
   readonly #taken: { op: number; previousState: number; unknownIndex: number }[] = [];
-  readonly #visited = new Visited(1024);
+  readonly #visited = new HashedVisitedSet(1024);
   readonly #sessionOf: Int32Array;
   readonly #guide: Guide | undefined;
   readonly #isTaken: Uint8Array;
   /** Length of the common prefix of `best` and the current order. */
-  #shared = 0;
-  #left: number;
-  #low = 0;
-  #high = 0;
+  #sharedPrefixLength = 0;
+  #remaining: number;
+  #hashLow = 0;
+  #hashHigh = 0;
   steps = 0;
   best: number[] = [];
   /** The states of all partitions after `best`. */
@@ -88,17 +88,17 @@ export class SequentialSearch {
     this.#heads = new Int32Array(input.sessions.length);
     this.#states = Int32Array.from(input.machines, ({ initial }) => initial);
     this.bestStates = this.#states.slice();
-    this.#used = new Uint8Array(input.unknown.length);
+    this.#isUnknownTaken = new Uint8Array(input.unknown.length);
     this.#sessionOf = new Int32Array(input.operations.length).fill(-1);
     input.sessions.forEach((members, session) => {
       for (const op of members) this.#sessionOf[op] = session;
     });
-    this.#left = input.sessions.reduce((sum, members) => sum + members.length, 0);
+    this.#remaining = input.sessions.reduce((sum, members) => sum + members.length, 0);
   }
 
-  *run(budget: SequentialBudget): Turns<'ok' | 'violation' | 'steps' | 'time' | 'memory'> {
+  *run(budget: SequentialBudget): Coroutine<'ok' | 'violation' | 'steps' | 'time' | 'memory'> {
     const frames: Frame[] = [];
-    const first = this.#arrive(0);
+    const first = this.#enterConfiguration(0);
     if (first === 'done') return 'ok';
     if (first !== undefined) frames.push(first);
     while (frames.length > 0) {
@@ -112,10 +112,10 @@ export class SequentialSearch {
       frame.next += 1;
       const mark = this.#taken.length;
       this.#take(candidate);
-      const arrived = this.#arrive(mark);
-      if (arrived === 'done') return 'ok';
-      if (arrived === undefined) this.#undo(mark);
-      else frames.push(arrived);
+      const nextFrame = this.#enterConfiguration(mark);
+      if (nextFrame === 'done') return 'ok';
+      if (nextFrame === undefined) this.#undo(mark);
+      else frames.push(nextFrame);
       if (this.steps % yieldSteps !== 0) continue;
       if (this.steps >= budget.maxSteps) return 'steps';
       if (performance.now() > budget.untilMs) return 'time';
@@ -129,27 +129,27 @@ export class SequentialSearch {
    * Takes all legal read-only operations, and returns a frame for the resulting configuration.
    * Returns undefined if it was already visited.
    */
-  #arrive(mark: number): Frame | 'done' | undefined {
+  #enterConfiguration(mark: number): Frame | 'done' | undefined {
     this.steps += 1;
-    for (let again = true; again;) {
-      again = false;
+    for (let progressed = true; progressed;) {
+      progressed = false;
       for (let session = 0; session < this.#heads.length; session += 1) {
         for (let op = this.#head(session); op !== undefined; op = this.#head(session)) {
           const { pure, part } = this.#operation(op);
-          if (!pure || this.#after(op) !== this.#states[part]) break;
+          if (!pure || this.#stateAfter(op) !== this.#states[part]) break;
           this.#take(op);
-          again = true;
+          progressed = true;
         }
       }
     }
     if (this.#taken.length > this.best.length) {
-      this.best.length = this.#shared;
-      for (const { op } of this.#taken.slice(this.#shared)) this.best.push(op);
-      this.#shared = this.best.length;
+      this.best.length = this.#sharedPrefixLength;
+      for (const { op } of this.#taken.slice(this.#sharedPrefixLength)) this.best.push(op);
+      this.#sharedPrefixLength = this.best.length;
       this.bestStates = this.#states.slice();
     }
-    if (this.#left === 0) return 'done';
-    if (!this.#visited.add(this.#low, this.#high, 0)) return undefined;
+    if (this.#remaining === 0) return 'done';
+    if (!this.#visited.add(this.#hashLow, this.#hashHigh, 0)) return undefined;
     const all = this.#candidates();
     const candidates = this.#guide?.(all, this.#heads, this.#isTaken) ?? all;
     return { candidates, next: 0, mark };
@@ -163,14 +163,15 @@ export class SequentialSearch {
     const found: number[] = [];
     for (let session = 0; session < this.#heads.length; session += 1) {
       const op = this.#head(session);
-      if (op !== undefined && this.#after(op) !== -1) found.push(op);
+      if (op !== undefined && this.#stateAfter(op) !== -1) found.push(op);
     }
     const effects = new Set<string>();
     found.sort((a, b) => a - b);
     this.#input.unknown.forEach(({ op, session, after }, unknownIndex) => {
-      if (this.#used[unknownIndex] === 1 || (this.#heads[session] as number) < after) return;
+      if (this.#isUnknownTaken[unknownIndex] === 1 || (this.#heads[session] as number) < after)
+        return;
       const { part, effect } = this.#operation(op);
-      const state = this.#after(op);
+      const state = this.#stateAfter(op);
       if (state === -1 || state === this.#states[part]) return;
       if (effects.has(`${part}:${effect}`)) return;
       effects.add(`${part}:${effect}`);
@@ -183,11 +184,11 @@ export class SequentialSearch {
     return this.#input.sessions[session]?.[this.#heads[session] as number];
   }
 
-  #operation(op: number): Placed {
-    return this.#input.operations[op] as Placed;
+  #operation(op: number): SearchOperation {
+    return this.#input.operations[op] as SearchOperation;
   }
 
-  #after(op: number): number {
+  #stateAfter(op: number): number {
     const { part, effect } = this.#operation(op);
     if (effect < 0) return -1;
     return (this.#input.machines[part] as Machine).next(this.#states[part] as number, effect);
@@ -200,49 +201,53 @@ export class SequentialSearch {
     let unknownIndex = -1;
     if (session >= 0) {
       this.#heads[session] = (this.#heads[session] as number) + 1;
-      this.#left -= 1;
+      this.#remaining -= 1;
     } else {
       unknownIndex = this.#input.unknown.findIndex((each) => each.op === op);
-      this.#used[unknownIndex] = 1;
+      this.#isUnknownTaken[unknownIndex] = 1;
     }
-    this.#move(part, this.#after(op));
-    this.#hash(op, -1);
+    this.#setState(part, this.#stateAfter(op));
+    this.#toggleHash(op, -1);
     this.#isTaken[op] = 1;
     this.#taken.push({ op, previousState, unknownIndex });
   }
 
   #undo(mark: number): void {
-    this.#shared = Math.min(this.#shared, mark);
+    this.#sharedPrefixLength = Math.min(this.#sharedPrefixLength, mark);
     while (this.#taken.length > mark) {
-      const { op, previousState, unknownIndex } = this.#taken.pop() as { op: number; previousState: number; unknownIndex: number };
+      const { op, previousState, unknownIndex } = this.#taken.pop() as {
+        op: number;
+        previousState: number;
+        unknownIndex: number;
+      };
       const session = this.#sessionOf[op] as number;
       if (session >= 0) {
         this.#heads[session] = (this.#heads[session] as number) - 1;
-        this.#left += 1;
-      } else this.#used[unknownIndex] = 0;
+        this.#remaining += 1;
+      } else this.#isUnknownTaken[unknownIndex] = 0;
       this.#isTaken[op] = 0;
-      this.#move(this.#operation(op).part, previousState);
-      this.#hash(op, -1);
+      this.#setState(this.#operation(op).part, previousState);
+      this.#toggleHash(op, -1);
     }
   }
 
-  #move(part: number, state: number): void {
-    this.#hash(part, this.#states[part] as number);
+  #setState(part: number, state: number): void {
+    this.#toggleHash(part, this.#states[part] as number);
     this.#states[part] = state;
-    this.#hash(part, state);
+    this.#toggleHash(part, state);
   }
 
   /**
    * Toggles one element of the hash: operation `a` is taken (`b` is -1), or partition `a` is in
    * state `b`.
    */
-  #hash(a: number, b: number): void {
-    this.#low ^= mixed(a, b, this.#seed);
-    this.#high ^= mixed(b, a, this.#seed ^ 0x3c6ef372);
+  #toggleHash(a: number, b: number): void {
+    this.#hashLow ^= mixHash(a, b, this.#seed);
+    this.#hashHigh ^= mixHash(b, a, this.#seed ^ 0x3c6ef372);
   }
 }
 
-function mixed(a: number, b: number, seed: number): number {
+function mixHash(a: number, b: number, seed: number): number {
   let h = Math.imul(a + 0x9e3779b1, 0x85ebca6b) ^ seed;
   h = Math.imul(h ^ (h >>> 15), 0x2c1b3c6d) ^ Math.imul(b + 0x7f4a7c15, 0xc2b2ae35);
   h = Math.imul(h ^ (h >>> 13), 0x297a2d39);
@@ -250,7 +255,11 @@ function mixed(a: number, b: number, seed: number): number {
 }
 
 /** Converts the operations of a partition for the search. */
-export function placedOf(partition: Partition, machine: Machine, part: number): Placed[] {
+export function searchOperationsOf(
+  partition: Partition,
+  machine: Machine,
+  part: number,
+): SearchOperation[] {
   return Array.from(partition.rows, (row, op) => {
     const effect = machine.effect[op] as number;
     return { row, part, effect, pure: effect >= 0 && machine.pure[effect] === 1 };

@@ -5,7 +5,7 @@
  */
 import type { Arc } from '../../value/components.ts';
 import { canServe, endOf } from './versions.ts';
-import type { Makers, Versions } from './versions.ts';
+import type { CandidateWriters, Versions } from './versions.ts';
 
 /** A read, a write, or a link node that only propagates an ordering constraint. */
 interface Node {
@@ -23,13 +23,13 @@ interface Access {
   readonly at: number;
   readonly end: number;
   /** The writes that may have served this read. Undefined for a write. */
-  readonly makers: Makers | undefined;
+  readonly candidateWriters: CandidateWriters | undefined;
   /** Undefined for a write of a value that is never read. */
-  readonly value: Value | undefined;
+  readonly value: ValueAccesses | undefined;
 }
 
 /** The accesses to one value: writes ordered by call, reads by return. */
-interface Value {
+interface ValueAccesses {
   readonly writes: Access[];
   readonly reads: Access[];
   readonly readyReads: Set<Access>;
@@ -51,7 +51,7 @@ const cachedCharactersMax = 50_000_000;
 export class SessionSearch {
   readonly #versions: Versions;
   readonly #nodes: Node[];
-  readonly #values = new Map<readonly number[], Value>();
+  readonly #values = new Map<readonly number[], ValueAccesses>();
   readonly #readyWrites = new Set<Access>();
   /** The nodes that are done, in order. */
   readonly #trail: Node[] = [];
@@ -79,25 +79,25 @@ export class SessionSearch {
   }
 
   #addAccesses(members: readonly number[]): void {
-    const { operations, makers, source, writes } = this.#versions;
-    const written = new Map<number, Value>();
+    const { operations, candidateWriters, source, writes } = this.#versions;
+    const valueOfWrite = new Map<number, ValueAccesses>();
     for (const [index, at] of members.entries()) {
-      const candidates = makers[at];
+      const candidates = candidateWriters[at];
       if (candidates === undefined || source[at] === -2) continue;
       let value = this.#values.get(candidates.writers);
       if (value === undefined) {
         value = { writes: [], reads: [], readyReads: new Set(), nextWrite: 0, nextRead: 0 };
         this.#values.set(candidates.writers, value);
-        for (const writer of candidates.writers) written.set(writer, value);
+        for (const writer of candidates.writers) valueOfWrite.set(writer, value);
       }
       const node = this.#nodes[2 * index + 1]!;
-      node.access = { node, at, end: endOf(operations[at]!), makers: candidates, value };
+      node.access = { node, at, end: endOf(operations[at]!), candidateWriters: candidates, value };
       value.reads.push(node.access);
     }
     for (const [index, at] of members.entries()) {
       if (writes[at] !== true) continue;
-      const [node, value] = [this.#nodes[2 * index]!, written.get(at)];
-      node.access = { node, at, end: endOf(operations[at]!), makers: undefined, value };
+      const [node, value] = [this.#nodes[2 * index]!, valueOfWrite.get(at)];
+      node.access = { node, at, end: endOf(operations[at]!), candidateWriters: undefined, value };
       value?.writes.push(node.access);
     }
     for (const { reads } of this.#values.values()) reads.sort((a, b) => a.end - b.end);
@@ -106,8 +106,9 @@ export class SessionSearch {
   run(untilMs: number): 'ok' | 'violation' | 'unknown' {
     const roots = this.#nodes.filter(({ waiting }) => waiting === 0);
     for (const node of roots) this.#readySet(node)?.add(node.access!);
-    this.#advance(roots, ({ makers }) => makers?.isInitial === true);
-    if ([...this.#values.values()].some((value) => this.#strandsRead(value))) return 'violation';
+    this.#advance(roots, ({ candidateWriters }) => candidateWriters?.isInitial === true);
+    if ([...this.#values.values()].some((value) => this.#hasUnservableRead(value)))
+      return 'violation';
     const frames: { readonly choice: number; readonly undo: () => void }[] = [];
     let choice = 0;
     while (this.#trail.length < this.#nodes.length) {
@@ -115,9 +116,9 @@ export class SessionSearch {
       const write = this.#choices()[choice];
       if (write === undefined) this.#recordDeadEnd();
       else {
-        frames.push({ choice, undo: this.#place(write) });
+        frames.push({ choice, undo: this.#placeWrite(write) });
         choice = 0;
-        if (!this.#strandsRead(write.value) && !this.#isDeadEnd()) continue;
+        if (!this.#hasUnservableRead(write.value) && !this.#isDeadEnd()) continue;
       }
       const frame = frames.pop();
       if (frame === undefined) return 'violation';
@@ -137,12 +138,14 @@ export class SessionSearch {
     const unread = ready.filter(({ value }) => value?.nextRead === value?.reads.length);
     if (unread.length > 0) return unread.slice(0, 1);
     const ranked = ready.flatMap((write) => {
-      let due = write.end;
+      let deadline = write.end;
       for (const read of write.value!.readyReads) {
-        if (read.end < due && this.#serves(write, read)) due = read.end;
+        if (read.end < deadline && this.#serves(write, read)) deadline = read.end;
       }
       // A write of unknown outcome that blocks nothing can wait until a read needs it.
-      return due === Infinity && write.node.successors.length === 0 ? [] : [{ write, due }];
+      return deadline === Infinity && write.node.successors.length === 0
+        ? []
+        : [{ write, due: deadline }];
     });
     ranked.sort((a, b) => a.due - b.due || a.write.end - b.write.end || a.write.at - b.write.at);
     return ranked.map(({ write }) => write);
@@ -150,7 +153,7 @@ export class SessionSearch {
 
   #serves(write: Access, read: Access): boolean {
     return (
-      read.makers !== undefined &&
+      read.candidateWriters !== undefined &&
       read.value === write.value &&
       canServe(this.#versions.operations, write.at, read.at)
     );
@@ -160,7 +163,7 @@ export class SessionSearch {
    * Makes `write` the next version and serves every read that it can. Returns a function that
    * undoes this.
    */
-  #place(write: Access): () => void {
+  #placeWrite(write: Access): () => void {
     const { value } = write;
     const mark = this.#trail.length;
     const cursors = value && { nextRead: value.nextRead, nextWrite: value.nextWrite };
@@ -200,19 +203,19 @@ export class SessionSearch {
 
   #readySet({ access }: Node): Set<Access> | undefined {
     if (access === undefined) return undefined;
-    return access.makers === undefined ? this.#readyWrites : access.value?.readyReads;
+    return access.candidateWriters === undefined ? this.#readyWrites : access.value?.readyReads;
   }
 
   /**
    * Advances the cursors of `value`, and returns whether a pending read has no remaining write that
    * began early enough to serve it.
    */
-  #strandsRead(value: Value | undefined): boolean {
+  #hasUnservableRead(value: ValueAccesses | undefined): boolean {
     if (value === undefined) return false;
     while (value.writes[value.nextWrite]?.node.done === true) value.nextWrite += 1;
     while (value.reads[value.nextRead]?.node.done === true) value.nextRead += 1;
     const read = value.reads[value.nextRead];
-    if (read === undefined || read.makers!.begun > value.nextWrite) return false;
+    if (read === undefined || read.candidateWriters!.startedCount > value.nextWrite) return false;
     this.blockedRead = Math.max(this.blockedRead, read.at);
     return true;
   }
@@ -221,7 +224,7 @@ export class SessionSearch {
    * A cache key for the current state. The ready nodes suffice, as they determine which nodes are
    * done.
    */
-  #state(): string {
+  #stateKey(): string {
     const reads = [...this.#values.values()].flatMap(({ readyReads }) => [...readyReads]);
     return Int32Array.from([...this.#readyWrites, ...reads], ({ node }) => node.id)
       .sort()
@@ -229,12 +232,12 @@ export class SessionSearch {
   }
 
   #isDeadEnd(): boolean {
-    return this.#deadEnds.get(this.#trail.length)?.has(this.#state()) ?? false;
+    return this.#deadEnds.get(this.#trail.length)?.has(this.#stateKey()) ?? false;
   }
 
   #recordDeadEnd(): void {
     if (this.#cachedCharacters > cachedCharactersMax) return;
-    const [depth, state] = [this.#trail.length, this.#state()];
+    const [depth, state] = [this.#trail.length, this.#stateKey()];
     this.#cachedCharacters += state.length;
     this.#deadEnds.set(depth, (this.#deadEnds.get(depth) ?? new Set<string>()).add(state));
   }

@@ -21,11 +21,11 @@ import type { Operation } from '../operation.ts';
 import { pushTo } from '../transactions/keyWriters.ts';
 import { pathBetween } from '../transactions/transactionCycles.ts';
 import { operationText } from '../why/operationText.ts';
-import { brokenPairs } from './brokenPairs.ts';
+import { findViolatingPairs } from './violatingPairs.ts';
 import { SessionSearch, type KeyConstraints } from './sessionSearch.ts';
 import { endOf, sessionsOf, versionsOf, withoutRetries, type Versions } from './versions.ts';
 
-interface Breach {
+interface SessionViolation {
   readonly anomaly: string;
   readonly reason: string;
   readonly key: unknown;
@@ -46,7 +46,9 @@ export function checkSessions(
   const versions = versionsOf(withoutRetries(history), false, init);
   const counts = { operations: history.length, steps: 0 };
   const found =
-    strangeRead(versions) ?? brokenPair(versions, guarantees) ?? brokenOrder(versions, guarantees);
+    findImpossibleRead(versions) ??
+    findAmbiguousReadViolation(versions, guarantees) ??
+    findOrderViolation(versions, guarantees);
   return found === undefined
     ? { ...searchAmbiguousKeys(versions, guarantees, limitMs), ...counts }
     : { verdict: 'violation', ...counts, ...found };
@@ -60,12 +62,14 @@ export function searchAmbiguousKeys(
 ): Omit<HistoryResult, 'operations' | 'steps'> {
   // Monotonic writes alone do not constrain reads.
   if (guarantees.every((each) => each === 'monotonic-writes')) return { verdict: 'ok' };
-  const { operations, keys, makers, source } = versions;
+  const { operations, keys, candidateWriters, source } = versions;
   const untilMs = performance.now() + limitMs;
   const byKey = new Map<number, number[]>();
-  keys.forEach((key, at) => pushTo(byKey, key, at));
+  keys.forEach((key, op) => pushTo(byKey, key, op));
   for (const members of byKey.values()) {
-    const ambiguous = members.find((at) => makers[at] !== undefined && source[at] === undefined);
+    const ambiguous = members.find(
+      (op) => candidateWriters[op] !== undefined && source[op] === undefined,
+    );
     if (ambiguous === undefined) continue;
     const search = new SessionSearch(versions, constraintsOf(versions, members, guarantees));
     const verdict = search.run(untilMs);
@@ -84,7 +88,7 @@ export function searchAmbiguousKeys(
 }
 
 /**
- * Builds a graph like that of `brokenOrder`, except that each read has its own node instead of
+ * Builds a graph like that of `findOrderViolation`, except that each read has its own node instead of
  * using its source's.
  */
 function constraintsOf(
@@ -93,55 +97,61 @@ function constraintsOf(
   guarantees: readonly SessionGuarantee[],
 ): KeyConstraints {
   const graph = new VersionGraph(2 * members.length);
-  const operations = members.map((at) => versions.operations[at] as Operation);
+  const operations = members.map((op) => versions.operations[op] as Operation);
   const writes: Write[] = [];
   for (const session of sessionsOf(operations)) {
     const chains = chainsOf(graph);
     for (const index of session) {
-      const [at, by] = [members[index] as number, operations[index] as Operation];
-      const reads = versions.makers[at] !== undefined && versions.source[at] !== -2;
-      if (reads) addRead(chains, 2 * index + 1, by);
-      if (versions.writes[at] !== true) continue;
+      const [op, by] = [members[index] as number, operations[index] as Operation];
+      const isRead = versions.candidateWriters[op] !== undefined && versions.source[op] !== -2;
+      if (isRead) addRead(chains, 2 * index + 1, by);
+      if (versions.writes[op] !== true) continue;
       addWrite(chains, 2 * index, by);
       writes.push({ version: 2 * index, by });
     }
   }
   addWriteOrder(graph, writes);
-  return { members, size: graph.size, arcs: graph.arcs([...certain, ...guarantees]) };
+  return { members, size: graph.size, arcs: graph.arcs([...knownOrderCauses, ...guarantees]) };
 }
 
 /** Finds a read of a value that was never written, or was written only after the read ended. */
-function strangeRead({ operations, makers, source }: Versions): Breach | undefined {
-  const at = source.indexOf(-2);
-  const read = operations[at];
+function findImpossibleRead({
+  operations,
+  candidateWriters,
+  source,
+}: Versions): SessionViolation | undefined {
+  const op = source.indexOf(-2);
+  const read = operations[op];
   if (read === undefined) return undefined;
-  const write = operations[makers[at]?.writers.find((each) => each !== at) ?? -1];
-  const future = write !== undefined;
-  const what = future
+  const write = operations[candidateWriters[op]?.writers.find((each) => each !== op) ?? -1];
+  const isFutureRead = write !== undefined;
+  const description = isFutureRead
     ? `what ${operationText(write)} wrote only later`
     : 'a value that was never written';
   return {
-    anomaly: future ? 'future' : 'phantom',
-    reason: `${operationText(read)} returns ${what}`,
+    anomaly: isFutureRead ? 'future' : 'phantom',
+    reason: `${operationText(read)} returns ${description}`,
     key: read.key,
-    operationsInvolved: future ? [read, write] : [read],
+    operationsInvolved: isFutureRead ? [read, write] : [read],
   };
 }
 
 /** Finds a violation by an ambiguous read, which the version graph leaves out. */
-function brokenPair(
+function findAmbiguousReadViolation(
   versions: Versions,
   guarantees: readonly SessionGuarantee[],
-): Breach | undefined {
-  const { operations, makers, source } = versions;
-  const open = new Set(operations.filter((_, at) => makers[at] && source[at] === undefined));
-  if (open.size === 0) return undefined;
-  const pair = brokenPairs(versions).find(
-    ({ guarantee, later }) => guarantees.includes(guarantee) && open.has(later),
+): SessionViolation | undefined {
+  const { operations, candidateWriters, source } = versions;
+  const ambiguousReads = new Set(
+    operations.filter((_, op) => candidateWriters[op] && source[op] === undefined),
+  );
+  if (ambiguousReads.size === 0) return undefined;
+  const pair = findViolatingPairs(versions).find(
+    ({ guarantee, later }) => guarantees.includes(guarantee) && ambiguousReads.has(later),
   );
   if (pair === undefined) return undefined;
   const { guarantee, earlier, later } = pair;
-  const step = `${operationText(earlier)} ${verbs[guarantee]} ${operationText(later)}`;
+  const step = `${operationText(earlier)} ${causePhrases[guarantee]} ${operationText(later)}`;
   return {
     anomaly: guarantee,
     reason: `${guarantee} is broken: ${step}, which is older whichever write produced it`,
@@ -150,47 +160,51 @@ function brokenPair(
   };
 }
 
-const certain: readonly Because[] = ['initial', 'position', 'real time'];
+const knownOrderCauses: readonly ArcCause[] = ['initial', 'position', 'real time'];
 
 /**
  * Finds a cycle which shows that no version order satisfies the guarantees. If a single guarantee
  * suffices for a cycle, only that one is named.
  */
-export function brokenOrder(
+export function findOrderViolation(
   versions: Versions,
   guarantees: readonly SessionGuarantee[],
-): Breach | undefined {
+): SessionViolation | undefined {
   // The graph has a node for each operation, followed by one for the initial version of each key.
-  const lastKey = versions.keys.reduce((most, key) => Math.max(most, key), 0);
+  const lastKey = versions.keys.reduce((highest, key) => Math.max(highest, key), 0);
   const graph = new VersionGraph(versions.operations.length + lastKey + 1);
-  addCertain(graph, versions);
+  addKnownOrder(graph, versions);
   for (const session of versions.sessions) addSession(graph, versions, session);
-  const ofAll = graph.cycle([...certain, ...guarantees]);
-  if (ofAll === undefined) return undefined;
-  for (const set of [[], ...guarantees.map((each) => [each])]) {
-    const cycle = graph.cycle([...certain, ...set]);
-    if (cycle !== undefined) return broken(set, cycle);
+  const combinedCycle = graph.findCycle([...knownOrderCauses, ...guarantees]);
+  if (combinedCycle === undefined) return undefined;
+  for (const subset of [[], ...guarantees.map((each) => [each])]) {
+    const cycle = graph.findCycle([...knownOrderCauses, ...subset]);
+    if (cycle !== undefined) return cycleViolation(subset, cycle);
   }
-  return broken(guarantees, ofAll);
+  return cycleViolation(guarantees, combinedCycle);
 }
 
-function broken(guarantees: readonly SessionGuarantee[], cycle: readonly VersionArc[]): Breach {
+function cycleViolation(
+  guarantees: readonly SessionGuarantee[],
+  cycle: readonly VersionArc[],
+): SessionViolation {
   const operationsInvolved = [...new Set(cycle.flatMap(({ evidence }) => [...evidence]))];
   const steps = cycle.map(({ cause, evidence: [one, other] }) => {
     if (other === undefined) return `${operationText(one)} overwrites the initial value`;
-    return `${operationText(one)} ${verbs[cause]} ${operationText(other)}`;
+    return `${operationText(one)} ${causePhrases[cause]} ${operationText(other)}`;
   });
   const names = guarantees.join(' and ');
-  const what = names === '' ? 'positions and times contradict each other' : `${names} is broken`;
+  const description =
+    names === '' ? 'positions and times contradict each other' : `${names} is broken`;
   return {
     anomaly: names === '' ? 'no-version-order' : names,
-    reason: `${what}: ${steps.join('; ')}`,
+    reason: `${description}: ${steps.join('; ')}`,
     key: operationsInvolved[0]?.key,
     operationsInvolved,
   };
 }
 
-const verbs = {
+const causePhrases = {
   'read-your-writes': 'is written, and later its session reads',
   'monotonic-reads': 'is read, and later its session reads',
   'monotonic-writes': 'is written, and later its session writes',
@@ -203,14 +217,14 @@ const verbs = {
 function addSession(graph: VersionGraph, versions: Versions, session: readonly number[]): void {
   const { operations, keys, writes, source } = versions;
   const byKey = new Map<number, Record<SessionGuarantee, Chain>>();
-  for (const at of session) {
-    const [operation, key, from] = [operations[at] as Operation, keys[at] as number, source[at]];
+  for (const op of session) {
+    const [operation, key, from] = [operations[op] as Operation, keys[op] as number, source[op]];
     const chains = byKey.get(key) ?? chainsOf(graph);
     byKey.set(key, chains);
     if (from !== undefined && from !== -2) {
       addRead(chains, from === -1 ? operations.length + key : from, operation);
     }
-    if (writes[at] === true) addWrite(chains, at, operation);
+    if (writes[op] === true) addWrite(chains, op, operation);
   }
 }
 
@@ -244,49 +258,49 @@ interface Write {
   readonly by: Operation;
 }
 
-function addCertain(graph: VersionGraph, { operations, keys, writes }: Versions): void {
+function addKnownOrder(graph: VersionGraph, { operations, keys, writes }: Versions): void {
   const byKey = new Map<number, Write[]>();
   operations.forEach((by, version) => {
     if (writes[version] !== true) return;
     const key = keys[version] as number;
-    const there = byKey.get(key);
-    if (there === undefined) byKey.set(key, [{ version, by }]);
-    else there.push({ version, by });
+    const keyWrites = byKey.get(key);
+    if (keyWrites === undefined) byKey.set(key, [{ version, by }]);
+    else keyWrites.push({ version, by });
   });
   for (const [key, all] of byKey) {
-    const first = graph.chain('initial');
-    first.lead(operations.length + key, undefined);
-    for (const { version, by } of all) first.follow(version, by);
+    const initialChain = graph.chain('initial');
+    initialChain.lead(operations.length + key, undefined);
+    for (const { version, by } of all) initialChain.follow(version, by);
     addWriteOrder(graph, all);
   }
 }
 
 function addWriteOrder(graph: VersionGraph, all: readonly Write[]): void {
-  const placed = all.filter(({ by }) => by.position !== undefined);
-  const unplaced = all.filter(({ by }) => by.position === undefined);
-  addOrder(graph.chain('position'), { earlier: placed, later: placed }, byPosition);
+  const withPosition = all.filter(({ by }) => by.position !== undefined);
+  const withoutPosition = all.filter(({ by }) => by.position === undefined);
+  addOrder(graph.chain('position'), { earlier: withPosition, later: withPosition }, byPosition);
   // Real time orders two writes only if at least one of them has no log position.
-  addOrder(graph.chain('real time'), { earlier: unplaced, later: all }, byTime);
-  addOrder(graph.chain('real time'), { earlier: placed, later: unplaced }, byTime);
+  addOrder(graph.chain('real time'), { earlier: withoutPosition, later: all }, byTime);
+  addOrder(graph.chain('real time'), { earlier: withPosition, later: withoutPosition }, byTime);
 }
 
 /**
  * A measure by which to order writes: one precedes another if its `end` is below the other's
  * `begin`.
  */
-interface Scale {
+interface OrderMeasure {
   readonly begin: (write: Operation) => number;
   readonly end: (write: Operation) => number;
 }
 
 const positionOf = ({ position }: Operation): number => position as number;
-const byPosition: Scale = { begin: positionOf, end: positionOf };
-const byTime: Scale = { begin: ({ invoke }) => invoke, end: endOf };
+const byPosition: OrderMeasure = { begin: positionOf, end: positionOf };
+const byTime: OrderMeasure = { begin: ({ invoke }) => invoke, end: endOf };
 
 function addOrder(
   chain: Chain,
   { earlier, later }: Record<'earlier' | 'later', readonly Write[]>,
-  { begin, end }: Scale,
+  { begin, end }: OrderMeasure,
 ): void {
   const ended = earlier
     .filter(({ by }) => end(by) < Infinity)
@@ -302,17 +316,17 @@ function addOrder(
   }
 }
 
-type Because = SessionGuarantee | 'position' | 'real time' | 'initial';
+type ArcCause = SessionGuarantee | 'position' | 'real time' | 'initial';
 
 /** Version `from` precedes version `to`. */
 interface VersionArc extends Arc {
-  readonly cause: Because;
+  readonly cause: ArcCause;
   /** The operations that imply this arc. */
   readonly evidence: readonly [Operation, Operation] | readonly [Operation];
 }
 
 interface ChainArc extends Arc {
-  readonly cause: Because;
+  readonly cause: ArcCause;
   /**
    * The operation that wrote or read the version at one end of the arc. Undefined between two
    * links, and for the initial version.
@@ -347,11 +361,11 @@ class VersionGraph {
     return this.#size;
   }
 
-  arcs(reasons: readonly Because[]): ChainArc[] {
-    return this.#arcs.filter(({ cause }) => reasons.includes(cause));
+  arcs(causes: readonly ArcCause[]): ChainArc[] {
+    return this.#arcs.filter(({ cause }) => causes.includes(cause));
   }
 
-  chain(cause: Because): Chain {
+  chain(cause: ArcCause): Chain {
     let link: number | undefined;
     return {
       lead: (version, by) => {
@@ -371,17 +385,17 @@ class VersionGraph {
    * Finds a cycle of versions in which each must precede the next, using only arcs with these
    * causes.
    */
-  cycle(reasons: readonly Because[]): VersionArc[] | undefined {
-    const arcs = this.arcs(reasons);
+  findCycle(causes: readonly ArcCause[]): VersionArc[] | undefined {
+    const arcs = this.arcs(causes);
     for (const members of components(this.#size, arcs)) {
       const versions = new Set(members.filter((node) => node < this.#versions));
       if (versions.size < 2) continue;
-      const out = adjacency(this.#size, arcs);
+      const outgoing = adjacency(this.#size, arcs);
       const [start] = versions;
       const isOther = (node: number): boolean => node !== start && versions.has(node);
-      const there = pathBetween(start as number, isOther, out) as ChainArc[];
-      const back = pathBetween((there.at(-1) as ChainArc).to, (node) => node === start, out);
-      return this.#withoutLinks([...there, ...(back as ChainArc[])]);
+      const forward = pathBetween(start as number, isOther, outgoing) as ChainArc[];
+      const back = pathBetween((forward.at(-1) as ChainArc).to, (node) => node === start, outgoing);
+      return this.#withoutLinks([...forward, ...(back as ChainArc[])]);
     }
     return undefined;
   }
@@ -389,8 +403,8 @@ class VersionGraph {
   #withoutLinks(path: readonly ChainArc[]): VersionArc[] {
     const leads = path.filter(({ from }) => from < this.#versions);
     const follows = path.filter(({ to }) => to < this.#versions);
-    return leads.map(({ from, cause, by: earlier }, at) => {
-      const { to, by } = follows[at] as ChainArc;
+    return leads.map(({ from, cause, by: earlier }, index) => {
+      const { to, by } = follows[index] as ChainArc;
       const later = by as Operation;
       return { from, to, cause, evidence: earlier === undefined ? [later] : [earlier, later] };
     });

@@ -12,9 +12,15 @@ import { partitionPoint } from '../../value/partitionPoint.ts';
 import type { SessionGuarantee } from '../consistency.ts';
 import type { Operation } from '../operation.ts';
 import { operationText } from '../why/operationText.ts';
-import { brokenPairs, type BrokenPair } from './brokenPairs.ts';
-import { brokenOrder, searchAmbiguousKeys } from './sessions.ts';
-import { endOf, overMakers, versionsOf, withoutRetries, type Versions } from './versions.ts';
+import { findViolatingPairs, type ViolatingPair } from './violatingPairs.ts';
+import { findOrderViolation, searchAmbiguousKeys } from './sessions.ts';
+import {
+  endOf,
+  foldCandidateWrites,
+  versionsOf,
+  withoutRetries,
+  type Versions,
+} from './versions.ts';
 
 /** The requirements that {@link checkStaleness} enforces. */
 export interface StalenessBounds {
@@ -60,39 +66,48 @@ export function checkStaleness(
   bounds: StalenessBounds = {},
 ): StalenessReport {
   const versions = versionsOf(withoutRetries(history), false, bounds.init);
-  const measures = measured(versions);
-  const pairs = brokenPairs(versions);
+  const measurements = measureStaleness(versions);
+  const pairs = findViolatingPairs(versions);
   const { sessions = [] } = bounds;
   const broken = pairs
     .filter((each) => isReported(each) || sessions.includes(each.guarantee))
-    .map(breach);
+    .map(toBrokenGuarantee);
   const pair = pairs.find(({ guarantee }) => sessions.includes(guarantee));
   const reason =
-    (pair && breach(pair).reason) ??
-    (sessions.length === 0 ? undefined : brokenOrder(versions, sessions)?.reason) ??
-    tooStale(measures.worst, bounds.staleness);
-  if (reason !== undefined) return { verdict: 'violation', ...measures, broken, reason };
-  const searched = searchAmbiguousKeys(versions, sessions);
-  const report = { verdict: searched.verdict, ...measures, broken };
-  return searched.reason === undefined ? report : { ...report, reason: searched.reason };
+    (pair && toBrokenGuarantee(pair).reason) ??
+    (sessions.length === 0 ? undefined : findOrderViolation(versions, sessions)?.reason) ??
+    describeExcessStaleness(measurements.worst, bounds.staleness);
+  if (reason !== undefined) return { verdict: 'violation', ...measurements, broken, reason };
+  const searchResult = searchAmbiguousKeys(versions, sessions);
+  const report = { verdict: searchResult.verdict, ...measurements, broken };
+  return searchResult.reason === undefined ? report : { ...report, reason: searchResult.reason };
 }
 
-function measured(versions: Versions): Pick<StalenessReport, 'reads' | 'staleReads' | 'worst'> {
-  const { operations, keys, makers } = versions;
-  const next = nextWritesOf(versions);
-  const keyOf = new Map(operations.map((operation, at) => [operation, keys[at] as number]));
+function measureStaleness(
+  versions: Versions,
+): Pick<StalenessReport, 'reads' | 'staleReads' | 'worst'> {
+  const { operations, keys, candidateWriters } = versions;
+  const overwrites = indexOverwrites(versions);
+  const keyOf = new Map(operations.map((operation, index) => [operation, keys[index] as number]));
   // The time by which a newer version had certainly been written.
-  const overAt = (key: number | undefined, version?: Operation): number =>
-    next.get(key as number)?.after(version) ?? Infinity;
-  const lastOverAt = overMakers(operations, -Infinity, (last, write) =>
-    Math.max(last, overAt(keyOf.get(write), write)),
+  const overwrittenAt = (key: number | undefined, version?: Operation): number =>
+    overwrites.get(key as number)?.overwriteTime(version) ?? Infinity;
+  const lastOverwrittenAt = foldCandidateWrites(operations, -Infinity, (last, write) =>
+    Math.max(last, overwrittenAt(keyOf.get(write), write)),
   );
   let [reads, staleReads] = [0, 0];
   let worst: StalenessReport['worst'];
-  for (const [at, read] of operations.entries()) {
-    const may = makers[at];
-    if (!isEventualRead(read) || may === undefined || (may.begun === 0 && !may.isInitial)) continue;
-    const staleness = read.invoke - (may.begun === 0 ? overAt(keys[at]) : lastOverAt(may));
+  for (const [index, read] of operations.entries()) {
+    const candidates = candidateWriters[index];
+    if (
+      !isEventualRead(read) ||
+      candidates === undefined ||
+      (candidates.startedCount === 0 && !candidates.isInitial)
+    )
+      continue;
+    const staleness =
+      read.invoke -
+      (candidates.startedCount === 0 ? overwrittenAt(keys[index]) : lastOverwrittenAt(candidates));
     reads += 1;
     if (staleness > 0) staleReads += 1;
     if (staleness > (worst?.staleness ?? 0)) worst = { staleness, read };
@@ -100,13 +115,13 @@ function measured(versions: Versions): Pick<StalenessReport, 'reads' | 'staleRea
   return { reads, staleReads, ...(worst === undefined ? {} : { worst }) };
 }
 
-function nextWritesOf({ operations, keys, writes }: Versions): Map<number, NextWrites> {
-  const byKey = new Map<number, NextWrites>();
-  operations.forEach((operation, at) => {
-    if (writes[at] !== true || operation.status !== 'ok') return;
-    const next = byKey.get(keys[at] as number) ?? new NextWrites();
-    byKey.set(keys[at] as number, next);
-    next.add(operation);
+function indexOverwrites({ operations, keys, writes }: Versions): Map<number, OverwriteIndex> {
+  const byKey = new Map<number, OverwriteIndex>();
+  operations.forEach((operation, index) => {
+    if (writes[index] !== true || operation.status !== 'ok') return;
+    const overwrites = byKey.get(keys[index] as number) ?? new OverwriteIndex();
+    byKey.set(keys[index] as number, overwrites);
+    overwrites.add(operation);
   });
   return byKey;
 }
@@ -115,24 +130,27 @@ function isEventualRead({ op, eventual }: Operation): boolean {
   return eventual === true && (op === 'get' || op === 'read');
 }
 
-function isReported({ guarantee, later }: BrokenPair): boolean {
-  const isOfWrites = guarantee === 'monotonic-writes' || guarantee === 'writes-follow-reads';
-  return isOfWrites || isEventualRead(later);
+function isReported({ guarantee, later }: ViolatingPair): boolean {
+  const isWriteGuarantee = guarantee === 'monotonic-writes' || guarantee === 'writes-follow-reads';
+  return isWriteGuarantee || isEventualRead(later);
 }
 
-function breach({ guarantee, earlier, later }: BrokenPair): BrokenGuarantee {
+function toBrokenGuarantee({ guarantee, earlier, later }: ViolatingPair): BrokenGuarantee {
   const reason = `${operationText(later)} breaks ${guarantee}: after ${operationText(earlier)}`;
   return { guarantee, reason, operations: [earlier, later] };
 }
 
-function tooStale(worst: StalenessReport['worst'], bound = Infinity): string | undefined {
+function describeExcessStaleness(
+  worst: StalenessReport['worst'],
+  bound = Infinity,
+): string | undefined {
   if (worst === undefined || worst.staleness <= bound) return undefined;
   return `${operationText(worst.read)} is stale by ${worst.staleness}, the bound is ${bound}`;
 }
 
-interface Column {
+interface SortedWrites {
   /** The sort key of each write, a log position or a call time, in ascending order. */
-  readonly at: Float64Array;
+  readonly sortKeys: Float64Array;
   /** The earliest end time among the writes from this index onwards. */
   readonly end: Float64Array;
 }
@@ -141,9 +159,11 @@ interface Column {
  * Finds the earliest time at which a version of one key was certainly overwritten, in O(log n).
  * Writes are sorted by log position, if they have one, and by call time.
  */
-class NextWrites {
+class OverwriteIndex {
   readonly #writes: Operation[] = [];
-  #columns: { withPosition: Column; byCallTime: Column; withoutPosition: Column } | undefined;
+  #indexes:
+    | { withPosition: SortedWrites; byCallTime: SortedWrites; withoutPosition: SortedWrites }
+    | undefined;
 
   /** The write must have completed. */
   add(write: Operation): void {
@@ -154,37 +174,43 @@ class NextWrites {
    * Returns the earliest end of a write that is certainly newer than `version`. Pass `undefined`
    * for the initial value.
    */
-  after(version: Operation | undefined): number {
-    this.#columns ??= this.#sorted();
-    const { withPosition, byCallTime, withoutPosition } = this.#columns;
+  overwriteTime(version: Operation | undefined): number {
+    this.#indexes ??= this.#buildIndexes();
+    const { withPosition, byCallTime, withoutPosition } = this.#indexes;
     if (version === undefined) return byCallTime.end[0] ?? Infinity;
     const ended = endOf(version);
-    if (version.position === undefined) return beyond(byCallTime, ended);
+    if (version.position === undefined) return earliestEndAfter(byCallTime, ended);
     // Positions decide if both writes have one, and time otherwise.
-    return Math.min(beyond(withPosition, version.position), beyond(withoutPosition, ended));
+    return Math.min(
+      earliestEndAfter(withPosition, version.position),
+      earliestEndAfter(withoutPosition, ended),
+    );
   }
 
-  #sorted() {
+  #buildIndexes() {
     const withPosition = this.#writes.filter(({ position }) => position !== undefined);
     const withoutPosition = this.#writes.filter(({ position }) => position === undefined);
     return {
-      withPosition: column(withPosition, ({ position }) => position as number),
-      byCallTime: column(this.#writes, ({ invoke }) => invoke),
-      withoutPosition: column(withoutPosition, ({ invoke }) => invoke),
+      withPosition: sortWrites(withPosition, ({ position }) => position as number),
+      byCallTime: sortWrites(this.#writes, ({ invoke }) => invoke),
+      withoutPosition: sortWrites(withoutPosition, ({ invoke }) => invoke),
     };
   }
 }
 
-function column(writes: readonly Operation[], by: (write: Operation) => number): Column {
-  const sorted = [...writes].sort((a, b) => by(a) - by(b));
+function sortWrites(
+  writes: readonly Operation[],
+  sortKey: (write: Operation) => number,
+): SortedWrites {
+  const sorted = [...writes].sort((a, b) => sortKey(a) - sortKey(b));
   const end = Float64Array.from(sorted, (write) => write.return as number);
   for (let i = end.length - 2; i >= 0; i -= 1) {
     end[i] = Math.min(end[i] as number, end[i + 1] as number);
   }
-  return { at: Float64Array.from(sorted, by), end };
+  return { sortKeys: Float64Array.from(sorted, sortKey), end };
 }
 
 /** Returns the earliest end among the writes whose sort key exceeds `bound`. */
-function beyond({ at, end }: Column, bound: number): number {
-  return end[partitionPoint(at, (each) => !(each > bound))] ?? Infinity;
+function earliestEndAfter({ sortKeys, end }: SortedWrites, bound: number): number {
+  return end[partitionPoint(sortKeys, (each) => !(each > bound))] ?? Infinity;
 }

@@ -12,11 +12,11 @@ import { HistoryError, OperationError } from '../operation.ts';
 import type { Operation } from '../operation.ts';
 
 /** The writes that may have produced the value that a read returned. */
-export interface Makers {
+export interface CandidateWriters {
   /** All writes of that value to that key, in the order of their calls. */
   readonly writers: readonly number[];
   /** How many of those writes had begun when the read ended. */
-  readonly begun: number;
+  readonly startedCount: number;
   /** Whether the value is null or the initial value. */
   readonly isInitial: boolean;
 }
@@ -29,7 +29,7 @@ export interface Versions {
   /** Whether each operation writes a version. */
   readonly writes: readonly boolean[];
   /** The candidate writers of each operation's result. Undefined if the operation reads nothing. */
-  readonly makers: readonly (Makers | undefined)[];
+  readonly candidateWriters: readonly (CandidateWriters | undefined)[];
   /**
    * The write that each operation read from: -1 for the initial version, and -2 if no write can
    * have produced the value. Undefined if the operation reads nothing or its source is ambiguous.
@@ -42,8 +42,8 @@ export interface Versions {
   readonly sessions: readonly (readonly number[])[];
 }
 
-const reading = new Set(['get', 'read']);
-const writing = new Set(['put', 'write', 'delete']);
+const readOperations = new Set(['get', 'read']);
+const writeOperations = new Set(['put', 'write', 'delete']);
 
 /**
  * Computes the reads-from relation. If `unique` is set, a value that is written twice to one key is
@@ -61,29 +61,29 @@ export function versionsOf(
     .sort((a, b) => a.invoke - b.invoke);
   const keys = operations.map(({ key }) => table.intern(key));
   const writes = operations.map((operation) => isWrite(operation));
-  const begun = table.intern(init);
+  const initialId = table.intern(init);
   const byValue = writersByValue({ operations, keys, writes }, { table, init }, unique, history);
-  const makers = operations.map((operation, at): Makers | undefined => {
-    const seen = seenBy(operation);
+  const candidateWriters = operations.map((operation, index): CandidateWriters | undefined => {
+    const seen = valueReadBy(operation);
     if (seen === undefined) return undefined;
     const id = table.intern(seen.value);
-    const value = id === begun ? 0 : id;
-    const writers = byValue.get(`${keys[at]}:${value}`) ?? [];
+    const value = id === initialId ? 0 : id;
+    const writers = byValue.get(`${keys[index]}:${value}`) ?? [];
     return {
       writers,
-      begun: begunBy(operations, writers, endOf(operation)),
+      startedCount: countStartedBy(operations, writers, endOf(operation)),
       isInitial: value === 0,
     };
   });
-  const source = makers.map((may, at): number | undefined => {
-    if (may === undefined) return undefined;
+  const source = candidateWriters.map((candidates, index): number | undefined => {
+    if (candidates === undefined) return undefined;
     const [one, other] = unique
-      ? may.writers.filter((each) => each !== at)
-      : firstTwo(operations, may, at);
-    if (one !== undefined) return other !== undefined || may.isInitial ? undefined : one;
-    return table.intern(seenBy(operations[at] as Operation)?.value) === begun ? -1 : -2;
+      ? candidates.writers.filter((each) => each !== index)
+      : firstTwoSources(operations, candidates, index);
+    if (one !== undefined) return other !== undefined || candidates.isInitial ? undefined : one;
+    return table.intern(valueReadBy(operations[index] as Operation)?.value) === initialId ? -1 : -2;
   });
-  return { operations, keys, writes, makers, source, sessions: sessionsOf(operations) };
+  return { operations, keys, writes, candidateWriters, source, sessions: sessionsOf(operations) };
 }
 
 /**
@@ -98,23 +98,23 @@ export function endOf({ status, return: end }: Operation): number {
  * Returns a function that folds `add` over the candidate writes that had begun by a read's end.
  * Prefix results are cached, so each write is added once however often it is read.
  */
-export function overMakers<T>(
+export function foldCandidateWrites<T>(
   operations: readonly Operation[],
-  none: T,
+  initial: T,
   add: (sum: T, write: Operation) => T,
-): (makers: Makers) => T {
-  const known = new Map<readonly number[], T[]>();
-  return ({ writers, begun }) => {
-    const sums = known.get(writers) ?? [none];
-    known.set(writers, sums);
-    for (let at = sums.length - 1; at < begun; at += 1) {
-      sums.push(add(sums[at] as T, operations[writers[at] as number] as Operation));
+): (candidateWriters: CandidateWriters) => T {
+  const prefixCache = new Map<readonly number[], T[]>();
+  return ({ writers, startedCount }) => {
+    const sums = prefixCache.get(writers) ?? [initial];
+    prefixCache.set(writers, sums);
+    for (let index = sums.length - 1; index < startedCount; index += 1) {
+      sums.push(add(sums[index] as T, operations[writers[index] as number] as Operation));
     }
-    return sums[begun] as T;
+    return sums[startedCount] as T;
   };
 }
 
-function begunBy(
+function countStartedBy(
   operations: readonly Operation[],
   writers: readonly number[],
   time: number,
@@ -130,28 +130,29 @@ export function canServe(
 ): boolean {
   const read = operations[reader] as Operation;
   const { process, invoke } = operations[writer] as Operation;
-  const isOwnNext = process === read.process && writer > reader && invoke === read.return;
-  return writer !== reader && !isOwnNext && invoke <= endOf(read);
+  const isLaterInSameProcess =
+    process === read.process && writer > reader && invoke === read.return;
+  return writer !== reader && !isLaterInSameProcess && invoke <= endOf(read);
 }
 
-function firstTwo(
+function firstTwoSources(
   operations: readonly Operation[],
-  { writers, begun }: Makers,
-  at: number,
+  { writers, startedCount }: CandidateWriters,
+  index: number,
 ): number[] {
   const found: number[] = [];
-  for (let next = 0; next < begun && found.length < 2; next += 1) {
+  for (let next = 0; next < startedCount && found.length < 2; next += 1) {
     const writer = writers[next] as number;
-    if (canServe(operations, writer, at)) found.push(writer);
+    if (canServe(operations, writer, index)) found.push(writer);
   }
   return found;
 }
 
 function isWrite(operation: Operation): boolean {
   const { op, status, result } = operation;
-  if (writing.has(op)) return true;
+  if (writeOperations.has(op)) return true;
   if (op === 'cas') return status === 'info' || result === true;
-  if (reading.has(op)) return false;
+  if (readOperations.has(op)) return false;
   throw new HistoryError(
     `unsupported operation "${op}": expected get, put, cas, delete, read or write`,
   );
@@ -164,43 +165,43 @@ function writersByValue(
   history: readonly Operation[],
 ): Map<string, number[]> {
   const writers = new Map<string, number[]>();
-  const begun = table.intern(init);
-  const first = begun === 0 ? 'null' : `null or ${showValue(init)}`;
-  operations.forEach((operation, at) => {
-    if (writes[at] !== true) return;
-    const { op, value: given } = operation;
-    const left = op === 'cas' ? (given as unknown[])[1] : op === 'delete' ? null : given;
-    const id = table.intern(left);
-    const value = id === begun ? 0 : id;
-    const name = `${keys[at]}:${value}`;
-    const before = writers.get(name);
-    if (unique && (before !== undefined || value === 0)) {
-      const what = `${op} writes ${showValue(left)} to ${showValue(operation.key)}`;
-      const earlier = history.indexOf(operations[before?.[0] ?? -1] as Operation);
-      throw new OperationError(history.indexOf(operation), what, {
+  const initialId = table.intern(init);
+  const initialText = initialId === 0 ? 'null' : `null or ${showValue(init)}`;
+  operations.forEach((operation, index) => {
+    if (writes[index] !== true) return;
+    const { op, value: argument } = operation;
+    const written = op === 'cas' ? (argument as unknown[])[1] : op === 'delete' ? null : argument;
+    const id = table.intern(written);
+    const value = id === initialId ? 0 : id;
+    const name = `${keys[index]}:${value}`;
+    const previous = writers.get(name);
+    if (unique && (previous !== undefined || value === 0)) {
+      const message = `${op} writes ${showValue(written)} to ${showValue(operation.key)}`;
+      const earlier = history.indexOf(operations[previous?.[0] ?? -1] as Operation);
+      throw new OperationError(history.indexOf(operation), message, {
         ...(earlier === -1 ? {} : { earlier }),
-        next: `this model needs values that are written once to a key, and are not ${first}`,
+        next: `this model needs values that are written once to a key, and are not ${initialText}`,
       });
     }
-    if (before === undefined) writers.set(name, [at]);
-    else before.push(at);
+    if (previous === undefined) writers.set(name, [index]);
+    else previous.push(index);
   });
   return writers;
 }
 
-function seenBy({ op, status, value, result }: Operation): { value: unknown } | undefined {
+function valueReadBy({ op, status, value, result }: Operation): { value: unknown } | undefined {
   if (status !== 'ok') return undefined;
-  if (reading.has(op)) return { value: result };
+  if (readOperations.has(op)) return { value: result };
   return op === 'cas' && result === true ? { value: (value as unknown[])[0] } : undefined;
 }
 
 export function sessionsOf(operations: readonly Operation[]): number[][] {
   const sessions = new Map<string, number[]>();
-  operations.forEach(({ process }, at) => {
+  operations.forEach(({ process }, index) => {
     const name = `${typeof process}:${process}`;
-    const there = sessions.get(name);
-    if (there === undefined) sessions.set(name, [at]);
-    else there.push(at);
+    const session = sessions.get(name);
+    if (session === undefined) sessions.set(name, [index]);
+    else session.push(index);
   });
   return [...sessions.values()];
 }

@@ -5,16 +5,16 @@
 import { FAIL, INFO, OK, operationAt, type Columns } from '../columns.ts';
 import { showValue } from '../interner.ts';
 import type { Machine, Model, Partition } from '../model.ts';
-import { seenByModel } from '../models/seenByModel.ts';
+import { toModelOperation } from '../models/bigInts.ts';
 import type { Operation } from '../operation.ts';
-import type { Decision } from '../search/decide.ts';
-import { sortTurns } from '../search/partition.ts';
+import type { Decision } from '../search/decidePartition.ts';
+import { sortByTimeYielding } from '../search/partition.ts';
 import { partitionIds } from '../search/partitionIds.ts';
-import { betweenYields, type Turns } from '../turns.ts';
-import { CoreFinder, tailMax, verdictOn, type Core } from './contradiction.ts';
-import { candidates, frontierOf, type Frontier } from './frontier.ts';
+import { yieldMask, type Coroutine } from '../coroutine.ts';
+import { CoreFinder, tailMax, checkRows, type ViolationCore } from './violationCore.ts';
+import { nextCandidates, findFrontier, type Frontier } from './frontier.ts';
 import { operationText } from './operationText.ts';
-import { sentence, type Describe } from './sentence.ts';
+import { describeShortcutViolation, type Describe } from './shortcutViolation.ts';
 
 /** An operation that cannot extend the longest legal prefix, and the reason. */
 export interface Refused {
@@ -50,43 +50,43 @@ export interface Explanation {
 }
 
 /** Reports a violation with only its key, for when no explanation is computed. */
-export function unexplained(
+export function briefViolation(
   columns: Columns,
   { partition }: Decision,
 ): Pick<Explanation, 'key' | 'reason'> {
   const key: unknown = columns.table.value(partition.key);
-  const on = `operations on key ${showValue(key)}`;
-  return { key, reason: `no order of the ${partition.rows.length} ${on} is legal` };
+  const subject = `operations on key ${showValue(key)}`;
+  return { key, reason: `no order of the ${partition.rows.length} ${subject} is legal` };
 }
 
 export function* explain(
   columns: Columns,
-  failed: Decision,
+  decision: Decision,
   model: Model,
-  withinMs: number,
-): Turns<Explanation | Pick<Explanation, 'key' | 'reason'>> {
-  const plain = unexplained(columns, failed);
-  if (withinMs === 0) return plain;
-  const describe = describing(model);
-  const frontier = yield* frontierOf(columns, failed, model);
-  const beginning = yield* beginningOf(columns, frontier, model, describe);
-  const wrong = yield* whatIsWrong({ columns, failed, model, describe, frontier, beginning });
-  const operationsInvolved = yield* operationsAt(columns, wrong.rows);
+  limitMs: number,
+): Coroutine<Explanation | Pick<Explanation, 'key' | 'reason'>> {
+  const brief = briefViolation(columns, decision);
+  if (limitMs === 0) return brief;
+  const describe = describerFor(model);
+  const frontier = yield* findFrontier(columns, decision, model);
+  const prefixInfo = yield* describePrefix(columns, frontier, model, describe);
+  const diagnosis = yield* diagnose({ columns, decision, model, describe, frontier, prefixInfo });
+  const operationsInvolved = yield* operationsAt(columns, diagnosis.rows);
   return {
-    key: plain.key,
-    reason: wrong.reason,
+    key: brief.key,
+    reason: diagnosis.reason,
     operationsInvolved,
     ...(model.describe === undefined ? {} : { told: operationsInvolved.map(describe) }),
-    minimal: wrong.minimal,
-    longestPrefix: beginning.prefix,
+    minimal: diagnosis.minimal,
+    longestPrefix: prefixInfo.prefix,
   };
 }
 
 /** Returns a formatter that uses the model's `describe`, and falls back to the default format. */
-export function describing(model: Model): Describe {
+export function describerFor(model: Model): Describe {
   return (operation) => {
     try {
-      const text: unknown = model.describe?.(seenByModel(operation));
+      const text: unknown = model.describe?.(toModelOperation(operation));
       return typeof text === 'string' ? text : operationText(operation);
     } catch {
       return operationText(operation);
@@ -94,12 +94,12 @@ export function describing(model: Model): Describe {
   };
 }
 
-export interface Beginning {
+export interface PrefixInfo {
   readonly prefix: LongestPrefix;
   /** The state before the last `tailMax` operations of the prefix. */
-  readonly earlier: unknown;
+  readonly stateBeforeTail: unknown;
   /** The row that produced the final state. Absent if that is the initial state. */
-  readonly last?: number;
+  readonly lastChangeRow?: number;
 }
 
 /** Only the last operations of a long prefix are shown, up to this many. */
@@ -110,56 +110,60 @@ const refusedMax = 5;
 /**
  * Replays the longest legal prefix to describe it and to find the states that it passes through.
  */
-function* beginningOf(
+function* describePrefix(
   columns: Columns,
   frontier: Frontier,
   model: Model,
   describe: Describe,
-): Turns<Beginning> {
+): Coroutine<PrefixInfo> {
   const { partition, machine, order } = frontier;
   const rowOf = (op: number): number => partition.rows[op] as number;
   let value: unknown = model.init;
-  let earlier: unknown = model.init;
+  let stateBeforeTail: unknown = model.init;
   let state = machine.initial;
-  let changed: number | undefined;
-  for (let at = 0; at < order.length; at += 1) {
-    if ((at & betweenYields) === betweenYields) yield;
-    if (at === order.length - tailMax) earlier = value;
-    const op = order[at] as number;
-    value = model.step(value, seenByModel(operationAt(columns, rowOf(op))));
+  let changedRow: number | undefined;
+  for (let index = 0; index < order.length; index += 1) {
+    if ((index & yieldMask) === yieldMask) yield;
+    if (index === order.length - tailMax) stateBeforeTail = value;
+    const op = order[index] as number;
+    value = model.step(value, toModelOperation(operationAt(columns, rowOf(op))));
     const after = machine.next(state, machine.effect[op] as number);
-    if (after !== state) changed = rowOf(op);
+    if (after !== state) changedRow = rowOf(op);
     state = after;
   }
-  const shown = model.describeState?.(value) ?? showValue(value);
-  const next = candidates(partition, order).slice(0, refusedMax);
+  const stateText = model.describeState?.(value) ?? showValue(value);
+  const next = nextCandidates(partition, order).slice(0, refusedMax);
   const refused = next.map((op): Refused => {
     const operation = operationAt(columns, rowOf(op));
     const text = describe(operation);
     const why =
       machine.next(state, machine.effect[op] as number) === -1
-        ? (model.whyNot?.(value, seenByModel(operation)) ??
-          `impossible while the state is ${shown}`)
+        ? (model.whyNot?.(value, toModelOperation(operation)) ??
+          `impossible while the state is ${stateText}`)
         : `possible here, but nothing legal can follow ${text}`;
     return { operation, ...(model.describe && { told: text }), why };
   });
   const operations = yield* operationsAt(columns, order.slice(-prefixShownMax).map(rowOf));
-  const told = model.describe === undefined ? {} : { told: operations.map(describe) };
-  const prefix = { operations, placed: order.length, ...told, state: shown, refused };
-  return { prefix, earlier, ...(changed === undefined ? {} : { last: changed }) };
+  const descriptions = model.describe === undefined ? {} : { told: operations.map(describe) };
+  const prefix = { operations, placed: order.length, ...descriptions, state: stateText, refused };
+  return {
+    prefix,
+    stateBeforeTail,
+    ...(changedRow === undefined ? {} : { lastChangeRow: changedRow }),
+  };
 }
 
 /** Yields regularly, because it allocates an object for each row. */
-function* operationsAt(columns: Columns, rows: ArrayLike<number>): Turns<Operation[]> {
+function* operationsAt(columns: Columns, rows: ArrayLike<number>): Coroutine<Operation[]> {
   const operations: Operation[] = [];
-  for (let at = 0; at < rows.length; at += 1) {
-    if ((at & betweenYields) === betweenYields) yield;
-    operations.push(operationAt(columns, rows[at] as number));
+  for (let index = 0; index < rows.length; index += 1) {
+    if ((index & yieldMask) === yieldMask) yield;
+    operations.push(operationAt(columns, rows[index] as number));
   }
   return operations;
 }
 
-interface Wrong {
+interface Diagnosis {
   readonly reason: string;
   /** Rows that form a violation on their own, in call order. */
   readonly rows: readonly number[];
@@ -169,11 +173,11 @@ interface Wrong {
 
 interface Violation {
   readonly columns: Columns;
-  readonly failed: Decision;
+  readonly decision: Decision;
   readonly model: Model;
   readonly describe: Describe;
   readonly frontier: Frontier;
-  readonly beginning: Beginning;
+  readonly prefixInfo: PrefixInfo;
 }
 
 /**
@@ -181,31 +185,33 @@ interface Violation {
  * sentence must be true of the whole history, not only of those operations: omitting a write makes
  * a correct read of it illegal.
  */
-function* whatIsWrong(violation: Violation): Turns<Wrong> {
-  const { columns, model, frontier, beginning } = violation;
-  const finder = yield* CoreFinder.of(columns, frontier, model, beginning.earlier);
-  const after = yield* failedAfterAll(violation, finder);
-  const wrong = yield* asRecorded(violation, finder);
-  if (after === undefined) return wrong;
-  const rows = [after.row, ...wrong.rows].sort((a, b) => columns.invoke[a]! - columns.invoke[b]!);
-  return { ...wrong, rows, reason: `${wrong.reason}. ${after.reason}` };
+function* diagnose(violation: Violation): Coroutine<Diagnosis> {
+  const { columns, model, frontier, prefixInfo } = violation;
+  const finder = yield* CoreFinder.of(columns, frontier, model, prefixInfo.stateBeforeTail);
+  const misrecorded = yield* findMisrecordedFailure(violation, finder);
+  const diagnosis = yield* diagnoseAsRecorded(violation, finder);
+  if (misrecorded === undefined) return diagnosis;
+  const rows = [misrecorded.row, ...diagnosis.rows].sort(
+    (a, b) => columns.invoke[a]! - columns.invoke[b]!,
+  );
+  return { ...diagnosis, rows, reason: `${diagnosis.reason}. ${misrecorded.reason}` };
 }
 
 /** Explains the violation on the assumption that every status was recorded correctly. */
-function* asRecorded(violation: Violation, finder: CoreFinder): Turns<Wrong> {
-  const { columns, failed, model, describe } = violation;
-  const lost = model.registers && (yield* lostAppend(columns, failed.partition));
-  const { key } = failed.partition;
+function* diagnoseAsRecorded(violation: Violation, finder: CoreFinder): Coroutine<Diagnosis> {
+  const { columns, decision, model, describe } = violation;
+  const lost = model.registers && (yield* findLostAppend(columns, decision.partition));
+  const { key } = decision.partition;
   const rows = Int32Array.from(lost?.rows ?? []);
-  if (lost && (yield* verdictOn(columns, { key, rows }, model)) === 'violation') {
+  if (lost && (yield* checkRows(columns, { key, rows }, model)) === 'violation') {
     const [read, append] = [lost.read, lost.append].map((row) => textOf(violation, row));
     const reason = `${read} does not see ${append}, which had completed`;
     return { reason, rows: lost.rows, minimal: true };
   }
-  const told = sentence(columns, failed, describe);
-  if (told !== undefined) return { ...told, minimal: true };
+  const shortcut = describeShortcutViolation(columns, decision, describe);
+  if (shortcut !== undefined) return { ...shortcut, minimal: true };
   const core = yield* finder.find();
-  const reason = yield* contradiction(violation, finder, core);
+  const reason = yield* describeCore(violation, finder, core);
   return { reason, ...(yield* selectReportedRows(violation, core)) };
 }
 
@@ -216,22 +222,27 @@ function textOf({ columns, describe }: Violation, row: number): string {
 /** The most operations that one sentence names. */
 const namedMax = 4;
 
-function* contradiction(violation: Violation, finder: CoreFinder, core: Core): Turns<string> {
-  const { frontier, beginning } = violation;
+function* describeCore(
+  violation: Violation,
+  finder: CoreFinder,
+  core: ViolationCore,
+): Coroutine<string> {
+  const { frontier, prefixInfo } = violation;
   const blocked = frontier.partition.rows[frontier.blocked] as number;
-  const { state, placed } = beginning.prefix;
-  const stuck = `${textOf(violation, blocked)} is impossible while the state is ${state}`;
-  const only = placed === 0 ? ', the initial state' : `, after ${summarizePrefix(beginning.prefix)}`;
-  if (core.suspects.length < 2) return stuck + only;
-  const alone: number[] = [];
-  for (const row of core.suspects) if (yield* finder.isAloneWrong(row)) alone.push(row);
-  const [one] = alone;
-  if (alone.length === 1 && one === blocked) return stuck + only;
-  if (alone.length === 1) {
-    const what = textOf(violation, one as number);
-    return `${what} is wrong: without it all others are legal, and with it ${stuck}`;
+  const { state, placed } = prefixInfo.prefix;
+  const blockedText = `${textOf(violation, blocked)} is impossible while the state is ${state}`;
+  const context =
+    placed === 0 ? ', the initial state' : `, after ${summarizePrefix(prefixInfo.prefix)}`;
+  if (core.suspects.length < 2) return blockedText + context;
+  const soleCauses: number[] = [];
+  for (const row of core.suspects) if (yield* finder.isSoleCause(row)) soleCauses.push(row);
+  const [cause] = soleCauses;
+  if (soleCauses.length === 1 && cause === blocked) return blockedText + context;
+  if (soleCauses.length === 1) {
+    const causeText = textOf(violation, cause as number);
+    return `${causeText} is wrong: without it all others are legal, and with it ${blockedText}`;
   }
-  const named = (alone.length === 0 ? core.suspects : alone).slice(-namedMax);
+  const named = (soleCauses.length === 0 ? core.suspects : soleCauses).slice(-namedMax);
   const texts = named.map((row) => textOf(violation, row));
   const all = `${texts.slice(0, -1).join(', ')} and ${texts.at(-1)}`;
   return `${all} cannot ${named.length === 2 ? 'both' : 'all'} be correct: without one of them the others are legal`;
@@ -251,20 +262,30 @@ const shownMax = 12;
  * the last operations that form a violation on their own.
  */
 function* selectReportedRows(
-  { columns, model, frontier, beginning }: Violation,
-  { rows, suspects }: Core,
-): Turns<Pick<Wrong, 'rows' | 'minimal'>> {
+  { columns, model, frontier, prefixInfo }: Violation,
+  { rows, suspects }: ViolationCore,
+): Coroutine<Pick<Diagnosis, 'rows' | 'minimal'>> {
   const { key } = frontier.partition;
   const blocked = frontier.partition.rows[frontier.blocked] as number;
   const until = columns.end[blocked] as number;
   for (let size = shownMax; ; size *= 2) {
-    const few = rows.filter((row, at) => at >= rows.length - size || suspects.includes(row));
-    const { last } = beginning;
-    const selected = last === undefined || few.includes(last) ? few : [...few, last];
-    const some = yield* withSources(columns, frontier, selected, Math.max(shownMax, selected.length) + 2);
-    const verdict = yield* verdictOn(columns, { key, rows: Int32Array.from(some) }, model);
-    const minimal = few.length === rows.length;
-    if (verdict === 'violation') return { rows: some, minimal };
+    const latest = rows.filter(
+      (row, index) => index >= rows.length - size || suspects.includes(row),
+    );
+    const { lastChangeRow } = prefixInfo;
+    const selected =
+      lastChangeRow === undefined || latest.includes(lastChangeRow)
+        ? latest
+        : [...latest, lastChangeRow];
+    const reported = yield* withSources(
+      columns,
+      frontier,
+      selected,
+      Math.max(shownMax, selected.length) + 2,
+    );
+    const verdict = yield* checkRows(columns, { key, rows: Int32Array.from(reported) }, model);
+    const minimal = latest.length === rows.length;
+    if (verdict === 'violation') return { rows: reported, minimal };
     if (!minimal) continue;
     const before = [...frontier.partition.rows].filter((row) => {
       return columns.status[row] === OK && (columns.end[row] as number) <= until;
@@ -273,7 +294,7 @@ function* selectReportedRows(
   }
 }
 
-interface FailedAfterAll {
+interface MisrecordedFailure {
   readonly reason: string;
   /** The row that is recorded as failed. */
   readonly row: number;
@@ -283,32 +304,37 @@ interface FailedAfterAll {
  * The number of latest failed operations to try, and also of the latest that wrote the observed
  * value.
  */
-const triedMax = 12;
+const failedCandidatesMax = 12;
 
 /**
  * Finds a failed operation that would explain a violation had it taken effect, since timeouts are
  * often recorded as failures. This is only a possibility: if values repeat, some failed write
  * explains almost any stale read.
  */
-function* failedAfterAll(
+function* findMisrecordedFailure(
   { columns, model, describe, frontier }: Violation,
   finder: CoreFinder,
-): Turns<FailedAfterAll | undefined> {
+): Coroutine<MisrecordedFailure | undefined> {
   if (!columns.status.includes(FAIL)) return undefined;
   const blocked = frontier.partition.rows[frontier.blocked] as number;
   const ids = partitionIds(columns, model);
   const until = columns.end[blocked] as number;
-  const failed: number[] = [];
+  const failedRows: number[] = [];
   for (let row = 0; row < columns.count; row += 1) {
     if (columns.status[row] !== FAIL || (columns.invoke[row] as number) > until) continue;
-    if (ids === undefined || ids[row] === frontier.partition.key) failed.push(row);
+    if (ids === undefined || ids[row] === frontier.partition.key) failedRows.push(row);
   }
   const seen = columns.result[blocked] as number;
-  const wrote = failed.filter((row) => columns.value[row] === seen || columns.to[row] === seen);
-  const tried = new Set([...wrote.slice(-triedMax), ...failed.slice(-triedMax)]);
-  if (tried.size === 0 || !(yield* finder.allows([...tried]))) return undefined;
-  for (const row of tried) {
-    if (!(yield* finder.allows([row]))) continue;
+  const matchingWrites = failedRows.filter(
+    (row) => columns.value[row] === seen || columns.to[row] === seen,
+  );
+  const suspects = new Set([
+    ...matchingWrites.slice(-failedCandidatesMax),
+    ...failedRows.slice(-failedCandidatesMax),
+  ]);
+  if (suspects.size === 0 || !(yield* finder.isLegalIfApplied([...suspects]))) return undefined;
+  for (const row of suspects) {
+    if (!(yield* finder.isLegalIfApplied([row]))) continue;
     const [read, write] = [blocked, row].map((each) => describe(operationAt(columns, each)));
     const reason =
       `Possibly ${read} saw the effect of ${write}, which is recorded as failed; ` +
@@ -331,13 +357,13 @@ interface LostAppend {
 const comparisonsMax = 2_000_000;
 
 /** The most appends to show of those that the read saw. The last ones are shown. */
-const piecesShownMax = 12;
+const appendsShownMax = 12;
 
 /**
  * Finds a get that misses a completed append, on a key that is only appended to. No order explains
  * that. The search would only report that some value cannot have been produced.
  */
-function* lostAppend(columns: Columns, { rows }: Partition): Turns<LostAppend | undefined> {
+function* findLostAppend(columns: Columns, { rows }: Partition): Coroutine<LostAppend | undefined> {
   const reads: number[] = [];
   const appends: number[] = [];
   for (const row of rows) {
@@ -351,24 +377,30 @@ function* lostAppend(columns: Columns, { rows }: Partition): Turns<LostAppend | 
   reads.sort((a, b) => (columns.end[a] as number) - (columns.end[b] as number));
   for (const read of reads) {
     yield;
-    const before = (append: number): boolean =>
+    const endedBeforeRead = (append: number): boolean =>
       (columns.end[append] as number) < (columns.invoke[read] as number);
-    const append = appends.find((each) => before(each) && !holds(columns, read, each));
+    const append = appends.find(
+      (each) => endedBeforeRead(each) && !readContainsAppend(columns, read, each),
+    );
     if (append === undefined) continue;
     const seen = appends.filter((each) => {
       return (
         (columns.invoke[each] as number) <= (columns.end[read] as number) &&
-        holds(columns, read, each)
+        readContainsAppend(columns, read, each)
       );
     });
-    const shown = [...seen.slice(-piecesShownMax), append, read];
+    const shown = [...seen.slice(-appendsShownMax), append, read];
     shown.sort((a, b) => (columns.invoke[a] as number) - (columns.invoke[b] as number));
     return { append, read, rows: shown };
   }
   return undefined;
 }
 
-function holds({ table, result, value }: Columns, read: number, append: number): boolean {
+function readContainsAppend(
+  { table, result, value }: Columns,
+  read: number,
+  append: number,
+): boolean {
   const whole = table.value(result[read] as number);
   const piece = table.value(value[append] as number);
   if (typeof whole === 'string' && typeof piece === 'string') return whole.includes(piece);
@@ -376,13 +408,13 @@ function holds({ table, result, value }: Columns, read: number, append: number):
   return whole.some((part) => table.intern(part) === value[append]);
 }
 
-interface Parts {
+interface PartitionMachine {
   readonly partition: Partition;
   readonly machine: Machine;
 }
 
 /**
- * Returns `kept` and the operations that they read from, up to a limit, in call order. An
+ * Returns `required` and the operations that they read from, up to a limit, in call order. An
  * operation's source is the last operation called before its return that could have produced the
  * state that it saw, or else the first that produced that state too late. A model with only a step
  * function reveals no sources, so all earlier state changes are shown if they are few. Each row
@@ -390,50 +422,58 @@ interface Parts {
  */
 function* withSources(
   columns: Columns,
-  parts: Parts,
-  kept: readonly number[],
-  most: number,
-): Turns<number[]> {
-  const before = parts.machine.known === undefined ? changesBefore(columns, parts, kept) : [];
-  const both = new Set([...kept, ...before]);
-  const shown = both.size <= most ? both : new Set(kept);
-  const queue = [...kept];
-  for (let at = 0; at < queue.length && shown.size < most; at += 1) {
-    const source = yield* sourceOf(columns, parts, queue[at] as number);
+  parts: PartitionMachine,
+  required: readonly number[],
+  limit: number,
+): Coroutine<number[]> {
+  const before = parts.machine.known === undefined ? changesBefore(columns, parts, required) : [];
+  const combined = new Set([...required, ...before]);
+  const shown = combined.size <= limit ? combined : new Set(required);
+  const queue = [...required];
+  for (let index = 0; index < queue.length && shown.size < limit; index += 1) {
+    const source = yield* sourceOf(columns, parts, queue[index] as number);
     if (source === undefined || shown.has(source)) continue;
     shown.add(source);
     queue.push(source);
   }
-  return [...(yield* sortTurns(Int32Array.from(shown).sort(), columns.invoke))];
+  return [...(yield* sortByTimeYielding(Int32Array.from(shown).sort(), columns.invoke))];
 }
 
-/** Returns the rows that may have changed the state by the time the last of `kept` returned. */
+/** Returns the rows that may have changed the state by the time the last of `required` returned. */
 function changesBefore(
   columns: Columns,
-  { partition, machine }: Parts,
-  kept: readonly number[],
+  { partition, machine }: PartitionMachine,
+  required: readonly number[],
 ): number[] {
-  const until = kept.reduce((last, row) => Math.max(last, columns.end[row] as number), -Infinity);
+  const until = required.reduce(
+    (last, row) => Math.max(last, columns.end[row] as number),
+    -Infinity,
+  );
   return [...partition.rows].filter((row, op) => {
     const changes = machine.pure[machine.effect[op] as number] !== 1;
     return changes && (columns.invoke[row] as number) <= until;
   });
 }
 
-function* sourceOf(columns: Columns, parts: Parts, row: number): Turns<number | undefined> {
+function* sourceOf(
+  columns: Columns,
+  parts: PartitionMachine,
+  row: number,
+): Coroutine<number | undefined> {
   const { partition, machine } = parts;
-  const made = makes(columns, parts, row);
+  const isSource = sourcePredicate(columns, parts, row);
   let best: number | undefined;
-  let late: number | undefined;
+  let firstTooLate: number | undefined;
   for (let op = 0; op < partition.rows.length; op += 1) {
-    if ((op & betweenYields) === betweenYields) yield;
+    if ((op & yieldMask) === yieldMask) yield;
     const other = partition.rows[op] as number;
     if (other === row || columns.status[other] === FAIL) continue;
     if (machine.pure[machine.effect[op] as number] === 1) continue;
     if ((columns.invoke[other] as number) > (columns.end[row] as number)) {
-      const sooner =
-        late === undefined || (columns.invoke[other] as number) < (columns.invoke[late] as number);
-      if (best === undefined && sooner && made(op)) late = other;
+      const isEarlier =
+        firstTooLate === undefined ||
+        (columns.invoke[other] as number) < (columns.invoke[firstTooLate] as number);
+      if (best === undefined && isEarlier && isSource(op)) firstTooLate = other;
       continue;
     }
     if (
@@ -442,16 +482,16 @@ function* sourceOf(columns: Columns, parts: Parts, row: number): Turns<number | 
     ) {
       continue;
     }
-    if (made(op)) best = other;
+    if (isSource(op)) best = other;
   }
-  return best ?? late;
+  return best ?? firstTooLate;
 }
 
 /**
  * Returns a predicate: whether an operation of the partition could have produced the state that
  * `row` observed.
  */
-function makes(columns: Columns, { partition, machine }: Parts, row: number) {
+function sourcePredicate(columns: Columns, { partition, machine }: PartitionMachine, row: number) {
   const { known } = machine;
   if (known === undefined) {
     const seen = columns.result[row] as number;
@@ -459,11 +499,11 @@ function makes(columns: Columns, { partition, machine }: Parts, row: number) {
       seen !== 0 && columns.value[partition.rows[op] as number] === seen;
   }
   const effect = machine.effect[partition.rows.indexOf(row)] as number;
-  const need = effect < 0 ? -1 : (known.needs[effect] as number);
+  const neededState = effect < 0 ? -1 : (known.needs[effect] as number);
   return (op: number): boolean => {
-    const does = machine.effect[op] as number;
-    if (need === -1 || does < 0) return false;
-    const from = known.offset[does] as number;
-    return known.made.subarray(from, known.offset[does + 1]).includes(need);
+    const candidateEffect = machine.effect[op] as number;
+    if (neededState === -1 || candidateEffect < 0) return false;
+    const from = known.offset[candidateEffect] as number;
+    return known.made.subarray(from, known.offset[candidateEffect + 1]).includes(neededState);
   };
 }

@@ -5,15 +5,15 @@
  */
 import { FAIL, INFO } from '../columns.ts';
 import type { Columns } from '../columns.ts';
-import type { Decision } from '../search/decide.ts';
-import { layOut, sortTurns } from '../search/partition.ts';
+import type { Decision } from '../search/decidePartition.ts';
+import { buildPartition, sortByTimeYielding } from '../search/partition.ts';
 import { Search } from '../search/search.ts';
 import type { SearchVerdict } from '../search/search.ts';
 import { registerMachine } from '../models/kvMachine.ts';
-import { machineOf } from '../models/stepMachine.ts';
+import { compileMachine } from '../models/stepMachine.ts';
 import { allOn } from '../search/switches.ts';
 import type { Machine, Model, Partition } from '../model.ts';
-import type { Turns } from '../turns.ts';
+import type { Coroutine } from '../coroutine.ts';
 
 export interface Frontier {
   readonly partition: Partition;
@@ -30,25 +30,29 @@ export interface Frontier {
 const stepsMax = 20_000;
 const sliceSteps = 1000;
 
-export function* frontierOf(columns: Columns, failed: Decision, model: Model): Turns<Frontier> {
-  const { partition } = failed;
+export function* findFrontier(
+  columns: Columns,
+  decision: Decision,
+  model: Model,
+): Coroutine<Frontier> {
+  const { partition } = decision;
   const { registers } = model;
-  const plain =
+  const plainMachine =
     registers && (yield* registerMachine(columns, partition, registers, { plain: true }));
-  const machine = plain ?? failed.machine;
+  const machine = plainMachine ?? decision.machine;
   // Do not prune orders that cannot be completed, because one of them may get furthest.
-  const search = yield* Search.over(partition, machine, { ...allOn, lastMaker: false }, 11);
-  const ended = (yield* ran(search, partition)) !== 'paused';
-  const met = { partition, machine, order: search.best.slice() };
-  const [blocked = 0] = candidates(partition, met.order);
-  if (ended) return { ...met, blocked };
-  return yield* halved(columns, { ...met, blocked }, model, failed.stale?.read);
+  const search = yield* Search.create(partition, machine, { ...allOn, lastMaker: false }, 11);
+  const isExhausted = (yield* runWithinBudget(search, partition)) !== 'paused';
+  const reached = { partition, machine, order: search.best.slice() };
+  const [blocked = 0] = nextCandidates(partition, reached.order);
+  if (isExhausted) return { ...reached, blocked };
+  return yield* bisectFrontier(columns, { ...reached, blocked }, model, decision.stale?.read);
 }
 
-function* ran(search: Search, { rows }: Partition): Turns<SearchVerdict> {
-  const most = stepsMax + 4 * rows.length;
+function* runWithinBudget(search: Search, { rows }: Partition): Coroutine<SearchVerdict> {
+  const stepLimit = stepsMax + 4 * rows.length;
   let verdict: SearchVerdict = 'paused';
-  for (let steps = 0; steps < most && verdict === 'paused'; steps += sliceSteps) {
+  for (let steps = 0; steps < stepLimit && verdict === 'paused'; steps += sliceSteps) {
     verdict = search.run(sliceSteps);
     yield;
   }
@@ -60,29 +64,29 @@ function* ran(search: Search, { rows }: Partition): Turns<SearchVerdict> {
  * prefix only needs a verdict, so all pruning rules apply. `guess` is an operation that is known to
  * be wrong, and is probed first.
  */
-function* halved(
+function* bisectFrontier(
   columns: Columns,
-  met: Frontier,
+  reached: Frontier,
   model: Model,
   guess: number | undefined,
-): Turns<Frontier> {
-  const { partition } = met;
+): Coroutine<Frontier> {
+  const { partition } = reached;
   const { definite, returnEntry } = partition;
   const byReturn = Int32Array.from({ length: definite }, (_, op) => op);
   byReturn.sort((a, b) => (returnEntry[a] as number) - (returnEntry[b] as number));
-  let best = met;
+  let best = reached;
   // The first `low` returns have a legal order, and the first `high` have none.
-  let [low, high] = [byReturn.indexOf(met.blocked), definite];
+  let [low, high] = [byReturn.indexOf(reached.blocked), definite];
   let next = guess === undefined ? (low + high) >> 1 : byReturn.indexOf(guess);
   while (high - low > 1) {
-    const order = yield* legalUpTo(columns, partition, model, byReturn.subarray(0, next));
+    const order = yield* findOrderUpTo(columns, partition, model, byReturn.subarray(0, next));
     if (order === undefined) high = next;
     else {
       low = next;
-      best = { ...met, order, blocked: byReturn[next] as number };
+      best = { ...reached, order, blocked: byReturn[next] as number };
     }
-    const guessed = guess !== undefined && next === byReturn.indexOf(guess) && low === next;
-    next = guessed ? next + 1 : (low + high) >> 1;
+    const hasReachedGuess = guess !== undefined && next === byReturn.indexOf(guess) && low === next;
+    next = hasReachedGuess ? next + 1 : (low + high) >> 1;
   }
   return best;
 }
@@ -91,45 +95,45 @@ function* halved(
  * Finds a legal order of the `returned` operations, which may include operations that were still
  * pending at the last of those returns.
  */
-function* legalUpTo(
+function* findOrderUpTo(
   columns: Columns,
   partition: Partition,
   model: Model,
   returned: Int32Array,
-): Turns<Int32Array | undefined> {
+): Coroutine<Int32Array | undefined> {
   const { rows, definite, callEntry, returnEntry, infoAt, key } = partition;
   const until = returnEntry[returned.at(-1) as number] as number;
   const status = columns.status.slice();
-  const local = new Map<number, number>();
+  const opOfRow = new Map<number, number>();
   for (let op = 0; op < rows.length; op += 1) {
     const row = rows[op] as number;
     const call = (op < definite ? callEntry[op] : infoAt[op - definite]) as number;
     if (call > until) status[row] = FAIL;
     else if (op < definite && (returnEntry[op] as number) > until) status[row] = INFO;
-    if (status[row] !== FAIL) local.set(row, op);
+    if (status[row] !== FAIL) opOfRow.set(row, op);
   }
   const relaxed = { ...columns, status };
-  const ordered = yield* sortTurns(Int32Array.from(local.keys()).sort(), columns.invoke);
-  const part = yield* layOut(relaxed, key, ordered);
-  const machine = yield* machineOf(relaxed, part, model);
-  const search = yield* Search.over(part, machine, allOn, 13);
-  if ((yield* ran(search, part)) !== 'ok') return undefined;
-  return search.best.map((op) => local.get(part.rows[op] as number) as number);
+  const ordered = yield* sortByTimeYielding(Int32Array.from(opOfRow.keys()).sort(), columns.invoke);
+  const part = yield* buildPartition(relaxed, key, ordered);
+  const machine = yield* compileMachine(relaxed, part, model);
+  const search = yield* Search.create(part, machine, allOn, 13);
+  if ((yield* runWithinBudget(search, part)) !== 'ok') return undefined;
+  return search.best.map((op) => opOfRow.get(part.rows[op] as number) as number);
 }
 
 /**
  * Returns the operations that real time allows next, starting with the one that must precede any
  * later call.
  */
-export function candidates(partition: Partition, taken: Int32Array): number[] {
-  const placed = new Uint8Array(partition.rows.length);
-  for (const op of taken) placed[op] = 1;
-  const open: number[] = [];
-  for (const at of partition.entryOp) {
-    const op = at < 0 ? ~at : at;
-    if (placed[op] === 1) continue;
-    if (at < 0) return [op, ...open.filter((other) => other !== op)];
-    open.push(op);
+export function nextCandidates(partition: Partition, taken: Int32Array): number[] {
+  const isTaken = new Uint8Array(partition.rows.length);
+  for (const op of taken) isTaken[op] = 1;
+  const pending: number[] = [];
+  for (const entry of partition.entryOp) {
+    const op = entry < 0 ? ~entry : entry;
+    if (isTaken[op] === 1) continue;
+    if (entry < 0) return [op, ...pending.filter((other) => other !== op)];
+    pending.push(op);
   }
-  return open;
+  return pending;
 }

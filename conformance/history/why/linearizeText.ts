@@ -1,5 +1,5 @@
 /** The text report for one history file: the verdict, its reason and the operations involved. */
-import { headText } from '../linearizeFiles.ts';
+import { formatFileSummary } from '../linearizeFiles.ts';
 import type { FileResult } from '../linearizeFiles.ts';
 import { printable } from '../printable.ts';
 import { involvedLines, prefixLines } from './prefixLines.ts';
@@ -11,5 +11,5 @@ export function linearizeText(result: FileResult): string {
   if (longestPrefix !== undefined) {
     for (const line of prefixLines(longestPrefix)) lines.push(`  ${line}`);
   }
-  return headText(result) + lines.map((line) => `${printable(line)}\n`).join('');
+  return formatFileSummary(result) + lines.map((line) => `${printable(line)}\n`).join('');
 }

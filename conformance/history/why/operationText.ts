@@ -4,9 +4,9 @@ import type { Operation } from '../operation.ts';
 import { printable } from '../printable.ts';
 
 /** Operations whose result is empty or ignored. */
-const answerless = new Set(['put', 'append', 'delete', 'write']);
+const operationsWithoutResult = new Set(['put', 'append', 'delete', 'write']);
 /** Operations that may or may not return the new count. */
-const counting = new Set(['increment', 'decrement']);
+const counterOperations = new Set(['increment', 'decrement']);
 
 /** Formats an operation, for example `get "k" = "a" by 4 [13,16]`. */
 export function operationText(operation: Operation): string {
@@ -18,9 +18,10 @@ export function operationText(operation: Operation): string {
 /** Formats an operation without its process and times. */
 export function callText({ op, key, value, result, status }: Operation): string {
   const name = key === null || key === undefined ? op : `${op} ${showValue(key)}`;
-  const wrote = value === null || value === undefined ? '' : ` ${showValue(value)}`;
-  const saw = status === 'info' ? '' : ` = ${showValue(result)}`;
-  const silent = (result ?? null) === null && (wrote !== '' || counting.has(op));
-  const blank = silent || answerless.has(op) || status === 'fail';
-  return printable(`${name}${wrote}${blank ? '' : saw}`);
+  const valueText = value === null || value === undefined ? '' : ` ${showValue(value)}`;
+  const resultText = status === 'info' ? '' : ` = ${showValue(result)}`;
+  const isResultEmpty =
+    (result ?? null) === null && (valueText !== '' || counterOperations.has(op));
+  const hidesResult = isResultEmpty || operationsWithoutResult.has(op) || status === 'fail';
+  return printable(`${name}${valueText}${hidesResult ? '' : resultText}`);
 }

@@ -5,27 +5,30 @@ import type { Explanation, LongestPrefix } from './explain.ts';
 /**
  * The number of operations shown from the end of a long prefix, which is the most informative part.
  */
-const orderShown = 8;
+const prefixShownMax = 8;
 
 /** This many operations fit on one screen with the rest of the report. */
-const involvedShown = 16;
+const involvedShownMax = 16;
 
 /**
  * Formats the operations of a violation. If there are many, only the last are shown, since they
  * usually demonstrate it.
  */
-export function involvedLines({ operationsInvolved = [], told }: Partial<Explanation>): string[] {
-  const texts = told ?? operationsInvolved.map(operationText);
-  const more = texts.length - involvedShown;
-  return more > 0 ? [`… ${more} more`, ...texts.slice(more)] : [...texts];
+export function involvedLines({
+  operationsInvolved = [],
+  told: descriptions,
+}: Partial<Explanation>): string[] {
+  const texts = descriptions ?? operationsInvolved.map(operationText);
+  const omittedCount = texts.length - involvedShownMax;
+  return omittedCount > 0 ? [`… ${omittedCount} more`, ...texts.slice(omittedCount)] : [...texts];
 }
 
 export function prefixLines(prefix: LongestPrefix): string[] {
-  const { operations, placed, told, state, refused } = prefix;
-  const order = (told ?? operations.map(operationText)).slice(-orderShown);
-  const more = placed > order.length ? `… ${placed - order.length} more; ` : '';
+  const { operations, placed, told: descriptions, state, refused } = prefix;
+  const order = (descriptions ?? operations.map(operationText)).slice(-prefixShownMax);
+  const omittedText = placed > order.length ? `… ${placed - order.length} more; ` : '';
   return [
-    `Longest legal prefix (${placed}): ${more}${order.join('; ') || 'nothing'}`,
+    `Longest legal prefix (${placed}): ${omittedText}${order.join('; ') || 'nothing'}`,
     `State after the prefix: ${state}. Candidates for the next operation:`,
     ...refused.map((each) => `  ${each.told ?? operationText(each.operation)}: ${each.why}`),
   ];

@@ -5,22 +5,22 @@ import { parseCfg, type Cfg } from '../../spec/cfg.ts';
 import { checkConstants } from '../../spec/checkCfg.ts';
 import { declarationsOf, leavesOf } from '../../spec/declarations.ts';
 import { loadSyntax, type SpecSource } from '../../spec/loadSpec.ts';
-import { nameOf, type Leaf } from '../../spec/nextLeaves.ts';
-import { furtherRestriction } from '../../spec/requirements.ts';
+import { leafActionName, type Leaf } from '../../spec/nextLeaves.ts';
+import { findExtraSafetyConjunct } from '../../spec/requirements.ts';
 import { SpecError } from '../../spec/specError.ts';
-import { levelOf, placeOf, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
+import { levelOf, spanLocation, spanOf, type SpecSyntax } from '../../spec/syntax.ts';
 import { EngineSystem, fixedTable } from '../../system/engineSystem.ts';
 import { cfgText } from '../../tlc/cfgText.ts';
 import type { Signature } from './mapping.ts';
 
 export interface CompiledSpec extends Signature {
-  /** A transition system with each action of Next, and an extra action for each `Range`. */
+  /** A transition system with each action of Next, and an extra action for each `RangeAction`. */
   readonly system: EngineSystem;
   /**
    * For each action, one entry per occurrence in Next. An entry is undefined if the quantified sets
    * depend on the state.
    */
-  readonly ranges: ReadonlyMap<string, readonly (Range | undefined)[]>;
+  readonly ranges: ReadonlyMap<string, readonly (RangeAction | undefined)[]>;
   readonly cfg: Cfg;
 }
 
@@ -28,22 +28,22 @@ export interface CompiledSpec extends Signature {
  * A synthetic action that is enabled iff its arguments lie in the sets of the quantifiers around
  * one occurrence of an action in Next.
  */
-interface Range extends Action {
+interface RangeAction extends Action {
   /** The parameters that Next computes from the state, which are therefore not tested. */
   readonly computed: readonly string[];
 }
 
-/** `wanted` selects the operators to treat as actions, even if they only group other actions. */
+/** `selectActions` selects the operators to treat as actions, even if they only group other actions. */
 export async function compileSpec(
   source: SpecSource & { readonly cfg: string },
-  wanted: (operators: readonly string[]) => readonly string[],
+  selectActions: (operators: readonly string[]) => readonly string[],
 ): Promise<CompiledSpec> {
   const text = cfgText(source.cfg);
   const cfg = parseCfg(text, source.cfg);
   const syntax = await loadSyntax(source);
   const declarations = declarationsOf(syntax);
   checkConstants(cfg, syntax);
-  const restriction = furtherRestriction(syntax, cfg);
+  const restriction = findExtraSafetyConjunct(syntax, cfg);
   if (restriction !== undefined) {
     const message =
       'this conjunct restricts behaviours beyond Init and Next, which linearize cannot check';
@@ -51,30 +51,32 @@ export async function compileSpec(
       'config',
       message,
       'Move it into the actions, or use INIT and NEXT in the cfg.',
-      placeOf(restriction),
+      spanLocation(restriction),
     );
   }
   const operators = declarations.operators.filter(({ level }) => level === 2);
-  const bound = wanted(operators.map(({ name }) => name.split('!').at(-1)!));
+  const bound = selectActions(operators.map(({ name }) => name.split('!').at(-1)!));
   const leavesFor = (names: readonly string[]): readonly Leaf[] =>
     leavesOf(syntax, { ...source, cfg, bound: names });
   // Expand one name at a time. Otherwise `Delete(k) == Put(k, Nil)` would be inlined as Put.
   const found = [
     ...[...new Set(bound)].flatMap((name) =>
-      leavesFor([name]).filter((leaf) => nameOf(leaf) === name),
+      leavesFor([name]).filter((leaf) => leafActionName(leaf) === name),
     ),
-    ...leavesFor(bound).filter((leaf) => !bound.includes(nameOf(leaf))),
+    ...leavesFor(bound).filter((leaf) => !bound.includes(leafActionName(leaf))),
   ].filter(({ operator }) => operator !== undefined);
-  const actions = new Map(found.map((leaf) => [nameOf(leaf), syntax.parameters(leaf.operator!)]));
-  const ranges = new Map<string, (Range | undefined)[]>();
+  const actions = new Map(
+    found.map((leaf) => [leafActionName(leaf), syntax.parameters(leaf.operator!)]),
+  );
+  const ranges = new Map<string, (RangeAction | undefined)[]>();
   const expected: Action[] = [];
   for (const [name, params] of actions) {
-    const own = found.filter((leaf) => nameOf(leaf) === name);
+    const occurrences = found.filter((leaf) => leafActionName(leaf) === name);
     ranges.set(
       name,
-      own.map((leaf, i) => rangeOf(syntax, leaf, `${name} range ${i}`, params)),
+      occurrences.map((leaf, i) => rangeOf(syntax, leaf, `${name} range ${i}`, params)),
     );
-    const routes = own.map((leaf) => leafRoute(syntax, leaf, params));
+    const routes = occurrences.map((leaf) => leafRoute(syntax, leaf, params));
     expected.push({ name, params, routes }, ...ranges.get(name)!.flatMap((each) => each ?? []));
   }
   const listed = expected.filter(({ name }) => actions.has(name));
@@ -94,7 +96,7 @@ function rangeOf(
   leaf: Leaf,
   name: string,
   params: readonly string[],
-): Range | undefined {
+): RangeAction | undefined {
   const path = leaf.path.filter((each) => each.kind !== 'beside');
   const isConstant = path.every(({ kind, expression }) =>
     kind === 'exists'

@@ -3,8 +3,8 @@
  * rule must use all recorded fields, since dropping one could hide a violation; only an explicit
  * `--action` may ignore a field.
  */
-import { operationNamed } from '../../history/file/foreign/fieldNames.ts';
-import { asking } from '../../history/file/lineReader.ts';
+import { canonicalOperation } from '../../history/file/foreign/fieldNames.ts';
+import { valueReturningOps } from '../../history/file/lineReader.ts';
 import { sameValue, showValue } from '../../history/interner.ts';
 import type { Operation } from '../../history/operation.ts';
 import { UsageError } from '../../sources/usageError.ts';
@@ -34,18 +34,18 @@ const synonyms: ReadonlyMap<string, string> = new Map([
   ['write', 'put'],
 ]);
 
-const normalized = (name: string): string => name.toLowerCase().replace(/[-_]/g, '');
+const normalizeName = (name: string): string => name.toLowerCase().replace(/[-_]/g, '');
 
-function canonical(name: string): string {
-  const word = /^[a-z]+$/.test(normalized(name))
-    ? operationNamed(normalized(name))
-    : normalized(name);
+function canonicalName(name: string): string {
+  const word = /^[a-z]+$/.test(normalizeName(name))
+    ? canonicalOperation(normalizeName(name))
+    : normalizeName(name);
   return synonyms.get(word) ?? word;
 }
 
 /** The names that match an operation best: exactly, regardless of case, or as a synonym. */
 export function namesMatching(op: string, names: readonly string[]): readonly string[] {
-  const matches = [String, normalized, canonical].map((form) =>
+  const matches = [String, normalizeName, canonicalName].map((form) =>
     names.filter((name) => form(name) === form(op)),
   );
   return matches.find(({ length }) => length > 0) ?? [];
@@ -67,8 +67,8 @@ export function mapOperations(
           op,
           explicit.map((rule) => rule.op),
         );
-        const given = explicit.filter((rule) => names.includes(rule.op));
-        return [op, given.length > 0 ? given : inferRule(all, signature, takesKey)];
+        const explicitRules = explicit.filter((rule) => names.includes(rule.op));
+        return [op, explicitRules.length > 0 ? explicitRules : inferRule(all, signature, takesKey)];
       }),
     );
   const missing = (rules: Mapping['rules']): string[] =>
@@ -79,8 +79,8 @@ export function mapOperations(
   const rules =
     missing(keyless).length < missing(keyed).length && !takesKey(keyless) ? keyless : keyed;
   const [unmapped] = missing(rules);
-  if (unmapped !== undefined) throw noRule(byName.get(unmapped)!, signature);
-  const isPerKey = !takesKey(rules) && has(history, 'key');
+  if (unmapped !== undefined) throw noRuleError(byName.get(unmapped)!, signature);
+  const isPerKey = !takesKey(rules) && hasField(history, 'key');
   const withoutKey = isPerKey ? history.find(({ key }) => key === null) : undefined;
   if (withoutKey !== undefined) {
     const message = `no action takes the key, so keys are checked separately, but ${showValue(withoutKey.op)} has no key`;
@@ -90,10 +90,11 @@ export function mapOperations(
       `Record a key for every operation, or pass it to the actions: ${ruleExample}.`,
     );
   }
-  const ignored = [...rules].flatMap(([op, own]) =>
+  const ignored = [...rules].flatMap(([op, opRules]) =>
     recordedFields(byName.get(op)!)
       .filter(
-        (field) => !(isPerKey && field === 'key') && own.some((rule) => !usesField(rule, field)),
+        (field) =>
+          !(isPerKey && field === 'key') && opRules.some((rule) => !usesField(rule, field)),
       )
       .map((field) => `the ${field} of ${op}`),
   );
@@ -104,9 +105,9 @@ export function mapOperations(
   return { rules, isPerKey, notes };
 }
 
-function has(operations: readonly Operation[], field: Field): boolean {
+function hasField(operations: readonly Operation[], field: Field): boolean {
   if (field === 'key') return operations.some(({ key }) => key !== null);
-  const isQuery = asking.includes(canonical(operations[0]!.op));
+  const isQuery = valueReturningOps.includes(canonicalName(operations[0]!.op));
   if (field === 'result')
     return isQuery || operations.some(({ status, result }) => status === 'ok' && result !== null);
   // Knossos copies the result of a read into the value of its invocation.
@@ -116,7 +117,7 @@ function has(operations: readonly Operation[], field: Field): boolean {
 }
 
 const recordedFields = (operations: readonly Operation[]): Field[] =>
-  (['key', 'value', 'result'] as const).filter((field) => has(operations, field));
+  (['key', 'value', 'result'] as const).filter((field) => hasField(operations, field));
 
 /** Returns one rule for operations of the same name, or none if their fields do not fit the action. */
 function inferRule(
@@ -128,14 +129,14 @@ function inferRule(
   const [action, ...others] = namesMatching(op, [...signature.actions.keys()]);
   if (action === undefined || others.length > 0) return [];
   const params = signature.actions.get(action)!;
-  const key = takesKey && has(operations, 'key') ? [fieldArgument('key')] : [];
+  const key = takesKey && hasField(operations, 'key') ? [fieldArgument('key')] : [];
   const variables = signature.variables.filter((name) => resultName.test(name));
   for (const values of valueLayouts(operations, params)) {
-    const withResult = assign(params, [...key, ...values, fieldArgument('result')]);
-    const args = assign(params, [...key, ...values]);
-    if (args !== undefined && !has(operations, 'result')) {
+    const withResult = assignArguments(params, [...key, ...values, fieldArgument('result')]);
+    const args = assignArguments(params, [...key, ...values]);
+    if (args !== undefined && !hasField(operations, 'result')) {
       // If all results are null, they may be unrecorded, or a broken system may have returned null.
-      const isAmbiguous = variables.length > 0 && !withoutResult.test(canonical(op));
+      const isAmbiguous = variables.length > 0 && !withoutResult.test(canonicalName(op));
       return isAmbiguous ? [] : [{ op, calls: [{ action, args }] }];
     }
     if (args !== undefined && variables.length === 1) {
@@ -154,10 +155,10 @@ function inferRule(
  * likely an input that the history lacks.
  */
 function mayReturn(operations: readonly Operation[], params: readonly string[]): boolean {
-  const isUnanswered = operations.every(({ status }) => status === 'info');
+  const allOutcomesUnknown = operations.every(({ status }) => status === 'info');
   return (
-    isUnanswered ||
-    has(operations, 'result') ||
+    allOutcomesUnknown ||
+    hasField(operations, 'result') ||
     params.some((name) => /^r$/i.test(name) || resultName.test(name))
   );
 }
@@ -167,7 +168,7 @@ function valueLayouts(
   operations: readonly Operation[],
   params: readonly string[],
 ): FieldArgument[][] {
-  if (!has(operations, 'value')) return [[]];
+  if (!hasField(operations, 'value')) return [[]];
   const whole = [fieldArgument('value')];
   const partsOf = ({ value }: Operation): string[] =>
     typeof value === 'object' && value !== null ? Object.keys(value).sort() : [];
@@ -180,13 +181,13 @@ function valueLayouts(
     return first.op === 'cas' ? [elements] : [whole, elements];
   }
   const isNamed = parts.every((part) =>
-    params.some((name) => normalized(name) === normalized(part)),
+    params.some((name) => normalizeName(name) === normalizeName(part)),
   );
   return [isNamed ? parts.map((part) => fieldArgument('value', part)) : whole];
 }
 
 /** Matches arguments to parameters by name, and the remaining ones by position. */
-function assign(
+function assignArguments(
   params: readonly string[],
   args: readonly FieldArgument[],
 ): FieldArgument[] | undefined {
@@ -195,7 +196,7 @@ function assign(
     const index = rest.findIndex(({ field, path }) =>
       field === 'result'
         ? resultName.test(param)
-        : normalized(String(path[0] ?? field)) === normalized(param),
+        : normalizeName(String(path[0] ?? field)) === normalizeName(param),
     );
     if (index >= 0) return rest.splice(index, 1)[0];
     return processParameter.test(param) ? fieldArgument('process') : undefined;
@@ -211,7 +212,7 @@ function actionList({ actions }: Signature): string {
   return `The actions of the spec are: ${texts.join(', ') || 'none with a name'}.`;
 }
 
-function noRule(operations: readonly Operation[], signature: Signature): UsageError {
+function noRuleError(operations: readonly Operation[], signature: Signature): UsageError {
   const fields = recordedFields(operations).join(', ') || 'no fields';
   const message = `cannot infer the action for the operation ${showValue(operations[0]!.op)} (recorded: ${fields})`;
   return new UsageError(

@@ -58,7 +58,7 @@ export function usesField({ calls, returns }: Rule, field: Field): boolean {
  * Returns the part of the operation that the argument refers to, or undefined if it has no such
  * part.
  */
-export function select({ field, path }: FieldArgument, operation: Operation): unknown {
+export function selectField({ field, path }: FieldArgument, operation: Operation): unknown {
   return path.reduce<unknown>(
     (value, part) =>
       typeof value === 'object' && value !== null && Object.hasOwn(value, part)
@@ -156,11 +156,11 @@ class RuleParser {
     return token;
   }
 
-  #expect(pattern: RegExp, what: string): string {
+  #expect(pattern: RegExp, expected: string): string {
     const token = this.#accept(pattern);
     if (token !== undefined) return token;
     const found = this.#rest === '' ? 'the end' : JSON.stringify(this.#rest);
-    const message = `--action ${JSON.stringify(this.#text)}: expected ${what}, found ${found}`;
+    const message = `--action ${JSON.stringify(this.#text)}: expected ${expected}, found ${found}`;
     throw new UsageError('bad-action', message, `Example: ${ruleExample}.`);
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { exactly, ifEvaluable } from '../../engine/filters.ts';
-import { LimitReached } from '../../engine/refused.ts';
+import { LimitReached } from '../../engine/errors.ts';
 import { parseValue, textOf } from '../../engine/tlaValues.ts';
 import { spend } from '../../engine/value/budget.ts';
 import { fromPairs, apply } from '../../engine/value/functions.ts';
@@ -15,14 +15,14 @@ import { HistoryError, type Operation } from '../../history/operation.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { Cfg } from '../../spec/cfg.ts';
 import { SpecError } from '../../spec/specError.ts';
-import { placeOf } from '../../spec/syntax.ts';
+import { spanLocation } from '../../spec/syntax.ts';
 import type { Call as SystemCall, State } from '../../system/transitionSystem.ts';
 import { modelValuesIn } from '../../validate/loadModel.ts';
 import { ValueTable } from '../../value/table.ts';
 import { ValueError } from '../../value/valueError.ts';
 import type { CompiledSpec } from './compiledSpec.ts';
 import type { Mapping } from './mapping.ts';
-import { argumentText, isField, select, type Call, type Rule } from './rules.ts';
+import { argumentText, isField, selectField, type Call, type Rule } from './rules.ts';
 
 const nullName = /^(?:nil|null|none|no_?val(?:ue)?|missing|empty)$/i;
 const nullHint = `--null takes a constant of the cfg or a TLA+ value, such as Nil, 0 or '"none"'`;
@@ -125,10 +125,15 @@ export class SpecMachine {
     this.#options = options;
     const { system } = options.spec;
     system.statesMax = statesMax;
-    const broken = system.program.assumptions.find(({ holds }) => !holds());
-    if (broken !== undefined) {
+    const falseAssumption = system.program.assumptions.find(({ holds }) => !holds());
+    if (falseAssumption !== undefined) {
       const next = 'Correct the constants in the cfg.';
-      throw new SpecError('config', 'this assumption is false', next, placeOf(broken.span));
+      throw new SpecError(
+        'config',
+        'this assumption is false',
+        next,
+        spanLocation(falseAssumption.span),
+      );
     }
     this.initial = this.#closure(system.initial());
     if (this.initial.states.length > 0) return;
@@ -140,7 +145,7 @@ export class SpecMachine {
     const next = this.#rulesFor(operation).flatMap((rule) => {
       let reached = states;
       for (const [index, call] of rule.calls.entries()) {
-        reached = this.#take(
+        reached = this.#applyCall(
           index === 0 ? reached : this.#closure(reached).states,
           call,
           operation,
@@ -181,10 +186,10 @@ export class SpecMachine {
   /** True if the quantifiers of Next exclude these arguments in every state. */
   #isOutOfRange(action: string, args: Arguments): boolean {
     const { system, ranges } = this.#options.spec;
-    const given = [...this.#callOf(action, args).args];
+    const boundArgs = [...this.#callOf(action, args).args];
     return ranges.get(action)!.every((range) => {
       if (range === undefined) return false;
-      const tested = new Map(given.filter(([param]) => !range.computed.includes(param)));
+      const tested = new Map(boundArgs.filter(([param]) => !range.computed.includes(param)));
       const call = { action: range.name, args: tested };
       // Evaluation may fail, because an unspecified argument can range over an infinite set.
       return ifEvaluable(() => system.isEnabled(this.initial.states[0]!, call)) === false;
@@ -202,28 +207,29 @@ export class SpecMachine {
   /** Explains why `step` returns undefined. */
   whyNot({ states }: StateSet, operation: Operation): string {
     const reasons = this.#rulesFor(operation).map((rule) =>
-      this.#whyNotBy(rule, states, operation),
+      this.#explainRuleFailure(rule, states, operation),
     );
     return reasons.join('; ') || `no action returns ${showValue(operation.result)}`;
   }
 
-  #whyNotBy(rule: Rule, from: readonly State[], operation: Operation): string {
+  #explainRuleFailure(rule: Rule, from: readonly State[], operation: Operation): string {
     let states = from;
     for (const call of rule.calls) {
       if (lacksResultPart(call, operation))
         return `the result lacks a part that ${call.action} takes`;
       const before = this.#closure(states).states;
-      states = this.#take(before, call, operation);
+      states = this.#applyCall(before, call, operation);
       if (states.length > 0) continue;
       const args = this.#arguments(call, operation);
       const why = this.#options.spec.system.explain(before, this.#callOf(call.action, args));
-      const called = callText(call.action, args);
-      if (why === undefined || why.argument !== undefined) return `Next offers no step ${called}`;
+      const callDescription = callText(call.action, args);
+      if (why === undefined || why.argument !== undefined)
+        return `Next offers no step ${callDescription}`;
       const texts = why.conjuncts.map((each) => {
         const { text, file, line } = each.cause ?? each;
         return `${shorten(text)} (${file}:${line})`;
       });
-      return `${called} requires ${[...new Set(texts)].slice(0, shownMax).join(' or ')}`;
+      return `${callDescription} requires ${[...new Set(texts)].slice(0, shownMax).join(' or ')}`;
     }
     const results = [
       ...new Set(states.map((state) => shortText(this.#resultIn(state, rule, operation)!))),
@@ -238,12 +244,12 @@ export class SpecMachine {
     );
   }
 
-  #take(states: readonly State[], call: Call, operation: Operation): readonly State[] {
+  #applyCall(states: readonly State[], call: Call, operation: Operation): readonly State[] {
     if (lacksResultPart(call, operation)) return [];
-    const called = this.#callOf(call.action, this.#arguments(call, operation));
+    const systemCall = this.#callOf(call.action, this.#arguments(call, operation));
     const next = new Map<string, State>();
     for (const state of states)
-      this.#addAll(next, this.#options.spec.system.successors(state, called));
+      this.#addAll(next, this.#options.spec.system.successors(state, systemCall));
     return [...next.values()];
   }
 
@@ -253,7 +259,7 @@ export class SpecMachine {
       if (argument.kind === 'literal') return values.of(argument.value);
       if (argument.kind === 'any' || (argument.field === 'result' && operation.status === 'info'))
         return undefined;
-      const json = select(argument, operation);
+      const json = selectField(argument, operation);
       if (json === undefined) throw new HistoryError(`it has no ${argumentText(argument)}`);
       return values.of(json, argument.isSet);
     });
@@ -263,7 +269,7 @@ export class SpecMachine {
     if (returns?.kind !== 'variable') return undefined;
     const { spec, values } = this.#options;
     const value = state[spec.variables.indexOf(returns.name)]!;
-    return returns.index ? apply(value, values.of(select(returns.index, operation))) : value;
+    return returns.index ? apply(value, values.of(selectField(returns.index, operation))) : value;
   }
 
   #hasResult(state: State, rule: Rule, operation: Operation): boolean {
@@ -300,6 +306,6 @@ export class SpecMachine {
 function lacksResultPart({ args }: Call, operation: Operation): boolean {
   return (
     operation.status === 'ok' &&
-    args.some((each) => isField(each, 'result') && select(each, operation) === undefined)
+    args.some((each) => isField(each, 'result') && selectField(each, operation) === undefined)
   );
 }

@@ -1,11 +1,11 @@
 /** The model of `--spec`: a TLA+ spec, evaluated by the engine, as a history's sequential specification. */
 import { basename } from 'node:path';
-import { isEvaluationFailure, LimitReached, UnsupportedError } from '../../engine/refused.ts';
-import { budgetOf, within, withinLate } from '../../engine/value/budget.ts';
+import { isEvaluationFailure, LimitReached, UnsupportedError } from '../../engine/errors.ts';
+import { budgetOf, within, withinLazyBudget } from '../../engine/value/budget.ts';
 import { operationsOf, type Columns } from '../../history/columns.ts';
 import type { DerivedModel } from '../../history/linearizeFiles.ts';
 import type { Model } from '../../history/model.ts';
-import { seenByModel } from '../../history/models/seenByModel.ts';
+import { toModelOperation } from '../../history/models/bigInts.ts';
 import {
   HistoryError,
   ModelLimit,
@@ -49,14 +49,14 @@ export async function specModel(
     );
   const spec = await compile(options, explicit, columns.names);
   for (const each of silent) requireAction(each, spec);
-  const history = operationsOf(columns).map(seenByModel);
+  const history = operationsOf(columns).map(toModelOperation);
   const mapping = mapOperations(
     history.filter(({ status }) => status !== 'fail'),
     explicit,
     spec,
   );
   const values = new SpecValues(spec.cfg, options.null);
-  const evaluate = evaluator(limitMs);
+  const evaluate = createEvaluator(limitMs);
   const machine = evaluate(
     undefined,
     () => new SpecMachine({ spec, rules: mapping.rules, values, silent }),
@@ -80,7 +80,7 @@ export async function specModel(
     describeState: String,
     ...(mapping.isPerKey && { partition: ({ key }) => key }),
   };
-  return { model, notes: [...mapping.notes, ...unusedParts(spec, mapping, silent)] };
+  return { model, notes: [...mapping.notes, ...unusedPartNotes(spec, mapping, silent)] };
 }
 
 export const specName = (path: string): string => `${basename(path, '.tla')}.tla`;
@@ -123,15 +123,17 @@ const actionsIn = (rules: readonly Rule[]): string[] =>
  * Returns a function that evaluates the spec within limits, and turns its failures into errors so
  * that they cannot be mistaken for a violation.
  */
-function evaluator(timeoutMs: number): <T>(operation: Operation | undefined, work: () => T) => T {
-  const allowance = { timeoutMs, memoryMb: Infinity };
+function createEvaluator(
+  timeoutMs: number,
+): <T>(operation: Operation | undefined, work: () => T) => T {
+  const limits = { timeoutMs, memoryMb: Infinity };
   let calls = 0;
   return (operation, work) => {
     try {
       calls += 1;
       // Measuring the heap costs more than most steps, so do it only occasionally. It is still
       // needed, because states accumulate across steps.
-      return calls % 1024 === 0 ? within(budgetOf(allowance), work) : withinLate(allowance, work);
+      return calls % 1024 === 0 ? within(budgetOf(limits), work) : withinLazyBudget(limits, work);
     } catch (cause) {
       const subject = operation === undefined ? 'the initial state' : operationText(operation);
       if (cause instanceof LimitReached)
@@ -177,7 +179,7 @@ function distinctRequests(
   return rows.values();
 }
 
-function unusedParts(
+function unusedPartNotes(
   { actions, cfg }: CompiledSpec,
   { rules }: Mapping,
   silent: readonly string[],

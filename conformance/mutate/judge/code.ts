@@ -7,7 +7,7 @@
  */
 import type { StateGraph } from '../../graph/graph.ts';
 import { encodeGraph } from '../../graph/saved/savedGraph.ts';
-import { ThreadEnded, workerOf, WorkerPool } from '../../model/workerPool.ts';
+import { ThreadEnded, resolveWorkerPath, WorkerPool } from '../../model/workerPool.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { CodeJob, CodeResult, CodeStage, CodeTarget } from './codeWorker.ts';
 import { firstLine, killed } from './verdict.ts';
@@ -15,54 +15,62 @@ import { firstLine, killed } from './verdict.ts';
 /**
  * The startup timeout. A worker decodes the graph and loads the toolkit before its first mutant.
  */
-const startMs = 120_000;
+const startupTimeoutMs = 120_000;
 /**
  * Scales the timeout for classifying a survivor, which is replayed with its probe and then side by
  * side with the original, where every call runs twice.
  */
-const survivorFactor = 5;
+const survivorTimeoutFactor = 5;
 /** A mutant that takes this many times as long as the original counts as not terminating. */
 const nonTerminatingFactor = 3;
 const timerMsMax = 2 ** 31 - 1;
 
-let targets = 0;
+let lastTargetId = 0;
 
 export function codeTarget(graph: StateGraph, rest: Omit<CodeTarget, 'id' | 'graph'>): CodeTarget {
-  targets += 1;
-  return { ...rest, id: targets, graph: encodeGraph(graph, { hash: '', effort: 'fast' }) };
+  lastTargetId += 1;
+  return { ...rest, id: lastTargetId, graph: encodeGraph(graph, { hash: '', effort: 'fast' }) };
 }
 
 export class CodeJudge {
   readonly #pool: WorkerPool<CodeJob, CodeResult, CodeStage>;
 
   constructor(options: { readonly threads: number; readonly memoryMb: number }) {
-    this.#pool = new WorkerPool({ ...options, path: workerOf('./codeWorker.js', import.meta.url) });
+    this.#pool = new WorkerPool({
+      ...options,
+      path: resolveWorkerPath('./codeWorker.js', import.meta.url),
+    });
   }
 
   /** `originalMs` is the duration of the original's replay, without which a timeout is an error. */
   async judge(job: CodeJob, signal: AbortSignal, originalMs?: number): Promise<CodeResult> {
     const { timeoutMs } = job.target;
     let stage: CodeStage | undefined;
-    const late = new AbortController();
-    let timer = setTimeout(() => late.abort(), startMs);
-    const onTold = (reached: CodeStage): void => {
+    const timeout = new AbortController();
+    let timer = setTimeout(() => timeout.abort(), startupTimeoutMs);
+    const onStage = (reached: CodeStage): void => {
       stage = reached;
       clearTimeout(timer);
-      const limitMs = timeoutMs * (reached === 'started' ? 1 : survivorFactor);
-      timer = setTimeout(() => late.abort(), Math.min(limitMs, timerMsMax));
+      const limitMs = timeoutMs * (reached === 'started' ? 1 : survivorTimeoutFactor);
+      timer = setTimeout(() => timeout.abort(), Math.min(limitMs, timerMsMax));
     };
     try {
-      return await this.#pool.run(job, { onTold, stop: AbortSignal.any([late.signal, signal]) });
+      return await this.#pool.run(job, {
+        onMessage: onStage,
+        stop: AbortSignal.any([timeout.signal, signal]),
+      });
     } catch (cause) {
       if (!(cause instanceof ThreadEnded) || signal.aborted) throw cause;
       if (stage === undefined)
         throw new Error(`the thread for code mutants did not start: ${cause.message}`, { cause });
-      const isLate = late.signal.aborted;
+      const timedOut = timeout.signal.aborted;
       if (stage === 'survived') {
-        const why = isLate ? 'the time ran out: raise --timeout' : cause.message;
-        throw new Error(`it survived the replay, and while it was classified ${why}`, { cause });
+        const problem = timedOut ? 'the time ran out: raise --timeout' : cause.message;
+        throw new Error(`it survived the replay, and while it was classified ${problem}`, {
+          cause,
+        });
       }
-      if (!isLate) return killed('limit', 'it ended its thread');
+      if (!timedOut) return killed('limit', 'it ended its thread');
       const reason = `it does not end within ${timeoutMs / 1_000} s`;
       if (originalMs === undefined) throw new Error(reason, { cause });
       if (timeoutMs >= nonTerminatingFactor * originalMs) return killed('limit', reason);

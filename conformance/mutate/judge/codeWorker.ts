@@ -13,19 +13,19 @@ import { type AnyBinding, loadAnyBinding } from '../../binding/loadBinding.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { decodeGraph } from '../../graph/saved/savedGraph.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
-import { answering } from '../../model/workerJob.ts';
+import { createJobHandler } from '../../model/workerJob.ts';
 import { capabilitiesOf, type CodeBinding } from '../../replay/driver.ts';
 import type { FailureReport } from '../../replay/failure.ts';
-import { closing } from '../../replay/running/instance.ts';
+import { runThenClose } from '../../replay/running/instance.ts';
 import type { CodeClosure } from '../../sources/codeClosure.ts';
 import { withStagedCode } from '../../sources/stageCode.ts';
 import type { MutatedFile } from '../edit.ts';
-import { firstFailure, type OnCode } from '../firstFailure.ts';
+import { firstFailure, type CodeReplayOptions } from '../firstFailure.ts';
 import { sideBySide, twinOf, twinState } from './twin.ts';
 import { firstLine, killed, survived, type GeneratedVerdict } from './verdict.ts';
 
 /** A model and the code that is bound to it, as plain data. */
-export interface CodeTarget extends Pick<OnCode, 'timeoutMs' | 'subjects' | 'settings'> {
+export interface CodeTarget extends Pick<CodeReplayOptions, 'timeoutMs' | 'subjects' | 'settings'> {
   /** Lets a worker decode the graph once for all mutants. */
   readonly id: number;
   readonly graph: Uint8Array;
@@ -65,24 +65,27 @@ function graphOf({ id, graph }: CodeTarget): StateGraph {
   return decoded.graph;
 }
 
-export const run = answering<CodeJob, CodeResult, CodeStage>('mutate', async (job, { tell }) => {
-  const { target, mutant } = job;
-  graphOf(target);
-  tell('started');
-  const kill = await killOf(job, mutant?.mutated);
-  if (kill !== undefined) return kill;
-  if (mutant?.probed === undefined) return survived('hole', 'no check fails');
-  tell('survived');
-  if ((await killOf(job, mutant.probed)) === undefined)
-    return survived('outside', 'no step of this model runs it');
-  const original = await load(target, target.closure.entry);
-  if (!capabilitiesOf(original).hasImmutableStates)
-    return survived('hole', 'the replay runs it, and the subject shows no difference');
-  const differs = await firstDifference(job, mutant, original as AnyBinding);
-  return differs === ''
-    ? survived('equivalent', 'every call of the replay gives the same result')
-    : survived('hole', `${differs} gives another result, which no view shows`);
-});
+export const run = createJobHandler<CodeJob, CodeResult, CodeStage>(
+  'mutate',
+  async (job, { report: tell }) => {
+    const { target, mutant } = job;
+    graphOf(target);
+    tell('started');
+    const kill = await tryToKill(job, mutant?.mutated);
+    if (kill !== undefined) return kill;
+    if (mutant?.probed === undefined) return survived('hole', 'no check fails');
+    tell('survived');
+    if ((await tryToKill(job, mutant.probed)) === undefined)
+      return survived('outside', 'no step of this model runs it');
+    const original = await load(target, target.closure.entry);
+    if (!capabilitiesOf(original).hasImmutableStates)
+      return survived('hole', 'the replay runs it, and the subject shows no difference');
+    const differingCall = await firstDifference(job, mutant, original as AnyBinding);
+    return differingCall === ''
+      ? survived('equivalent', 'every call of the replay gives the same result')
+      : survived('hole', `${differingCall} gives another result, which no view shows`);
+  },
+);
 
 function load({ temporary }: CodeTarget, entry: string): Promise<CodeBinding> {
   return loadAnyBinding(entry, join(temporary, 'transpiled'));
@@ -91,7 +94,7 @@ function load({ temporary }: CodeTarget, entry: string): Promise<CodeBinding> {
 /**
  * Checks a copy in which the mutant's file contains `text`. Returns undefined if the copy passes.
  */
-function killOf(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
+function tryToKill(job: CodeJob, text = ''): Promise<CodeResult | undefined> {
   const { target, mutant } = job;
   const replaced = new Map(mutant && [[mutant.file, text]]);
   return withStagedCode({ ...target, replaced }, async ({ entry }) => {
@@ -130,9 +133,12 @@ async function check(job: CodeJob, binding: CodeBinding): Promise<CodeResult | u
     isSupervised: true,
     ...(settings && { settings }),
   };
-  const more = { pairsMax, ...(histories && { histories: histories.model, seed: histories.seed }) };
-  const { failure, first, unfinished } = await closing(binding, () =>
-    firstFailure({ graph, facts }, code, more),
+  const checkOptions = {
+    pairsMax,
+    ...(histories && { histories: histories.model, seed: histories.seed }),
+  };
+  const { failure, first, unfinished } = await runThenClose(binding, () =>
+    firstFailure({ graph, facts }, code, checkOptions),
   );
   if (failure === undefined)
     return unfinished === undefined ? undefined : killed('limit', unfinished);

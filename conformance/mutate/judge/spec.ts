@@ -10,15 +10,15 @@
  *   be equivalent or outside the model.
  */
 import { basename } from 'node:path';
-import { exploreInTurns, type Explored } from '../../engine/explore.ts';
+import { exploreYielding, type EngineSearchResult } from '../../engine/explore.ts';
 import { loadProgram, type ModelSource } from '../../engine/loadProgram.ts';
 import type { Program } from '../../engine/program.ts';
-import { isForTlc } from '../../engine/refused.ts';
-import type { Limits } from '../../engine/turns.ts';
+import { shouldFallBackToTlc } from '../../engine/errors.ts';
+import type { Limits } from '../../engine/runYielding.ts';
 import type { Variants } from '../../engine/variants.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { checkModel, type CheckOptions, type ModelResult } from '../../check/checkModel.ts';
-import { partingText, type TlcAsked } from '../../check/divergence.ts';
+import { describeDivergence, type TlcRequest } from '../../check/divergence.ts';
 import { nextStep } from '../../report/nextStep.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { formatCfg, parseCfg, type Cfg } from '../../spec/cfg.ts';
@@ -27,7 +27,7 @@ import { SpecError } from '../../spec/specError.ts';
 import type { TlcResult } from '../../tlc/result.ts';
 import type { GeneratedModule } from '../../tlc/stage.ts';
 import type { MutatedFile } from '../edit.ts';
-import { firstFailure, type OnCode } from '../firstFailure.ts';
+import { firstFailure, type CodeReplayOptions } from '../firstFailure.ts';
 import { firstLine, killed, survived } from './verdict.ts';
 import type { GeneratedVerdict, SeededVerdict } from './verdict.ts';
 import type { ModelFacts } from '../../check/modelGraph.ts';
@@ -50,8 +50,8 @@ function search(
   program: Program,
   { checkDeadlock = true }: Cfg,
   { timeoutMs, memoryMb, signal, isWholeLevel = false }: SearchOptions,
-): Promise<Explored> {
-  return exploreInTurns(program, { timeoutMs, memoryMb, signal, checkDeadlock, isWholeLevel });
+): Promise<EngineSearchResult> {
+  return exploreYielding(program, { timeoutMs, memoryMb, signal, checkDeadlock, isWholeLevel });
 }
 
 /** Returns the violation that the engine finds, or undefined if TLC must judge the mutant. */
@@ -59,7 +59,7 @@ export async function engineViolation(
   { variants, index }: EngineMutant,
   cfg: Cfg,
   options: SearchOptions,
-): Promise<Explored | undefined> {
+): Promise<EngineSearchResult | undefined> {
   try {
     const program = await variants.program(index, formatCfg(cfg));
     // Like TLC, check invariants first. Temporal properties are left to TLC.
@@ -67,7 +67,7 @@ export async function engineViolation(
     const found = await search(program, cfg, options);
     return found.verdict === 'ok' ? undefined : found;
   } catch (error) {
-    if (isForTlc(error) || error instanceof SpecError) return undefined;
+    if (shouldFallBackToTlc(error) || error instanceof SpecError) return undefined;
     throw error;
   }
 }
@@ -87,7 +87,7 @@ export interface SeededSpecMutant {
    * The mutated model. Its cfg is inline text that checks only `property`, so that no other
    * property can kill the mutant.
    */
-  readonly mutated: TlcAsked;
+  readonly mutated: TlcRequest;
 }
 
 interface SeededOptions {
@@ -98,7 +98,7 @@ interface SeededOptions {
   /** Whether TLC must confirm a kill by the engine. */
   readonly isConfirmed: boolean;
   /** Receives the violation with which the engine killed the mutant. */
-  readonly onViolation?: ((found: Explored) => Promise<unknown>) | undefined;
+  readonly onViolation?: ((found: EngineSearchResult) => Promise<unknown>) | undefined;
 }
 
 export async function judgeSeededSpec(
@@ -116,7 +116,7 @@ export async function judgeSeededSpec(
   return confirmKill(mutant, { reason, source }, await checkWithTlc(mutated));
 }
 
-function checkMutant(mutated: TlcAsked, options?: Partial<CheckOptions>): Promise<ModelResult> {
+function checkMutant(mutated: TlcRequest, options?: Partial<CheckOptions>): Promise<ModelResult> {
   const {
     module,
     cfg,
@@ -127,7 +127,7 @@ function checkMutant(mutated: TlcAsked, options?: Partial<CheckOptions>): Promis
     signal,
     jar,
   } = mutated;
-  const brief = {
+  const minimalOptions = {
     coverage: false,
     explain: false,
     alias: false,
@@ -140,14 +140,14 @@ function checkMutant(mutated: TlcAsked, options?: Partial<CheckOptions>): Promis
       memoryMb,
       signal,
       ...(jar && { jar }),
-      ...brief,
+      ...minimalOptions,
       ...options,
       tlcDefaults: mutated,
     },
   );
 }
 
-export const checkWithTlc = async (mutated: TlcAsked): Promise<TlcResult> =>
+export const checkWithTlc = async (mutated: TlcRequest): Promise<TlcResult> =>
   (await checkMutant(mutated)).tlc;
 
 export function seededVerdict(tlc: TlcResult, property: string): SeededVerdict {
@@ -184,7 +184,7 @@ export async function confirmKill(
     const program = await loadProgram({ ...engine.source, isOracle: true });
     return { program, explored: await search(program, parseCfg(engine.source.cfgText), mutated) };
   };
-  const where = await partingText(searchAgain, tlc, mutated);
+  const where = await describeDivergence(searchAgain, tlc, mutated);
   throw new UsageError(
     'engines-differ',
     `of ${id} in ${model} the engine says "${engine.reason}", TLC "${byTlc.reason}". ${where}`,
@@ -199,7 +199,7 @@ export interface SpecBaseline {
   readonly cfg: Cfg;
   readonly graph: StateGraph;
   readonly facts: ModelFacts;
-  readonly code: OnCode;
+  readonly code: CodeReplayOptions;
   readonly engineAgrees: () => Promise<boolean>;
 }
 
@@ -229,10 +229,10 @@ export async function judgeGeneratedSpec(
 
 async function judgeByGraph(
   { file, mutated, probed }: MutatedFile,
-  { tlc: given, model, graph: original, facts, code }: SpecBaseline,
+  { tlc: tlcOptions, model, graph: original, facts, code }: SpecBaseline,
 ): Promise<GeneratedVerdict> {
   const options = {
-    ...given,
+    ...tlcOptions,
     modules: asModule(file, mutated),
     prepared: model,
     mayStandStill: true,
@@ -241,7 +241,7 @@ async function judgeByGraph(
   const graph = result.graph();
   if (graph === undefined) return judgeFailedCheck(result.tlc, original);
   if (sameGraph(original, graph)) {
-    const probe = await checkWithTlc({ ...given, modules: asModule(file, probed) });
+    const probe = await checkWithTlc({ ...tlcOptions, modules: asModule(file, probed) });
     return probe.verdict === 'ok'
       ? survived('outside', 'no state of this model evaluates it')
       : survived('equivalent', 'the graph is the same, state by state and step by step');
@@ -278,12 +278,12 @@ function sameGraph(a: StateGraph, b: StateGraph): boolean {
   if (a.nodeCount !== b.nodeCount || a.edgeCount !== b.edgeCount) return false;
   if (a.initial.length !== b.initial.length) return false;
   const known = new Map(statesOf(a).map((state, node) => [state, node]));
-  const asInA = statesOf(b).map((state) => known.get(state) ?? -1);
-  if (asInA.includes(-1)) return false;
+  const nodeInA = statesOf(b).map((state) => known.get(state) ?? -1);
+  if (nodeInA.includes(-1)) return false;
   const initial = new Set(a.initial);
-  if (![...b.initial].every((node) => initial.has(asInA[node]!))) return false;
+  if (![...b.initial].every((node) => initial.has(nodeInA[node]!))) return false;
   const edges = new Set(edgesOf(a, (node) => node));
-  for (const edge of edgesOf(b, (node) => asInA[node]!)) if (!edges.has(edge)) return false;
+  for (const edge of edgesOf(b, (node) => nodeInA[node]!)) if (!edges.has(edge)) return false;
   return true;
 }
 
@@ -293,25 +293,25 @@ function statesOf({ variables, values, states, nodeCount }: StateGraph): string[
   const order = [...variables.keys()].sort((i, j) => (variables[i]! < variables[j]! ? -1 : 1));
   const texts = new Map<number, string>();
   const text = (id: number): string => {
-    const old = texts.get(id);
-    if (old !== undefined) return old;
-    const made = values.format(id);
-    texts.set(id, made);
-    return made;
+    const cached = texts.get(id);
+    if (cached !== undefined) return cached;
+    const formatted = values.format(id);
+    texts.set(id, formatted);
+    return formatted;
   };
   return Array.from({ length: nodeCount }, (_, node) =>
     order.map((at) => text(states[node * width + at]!)).join('\n'),
   );
 }
 
-function* edgesOf(graph: StateGraph, node: (own: number) => number): Generator<string> {
+function* edgesOf(graph: StateGraph, renumber: (index: number) => number): Generator<string> {
   const { values, labels, edgeOffset, edgeTarget, edgeLabel, nodeCount } = graph;
   const names = labels.map(({ action, args }) =>
     [action, ...args.map((arg) => values.format(values.intern(arg)))].join(' '),
   );
   for (let from = 0; from < nodeCount; from += 1) {
     for (let edge = edgeOffset[from]!; edge < edgeOffset[from + 1]!; edge += 1) {
-      yield `${node(from)} ${node(edgeTarget[edge]!)} ${names[edgeLabel[edge]!]}`;
+      yield `${renumber(from)} ${renumber(edgeTarget[edge]!)} ${names[edgeLabel[edge]!]}`;
     }
   }
 }

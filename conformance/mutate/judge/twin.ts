@@ -52,7 +52,7 @@ export function twinOf({ file, mutated, closure, root, real }: TwinOptions): Twi
     const moved = join(dirname(path), `${basename(path, extension)}.bisimMutated${extension}`);
     files.push(moved);
     replaced.set(moved, text);
-    replaced.set(path, wrapper(basename(moved), join(real, relative(root, path)), names));
+    replaced.set(path, wrapperSource(basename(moved), join(real, relative(root, path)), names));
   }
   return { closure: { ...closure, files: files.sort() }, replaced };
 }
@@ -64,8 +64,8 @@ function importedByEntry({ entry, files }: CodeClosure): string[] {
   const text = readFileSync(entry, 'utf8');
   const named = [...text.matchAll(fromClause)].map(([, name = '']) => {
     const base = resolve(dirname(entry), name);
-    const tried = [base, base.replace(/\.([cm]?)js$/, '.$1ts'), `${base}.ts`, `${base}.js`];
-    return tried.find((path) => files.includes(path));
+    const candidates = [base, base.replace(/\.([cm]?)js$/, '.$1ts'), `${base}.ts`, `${base}.js`];
+    return candidates.find((path) => files.includes(path));
   });
   return [
     ...new Set(named.filter((path): path is string => path !== undefined && !isToolkit(path))),
@@ -82,7 +82,7 @@ function exportedFunctions(text: string): string[] {
  * Returns the source of a module that calls both versions of each function. Classes and other
  * values are re-exported from the mutated code.
  */
-function wrapper(mutated: string, real: string, names: readonly string[]): string {
+function wrapperSource(mutated: string, real: string, names: readonly string[]): string {
   return [
     `import * as real from ${JSON.stringify(real)};`,
     `import * as mutated from ${JSON.stringify(`./${mutated}`)};`,
@@ -112,42 +112,42 @@ function wrapper(mutated: string, real: string, names: readonly string[]): strin
 }
 
 function sameStates(a: unknown, b: unknown): boolean {
-  const [ours, theirs] = [a, b].map((made): readonly unknown[] =>
-    Array.isArray(made) ? made : [made],
+  const [ours, theirs] = [a, b].map((states): readonly unknown[] =>
+    Array.isArray(states) ? states : [states],
   ) as [readonly unknown[], readonly unknown[]];
-  const within = (some: readonly unknown[], all: readonly unknown[]): boolean =>
-    some.every((one) => all.some((other) => sameResult(one, other)));
-  return within(ours, theirs) && within(theirs, ours);
+  const isSubset = (some: readonly unknown[], all: readonly unknown[]): boolean =>
+    some.every((item) => all.some((other) => sameResult(item, other)));
+  return isSubset(ours, theirs) && isSubset(theirs, ours);
 }
 
 /** Wraps the mutated binding so that every call is also made on the original. */
-export function sideBySide(real: AnyBinding, mutated: AnyBinding, seen: TwinState): AnyBinding {
-  const note = (name: string, a: unknown, b: unknown): void => {
-    if (seen.differs === '' && !sameResult(a, b)) seen.differs = name;
+export function sideBySide(real: AnyBinding, mutated: AnyBinding, twin: TwinState): AnyBinding {
+  const recordDifference = (name: string, a: unknown, b: unknown): void => {
+    if (twin.differs === '' && !sameResult(a, b)) twin.differs = name;
   };
   const actions = Object.entries(mutated.actions).map(([name, action]) => {
     const other = real.actions[name];
-    const both: typeof action = (state, args, choice, constants) => {
+    const callBoth: typeof action = (state, args, choice, constants) => {
       const result = action(state, args, choice, constants);
-      note(name, result, other?.(state, args, choice, constants));
+      recordDifference(name, result, other?.(state, args, choice, constants));
       return result;
     };
-    return [name, both] as const;
+    return [name, callBoth] as const;
   });
   return {
     ...mutated,
     init: (constants) => {
       // Initial states are a set, so order and repetition do not matter.
-      seen.quiet = true;
-      const made = mutated.init(constants);
+      twin.quiet = true;
+      const states = mutated.init(constants);
       const others = real.init(constants);
-      seen.quiet = false;
-      if (!sameStates(made, others)) note('init', made, others);
-      return made;
+      twin.quiet = false;
+      if (!sameStates(states, others)) recordDifference('init', states, others);
+      return states;
     },
     view: (state) => {
       const view = mutated.view(state);
-      note('view', view, real.view(state));
+      recordDifference('view', view, real.view(state));
       return view;
     },
     actions: Object.fromEntries(actions),
@@ -161,22 +161,22 @@ type Pairs = Map<object, object>;
  * compared by class name and contents. Opaque values (functions, private fields) are never equal.
  */
 function sameResult(a: unknown, b: unknown): boolean {
-  return isDeepStrictEqual(a, b) || same(a, b, new Map());
+  return isDeepStrictEqual(a, b) || deepEqual(a, b, new Map());
 }
 
-function same(a: unknown, b: unknown, open: Pairs): boolean {
+function deepEqual(a: unknown, b: unknown, inProgress: Pairs): boolean {
   if (Object.is(a, b)) return true;
   if (!isObject(a) || !isObject(b)) return false;
   // The values are cyclic, and this pair is already being compared further up the stack.
-  if (open.get(a) === b) return true;
-  open.set(a, b);
-  if (Array.isArray(a)) return Array.isArray(b) && sameKeys(a, b, open);
+  if (inProgress.get(a) === b) return true;
+  inProgress.set(a, b);
+  if (Array.isArray(a)) return Array.isArray(b) && sameKeys(a, b, inProgress);
   const members = membersOf(a);
   const others = membersOf(b);
   if (members === undefined || others === undefined) {
-    return members === others && sameClass(a, b) && sameKeys(a, b, open);
+    return members === others && sameClass(a, b) && sameKeys(a, b, inProgress);
   }
-  return a instanceof Map === b instanceof Map && sameMembers(members, others, open);
+  return a instanceof Map === b instanceof Map && sameMembers(members, others, inProgress);
 }
 
 function membersOf(value: object): readonly unknown[] | undefined {
@@ -185,48 +185,57 @@ function membersOf(value: object): readonly unknown[] | undefined {
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null;
 
-function sameKeys(a: object, b: object, open: Pairs): boolean {
+function sameKeys(a: object, b: object, inProgress: Pairs): boolean {
   const keys = Reflect.ownKeys(a);
   return (
     keys.length === Reflect.ownKeys(b).length &&
     keys.every(
-      (key) => Object.hasOwn(b, key) && same(Reflect.get(a, key), Reflect.get(b, key), open),
+      (key) =>
+        Object.hasOwn(b, key) && deepEqual(Reflect.get(a, key), Reflect.get(b, key), inProgress),
     )
   );
 }
 
 /** Ignores order, but tries the same position first. */
-function sameMembers(a: readonly unknown[], b: readonly unknown[], open: Pairs): boolean {
+function sameMembers(a: readonly unknown[], b: readonly unknown[], inProgress: Pairs): boolean {
   if (a.length !== b.length) return false;
-  const left = [...b];
+  const unmatched = [...b];
   return a.every((member, at) => {
-    const is = (one: unknown): boolean => same(member, one, new Map(open));
-    const place = is(left[at]) ? at : left.findIndex(is);
-    if (place < 0) return false;
-    left.splice(place, 1, gone);
+    const matches = (item: unknown): boolean => deepEqual(member, item, new Map(inProgress));
+    const index = matches(unmatched[at]) ? at : unmatched.findIndex(matches);
+    if (index < 0) return false;
+    unmatched.splice(index, 1, alreadyMatched);
     return true;
   });
 }
 
-const gone = Symbol('gone');
+const alreadyMatched = Symbol('gone');
 
 function sameClass(a: object, b: object): boolean {
   const [ours, theirs] = [classesOf(a), classesOf(b)];
   return (
     ours.length === theirs.length &&
-    ours.every((one, at) => one.name === theirs[at]?.name && isOpen(one) && isOpen(theirs[at]))
+    ours.every(
+      (item, at) =>
+        item.name === theirs[at]?.name && hasNoHiddenState(item) && hasNoHiddenState(theirs[at]),
+    )
   );
 }
 
 /** The classes of an instance, most derived first. A plain object has none. */
 function classesOf(value: object): (() => unknown)[] {
   const found: (() => unknown)[] = [];
-  let at = Object.getPrototypeOf(value) as { constructor: () => unknown } | null;
-  for (; at !== null && at !== Object.prototype; at = Object.getPrototypeOf(at) as typeof at) {
-    found.push(at.constructor);
+  let prototype = Object.getPrototypeOf(value) as { constructor: () => unknown } | null;
+  for (
+    ;
+    prototype !== null && prototype !== Object.prototype;
+    prototype = Object.getPrototypeOf(prototype) as typeof prototype
+  ) {
+    found.push(prototype.constructor);
   }
   return found;
 }
 
 /** Built-in classes (dates, buffers) and private fields hold state that no key exposes. */
-const isOpen = (one: () => unknown): boolean => !/\[native code\]|#\w/.test(String(one));
+const hasNoHiddenState = (item: () => unknown): boolean =>
+  !/\[native code\]|#\w/.test(String(item));

@@ -59,8 +59,8 @@ export async function judgeOnce<Verdict extends object>(
   { cache, key, isReusable }: CacheEntry<Verdict>,
   judge: () => Promise<Verdict>,
 ): Promise<Judged<Verdict>> {
-  const known = key === undefined ? undefined : await cache.getJson(key);
-  if (known !== undefined) return { ...(known as Judged<Verdict>), cached: true };
+  const cachedVerdict = key === undefined ? undefined : await cache.getJson(key);
+  if (cachedVerdict !== undefined) return { ...(cachedVerdict as Judged<Verdict>), cached: true };
   const started = performance.now();
   const verdict = await judge();
   const judged = { ...verdict, seconds: (performance.now() - started) / 1_000, cached: false };
@@ -81,9 +81,9 @@ export function withControls(
     project.mutants.map(({ row, control }) => [`${row.id} ${row.file}`, control.name]),
   );
   const order = [...controls.keys()];
-  const place = ({ id, file }: MutantReport): number => order.indexOf(`${id} ${file}`);
+  const position = ({ id, file }: MutantReport): number => order.indexOf(`${id} ${file}`);
   return [...mutants]
-    .sort((a, b) => place(a) - place(b))
+    .sort((a, b) => position(a) - position(b))
     .map((mutant) => {
       const name = controls.get(`${mutant.id} ${mutant.file}`);
       const control = models.find((model) => model.name === name);

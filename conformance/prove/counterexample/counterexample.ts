@@ -5,7 +5,7 @@ import { builtin } from '../../engine/actionSteps.ts';
 import { isTemporal } from '../../engine/behaviour.ts';
 import { fromTla } from '../../engine/fromTla.ts';
 import { orderRules } from '../../engine/readProgram.ts';
-import { EvaluationError, LimitReached } from '../../engine/refused.ts';
+import { EvaluationError, LimitReached } from '../../engine/errors.ts';
 import type { Parameter, Term } from '../../engine/term.ts';
 import { formatState, textOf } from '../../engine/tlaValues.ts';
 import { budgetOf, spend, within } from '../../engine/value/budget.ts';
@@ -26,7 +26,7 @@ import type {
 import { formatCfg, type Cfg, type CfgConstant } from '../../spec/cfg.ts';
 import type { SpecSource } from '../../spec/loadSpec.ts';
 import { readSources, type TextAt } from '../../spec/sourceText.ts';
-import { placeOf, type Span } from '../../spec/syntax.ts';
+import { spanLocation, type Span } from '../../spec/syntax.ts';
 import type { NamedArgument, StepText } from '../../value/stepText.ts';
 import { canonicalText, ValueTable } from '../../value/table.ts';
 import { ValueError } from '../../value/valueError.ts';
@@ -39,7 +39,7 @@ import {
   termOf,
   type Row,
 } from './evaluator.ts';
-import { applied, isAnd, isOr, selectPart } from './formulaParts.ts';
+import { applyOperator, isAnd, isOr, selectPart } from './formulaParts.ts';
 import { reachableStates } from './reachable.ts';
 
 // Explains why an action is true or a lemma is false, by descending to the deciding subformula. One witness decides
@@ -68,7 +68,7 @@ function subvalues(value: Value): readonly Value[] {
   return [value, ...[...domain.keys, ...values].flatMap(subvalues)];
 }
 
-class Witnesses {
+class WitnessFinder {
   /** `hints` are tried first for quantifiers over large sets. */
   constructor(
     private readonly evaluator: Evaluator,
@@ -154,7 +154,7 @@ class Witnesses {
     return {
       ...site,
       bindings: [...site.bindings, ...bound],
-      close: (body) => site.close(applied({ name: 'LAMBDA', params }, args, body)),
+      close: (body) => site.close(applyOperator({ name: 'LAMBDA', params }, args, body)),
     };
   }
 
@@ -183,7 +183,7 @@ class Witnesses {
   }
 }
 
-class Unconfirmed extends Error {}
+class UnconfirmedError extends Error {}
 
 type Outline = Pick<Translation, 'init' | 'actions' | 'lemmas'>;
 
@@ -216,7 +216,7 @@ class Reproduction {
       ? evaluator.init
       : named && selectPart(evaluator, evaluator.next, named, 'action');
     if (action !== undefined && this.action === undefined)
-      throw new Unconfirmed(`${action} is not an action`);
+      throw new UnconfirmedError(`${action} is not an action`);
     this.#lemma = outline.lemmas.find(({ name }) => name === goal);
     this.isStepGoal = this.#lemma === undefined && named !== undefined;
     if (goal !== undefined)
@@ -236,8 +236,8 @@ class Reproduction {
     return conjunction((this.isStepGoal ? steps : ofState).map(termOf));
   }
 
-  witnesses([now = [], next]: readonly Row[]): Witnesses {
-    return new Witnesses(this.evaluator, now, next, this.#hints);
+  witnesses([now = [], next]: readonly Row[]): WitnessFinder {
+    return new WitnessFinder(this.evaluator, now, next, this.#hints);
   }
 
   /** Returns the states that the goal reads: the last state of the path, or its last step. */
@@ -250,8 +250,8 @@ class Reproduction {
     const start = this.isInitial ? [] : [this.#checkHypotheses(expectsUndefined)];
     const { goal } = this;
     if (goal === undefined)
-      return this.#undefinedIn(start, () => {
-        const step = this.#proposed(start);
+      return this.#expectUndefined(start, () => {
+        const step = this.#proposedStep(start);
         try {
           if (step !== undefined) this.witnesses(step).find(this.action!, true);
         } catch (error) {
@@ -278,7 +278,7 @@ class Reproduction {
       return { states, ...(undefinedReason !== undefined && { undefinedReason }) };
     const result = expectsUndefined ? 'has a value' : 'holds';
     const where = this.action ? `whatever ${this.obligation.action} does` : 'in this state';
-    throw new Unconfirmed(
+    throw new UnconfirmedError(
       `${this.obligation.goal} ${result} ${where}; the solver may have resolved a CHOOSE differently`,
     );
   }
@@ -289,13 +289,13 @@ class Reproduction {
   ): readonly Row[] | undefined {
     const { action } = this;
     if (action === undefined) return fails(start) ? start : undefined;
-    const step = this.#proposed(start);
+    const step = this.#proposedStep(start);
     if (step && attempt(() => this.witnesses(step).find(action, true)) && fails(step)) return step;
     const found = this.#search(start, (state) => fails([...start, state]));
     return found && [...start, found];
   }
 
-  #proposed(start: readonly Row[]): readonly Row[] | undefined {
+  #proposedStep(start: readonly Row[]): readonly Row[] | undefined {
     const { after } = this.model;
     return after && [...start, this.evaluator.row(after)];
   }
@@ -304,19 +304,19 @@ class Reproduction {
     return this.evaluator.search(this.action!, now ? 'step' : 'init')(now ?? [], isWanted);
   }
 
-  #undefinedIn(states: readonly Row[], evaluate: () => void): Failure {
+  #expectUndefined(states: readonly Row[], evaluate: () => void): Failure {
     try {
       evaluate();
     } catch (error) {
       if (isUndefined(error)) return { states, undefinedReason: error.message };
       throw error;
     }
-    throw new Unconfirmed('every expression that the engine evaluates has a value');
+    throw new UnconfirmedError('every expression that the engine evaluates has a value');
   }
 
   #require(term: Term, states: readonly Row[], what: string): void {
     if (this.witnesses(states).find(term, true) === undefined)
-      throw new Unconfirmed(`${what} is false in the solver's model`);
+      throw new UnconfirmedError(`${what} is false in the solver's model`);
   }
 
   #checkAssumptions(): void {
@@ -328,7 +328,7 @@ class Reproduction {
 
   #checkHypotheses(expectsUndefined: boolean): Row {
     if (this.model.before === undefined)
-      throw new Unconfirmed("the solver's state has no finite representation");
+      throw new UnconfirmedError("the solver's state has no finite representation");
     const before = this.evaluator.row(this.model.before);
     for (const lemma of this.outline.lemmas) {
       // A lemma must be well defined assuming only the lemmas before it.
@@ -355,7 +355,7 @@ type Culprit = NonNullable<ProofCounterexample['culprit']>;
 const reachableMax = 5_000;
 const culpritMax = 200;
 
-const limited = <T>(timeoutMs: number, work: () => T): T =>
+const runWithTimeout = <T>(timeoutMs: number, work: () => T): T =>
   within(budgetOf({ timeoutMs, memoryMb: 512 }), work);
 
 export function constantText({ kind, value }: CfgConstant): string {
@@ -369,11 +369,12 @@ const stateText = (state: State): Record<string, string> =>
 const expectsUndefined = ({ obligation, query }: CounterexampleInput): boolean =>
   obligation.kind === 'definedness' || query.undefinedAt !== undefined;
 
-function titleOf(o: CounterexampleInput): string {
-  const { kind, action, goal } = o.obligation;
-  if (expectsUndefined(o)) return `${goal ?? action ?? 'An assumption'} is not always defined`;
+function titleOf(request: CounterexampleInput): string {
+  const { kind, action, goal } = request.obligation;
+  if (expectsUndefined(request))
+    return `${goal ?? action ?? 'An assumption'} is not always defined`;
   if (action === undefined) return `The invariant does not imply ${goal}`;
-  if (action === o.translation.init.name) return `${action} does not establish ${goal}`;
+  if (action === request.translation.init.name) return `${action} does not establish ${goal}`;
   return `${action} does not ${kind === 'consecution' ? 'preserve' : 'satisfy'} ${goal}`;
 }
 
@@ -383,29 +384,33 @@ function culpritAt(span: Span, textAt: TextAt): Culprit {
     .replaceAll(/\s*\n\s*/g, ' ')
     .trim();
   const text = line.length > culpritMax ? `${line.slice(0, culpritMax)}…` : line;
-  return { text, location: placeOf(span), bindings: [] };
+  return { text, location: spanLocation(span), bindings: [] };
 }
 
 function reasonOf(error: unknown): string {
   if (error instanceof EvaluationError) return `it cannot evaluate ${error.message}`;
   if (error instanceof ValueError)
     return `its integers have 32 bits, and it cannot represent the model (${error.message})`;
-  if (error instanceof Unconfirmed || isEngineError(error)) return error.message;
+  if (error instanceof UnconfirmedError || isEngineError(error)) return error.message;
   throw error;
 }
 
-function unconfirmed(o: CounterexampleInput, reason: string, textAt: TextAt): Findings {
-  const { before, after, args = [] } = o.model;
+function unconfirmedFindings(
+  request: CounterexampleInput,
+  reason: string,
+  textAt: TextAt,
+): Findings {
+  const { before, after, args = [] } = request.model;
   const steps: StepText[] = before ? [{ args: [], state: stateText(before) }] : [];
   if (after !== undefined)
     steps.push({
-      ...(before && { action: o.obligation.action ?? 'Next' }),
+      ...(before && { action: request.obligation.action ?? 'Next' }),
       args: args.map((value) => ({ name: '', value: canonicalText(value) })),
       state: stateText(after),
     });
-  const at = o.query.undefinedAt;
+  const at = request.query.undefinedAt;
   return {
-    title: titleOf(o),
+    title: titleOf(request),
     confirmed: false,
     unconfirmedReason: reason,
     reachability: 'unknown',
@@ -442,15 +447,22 @@ function pathTo(reproduction: Reproduction, { states, undefinedReason }: Failure
   return { states: isOther ? path : [...path, ...rest], reachability: 'reachable', isOther };
 }
 
-function confirmed(o: CounterexampleInput, cfg: Cfg, rules: OrderRules, textAt: TextAt): Findings {
-  const { input, obligation, model } = o;
+function confirmedFindings(
+  request: CounterexampleInput,
+  cfg: Cfg,
+  rules: OrderRules,
+  textAt: TextAt,
+): Findings {
+  const { input, obligation, model } = request;
   const evaluator = new Evaluator(input.syntax, cfg, rules, model.constants);
   const isConstant = (name: string): boolean => input.syntax.named(name)?.kind === 'constant';
   if (model.constants === undefined && input.open.some(isConstant))
-    throw new Unconfirmed("the solver's constants have no finite representation");
-  const reproduction = new Reproduction(evaluator, o.translation, obligation, model);
-  const failure = limited(5_000, () => reproduction.run(expectsUndefined(o)));
-  const { states, reachability, isOther } = limited(1_000, () => pathTo(reproduction, failure));
+    throw new UnconfirmedError("the solver's constants have no finite representation");
+  const reproduction = new Reproduction(evaluator, request.translation, obligation, model);
+  const failure = runWithTimeout(5_000, () => reproduction.run(expectsUndefined(request)));
+  const { states, reachability, isOther } = runWithTimeout(1_000, () =>
+    pathTo(reproduction, failure),
+  );
   const stepAt = (row: Row, i: number): StepText => {
     const state = formatState(evaluator.variables, row);
     if (i === 0) return { args: [], state };
@@ -463,14 +475,14 @@ function confirmed(o: CounterexampleInput, cfg: Cfg, rules: OrderRules, textAt: 
   };
   const culprit = (): Culprit => {
     const { undefinedReason } = failure;
-    const { span } = o.query.undefinedAt ?? obligation;
+    const { span } = request.query.undefinedAt ?? obligation;
     if (undefinedReason !== undefined) return { ...culpritAt(span, textAt), undefinedReason };
     const witnesses = reproduction.witnesses(reproduction.goalStates(states));
     const witness = attempt(() => witnesses.find(reproduction.goal!, false));
     return { ...culpritAt(witness?.term.span ?? span, textAt), bindings: witness?.bindings ?? [] };
   };
-  return limited(5_000, () => ({
-    title: isOther === true ? `${obligation.goal} does not hold` : titleOf(o),
+  return runWithTimeout(5_000, () => ({
+    title: isOther === true ? `${obligation.goal} does not hold` : titleOf(request),
     confirmed: true,
     reachability,
     culprit: culprit(),
@@ -479,22 +491,27 @@ function confirmed(o: CounterexampleInput, cfg: Cfg, rules: OrderRules, textAt: 
 }
 
 /** If the engine cannot reproduce the failure, the result has the solver's states and the reason. */
-export async function confirmCounterexample(o: CounterexampleInput): Promise<ProofCounterexample> {
-  const { syntax, cfg, open } = o.input;
-  const rules = await orderRules({ ...o.source, cfgText: formatCfg(cfg) });
-  const textAt = await readSources({ ...o.source, names: syntax.modules });
+export async function confirmCounterexample(
+  request: CounterexampleInput,
+): Promise<ProofCounterexample> {
+  const { syntax, cfg, open } = request.input;
+  const rules = await orderRules({ ...request.source, cfgText: formatCfg(cfg) });
+  const textAt = await readSources({ ...request.source, names: syntax.modules });
   const fixed = cfg.constants.filter(({ name }) => !open.includes(name));
   const entries = (kind: '=' | '<-'): Record<string, string> =>
     Object.fromEntries(
       fixed.flatMap((each) => (each.kind === kind ? [[each.name, constantText(each)]] : [])),
     );
   const instance = {
-    constants: { ...entries('='), ...stateText(o.model.constants ?? {}) },
+    constants: { ...entries('='), ...stateText(request.model.constants ?? {}) },
     overrides: entries('<-'),
   };
   try {
-    return { ...confirmed(o, { ...cfg, constants: fixed }, rules, textAt), ...instance };
+    return {
+      ...confirmedFindings(request, { ...cfg, constants: fixed }, rules, textAt),
+      ...instance,
+    };
   } catch (error) {
-    return { ...unconfirmed(o, reasonOf(error), textAt), ...instance };
+    return { ...unconfirmedFindings(request, reasonOf(error), textAt), ...instance };
   }
 }

@@ -5,15 +5,15 @@ import { readBehaviour, type Behaviour, type Part } from '../../engine/behaviour
 import type { Declared } from '../../engine/compile/compiler.ts';
 import { isStandard } from '../../engine/compile/standard.ts';
 import { fromTla } from '../../engine/fromTla.ts';
-import { started } from '../../engine/program.ts';
+import { instantiateCode } from '../../engine/program.ts';
 import {
-  isForTlc,
+  shouldFallBackToTlc,
   NotComputable,
   EvaluationError,
   UnsupportedError,
-} from '../../engine/refused.ts';
+} from '../../engine/errors.ts';
 import { TermReader, type Operator, type Term } from '../../engine/term.ts';
-import { MetOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
+import { FirstSeenOrder, type OrderRules } from '../../engine/value/tlcOrder.ts';
 import type { Value } from '../../engine/value/value.ts';
 import { declaredIn, writeTerm, type TermOptions } from '../../engine/write.ts';
 import type { State } from '../../smt/translation.ts';
@@ -32,7 +32,7 @@ export const termOf = ({ term, instances }: Part): Term =>
   instances.reduceRight<Term>((body, instance) => ({ ...instance, body }), term);
 
 export const isEngineError = (error: unknown): error is Error =>
-  isForTlc(error) || error instanceof RangeError;
+  shouldFallBackToTlc(error) || error instanceof RangeError;
 
 export const isUndefined = (error: unknown): error is EvaluationError =>
   error instanceof EvaluationError && !(error instanceof NotComputable);
@@ -55,7 +55,7 @@ export class Evaluator {
   readonly next: Term;
   readonly #cfg: Cfg;
   readonly #values: Map<string, Value>;
-  readonly #order: MetOrder;
+  readonly #order: FirstSeenOrder;
 
   /** `constants` supplies values for the constants that the cfg omits. */
   constructor(
@@ -72,7 +72,7 @@ export class Evaluator {
     this.variables = names;
     this.declared = { ...declared, values: this.#values };
     this.#cfg = cfg;
-    this.#order = new MetOrder(rules);
+    this.#order = new FirstSeenOrder(rules);
     const { initial, next } = this.behaviour([]);
     this.init = conjunction(initial.map(termOf));
     this.next = next === undefined ? builtin('FALSE', [], noSpan) : termOf(next);
@@ -137,8 +137,12 @@ export class Evaluator {
     };
   }
 
-  #start(term: Term, o: TermOptions, next: Value[]): ReturnType<typeof started>['made'] {
-    const written = writeTerm(this.syntax, this.declared, term, o);
-    return started(written, { order: this.#order, next }).made;
+  #start(
+    term: Term,
+    options: TermOptions,
+    next: Value[],
+  ): ReturnType<typeof instantiateCode>['made'] {
+    const compiled = writeTerm(this.syntax, this.declared, term, options);
+    return instantiateCode(compiled, { order: this.#order, next }).made;
   }
 }

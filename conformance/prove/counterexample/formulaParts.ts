@@ -12,7 +12,7 @@ export const isNot = (name: string): boolean => name === '\\lnot' || name === '\
 let copies = 0;
 
 /** Builds `LET Op(params) == body IN Op(args)`. The LET keeps the enclosing names in scope. */
-export function applied(
+export function applyOperator(
   { name, params }: Pick<Operator, 'name' | 'params'>,
   args: readonly Term[],
   body: Term,
@@ -49,7 +49,7 @@ export function selectPart(
       const operator = evaluator.definition(term.operator);
       if (operator === undefined || callers.includes(operator.id)) return undefined;
       const body = select(operator.body, [...callers, operator.id]);
-      return body && applied(operator, term.args, body);
+      return body && applyOperator(operator, term.args, body);
     }
     if (term.kind === 'let' || term.kind === 'instance') {
       const body = select(term.body, callers);

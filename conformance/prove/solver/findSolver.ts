@@ -2,7 +2,7 @@ import { execFile } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { dirname, resolve } from 'node:path';
 import { promisify } from 'node:util';
-import { workerOf } from '../../model/workerPool.ts';
+import { resolveWorkerPath } from '../../model/workerPool.ts';
 import { EnvironmentError } from '../../tlc/environmentError.ts';
 
 /** Pinned, because resource limits give reproducible results only within one solver version. */
@@ -33,7 +33,11 @@ function findWasmZ3(folders: readonly string[]): SolverProgram | undefined {
     try {
       const manifest = require.resolve('z3-solver/package.json');
       const { version } = require(manifest) as { version: string };
-      const args = [...wasmFlags, workerOf('wasmHost.js', import.meta.url), dirname(manifest)];
+      const args = [
+        ...wasmFlags,
+        resolveWorkerPath('wasmHost.js', import.meta.url),
+        dirname(manifest),
+      ];
       return { name: 'z3', version, build: 'wasm', command: process.execPath, args };
     } catch (error) {
       if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error;

@@ -1,6 +1,6 @@
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { spawn } from 'node:child_process';
-import { guard, killGroup } from '../../tlc/children.ts';
+import { registerForCleanup, killGroup } from '../../tlc/children.ts';
 import { endMarker, endRequest } from './protocol.ts';
 
 /** The solver reported an error, crashed or printed something unexpected, instead of answering. */
@@ -28,7 +28,7 @@ export class SolverProcess {
       env: { ...process.env, NODE_OPTIONS: '', NODE_EXTRA_CA_CERTS: '' },
     });
     const { stdin, stdout, stderr, pid } = this.#child;
-    const release = guard({ pid });
+    const release = registerForCleanup({ pid });
     // A broken pipe is reported by the close event.
     stdin.on('error', () => undefined);
     stdout.setEncoding('utf8').on('data', (text: string) => this.#receive(text));

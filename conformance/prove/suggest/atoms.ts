@@ -7,7 +7,15 @@ import { attempt } from '../counterexample/evaluator.ts';
 import { isAnd, isNot, isOr } from '../counterexample/formulaParts.ts';
 import { headOf, operandsOf } from './printTerm.ts';
 import { product, type Shape, type Shapes, type Variable } from './shapes.ts';
-import { atRoot, integer, op, quantified, reference, type Scoped, type Terms } from './terms.ts';
+import {
+  atRoot,
+  integer,
+  op,
+  quantified,
+  reference,
+  type Scoped,
+  type TermBuilder,
+} from './terms.ts';
 
 export interface Atom {
   readonly term: Term;
@@ -32,9 +40,9 @@ function isInteger(shape: Shape): boolean {
   return shape.items.every((each) => each.kind === 'number' || headOf(each) === '-.');
 }
 
-class Collector {
+class AtomCollector {
   readonly atoms = new Map<string, Atom>();
-  readonly #terms: Terms;
+  readonly #terms: TermBuilder;
   readonly #integers: Term[] = [];
   #visits = 0;
 
@@ -90,21 +98,23 @@ class Collector {
   }
 
   /** Adds the atoms that a shape suggests for `place`, which is a variable or a part of one. */
-  describe(place: Term, shape: Shape): void {
+  addShapeAtoms(place: Term, shape: Shape): void {
     const { shapes } = this;
     if (shape.kind === 'function')
       for (const key of shapes.patterns(shape.domain))
-        this.describe(op('$FcnApply', place, key), shape.range);
+        this.addShapeAtoms(op('$FcnApply', place, key), shape.range);
     else if (shape.kind === 'record')
       shape.parts.forEach((part, i) =>
-        this.describe(op('$RcdSelect', place, shape.keys[i]!), part),
+        this.addShapeAtoms(op('$RcdSelect', place, shape.keys[i]!), part),
       );
     else if (shape.kind === 'tuple')
-      shape.parts.forEach((part, i) => this.describe(op('$FcnApply', place, integer(i + 1)), part));
+      shape.parts.forEach((part, i) =>
+        this.addShapeAtoms(op('$FcnApply', place, integer(i + 1)), part),
+      );
     else if (shape.kind === 'set') {
       this.#add(op('=', place, op('$SetEnumerate')));
       for (const each of shapes.patterns(shape.element)) this.#add(op('\\in', each, place));
-    } else if (shape.kind === 'sequence') this.#describeSequence(place, shape.element);
+    } else if (shape.kind === 'sequence') this.#addSequenceAtoms(place, shape.element);
     else {
       if (isInteger(shape)) this.#integers.push(place);
       for (const each of shapes.patterns(shape))
@@ -112,7 +122,7 @@ class Collector {
     }
   }
 
-  #describeSequence(place: Term, element: Shape): void {
+  #addSequenceAtoms(place: Term, element: Shape): void {
     const length = this.#terms.standard('Len', place);
     if (length !== undefined) this.#integers.push(length);
     const [i, j] = [this.#terms.fresh('i'), this.#terms.fresh('j')];
@@ -128,11 +138,11 @@ class Collector {
   }
 
   /** Relates the quantified variables to each other, and all integers to each other. */
-  relate(): void {
+  addRelations(): void {
     const { shapes } = this;
     for (const sort of shapes.sorts.values()) {
       const any = reference(shapes.variable(sort));
-      this.#add(op('=', any, this.#renamed(any)));
+      this.#add(op('=', any, this.#withFreshVariables(any)));
       if (isInteger({ kind: 'sort', sort })) this.#integers.push(any);
       for (const other of shapes.sorts.values())
         if (other.values.every((each) => each instanceof SetValue))
@@ -144,13 +154,13 @@ class Collector {
       .map(({ id, name, span }): Term => ({ kind: 'constant', id, name, args: [], span }));
     for (const [i, left] of this.#integers.entries())
       for (const other of [integer(0), integer(1), ...constants, ...this.#integers.slice(i)]) {
-        const right = this.#renamed(other);
+        const right = this.#withFreshVariables(other);
         this.#add(op('=', left, right));
         for (const name of ['<', '>']) this.#add(this.#terms.standard(name, left, right));
       }
   }
 
-  #renamed(term: Term): Term {
+  #withFreshVariables(term: Term): Term {
     const fresh = this.shapes
       .variablesIn(term)
       .map(({ id, sort }) => [id, reference(this.shapes.variable(sort))] as const);
@@ -167,10 +177,10 @@ class Collector {
 
 /** Returns the atoms, simplest first. Some may be constant, equivalent or not always defined. */
 export function collectAtoms(shapes: Shapes, formulas: readonly Term[]): readonly Atom[] {
-  const collector = new Collector(shapes);
-  for (const { variable, shape } of shapes.types.values()) collector.describe(variable, shape);
+  const collector = new AtomCollector(shapes);
+  for (const { variable, shape } of shapes.types.values()) collector.addShapeAtoms(variable, shape);
   for (const formula of formulas) collector.visit(atRoot(formula), false);
-  collector.relate();
+  collector.addRelations();
   collector.addExistentials();
   return [...collector.atoms.values()].sort(
     (a, b) => Number(a.isDerived) - Number(b.isDerived) || a.text.length - b.text.length,

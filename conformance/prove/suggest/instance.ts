@@ -36,12 +36,12 @@ export class Instance {
       const nearest = reachableStates(evaluator, statesMax, () => false);
       return nearest.isComplete
         ? nearest
-        : { states: this.#deeper(nearest.states), isComplete: false };
+        : { states: this.#sampleDeeperStates(nearest.states), isComplete: false };
     });
   }
 
   /** A truncated breadth-first search misses the later phases of a protocol; random walks do not. */
-  #deeper(nearest: readonly Row[]): readonly Row[] {
+  #sampleDeeperStates(nearest: readonly Row[]): readonly Row[] {
     const states = nearest.slice(0, Math.ceil(nearest.length / 4));
     const seen = new StateTable(this.evaluator.variables.length);
     for (const state of states) seen.add(state);
@@ -96,64 +96,72 @@ export class Instance {
     return found;
   }
 
-  below(count: number): number {
+  randomBelow(count: number): number {
     return this.#random.below(Math.max(1, Math.floor(count)));
   }
 
   pick<T>(items: readonly T[]): T | undefined {
-    return items[this.below(items.length)];
+    return items[this.randomBelow(items.length)];
   }
 
   /** Returns a copy of the state in which one small part of one variable is changed at random. */
-  mutated(state: Row): Row {
-    const i = this.below(state.length);
+  mutateState(state: Row): Row {
+    const i = this.randomBelow(state.length);
     const shape = this.shapes.types.get(this.evaluator.variables[i]!)?.shape;
     const donor = this.pick(this.reachable.states)?.[i];
-    const value = attempt(() => this.#mutated(state[i]!, donor, shape ?? { kind: 'unknown' }));
+    const value = attempt(() => this.#mutateValue(state[i]!, donor, shape ?? { kind: 'unknown' }));
     return value === undefined ? state : state.with(i, value);
   }
 
   /** `donor` is the corresponding part of a reachable state, from which values may be copied. */
-  #mutated(value: Value, donor: Value | undefined, shape: Shape): Value | undefined {
-    if (this.below(8) === 0) return donor;
-    if (typeof value === 'number' && this.below(2) === 0) return (value + this.pick([-1, 1])!) | 0;
+  #mutateValue(value: Value, donor: Value | undefined, shape: Shape): Value | undefined {
+    if (this.randomBelow(8) === 0) return donor;
+    if (typeof value === 'number' && this.randomBelow(2) === 0)
+      return (value + this.pick([-1, 1])!) | 0;
     if (value instanceof SetValue && shape.kind === 'set') {
       const from = this.pick([value, donor, undefined]);
-      const item = from instanceof SetValue ? this.pick(from.items) : this.#any(shape.element);
+      const item =
+        from instanceof SetValue ? this.pick(from.items) : this.#randomValue(shape.element);
       if (item === undefined) return undefined;
       const others = value.items.filter((each) => !equal(each, item));
       return setOf(others.length < value.items.length ? others : [...others, item]);
     }
     if (value instanceof Fcn && shape.kind === 'function' && value.values.length > 0) {
-      const i = this.below(value.values.length);
-      const given = donor instanceof Fcn ? donor.values[i] : undefined;
-      const part = this.#mutated(value.values[i]!, given, shape.range);
+      const i = this.randomBelow(value.values.length);
+      const donorPart = donor instanceof Fcn ? donor.values[i] : undefined;
+      const part = this.#mutateValue(value.values[i]!, donorPart, shape.range);
       return part === undefined ? undefined : new Fcn(value.domain, value.values.with(i, part));
     }
-    return this.#any(shape) ?? donor;
+    return this.#randomValue(shape) ?? donor;
   }
 
-  #any(shape: Shape): Value | undefined {
+  #randomValue(shape: Shape): Value | undefined {
     switch (shape.kind) {
       case 'sort':
         return this.pick(this.elements(shape.sort));
       case 'listed':
-        return shape.items.length === 0 ? undefined : this.#constant(this.pick(shape.items)!);
+        return shape.items.length === 0
+          ? undefined
+          : this.#evaluateInRandomState(this.pick(shape.items)!);
       case 'integer':
-        return this.below(4);
+        return this.randomBelow(4);
       case 'union':
-        return this.#any(this.pick(shape.parts)!);
+        return this.#randomValue(this.pick(shape.parts)!);
       case 'set':
       case 'sequence': {
-        const items = Array.from({ length: this.below(4) }, () => this.#any(shape.element));
+        const items = Array.from({ length: this.randomBelow(4) }, () =>
+          this.#randomValue(shape.element),
+        );
         return (shape.kind === 'set' ? setOf : tuple)(items.filter((each) => each !== undefined));
       }
       case 'tuple':
       case 'record': {
-        const parts = shape.parts.map((each) => this.#any(each));
+        const parts = shape.parts.map((each) => this.#randomValue(each));
         if (!parts.every((each) => each !== undefined)) return undefined;
         if (shape.kind !== 'record') return tuple(parts);
-        return fromPairs(parts.map((each, i) => [this.#constant(shape.keys[i]!)!, each]));
+        return fromPairs(
+          parts.map((each, i) => [this.#evaluateInRandomState(shape.keys[i]!)!, each]),
+        );
       }
       case 'function':
       case 'unknown':
@@ -162,7 +170,7 @@ export class Instance {
   }
 
   /** A type may mention another variable, so this needs a state. */
-  #constant(term: Term): Value | undefined {
+  #evaluateInRandomState(term: Term): Value | undefined {
     const state = this.pick(this.reachable.states);
     return state && this.value(term, state);
   }

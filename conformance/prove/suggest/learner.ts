@@ -8,7 +8,7 @@ import type { Atom } from './atoms.ts';
 import type { Instance, Sample } from './instance.ts';
 import { headOf, operandsOf } from './printTerm.ts';
 import { product, type Shapes, type Sort, type Variable } from './shapes.ts';
-import { atRoot, op, quantified, reference, subterms, type Terms } from './terms.ts';
+import { atRoot, op, quantified, reference, subterms, type TermBuilder } from './terms.ts';
 
 type Bits = Int32Array;
 
@@ -51,14 +51,14 @@ export function hittingSets(
   max: number,
 ): number[][] {
   const found: number[][] = [];
-  const extend = (chosen: number[], left: readonly Bits[], allowed: Bits): void => {
-    spend(left.length);
-    const [nearest] = left;
+  const extend = (chosen: number[], remaining: readonly Bits[], allowed: Bits): void => {
+    spend(remaining.length);
+    const [nearest] = remaining;
     if (nearest === undefined) return void found.push(chosen);
     // Some position must separate the nearest row, and the last one must separate all rows.
     const isLast = chosen.length === size - 1;
     const options = allowed.slice();
-    for (const row of isLast ? left : [nearest]) {
+    for (const row of isLast ? remaining : [nearest]) {
       let any = 0;
       for (let i = 0; i < row.length; i++) any |= options[i]! &= row[i]! ^ target[i]!;
       if (any === 0) return;
@@ -68,7 +68,11 @@ export function hittingSets(
       if (found.length >= max) return;
       untried[i >> 5]! &= ~(1 << i);
       const bit = hasBit(target, i);
-      extend([...chosen, i], isLast ? [] : left.filter((row) => hasBit(row, i) === bit), untried);
+      extend(
+        [...chosen, i],
+        isLast ? [] : remaining.filter((row) => hasBit(row, i) === bit),
+        untried,
+      );
     }
   };
   extend([], nearestFirst(target, rows), new Int32Array(target.length).fill(-1));
@@ -151,7 +155,7 @@ class Prefix {
    * Returns clauses that exclude `sample` but none of the `examples`. Between calls, the caller may
    * only append to `examples`.
    */
-  separating(sample: Sample, examples: readonly Sample[], size: number): readonly Clause[] {
+  separatingClauses(sample: Sample, examples: readonly Sample[], size: number): readonly Clause[] {
     for (; this.#examplesRead < examples.length; this.#examplesRead++)
       for (const row of this.rows(examples[this.#examplesRead]!))
         this.#allowed.set(row.join(), row);
@@ -172,7 +176,7 @@ class Prefix {
   }
 
   /** Writes the clause as an implication, with as few negations as possible. */
-  formula({ row, columns }: Clause, terms: Terms): Term {
+  formula({ row, columns }: Clause, terms: TermBuilder): Term {
     const premises: Term[] = [];
     const conclusions: Term[] = [];
     const order = (i: number): string => this.#columns[i]!.args.join();
@@ -228,7 +232,7 @@ export function randomProbes(instance: Instance, types: Term): readonly Sample[]
   return Array.from({ length: probeCount }, (_, i) => {
     let state = instance.pick(instance.reachable.states)!;
     for (let changes = (i % 10) * state.length; changes > 0; changes--) {
-      const next = instance.mutated(state);
+      const next = instance.mutateState(state);
       if (instance.value(types, next) === true) state = next;
     }
     return { instance, state };
@@ -306,12 +310,12 @@ export class Learner {
       while (prefixes.length > 0) {
         const clauses: Clause[] = [];
         for (const prefix of prefixes) {
-          clauses.push(...prefix.separating(sample, this.#examples, sizeIn(prefix)));
+          clauses.push(...prefix.separatingClauses(sample, this.#examples, sizeIn(prefix)));
           yield;
         }
         const known = this.#examples.length;
         const found = yield* this.#firstValid(
-          ranked(clauses, others, this.probes.slice(0, rankingProbes)),
+          rankClauses(clauses, others, this.probes.slice(0, rankingProbes)),
           sample,
         );
         if (found !== undefined) return found;
@@ -342,7 +346,7 @@ export class Learner {
 }
 
 /** A logically stronger clause excludes more probes. */
-function ranked(
+function rankClauses(
   clauses: readonly Clause[],
   samples: readonly Sample[],
   probes: readonly Sample[],

@@ -24,7 +24,7 @@ import {
   type Grammar,
 } from './learner.ts';
 import { Shapes } from './shapes.ts';
-import { atRoot, op, Terms } from './terms.ts';
+import { atRoot, op, TermBuilder } from './terms.ts';
 
 interface Goals {
   /** The user's part of the inductive invariant. */
@@ -85,20 +85,20 @@ class Strengthening {
   /** Returns false if the learner's clauses cannot make the invariant inductive. */
   *complete(): Generator<void, boolean> {
     for (;;) {
-      let open = yield* this.counterexamples(this.lemmas, batchSize);
-      if (open.length === 0) {
+      let unresolved = yield* this.counterexamples(this.lemmas, batchSize);
+      if (unresolved.length === 0) {
         yield* this.#prune();
-        open = yield* this.counterexamples(this.lemmas, batchSize, thoroughWalks);
+        unresolved = yield* this.counterexamples(this.lemmas, batchSize, thoroughWalks);
       }
-      if (open.length === 0) return true;
-      while (open.length > 0) {
-        const { before, after } = open[0]!;
-        const others = open.slice(0, batchSize).map((step) => step.before);
+      if (unresolved.length === 0) return true;
+      while (unresolved.length > 0) {
+        const { before, after } = unresolved[0]!;
+        const others = unresolved.slice(0, batchSize).map((step) => step.before);
         const lemma = yield* this.learner.exclude(before, others);
         if (lemma !== undefined) this.lemmas = [...this.lemmas, lemma];
         // Every invariant in this grammar includes `before`, so an inductive one includes `after`.
         else if (after === undefined || !this.#allowFrom(after)) return false;
-        open = open.filter((step) => refutes(step, this.lemmas));
+        unresolved = unresolved.filter((step) => refutes(step, this.lemmas));
       }
     }
   }
@@ -155,11 +155,12 @@ class Strengthening {
   #start(): Sample | undefined {
     const first = this.#instances[0]!;
     // The next counterexample is often a predecessor or a variant of an earlier one.
-    if (this.#steps.length > 0 && first.below(3) === 0) return first.pick(this.#steps)!.before;
-    const instance = first.below(2) === 0 ? first : first.pick(this.#instances)!;
+    if (this.#steps.length > 0 && first.randomBelow(3) === 0)
+      return first.pick(this.#steps)!.before;
+    const instance = first.randomBelow(2) === 0 ? first : first.pick(this.#instances)!;
     const { states } = instance.reachable;
     // States near the initial ones are few, but enable the most actions.
-    const state = states[first.below(states.length ** first.pick([0.4, 0.7, 1, 1])!)];
+    const state = states[first.randomBelow(states.length ** first.pick([0.4, 0.7, 1, 1])!)];
     return state && { instance, state };
   }
 
@@ -174,8 +175,8 @@ class Strengthening {
     let current = start.state;
     for (let i = 0; i < length; i++) {
       let state: Row = current;
-      for (let changes = instance.below(3); changes >= 0; changes--)
-        state = instance.mutated(state);
+      for (let changes = instance.randomBelow(3); changes >= 0; changes--)
+        state = instance.mutateState(state);
       const before = { instance, state };
       if (!allHold(lemmas, before) || !satisfies(before, invariant)) continue;
       const isVisited = instance === this.#instances[0] && visited.add(state) < 0;
@@ -189,7 +190,7 @@ class Strengthening {
         const after = { instance, state: next };
         if (!allHold(lemmas, after)) return { before, after };
       }
-      current = instance.below(4) === 0 ? (instance.pick(successors) ?? state) : state;
+      current = instance.randomBelow(4) === 0 ? (instance.pick(successors) ?? state) : state;
     }
     return undefined;
   }
@@ -220,7 +221,7 @@ const statesMax = 20_000;
  */
 const otherStatesMax = 3_000;
 
-function enlarged(entry: CfgConstant): CfgConstant {
+function withExtraElement(entry: CfgConstant): CfgConstant {
   const set = entry.kind === '=' ? parseValue(entry.value) : undefined;
   if (!(set instanceof SetValue) || !(set.items[0] instanceof AtomValue)) return entry;
   const element = (set.items[0].isModel ? model : string)(`extra${entry.name}`);
@@ -247,7 +248,7 @@ export class LemmaSearch {
     const { syntax, cfg, invariants, properties } = input;
     const evaluator = new Evaluator(syntax, cfg, rules);
     const named = (name: string): Term => evaluator.named(name);
-    this.shapes = new Shapes(new Terms(evaluator));
+    this.shapes = new Shapes(new TermBuilder(evaluator));
     for (const name of invariants) this.shapes.readTypes(atRoot(named(name)));
     const temporal = properties.filter((name) => isTemporal(named(name)));
     const predicates = properties.filter((name) => !temporal.includes(name));
@@ -314,7 +315,7 @@ export class LemmaSearch {
     yield;
     const { syntax, cfg } = this.input;
     const constants = cfg.constants.map((entry) =>
-      open.includes(entry.name) ? enlarged(entry) : entry,
+      open.includes(entry.name) ? withExtraElement(entry) : entry,
     );
     const evaluator = new Evaluator(syntax, { ...cfg, constants }, this.rules);
     const isAllowed = syntax.assumptions.every(

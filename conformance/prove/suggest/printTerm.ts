@@ -1,6 +1,6 @@
 // Prints the terms that lemmas are made of as TLA+, on one line.
 
-import { UnsupportedError } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/errors.ts';
 import type { Parameter, Term } from '../../engine/term.ts';
 import { formatString } from '../../value/format.ts';
 
@@ -54,7 +54,7 @@ class Printer {
   ) {}
 
   /** Returns a printer with unused names for `params`, because TLA+ does not allow shadowing. */
-  binding(params: readonly Parameter[]): Printer {
+  withParameters(params: readonly Parameter[]): Printer {
     const names = new Map(this.names);
     for (const { id, name } of params) {
       let free = name;
@@ -66,29 +66,29 @@ class Printer {
   }
 
   text(term: Term, above = -1): string {
-    const [text, own] = this.#print(term);
-    return own > above ? text : `(${text})`;
+    const [text, ownLevel] = this.#print(term);
+    return ownLevel > above ? text : `(${text})`;
   }
 
   #print(term: Term): Printed {
     if (term.kind === 'number') return [String(term.value), level.closed];
     if (term.kind === 'string') return [formatString(term.value), level.closed];
     if (term.kind === 'parameter') return [this.names.get(term.id) ?? term.id, level.closed];
-    if (term.kind === 'binding') return this.#quantified(term);
+    if (term.kind === 'binding') return this.#printQuantified(term);
     const [name, args] = [headOf(term), operandsOf(term)];
     const prefix = prefixes.get(name);
     if (prefix !== undefined) {
-      const own = prefix === '~' ? level.relation : level.operation;
-      return [prefix + this.text(args[0]!, level.operation), own];
+      const ownLevel = prefix === '~' ? level.relation : level.operation;
+      return [prefix + this.text(args[0]!, level.operation), ownLevel];
     }
     const infix = spellings.get(name) ?? name;
-    const [own] = infixLevels.find(([, all]) => all.includes(infix)) ?? [];
-    if (own === undefined) return [this.#closed(name, args), level.closed];
+    const [ownLevel] = infixLevels.find(([, all]) => all.includes(infix)) ?? [];
+    if (ownLevel === undefined) return [this.#printClosed(name, args), level.closed];
     if (args.length === 1) return this.#print(args[0]!);
-    return [args.map((each) => this.text(each, own)).join(` ${infix} `), own];
+    return [args.map((each) => this.text(each, ownLevel)).join(` ${infix} `), ownLevel];
   }
 
-  #closed(name: string, args: readonly Term[]): string {
+  #printClosed(name: string, args: readonly Term[]): string {
     const list = (): string => args.map((each) => this.text(each, level.open)).join(', ');
     const at = (i: number, above = -1): string => this.text(args[i]!, above);
     const fields = (sign: string): string =>
@@ -120,8 +120,8 @@ class Printer {
     }
   }
 
-  #quantified({ name, binders, args }: Extract<Term, { kind: 'binding' }>): Printed {
-    const inner = this.binding(binders.flatMap(({ params }) => params));
+  #printQuantified({ name, binders, args }: Extract<Term, { kind: 'binding' }>): Printed {
+    const inner = this.withParameters(binders.flatMap(({ params }) => params));
     const bounds = binders
       .map(({ params, isTuple, domain }) => {
         if (domain === undefined) throw new UnsupportedError('an unbounded quantifier in a lemma');
@@ -144,4 +144,4 @@ export const printTerm = (
   term: Term,
   taken: ReadonlySet<string>,
   free: readonly Parameter[] = [],
-): string => new Printer(taken).binding(free).text(term);
+): string => new Printer(taken).withParameters(free).text(term);

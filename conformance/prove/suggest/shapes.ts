@@ -6,7 +6,7 @@ import type { Value } from '../../engine/value/value.ts';
 import { attempt, type Evaluator } from '../counterexample/evaluator.ts';
 import { isAnd } from '../counterexample/formulaParts.ts';
 import { headOf, operandsOf } from './printTerm.ts';
-import { atRoot, op, reference, subterms, type Scoped, type Terms } from './terms.ts';
+import { atRoot, op, reference, subterms, type Scoped, type TermBuilder } from './terms.ts';
 
 /** A small constant set that lemmas may quantify over. */
 export interface Sort {
@@ -54,7 +54,7 @@ export class Shapes {
   >();
   readonly #variables = new Map<string, Variable>();
 
-  constructor(readonly terms: Terms) {}
+  constructor(readonly terms: TermBuilder) {}
 
   readTypes(scoped: Scoped): void {
     const body = this.terms.unfold(scoped);

@@ -3,8 +3,8 @@
 
 import { readFile } from 'node:fs/promises';
 import { orderRules } from '../../engine/readProgram.ts';
-import { LimitReached } from '../../engine/refused.ts';
-import { runYielding } from '../../engine/turns.ts';
+import { LimitReached } from '../../engine/errors.ts';
+import { runYielding } from '../../engine/runYielding.ts';
 import {
   definitionsText,
   failedObligations,
@@ -39,14 +39,14 @@ const searchMs = 120_000;
 
 function definitionsOf(search: LemmaSearch, lemmas: readonly Candidate[]): Finding['definitions'] {
   const taken = new Set(search.shapes.terms.taken);
-  const numbered = (stem: string, from: number): string => {
+  const uniqueName = (stem: string, from: number): string => {
     let number = from;
     while (taken.has(`${stem}${number}`)) number++;
     taken.add(`${stem}${number}`);
     return `${stem}${number}`;
   };
-  const named = lemmas.map(({ text }) => ({ name: numbered('Lemma', 1), body: text }));
-  const name = taken.has('IndInv') ? numbered('IndInv', 2) : 'IndInv';
+  const named = lemmas.map(({ text }) => ({ name: uniqueName('Lemma', 1), body: text }));
+  const name = taken.has('IndInv') ? uniqueName('IndInv', 2) : 'IndInv';
   return [
     ...named,
     { name, body: [...search.conjuncts, ...named.map((each) => each.name)].join(' /\\ ') },
@@ -75,7 +75,7 @@ function obstacleOf(report: ProofReport): string {
   return report.problems[0]?.message ?? open ?? 'the solver could not decide';
 }
 
-function endedBy(error: unknown, signal: AbortSignal): Omit<Finding, 'definitions'> {
+function findingFromError(error: unknown, signal: AbortSignal): Omit<Finding, 'definitions'> {
   if (signal.aborted) {
     if ((signal.reason as Error).name !== 'TimeoutError') throw signal.reason;
     return { result: 'incomplete', detail: 'the time limit was reached' };
@@ -87,7 +87,7 @@ function endedBy(error: unknown, signal: AbortSignal): Omit<Finding, 'definition
   return { result: 'incomplete', detail: error.message };
 }
 
-class Rounds {
+class SuggestionLoop {
   /** The result to report if no later round succeeds. */
   best: Finding | undefined;
   #timeoutMs = searchMs;
@@ -181,7 +181,7 @@ export async function suggest(
   const { signal = new AbortController().signal } = tools;
   const { scope, report, refutations } = failed;
   let evidence = { states: 0, truncated: true };
-  let rounds: Rounds | undefined;
+  let rounds: SuggestionLoop | undefined;
   try {
     signal.throwIfAborted();
     if (scope === undefined || (report.problems.length > 0 && refutations.length === 0))
@@ -190,9 +190,9 @@ export async function suggest(
     const search = new LemmaSearch({ ...request, invariants: report.invariants }, rules);
     const { states, isComplete } = search.instance.reachable;
     evidence = { states: states.length, truncated: !isComplete };
-    rounds = new Rounds(request, search, { ...tools, signal });
+    rounds = new SuggestionLoop(request, search, { ...tools, signal });
     return { ...(await rounds.complete(failed)), ...evidence };
   } catch (error) {
-    return { ...withFallback(endedBy(error, signal), rounds?.best), ...evidence };
+    return { ...withFallback(findingFromError(error, signal), rounds?.best), ...evidence };
   }
 }

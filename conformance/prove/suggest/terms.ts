@@ -1,7 +1,7 @@
 // Builds terms that can be written at the end of the root module.
 
 import { builtin, parameter } from '../../engine/actionSteps.ts';
-import { UnsupportedError } from '../../engine/refused.ts';
+import { UnsupportedError } from '../../engine/errors.ts';
 import type { Parameter, Term } from '../../engine/term.ts';
 import { spend } from '../../engine/value/budget.ts';
 import { attempt, noSpan, type Evaluator } from '../counterexample/evaluator.ts';
@@ -58,7 +58,7 @@ const opposites: ReadonlyMap<string, string> = new Map(
   ).flatMap(([a, b]) => [[a, b] as const, [b, a] as const]),
 );
 
-export class Terms {
+export class TermBuilder {
   readonly taken: ReadonlySet<string>;
   #count = 0;
 
@@ -122,7 +122,7 @@ export class Terms {
   #resolve(scoped: Scoped): Term {
     const { term, names } = scoped;
     if (term.kind === 'number' || term.kind === 'string') return term;
-    if (term.kind === 'binding') return this.#renamed(scoped, term);
+    if (term.kind === 'binding') return this.#renameBoundVariables(scoped, term);
     const args = (): Term[] =>
       operandsOf(term).map((each) => this.#resolve({ ...scoped, term: each }));
     if (term.kind === 'builtin' || ('id' in term && !names.has(term.id)))
@@ -147,7 +147,7 @@ export class Terms {
     );
   }
 
-  #renamed(scoped: Scoped, term: Extract<Term, { kind: 'binding' }>): Term {
+  #renameBoundVariables(scoped: Scoped, term: Extract<Term, { kind: 'binding' }>): Term {
     const names = new Map(scoped.names);
     const binders = term.binders.map(({ params, domain, isTuple }) => ({
       isTuple,

@@ -5,7 +5,7 @@
 import type { ActionArguments, Constants, ModelState } from '../../binding/binding.ts';
 import type { RunningAction, RunningBinding } from '../../binding/runningBinding.ts';
 import type { Picks } from '../../system/picks.ts';
-import { isForTlc, isStackOverflow } from '../../engine/refused.ts';
+import { shouldFallBackToTlc, isStackOverflow } from '../../engine/errors.ts';
 import type { EdgeLabel } from '../../graph/graph.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { withPicked } from '../../spec/parameterNames.ts';
@@ -22,16 +22,16 @@ import type { AdapterPool } from './adapterProcess.ts';
 import { ExecSubject, type ExecStep } from './execSubject.ts';
 import { choosesAdvice, PickedLabels } from './pickedLabels.ts';
 import { startRequest, stepText, type Greeting } from './protocol.ts';
-import { Replies } from './replies.ts';
+import { ReplyDecoder } from './replyDecoder.ts';
 import { StateShape } from './stateShape.ts';
 
 interface Prepared {
   readonly target: ReplayTarget;
-  readonly replies: Replies;
+  readonly replies: ReplyDecoder;
   readonly offerable?: readonly Int32Array[];
 }
 
-interface Options {
+interface PrepareOptions {
   readonly picks: Picks | undefined;
   readonly hidden: readonly string[];
   readonly signal: AbortSignal;
@@ -45,53 +45,63 @@ interface States {
   readonly rows: readonly Int32Array[];
 }
 
-async function prepare(given: ReplayTarget, o: Options): Promise<Prepared> {
-  const parameterNames = withPicked(given.facts.parameterNames, o.picks?.names);
-  const named = { ...given, facts: { ...given.facts, parameterNames } };
+async function prepare(original: ReplayTarget, options: PrepareOptions): Promise<Prepared> {
+  const parameterNames = withPicked(original.facts.parameterNames, options.picks?.names);
+  const named = { ...original, facts: { ...original.facts, parameterNames } };
   try {
-    return given.graph === undefined ? prepareTraces(named, o) : await prepareGraph(named, o);
+    return original.graph === undefined
+      ? prepareTraces(named, options)
+      : await prepareGraph(named, options);
   } catch (error) {
-    throw explained(error);
+    throw explainEngineError(error);
   }
 }
 
 /** Converts an engine error into a UsageError with advice. Other errors are returned unchanged. */
-export function explained(error: unknown): unknown {
-  if (!isForTlc(error) && !isStackOverflow(error)) return error;
+export function explainEngineError(error: unknown): unknown {
+  if (!shouldFallBackToTlc(error) && !isStackOverflow(error)) return error;
   const message = `the arguments that an action picks with \\E cannot be evaluated: ${(error as Error).message}`;
   return new UsageError('exec-picks', message, choosesAdvice, error);
 }
 
-async function prepareGraph(given: ReplayTarget, o: Options): Promise<Prepared> {
-  const { facts } = given;
-  const model = given.graph!;
-  const replies = repliesFor(given, { ...model, rows: [model.states] }, o);
-  if (o.picks === undefined) return { target: given, replies };
-  const labels = new PickedLabels(o.picks, model.values, model.variables);
-  const { graph, offerable } = await labels.graph(model, facts.boundedLeaves, o.signal);
-  return { target: { ...given, graph }, replies, offerable };
+async function prepareGraph(original: ReplayTarget, options: PrepareOptions): Promise<Prepared> {
+  const { facts } = original;
+  const model = original.graph!;
+  const replies = createReplyDecoder(original, { ...model, rows: [model.states] }, options);
+  if (options.picks === undefined) return { target: original, replies };
+  const labels = new PickedLabels(options.picks, model.values, model.variables);
+  const { graph, offerable } = await labels.relabelGraph(
+    model,
+    facts.boundedLeaves,
+    options.signal,
+  );
+  return { target: { ...original, graph }, replies, offerable };
 }
 
-function prepareTraces(given: ReplayTarget, o: Options): Prepared {
-  const { facts } = given;
-  const { traces, values, variables, labels } = unpackTraces(given.traces!.traces);
-  const allowed = (given.traces!.probes ?? []).flatMap((probe) =>
+function prepareTraces(original: ReplayTarget, options: PrepareOptions): Prepared {
+  const { facts } = original;
+  const { traces, values, variables, labels } = unpackTraces(original.traces!.traces);
+  const allowed = (original.traces!.probes ?? []).flatMap((probe) =>
     probe ? unpackProbe({ variables, values }, probe).allowed : [],
   );
   const rows = [...traces.map(({ states }) => states), ...allowed];
-  const replies = repliesFor(given, { variables, values, labels, rows }, o);
-  if (o.picks === undefined) return { target: given, replies };
-  const picked = new PickedLabels(o.picks, values, variables);
+  const replies = createReplyDecoder(original, { variables, values, labels, rows }, options);
+  if (options.picks === undefined) return { target: original, replies };
+  const picked = new PickedLabels(options.picks, values, variables);
   const arity = (action: string): number => facts.parameterNames[action]?.length ?? 0;
   const packed = packTraces(
     values,
-    traces.map((trace) => picked.trace(trace, labels, arity)),
+    traces.map((trace) => picked.relabelTrace(trace, labels, arity)),
     { variables, labels: labels.filter((label) => !picked.isPicking(label)) },
   );
-  return { target: { ...given, traces: { ...given.traces!, traces: packed } }, replies };
+  return { target: { ...original, traces: { ...original.traces!, traces: packed } }, replies };
 }
 
-function repliesFor({ facts }: ReplayTarget, states: States, { hidden }: Options): Replies {
+function createReplyDecoder(
+  { facts }: ReplayTarget,
+  states: States,
+  { hidden }: PrepareOptions,
+): ReplyDecoder {
   const { variables, values, labels, rows } = states;
   const shape = new StateShape(new Set(modelValuesIn({ facts, values, labels })));
   for (const [column, name] of variables.entries()) {
@@ -101,7 +111,7 @@ function repliesFor({ facts }: ReplayTarget, states: States, { hidden }: Options
     for (const id of ids) shape.addEntry(name, values.value(id));
   }
   const visible = variables.filter((name) => !hidden.includes(name));
-  return new Replies(shape, visible);
+  return new ReplyDecoder(shape, visible);
 }
 
 export interface AdapterOptions {
@@ -131,8 +141,8 @@ export class Adapter {
   private readonly steps = new WeakMap<ActionArguments, ExecStep>();
   private prepared: Omit<Prepared, 'target'> | undefined;
 
-  constructor(private readonly o: AdapterOptions) {
-    const { command, spec, greeting } = o;
+  constructor(private readonly options: AdapterOptions) {
+    const { command, spec, greeting } = options;
     this.command = command;
     const actions: Record<string, RunningAction<ExecSubject>> = {};
     for (const names of greeting.actions.map((each) => [each].flat())) {
@@ -150,7 +160,7 @@ export class Adapter {
       ...(greeting.hidden?.length && { hidden: greeting.hidden }),
       ...(greeting.ignored?.length && { ignored: greeting.ignored }),
       refines: greeting.refines === true,
-      subjects: o.processes,
+      subjects: options.processes,
       stepMs: unlimitedMs,
       start: (constants, initial) => this.start(constants, initial),
       observe: (subject) => subject.observe(),
@@ -161,23 +171,23 @@ export class Adapter {
   }
 
   get isBroken(): boolean {
-    return this.o.pool.isBroken;
+    return this.options.pool.isBroken;
   }
 
   /** Returns the target with the arguments that the adapter needs. */
-  async prepare(given: ReplayTarget, signal: AbortSignal): Promise<ReplayTarget> {
-    const { picks } = this.o;
-    const prepared = await prepare(given, { picks, hidden: this.binding.hidden ?? [], signal });
+  async prepare(original: ReplayTarget, signal: AbortSignal): Promise<ReplayTarget> {
+    const { picks } = this.options;
+    const prepared = await prepare(original, { picks, hidden: this.binding.hidden ?? [], signal });
     this.prepared = prepared;
     return prepared.target;
   }
 
   get picks(): Picks | undefined {
-    return this.o.picks;
+    return this.options.picks;
   }
 
   /** Replaces `prepare` if the model's states are computed on demand. */
-  decodeWith(replies: Replies): void {
+  decodeWith(replies: ReplyDecoder): void {
     this.prepared = { replies };
   }
 
@@ -200,7 +210,7 @@ export class Adapter {
    */
   async restart(): Promise<Failure | undefined> {
     try {
-      await this.o.pool.close();
+      await this.options.pool.close();
       return undefined;
     } catch (error) {
       if (!(error instanceof AdapterError)) throw error;
@@ -209,7 +219,11 @@ export class Adapter {
   }
 
   private start(constants: Constants, initial: ModelState): ExecSubject {
-    return new ExecSubject(this.o.pool, this.prepared!.replies, startRequest(constants, initial));
+    return new ExecSubject(
+      this.options.pool,
+      this.prepared!.replies,
+      startRequest(constants, initial),
+    );
   }
 
   private stepOf(outcomes: readonly string[], args: ActionArguments): ExecStep {

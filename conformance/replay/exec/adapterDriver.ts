@@ -3,7 +3,7 @@
  * than a step, so the driver announces its calls as far ahead as the model determines them, and
  * they are sent in one batch.
  */
-import { edgesOf, type Nodes, targets } from '../compare.ts';
+import { edgesOf, type Nodes, targetNodes } from '../compare.ts';
 import type { PlannedStep } from '../driver.ts';
 import type { Call } from '../running/instance.ts';
 import { RunningDriver } from '../running/runningDriver.ts';
@@ -28,9 +28,9 @@ export class AdapterDriver<S> extends RunningDriver<S> {
   /**
    * An adapter is never called with an argument that may not exist, such as a message never sent.
    */
-  override offerable(nodes: Nodes): Iterable<number> {
+  override callableLabels(nodes: Nodes): Iterable<number> {
     const [first, ...others] = nodes.map((node) => this.#adapter.offerable(node));
-    if (first === undefined) return super.offerable(nodes);
+    if (first === undefined) return super.callableLabels(nodes);
     return first.filter((label) => others.every((labels) => labels!.includes(label)));
   }
 
@@ -48,7 +48,7 @@ export class AdapterDriver<S> extends RunningDriver<S> {
     const isDetermined =
       edges.every((other) => this.sameView(graph.edgeTarget[other]!, graph.edgeTarget[edge]!)) &&
       (nodes.length === 1 || nodes.every((node) => edgesOf(this, [node], label).length > 0));
-    return isDetermined ? targets(this, edges) : undefined;
+    return isDetermined ? targetNodes(this, edges) : undefined;
   }
 
   #isOtherOutcome(edge: number, call: Call<S>): boolean {

@@ -11,7 +11,7 @@ import { performance } from 'node:perf_hooks';
 import { stripVTControlCharacters } from 'node:util';
 import { ModelUndecided } from '../../model/modelUndecided.ts';
 import { BadValueError } from '../../recording/decodeValue.ts';
-import { guard, killGroup } from '../../tlc/children.ts';
+import { registerForCleanup, killGroup } from '../../tlc/children.ts';
 import { watch } from '../../tlc/watchdog.ts';
 import { AdapterError } from './adapterError.ts';
 import {
@@ -54,7 +54,7 @@ export class AdapterProcess {
   private failure: Promise<AdapterError> | undefined;
   private startError: Error | undefined;
   private isKilled = false;
-  private partial = '';
+  private partialLine = '';
   private output = '';
   /** The number of replies that arrived without a pending request, such as during shutdown. */
   private lateReplies = 0;
@@ -67,11 +67,11 @@ export class AdapterProcess {
     const child = spawn(program, args, { cwd: command.cwd, detached, windowsHide: true });
     this.child = child;
     const { pid } = child;
-    const releases = [guard({ pid }), watch(pid)];
+    const releases = [registerForCleanup({ pid }), watch(pid)];
     child.on('error', (error) => (this.startError = error));
     // A write to a dead process fails. Its exit is reported instead.
     child.stdin.on('error', () => undefined);
-    child.stdout.setEncoding('utf8').on('data', (text: string) => this.read(text));
+    child.stdout.setEncoding('utf8').on('data', (text: string) => this.onStdout(text));
     child.stderr.setEncoding('utf8').on('data', (text: string) => this.log(text));
     child.on('exit', () => {
       killGroup(pid);
@@ -82,7 +82,7 @@ export class AdapterProcess {
     this.closed = new Promise((resolve) => {
       child.on('close', () => {
         for (const release of releases) release();
-        if (this.partial !== '') this.log(this.partial);
+        if (this.partialLine !== '') this.log(this.partialLine);
         resolve();
         if (this.request !== undefined) void this.fail(() => this.exitText());
       });
@@ -95,7 +95,7 @@ export class AdapterProcess {
   }
 
   /** Sends `text` and waits for `count` replies, each at most `limitMs` after the previous one. */
-  async ask(text: string, count: number, limitMs: number): Promise<string[]> {
+  async sendRequest(text: string, count: number, limitMs: number): Promise<string[]> {
     if (this.hasFailed()) throw await this.failure!;
     if (this.hasExited) throw await this.fail(() => this.exitText());
     const replies = await new Promise<string[]>((resolve, reject) => {
@@ -113,7 +113,7 @@ export class AdapterProcess {
   }
 
   /** Shuts the process down gracefully. Throws if it failed after its last reply. */
-  async end(limitMs: number): Promise<void> {
+  async shutDown(limitMs: number): Promise<void> {
     if (this.request !== undefined) return void (await this.fail(() => 'the run has ended'));
     await this.stop(limitMs);
     if (this.failure !== undefined) throw await this.failure;
@@ -122,14 +122,14 @@ export class AdapterProcess {
   }
 
   /**
-   * Stops the process because of a fault. `what` builds the message once the process has exited.
+   * Stops the process because of a fault. `describeFault` builds the message once the process has exited.
    */
-  fail(what: () => string, isTimeout = false): Promise<AdapterError> {
+  fail(describeFault: () => string, isTimeout = false): Promise<AdapterError> {
     const { request } = this;
     this.request = undefined;
     clearInterval(request?.timer);
     this.failure ??= this.stop(graceMs).then(
-      () => new AdapterError(what(), this.details(), isTimeout),
+      () => new AdapterError(describeFault(), this.details(), isTimeout),
     );
     if (request !== undefined) void this.failure.then(request.reject);
     return this.failure;
@@ -159,31 +159,31 @@ export class AdapterProcess {
     const request = this.request!;
     request.silentTicks += 1;
     if (request.silentTicks <= ticksPerLimit) return;
-    const what = (): string =>
+    const describeFault = (): string =>
       this.lateReplies > 0
         ? 'the adapter replied only after its input was closed: flush stdout after each request'
         : `the adapter did not reply within ${Math.round(limitMs)} ms`;
-    void this.fail(what, true);
+    void this.fail(describeFault, true);
   }
 
-  private read(text: string): void {
+  private onStdout(text: string): void {
     const lines = text.split('\n');
-    lines[0] = this.partial + lines[0];
-    this.partial = lines.pop()!;
+    lines[0] = this.partialLine + lines[0];
+    this.partialLine = lines.pop()!;
     for (const line of lines) {
       // A log message without a newline may precede the prefix.
       const at = line.indexOf(replyPrefix);
       if (at !== 0) this.log(`${at < 0 ? line : line.slice(0, at)}\n`);
-      if (at >= 0) this.reply(line.slice(at + replyPrefix.length));
+      if (at >= 0) this.onReply(line.slice(at + replyPrefix.length));
       else if (isBareGreeting(line))
         void this.fail(() => `the adapter's greeting does not start with "${replyPrefix}"`);
     }
-    if (this.partial.length <= lineMax) return;
-    this.partial = '';
+    if (this.partialLine.length <= lineMax) return;
+    this.partialLine = '';
     void this.fail(() => `the adapter printed a line of more than ${lineMax >> 20} MB`);
   }
 
-  private reply(line: string): void {
+  private onReply(line: string): void {
     const { request } = this;
     if (request === undefined) {
       this.lateReplies += 1;
@@ -228,12 +228,12 @@ export class AdapterProcess {
 }
 
 /** The startup timeout, which is long enough for `go run` or `cargo run` to compile first. */
-const startMs = 60_000;
+const startupTimeoutMs = 60_000;
 const stepMsDefault = 5_000;
 /**
  * If the first process sends no greeting for this long, its input is closed, which makes it flush.
  */
-const patienceMs = 1_000;
+const flushAfterMs = 1_000;
 
 /** The processes of one adapter command. Each serves one path at a time and is then reused. */
 export class AdapterPool {
@@ -242,7 +242,7 @@ export class AdapterPool {
   /** Set if the adapter is too slow for batches, whose replies may stay in its output buffer. */
   isSlow = false;
   stepMs = stepMsDefault;
-  private readonly all = new Set<AdapterProcess>();
+  private readonly processes = new Set<AdapterProcess>();
   private readonly idle: AdapterProcess[] = [];
 
   constructor(
@@ -259,17 +259,19 @@ export class AdapterPool {
     if (signal.aborted) throw new ModelUndecided('interrupted');
     const interrupt = (): void => void this.close().catch(() => undefined);
     signal.addEventListener('abort', interrupt);
-    const begun = performance.now();
+    const startedMs = performance.now();
     let process = this.spawn();
-    const timer = setTimeout(() => process.closeInput(), patienceMs);
+    const timer = setTimeout(() => process.closeInput(), flushAfterMs);
     try {
-      const greeting = await this.greet(process, startMs).finally(() => clearTimeout(timer));
+      const greeting = await this.greet(process, startupTimeoutMs).finally(() =>
+        clearTimeout(timer),
+      );
       this.stepMs = greeting.stepMs ?? stepMsDefault;
       if (!process.isIdle) {
-        await process.end(this.stepMs);
+        await process.shutDown(this.stepMs);
         signal.throwIfAborted();
         process = this.spawn();
-        await this.greet(process, this.stepMs + 2 * (performance.now() - begun));
+        await this.greet(process, this.stepMs + 2 * (performance.now() - startedMs));
       }
       this.idle.push(process);
       return greeting;
@@ -286,44 +288,44 @@ export class AdapterPool {
 
   async start(): Promise<AdapterProcess> {
     const process = this.spawn();
-    await this.greet(process, startMs);
+    await this.greet(process, startupTimeoutMs);
     return process;
   }
 
   /** Returns a process to the pool, or stops it if it is still busy. */
   async release(process: AdapterProcess): Promise<void> {
     if (process.isIdle) return void this.idle.push(process);
-    this.all.delete(process);
-    await process.end(this.stepMs);
+    this.processes.delete(process);
+    await process.shutDown(this.stepMs);
   }
 
   /** Removes a process whose failure has already been handled. */
-  forget(process: AdapterProcess): void {
-    this.all.delete(process);
+  remove(process: AdapterProcess): void {
+    this.processes.delete(process);
   }
 
   /** Stops all processes; later paths start new ones. Throws if one of them exits with an error. */
   async close(): Promise<void> {
-    const ending = [...this.all].map((process) => process.end(this.stepMs));
-    this.all.clear();
+    const shutdowns = [...this.processes].map((process) => process.shutDown(this.stepMs));
+    this.processes.clear();
     this.idle.length = 0;
-    for (const ended of await Promise.allSettled(ending))
-      if (ended.status === 'rejected') throw ended.reason;
+    for (const result of await Promise.allSettled(shutdowns))
+      if (result.status === 'rejected') throw result.reason;
   }
 
   private spawn(): AdapterProcess {
     const process = new AdapterProcess(this.command);
-    this.all.add(process);
+    this.processes.add(process);
     return process;
   }
 
   private async greet(process: AdapterProcess, limitMs: number): Promise<Greeting> {
     let line = '';
     try {
-      [line = ''] = await process.ask(greetingRequest(this.spec), 1, limitMs);
+      [line = ''] = await process.sendRequest(greetingRequest(this.spec), 1, limitMs);
       return parseGreeting(line);
     } catch (error) {
-      this.forget(process);
+      this.remove(process);
       if (!(error instanceof BadValueError)) throw error;
       throw await process.fail(() => invalidText('greeting', error.message, line));
     }

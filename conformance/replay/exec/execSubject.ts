@@ -12,7 +12,7 @@ import { outcome } from '../../binding/outcome.ts';
 import { AdapterError } from './adapterError.ts';
 import type { AdapterPool, AdapterProcess } from './adapterProcess.ts';
 import { stepsRequest } from './protocol.ts';
-import type { Replies, Result } from './replies.ts';
+import type { ReplyDecoder, DecodedReply } from './replyDecoder.ts';
 
 /** One call of an action, as it is sent. */
 export interface ExecStep {
@@ -23,7 +23,7 @@ export interface ExecStep {
   readonly briefText: string;
 }
 
-interface Queued {
+interface QueuedCall {
   readonly step: ExecStep;
   /**
    * Set for a disabled action that is followed by another one. Its refusal may omit the state,
@@ -33,7 +33,7 @@ interface Queued {
 }
 
 /** A failed batch that is being repeated step by step. */
-interface Suspicion {
+interface FailedBatch {
   readonly error: AdapterError;
   /** The number of calls up to the end of the batch. */
   readonly calls: number;
@@ -47,18 +47,18 @@ export class ExecSubject {
    * The calls performed or announced. `results[0]` is the reply to the start request, and
    * `results[i + 1]` is the reply to call `i`.
    */
-  private readonly calls: Queued[] = [];
-  private readonly results: Result[] = [];
+  private readonly calls: QueuedCall[] = [];
+  private readonly results: DecodedReply[] = [];
   private performed = 0;
   private view: CodeView | undefined;
   /** Set if the process has run calls that replay did not make, or has been discarded. */
   private mustRewind = false;
-  private suspicion: Suspicion | undefined;
+  private failedBatch: FailedBatch | undefined;
   private isStopped = false;
 
   constructor(
     private readonly pool: AdapterPool,
-    private readonly replies: Replies,
+    private readonly replies: ReplyDecoder,
     private readonly startRequest: string,
   ) {}
 
@@ -69,7 +69,7 @@ export class ExecSubject {
 
   observe(): CodeView | Promise<CodeView> {
     if (this.view !== undefined) return this.view;
-    return this.fetch(0).then(() => this.take(0).view!);
+    return this.fetch(0).then(() => this.consumeResult(0).view!);
   }
 
   perform(step: ExecStep): unknown {
@@ -79,15 +79,15 @@ export class ExecSubject {
       this.announce(step, false);
     }
     const index = this.performed + 1;
-    if (this.isUsable(index)) return this.answer(index);
-    return this.fetch(index).then(() => this.answer(index));
+    if (this.isUsable(index)) return this.completeCall(index);
+    return this.fetch(index).then(() => this.completeCall(index));
   }
 
   async stop(): Promise<void> {
     this.isStopped = true;
     if (this.process !== undefined) await this.pool.release(this.process);
-    if (this.suspicion === undefined) return;
-    const { error, calls, elapsedMs } = this.suspicion;
+    if (this.failedBatch === undefined) return;
+    const { error, calls, elapsedMs } = this.failedBatch;
     if (error.isTimeout && elapsedMs > this.pool.stepMs / 2) this.pool.isSlow = true;
     // An unfinished repetition proves nothing about a timeout: the run failed or was interrupted.
     if (error.isTimeout && (this.pool.isSlow || this.performed < calls)) return;
@@ -97,11 +97,11 @@ export class ExecSubject {
   }
 
   private get isLockStep(): boolean {
-    return this.suspicion !== undefined || this.pool.isBroken || this.pool.isSlow;
+    return this.failedBatch !== undefined || this.pool.isBroken || this.pool.isSlow;
   }
 
-  private answer(index: number): unknown {
-    const result = this.take(index);
+  private completeCall(index: number): unknown {
+    const result = this.consumeResult(index);
     this.performed = index;
     if (result.refused === true) return false;
     // The request names the first outcome, because the adapter must not learn which one replay
@@ -110,7 +110,7 @@ export class ExecSubject {
     return outcomes.length === 1 ? true : outcome(result.outcome ?? outcomes[0]!);
   }
 
-  private take(index: number): Result {
+  private consumeResult(index: number): DecodedReply {
     const result = this.results[index]!;
     if (result.error !== undefined) throw new AdapterError(`the adapter failed: ${result.error}`);
     this.view = result.view ?? this.view;
@@ -118,27 +118,31 @@ export class ExecSubject {
   }
 
   private isUsable(index: number): boolean {
-    return index < this.results.length && !this.faultOf(index) && !this.hidesChange(index);
+    return (
+      index < this.results.length && !this.protocolViolation(index) && !this.hidesChange(index)
+    );
   }
 
   /** Fetches the result at `index`, and as many later ones as possible. */
   private async fetch(index: number): Promise<void> {
     while (!this.isUsable(index)) {
       if (index >= this.results.length) await this.send(index);
-      else if (this.faultOf(index) !== undefined) await this.reject(this.faultOf(index)!);
-      else this.suspect(new AdapterError('a refused step changed the state'));
+      else if (this.protocolViolation(index) !== undefined)
+        await this.failProtocol(this.protocolViolation(index)!);
+      else this.retryStepByStep(new AdapterError('a refused step changed the state'));
     }
   }
 
   /** Describes how the result violates the protocol, if it does. */
-  private faultOf(index: number): string | undefined {
-    const { invalid, error, view, refused, outcome: named } = this.results[index]!;
+  private protocolViolation(index: number): string | undefined {
+    const { invalid, error, view, refused, outcome: outcomeName } = this.results[index]!;
     if (invalid !== undefined || error !== undefined) return invalid;
     const call = this.calls[index - 1];
     if (view === undefined && !(refused === true && call?.isBrief === true))
       return 'the adapter\'s reply has no "state", which only a refusal of a "brief" step may omit';
-    if (named === undefined || call?.step.outcomes.includes(named) === true) return undefined;
-    return `the adapter's reply names the outcome ${JSON.stringify(named)}, which its greeting does not list for this call`;
+    if (outcomeName === undefined || call?.step.outcomes.includes(outcomeName) === true)
+      return undefined;
+    return `the adapter's reply names the outcome ${JSON.stringify(outcomeName)}, which its greeting does not list for this call`;
   }
 
   /**
@@ -156,26 +160,26 @@ export class ExecSubject {
     return results[next]?.refused === true && view !== this.view;
   }
 
-  private async reject(fault: string): Promise<never> {
+  private async failProtocol(fault: string): Promise<never> {
     const process = this.process!;
-    this.lose();
+    this.discardProcess();
     this.pool.isBroken = true;
     throw await process.fail(() => fault);
   }
 
-  private suspect(error: AdapterError): void {
-    this.suspicion = { error, calls: this.calls.length, elapsedMs: 0 };
+  private retryStepByStep(error: AdapterError): void {
+    this.failedBatch = { error, calls: this.calls.length, elapsedMs: 0 };
     this.dropResults();
   }
 
   private dropResults(): void {
-    const kept = this.view === undefined ? 0 : this.performed + 1;
-    this.mustRewind ||= this.results.length > kept;
-    this.results.length = Math.min(kept, this.results.length);
+    const retainedCount = this.view === undefined ? 0 : this.performed + 1;
+    this.mustRewind ||= this.results.length > retainedCount;
+    this.results.length = Math.min(retainedCount, this.results.length);
   }
 
-  private lose(): void {
-    if (this.process !== undefined) this.pool.forget(this.process);
+  private discardProcess(): void {
+    if (this.process !== undefined) this.pool.remove(this.process);
     this.process = undefined;
     this.mustRewind = true;
   }
@@ -186,13 +190,14 @@ export class ExecSubject {
     try {
       if (this.mustRewind && from > 0) await this.rewind();
       this.mustRewind = false;
-      const begun = performance.now();
+      const startedMs = performance.now();
       for (const line of await this.exchange(from, to)) this.results.push(this.replies.read(line));
-      if (this.suspicion !== undefined) this.suspicion.elapsedMs += performance.now() - begun;
+      if (this.failedBatch !== undefined)
+        this.failedBatch.elapsedMs += performance.now() - startedMs;
     } catch (error) {
       if (!(error instanceof AdapterError) || this.isStopped) throw error;
-      this.lose();
-      if (to - from > 1) return this.suspect(error);
+      this.discardProcess();
+      if (to - from > 1) return this.retryStepByStep(error);
       this.pool.isBroken = true;
       throw error;
     }
@@ -207,7 +212,7 @@ export class ExecSubject {
     }
     if (view === this.view) return;
     const message = 'the adapter reached another state when the same steps were repeated';
-    throw this.suspicion?.error ?? new AdapterError(message);
+    throw this.failedBatch?.error ?? new AdapterError(message);
   }
 
   /** Requests the results from index `from` up to `to`. */
@@ -218,6 +223,6 @@ export class ExecSubject {
       .slice(Math.max(0, from - 1), to - 1)
       .map(({ step, isBrief }) => (isBrief && !isLockStep ? step.briefText : step.text));
     const text = (from === 0 ? this.startRequest : '') + (steps[0] ? stepsRequest(steps) : '');
-    return process.ask(text, to - from, pool.stepMs);
+    return process.sendRequest(text, to - from, pool.stepMs);
   }
 }

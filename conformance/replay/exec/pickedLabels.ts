@@ -16,7 +16,7 @@ export const choosesAdvice =
   'Quantify its arguments over constant sets in Next, or list it under "chooses" in the greeting and pick them in the adapter.';
 
 const labelsMax = 100_000;
-const nodesPerTurn = 500;
+const nodesPerYield = 500;
 
 export interface PickedGraph {
   readonly graph: StateGraph;
@@ -46,28 +46,32 @@ export class PickedLabels {
     this.columns = picks.variables.map((name) => variables.indexOf(name));
   }
 
-  async graph(graph: StateGraph, hasLeaves: boolean, signal: AbortSignal): Promise<PickedGraph> {
-    const edgeOffset = new Int32Array(graph.nodeCount + 1);
+  async relabelGraph(
+    original: StateGraph,
+    hasLeaves: boolean,
+    signal: AbortSignal,
+  ): Promise<PickedGraph> {
+    const edgeOffset = new Int32Array(original.nodeCount + 1);
     const edges: { readonly label: number; readonly target: number }[] = [];
     const offerable: Int32Array[] = [];
-    for (let node = 0; node < graph.nodeCount; node += 1) {
-      if (node % nodesPerTurn === 0) await setImmediate();
+    for (let node = 0; node < original.nodeCount; node += 1) {
+      if (node % nodesPerYield === 0) await setImmediate();
       if (signal.aborted) throw new ModelUndecided('interrupted');
-      const [first, end] = [graph.edgeOffset[node]!, graph.edgeOffset[node + 1]!];
-      const targets = graph.labels.map((): number[] => []);
+      const [first, end] = [original.edgeOffset[node]!, original.edgeOffset[node + 1]!];
+      const targets = original.labels.map((): number[] => []);
       for (let edge = first; edge < end; edge += 1)
-        targets[graph.edgeLabel[edge]!]!.push(graph.edgeTarget[edge]!);
+        targets[original.edgeLabel[edge]!]!.push(original.edgeTarget[edge]!);
       // A leaf at the bound of an ACTION_CONSTRAINT has no edges, even if actions are enabled
       // there.
-      const labels = hasLeaves && first === end ? [] : graph.labels;
-      const found = labels.flatMap((label, i) => this.edgesOf(graph, node, label, targets[i]!));
+      const labels = hasLeaves && first === end ? [] : original.labels;
+      const found = labels.flatMap((label, i) => this.edgesOf(original, node, label, targets[i]!));
       offerable.push(Int32Array.from(found, ({ label }) => label));
       for (const { label, leads } of found)
         for (const target of leads) edges.push({ label, target });
       edgeOffset[node + 1] = edges.length;
     }
     const relabelled: StateGraph = {
-      ...graph,
+      ...original,
       labels: this.labels,
       edgeOffset,
       edgeLabel: Int32Array.from(edges, ({ label }) => label),
@@ -79,26 +83,33 @@ export class PickedLabels {
   }
 
   /**
-   * Completes each label with picked values that explain its step. `all` lists the model's labels
+   * Completes each label with picked values that explain its step. `modelLabels` lists the model's labels
    * with their constant arguments, for steps that the trace does not label in full.
    */
-  trace(trace: Trace, all: readonly EdgeLabel[], arity: (action: string) => number): Trace {
-    const labels = trace.labels.map((given, at) => {
-      if (given !== undefined && !this.isPicking(given)) return given;
-      if (given !== undefined && given.args.length === arity(given.action)) return given;
-      const [now, next] = [this.row(trace.states, at), this.row(trace.states, at + 1)];
-      const fitting = all.filter(({ action }) => given === undefined || action === given.action);
-      const isStated = given && (given.args.length > 0 || fitting.length === 0);
-      const choice = (isStated ? [given] : fitting)
+  relabelTrace(
+    original: Trace,
+    modelLabels: readonly EdgeLabel[],
+    arity: (action: string) => number,
+  ): Trace {
+    const labels = original.labels.map((traceLabel, at) => {
+      if (traceLabel !== undefined && !this.isPicking(traceLabel)) return traceLabel;
+      if (traceLabel !== undefined && traceLabel.args.length === arity(traceLabel.action))
+        return traceLabel;
+      const [now, next] = [this.row(original.states, at), this.row(original.states, at + 1)];
+      const candidates = modelLabels.filter(
+        ({ action }) => traceLabel === undefined || action === traceLabel.action,
+      );
+      const hasExplicitArgs = traceLabel && (traceLabel.args.length > 0 || candidates.length === 0);
+      const choice = (hasExplicitArgs ? [traceLabel] : candidates)
         .filter((label) => this.isPicking(label))
         .flatMap((label) => this.choices(label, now))
         .find(({ successors }) => successors().some((row) => isSame(row, next)));
       if (choice !== undefined) return this.labels[choice.label];
-      if (given === undefined) return undefined;
-      const message = `step ${at + 1} of a trace is not a step of ${given.action}`;
+      if (traceLabel === undefined) return undefined;
+      const message = `step ${at + 1} of a trace is not a step of ${traceLabel.action}`;
       throw new UsageError('exec-picks', message, 'Check the trace with bisim validate.');
     });
-    return { ...trace, labels };
+    return { ...original, labels };
   }
 
   isPicking({ action }: EdgeLabel): boolean {
@@ -141,9 +152,9 @@ export class PickedLabels {
     for (const picked of picks.candidates(base.action, args, now))
       byLabel.set(this.numberOf(base, picked), picked);
     const rowOf = (next: readonly Value[]): Int32Array => {
-      const made = new Int32Array(row.length);
-      next.forEach((value, i) => (made[this.columns[i]!] = this.ids.of(value)));
-      return made;
+      const result = new Int32Array(row.length);
+      next.forEach((value, i) => (result[this.columns[i]!] = this.ids.of(value)));
+      return result;
     };
     return [...byLabel].map(([label, picked]) => ({
       label,

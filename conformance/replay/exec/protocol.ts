@@ -68,9 +68,9 @@ export const stepsRequest = (steps: readonly string[]): string =>
 
 /** Throws `BadValueError`. */
 export function parseGreeting(line: string): Greeting {
-  const read = greetingSchema.safeParse(parseObject(line));
-  if (read.success) return read.data;
-  const issues = read.error.issues.map(({ path, message }) =>
+  const parsed = greetingSchema.safeParse(parseObject(line));
+  if (parsed.success) return parsed.data;
+  const issues = parsed.error.issues.map(({ path, message }) =>
     path.length === 0 ? message : `${path.join('.')}: ${message}`,
   );
   throw new BadValueError(issues.join('; '));
@@ -120,7 +120,7 @@ function parseObject(line: string): Record<string, unknown> {
 
 /** Describes an invalid reply, quoting the start of its text. */
 export function invalidText(what: string, reason: string, line: string): string {
-  const shown = line.replaceAll(/\p{Cc}/gu, ' ').trim();
-  const cut = shown.length > 200 ? `${shown.slice(0, 199)}…` : shown;
-  return `the adapter's ${what} is invalid: ${reason}. It sent: ${cut}`;
+  const printable = line.replaceAll(/\p{Cc}/gu, ' ').trim();
+  const excerpt = printable.length > 200 ? `${printable.slice(0, 199)}…` : printable;
+  return `the adapter's ${what} is invalid: ${reason}. It sent: ${excerpt}`;
 }

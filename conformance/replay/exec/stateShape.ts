@@ -69,7 +69,7 @@ export class StateShape {
   }
 
   /** The shape of the value under `key`. */
-  under(key: TlaValue): StateShape {
+  shapeAt(key: TlaValue): StateShape {
     const name = nameOf(key);
     const own = name === undefined ? undefined : this.valueAt.get(name);
     return own ?? this.orUnknown(this.anyValue);
@@ -89,7 +89,9 @@ export class StateShape {
     const isSequence = items.length === 0 ? this.hasEmptyFunction : this.hasSequences;
     if (this.element !== undefined && !isSequence) return this.decodeSet(items, at, depth);
     const first = !isSequence && this.key?.hasIntegers === true && this.valueAt.has('0') ? 0 : 1;
-    const values = items.map((each, i) => this.under(first + i).decode(each, `${at}[${i}]`, depth));
+    const values = items.map((each, i) =>
+      this.shapeAt(first + i).decode(each, `${at}[${i}]`, depth),
+    );
     return first === 0 ? new Map(values.entries()) : values;
   }
 
@@ -106,7 +108,7 @@ export class StateShape {
     const entries = names.map((name): [TlaValue, TlaValue] => {
       const isInteger = keyShape.hasIntegers && /^(0|-?[1-9]\d*)$/.test(name);
       const key = keyShape.decode(isInteger ? Number(name) : name, `a key of ${at}`, depth);
-      return [key, this.under(key).decode(json[name], `${at}.${name}`, depth)];
+      return [key, this.shapeAt(key).decode(json[name], `${at}.${name}`, depth)];
     });
     const isRecord = entries.every(([key]) => typeof key === 'string');
     return isRecord ? (Object.fromEntries(entries) as TlaValue) : new Map(entries);
@@ -126,11 +128,11 @@ export class StateShape {
     if (Array.isArray(items)) {
       if (tag === '#set') return this.decodeSet(items, at, depth);
       if (tag === '#tup')
-        return items.map((each, i) => this.under(i + 1).decode(each, `${at}[${i}]`, depth));
+        return items.map((each, i) => this.shapeAt(i + 1).decode(each, `${at}[${i}]`, depth));
       if (tag === '#map' && items.every((pair) => Array.isArray(pair) && pair.length === 2)) {
-        const entries = (items as [unknown, unknown][]).map(([given, value]) => {
-          const key = this.orUnknown(this.key).decode(given, `a key of ${at}`, depth);
-          return [key, this.under(key).decode(value, `a value of ${at}`, depth)] as const;
+        const entries = (items as [unknown, unknown][]).map(([keyJson, value]) => {
+          const key = this.orUnknown(this.key).decode(keyJson, `a key of ${at}`, depth);
+          return [key, this.shapeAt(key).decode(value, `a value of ${at}`, depth)] as const;
         });
         return new Map(entries);
       }

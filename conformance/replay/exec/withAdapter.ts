@@ -7,7 +7,7 @@ import { UsageError } from '../../sources/usageError.ts';
 import { parseCfg } from '../../spec/cfg.ts';
 import { readCfgText } from '../../tlc/cfgText.ts';
 import type { AnyRunningBinding } from '../../binding/loadBinding.ts';
-import { Adapter, explained } from './adapter.ts';
+import { Adapter, explainEngineError } from './adapter.ts';
 import { AdapterError } from './adapterError.ts';
 import { AdapterPool } from './adapterProcess.ts';
 import { commandWords } from './commandWords.ts';
@@ -25,10 +25,10 @@ export interface ExecOptions {
 }
 
 export async function withAdapter<T>(
-  o: ExecOptions,
+  options: ExecOptions,
   use: (bound: BoundModel<AnyRunningBinding>) => Promise<T>,
 ): Promise<T> {
-  const { bound, close } = await openAdapter(o);
+  const { bound, close } = await openAdapter(options);
   try {
     return await use(bound);
   } finally {
@@ -42,21 +42,21 @@ export interface OpenAdapter {
   readonly close: () => Promise<void>;
 }
 
-export async function openAdapter(o: ExecOptions): Promise<OpenAdapter> {
-  const { command, cwd, files, onOutput, processes = 1 } = o;
+export async function openAdapter(options: ExecOptions): Promise<OpenAdapter> {
+  const { command, cwd, files, onOutput, processes = 1 } = options;
   const { module } = files;
   const words = commandWords(command);
   const pool = new AdapterPool({ words, cwd, onOutput }, basename(module, '.tla'));
   // Ignores errors, because replay has already checked how the processes that it used exited.
   const close = (): Promise<void> => pool.close().catch(() => undefined);
   try {
-    const greeting = await greet(pool, o);
+    const greeting = await greet(pool, options);
     const bound = [...greeting.actions.flat(), ...(greeting.ignored ?? [])].sort();
     const cfg = parseCfg(readCfgText(files.cfg), files.cfg);
-    const jar = o.jar === undefined ? {} : { jar: o.jar };
-    const source = { ...files, cfg, bound, jar, signal: o.signal };
-    const picks = await loadPicks(source, withoutPicks(greeting)).catch((error: unknown) => {
-      throw explained(error);
+    const jar = options.jar === undefined ? {} : { jar: options.jar };
+    const source = { ...files, cfg, bound, jar, signal: options.signal };
+    const picks = await loadPicks(source, actionsWithoutPicks(greeting)).catch((error: unknown) => {
+      throw explainEngineError(error);
     });
     const adapter = new Adapter({ command, spec: module, pool, greeting, picks, processes });
     const model = {
@@ -85,7 +85,7 @@ async function greet(pool: AdapterPool, { command, signal }: ExecOptions): Promi
   }
 }
 
-function withoutPicks({ actions, chooses, ignored }: Greeting): string[] {
+function actionsWithoutPicks({ actions, chooses, ignored }: Greeting): string[] {
   const unknown = (chooses ?? []).filter((name) => !actions.flat().includes(name));
   if (unknown.length === 0) return [...(chooses ?? []), ...(ignored ?? [])];
   const message = `the adapter lists ${unknown.join(', ')} under "chooses", but not under "actions"`;

@@ -31,7 +31,7 @@ export class GrowingGraph implements StateGraph {
   readonly #ids = new ValueIds(this.values);
   readonly #nodes: Visit[] = [];
   readonly #edges: Visit[] = [];
-  readonly #begun: number[] = [];
+  readonly #enteredStarts: number[] = [];
 
   constructor({ variables, labels }: SteppedModel, starts: readonly Visit[]) {
     const { values } = this;
@@ -58,20 +58,20 @@ export class GrowingGraph implements StateGraph {
 
   /** Removes everything but the initial states. */
   reset(): void {
-    for (const start of this.#begun.splice(0)) this.initial[start] = start;
+    for (const start of this.#enteredStarts.splice(0)) this.initial[start] = start;
     this.nodeCount = this.#nodes.length = this.starts.length;
     this.edgeCount = this.#edges.length = 0;
   }
 
   /** Enters initial state number `start`, with `steps` as its edges. Returns its node. */
-  begin(start: number, steps: readonly Visit[]): number {
-    this.#begun.push(start);
-    return (this.initial[start] = this.#open(this.starts[start]!, steps));
+  enterInitial(start: number, steps: readonly Visit[]): number {
+    this.#enteredStarts.push(start);
+    return (this.initial[start] = this.#addNodeWithEdges(this.starts[start]!, steps));
   }
 
   /** Enters the common target of `edges`, with `steps` as its edges. Returns its node. */
   enter(edges: readonly number[], steps: readonly Visit[]): number {
-    const node = this.#open(this.stepOf(edges[0]!), steps);
+    const node = this.#addNodeWithEdges(this.stepOf(edges[0]!), steps);
     for (const edge of edges) this.edgeTarget[edge] = node;
     return node;
   }
@@ -84,14 +84,14 @@ export class GrowingGraph implements StateGraph {
     const edges: number[] = [];
     for (const step of steps) {
       const node =
-        edges.length === 0 ? this.begin(start, [step]) : this.enter(edges.slice(-1), [step]);
+        edges.length === 0 ? this.enterInitial(start, [step]) : this.enter(edges.slice(-1), [step]);
       edges.push(this.edgeOffset[node]!);
     }
     return edges;
   }
 
   /** Edges are stored in the order of their sources, so an entered state becomes a new last node. */
-  #open(visit: Visit, steps: readonly Visit[]): number {
+  #addNodeWithEdges(visit: Visit, steps: readonly Visit[]): number {
     const first = this.edgeCount;
     const node = this.#addNode(visit);
     this.edgeOffset[node + 1] = this.edgeCount += steps.length;

@@ -1,11 +1,11 @@
 /** Reads what guided walks need to know about a model, as plain data that a worker thread can receive. */
 import { constantValues } from '../../engine/constantValues.ts';
 import type { Allowance } from '../../engine/value/budget.ts';
-import { type GraphSettings, type ModelFacts, tlcIfAny } from '../../check/modelGraph.ts';
+import { type GraphSettings, type ModelFacts, findTlcIfAvailable } from '../../check/modelGraph.ts';
 import { ModelUndecided } from '../../model/modelUndecided.ts';
 import type { SpecFiles } from '../../model/specFiles.ts';
 import { behaviourText } from '../../report/behaviourText.ts';
-import { shownBehaviour } from '../../report/shownBehaviour.ts';
+import { toBehaviourView } from '../../report/behaviourView.ts';
 import { Cache } from '../../sources/cache.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import { type PreparedModel, prepareModel } from '../../spec/graphOf.ts';
@@ -24,34 +24,38 @@ export interface GuidedModel {
   readonly allowance: Allowance;
 }
 
-export async function guidedModel(
+export async function loadGuidedModel(
   { module, cfg, libraryPaths, bound }: Omit<SpecFiles, 'name' | 'root'>,
   { jar, cache, signal, timeoutMs, memoryMb, onWarning }: Omit<GraphSettings, 'seed'>,
 ): Promise<GuidedModel> {
-  const tlc = await tlcIfAny(jar, signal);
+  const tlc = await findTlcIfAvailable(jar, signal);
   if (tlc === undefined) {
-    const what = 'guided walks need Java to parse the spec, but Java was not found';
-    throw new EnvironmentError('no-java', what, 'Install Java 11 or newer (see bisim doctor).');
+    const message = 'guided walks need Java to parse the spec, but Java was not found';
+    throw new EnvironmentError('no-java', message, 'Install Java 11 or newer (see bisim doctor).');
   }
   const source = { module, libraryPaths, jar: { jar: tlc.jar } };
-  const results = new Cache({ folder: cache, warn: onWarning });
-  const { model: prepared, tlc: failed } = await prepareModel(
-    { ...source, cfg, bound, signal, cache: results, constantsBy: constantValues },
+  const resultCache = new Cache({ folder: cache, warn: onWarning });
+  const { model: prepared, tlc: tlcResult } = await prepareModel(
+    { ...source, cfg, bound, signal, cache: resultCache, constantsBy: constantValues },
     'simulate',
   );
   if (prepared === undefined) {
     if (signal.aborted) throw new ModelUndecided('interrupted');
-    const what = behaviourText(shownBehaviour(failed!));
-    throw new UsageError('model-fails', `TLC rejects the model: ${what}`, 'Run bisim check first.');
+    const message = behaviourText(toBehaviourView(tlcResult!));
+    throw new UsageError(
+      'model-fails',
+      `TLC rejects the model: ${message}`,
+      'Run bisim check first.',
+    );
   }
-  const { spec, arguments: run } = prepared;
+  const { spec, arguments: runArguments } = prepared;
   const facts = {
-    constants: run.constants,
+    constants: runArguments.constants,
     parameterNames: Object.fromEntries(spec.actions.map(({ name, params }) => [name, params])),
     // Walks track the model's bounds themselves. In the graphs that they build, a node without
     // edges has not been entered yet, and need not lie on a bound.
     boundedLeaves: false,
-    warnings: run.warnings ?? [],
+    warnings: runArguments.warnings ?? [],
   };
   const allowance = { timeoutMs, memoryMb };
   return { source, cfgText: readCfgText(cfg), bound, prepared, facts, allowance };

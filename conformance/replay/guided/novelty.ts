@@ -32,7 +32,7 @@ const kinds = {
 const weights = { action: 4, branch: 1, writes: 1, processes: 1, context: 1, checks: 5 };
 
 /** Scaled so that a step does not win merely by touching many variables. */
-const group = (weight: number, features: readonly number[]): FeatureGroup => ({
+const weightedGroup = (weight: number, features: readonly number[]): FeatureGroup => ({
   weight: weight / Math.sqrt(features.length || 1),
   features,
 });
@@ -54,11 +54,11 @@ class Features {
       mix(mix(mix(kinds.context, action), i), hashOf(value)),
     );
     return [
-      group(weights.action, [mix(kinds.action, action)]),
-      group(weights.branch, [mix(mix(kinds.branch, action), step.branch)]),
-      group(weights.writes, writes),
-      group(weights.processes, processes),
-      group(weights.context, context),
+      weightedGroup(weights.action, [mix(kinds.action, action)]),
+      weightedGroup(weights.branch, [mix(mix(kinds.branch, action), step.branch)]),
+      weightedGroup(weights.writes, writes),
+      weightedGroup(weights.processes, processes),
+      weightedGroup(weights.context, context),
     ];
   }
 
@@ -212,9 +212,9 @@ export class NoveltyStrategy implements Strategy {
   readonly #frontier = new Frontier<Candidate>((candidate) => this.#score(candidate));
   /** The features that lookaheads have found. */
   readonly #discovered = new Set<number>();
-  #lookaheads = lookahead.initial;
+  #lookaheadBudget = lookahead.initial;
   /** The check features of the most recently chosen state, if a lookahead has computed them. */
-  #checks: FeatureGroup | undefined;
+  #chosenChecks: FeatureGroup | undefined;
   #guidedSteps = 0;
   #isUniform = false;
 
@@ -224,7 +224,8 @@ export class NoveltyStrategy implements Strategy {
     this.#isRunning = isRunning;
     this.#features = new Features(model);
     const inside = random.shuffled(starts.filter(({ isInside }) => isInside));
-    for (const start of inside.slice(0, startsMax)) this.#frontier.add(this.#candidate(start));
+    for (const start of inside.slice(0, startsMax))
+      this.#frontier.add(this.#createCandidate(start));
   }
 
   resume(): Visit | undefined {
@@ -236,13 +237,13 @@ export class NoveltyStrategy implements Strategy {
 
   next(at: Visit, successors: Successors, options: readonly Visit[]): Visit | undefined {
     if (this.#isUniform) return uniformStrategy(this.#random).next(at, successors, options);
-    this.#count(this.#checks ?? this.#features.ofChecks({ ...successors, nearMisses: [] }));
+    this.#count(this.#chosenChecks ?? this.#features.ofChecks({ ...successors, nearMisses: [] }));
     const candidates = options
       .filter((step) => !this.#visited.has(this.#keyOf(step)))
-      .map((step) => this.#candidate(step));
-    this.#lookaheads += lookahead.perStep;
+      .map((step) => this.#createCandidate(step));
+    this.#lookaheadBudget += lookahead.perStep;
     for (const candidate of candidates.sort(bestFirst))
-      if (this.#lookaheads >= 1) this.#lookAhead(candidate);
+      if (this.#lookaheadBudget >= 1) this.#lookAhead(candidate);
     const [best] = candidates.sort(bestFirst);
     const resumeCost = 2 + (this.#isRunning ? at.depth : 0);
     const continues =
@@ -256,7 +257,7 @@ export class NoveltyStrategy implements Strategy {
     return fingerprint - (mix(label, parent.fingerprint | 0) >>> 0);
   }
 
-  #candidate(visit: Visit): Candidate {
+  #createCandidate(visit: Visit): Candidate {
     const groups = this.#features.ofStep(visit);
     const jitter = 1 + this.#random.below(1_000) / 10_000;
     const candidate = { visit, key: this.#keyOf(visit), groups, jitter, score: 0 };
@@ -266,20 +267,20 @@ export class NoveltyStrategy implements Strategy {
 
   #lookAhead(candidate: Candidate): void {
     const preview = this.#model.preview(candidate.visit);
-    if (preview === undefined) return void (this.#lookaheads = -Infinity);
+    if (preview === undefined) return void (this.#lookaheadBudget = -Infinity);
     candidate.checks = this.#features.ofChecks(preview);
     const known = this.#discovered.size;
     for (const feature of candidate.checks.features) this.#discovered.add(feature);
-    this.#lookaheads += this.#discovered.size > known ? lookahead.perDiscovery : -1;
+    this.#lookaheadBudget += this.#discovered.size > known ? lookahead.perDiscovery : -1;
     candidate.score = this.#score(candidate);
   }
 
   #choose({ visit, key, groups, checks }: Candidate): Visit {
-    this.#checks = checks;
+    this.#chosenChecks = checks;
     if (this.#visited.size >= visitedMax) this.#visited.clear();
     this.#visited.add(key);
     this.#guidedSteps += 1;
-    for (const group of groups) this.#count(group);
+    for (const featureGroup of groups) this.#count(featureGroup);
     return visit;
   }
 
@@ -293,7 +294,7 @@ export class NoveltyStrategy implements Strategy {
   #score({ key, groups, checks, jitter }: Candidate): number {
     if (this.#visited.has(key)) return 0;
     let score = checks === undefined ? 0 : this.#novelty(checks);
-    for (const group of groups) score += this.#novelty(group);
+    for (const featureGroup of groups) score += this.#novelty(featureGroup);
     return score * jitter;
   }
 

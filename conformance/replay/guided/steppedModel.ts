@@ -5,9 +5,9 @@
  */
 import { leafRoute, type Action } from '../../engine/actionSteps.ts';
 import type { Evaluation, Program, State } from '../../engine/program.ts';
-import { isForTlc, LimitReached, UnsupportedError } from '../../engine/refused.ts';
+import { shouldFallBackToTlc, LimitReached, UnsupportedError } from '../../engine/errors.ts';
 import { parseValue } from '../../engine/tlaValues.ts';
-import { type Allowance, withinLate } from '../../engine/value/budget.ts';
+import { type Allowance, withinLazyBudget } from '../../engine/value/budget.ts';
 import { mix } from '../../engine/value/hash.ts';
 import { hashOf, order } from '../../engine/value/value.ts';
 import { formatCfg, withoutSearch } from '../../spec/cfg.ts';
@@ -79,7 +79,7 @@ export const isSameState = (a: Visit, b: Visit): boolean =>
   a.fingerprint === b.fingerprint && a.state.every((value, i) => order(value, b.state[i]!) === 0);
 
 /** Whether two states agree on every variable that is not hidden, judging by their hashes. */
-export const looksAlike = (
+export const hasSameView = (
   { variables }: SteppedModel,
   { hidden = [] }: { readonly hidden?: readonly string[] | undefined },
   a: Visit,
@@ -105,15 +105,15 @@ export async function loadSteppedModel(model: GuidedModel): Promise<SteppedModel
     return { name: `${action} ${i}`, params, routes: [leafRoute(syntax, leaf, params)] };
   });
   const { cfg } = prepared;
-  const isSearch = (cfg.symmetry ?? cfg.view ?? cfg.postcondition) !== undefined;
-  const cfgText = isSearch ? formatCfg(withoutSearch(cfg)) : model.cfgText;
+  const hasSearchOptions = (cfg.symmetry ?? cfg.view ?? cfg.postcondition) !== undefined;
+  const cfgText = hasSearchOptions ? formatCfg(withoutSearch(cfg)) : model.cfgText;
   const system = await EngineSystem.load(
     { ...source, cfgText, reportsGuards: true },
     fixedTable(actions),
     { withChecks: true },
   );
-  const [beyond] = system.program.behaviour.beyond;
-  if (beyond !== undefined) throw new UnsupportedError(`${beyond}, which the cfg names`);
+  const [unsupported] = system.program.behaviour.beyond;
+  if (unsupported !== undefined) throw new UnsupportedError(`${unsupported}, which the cfg names`);
   return new SteppedModel(system, actions, model);
 }
 
@@ -149,7 +149,7 @@ class GuardTrail {
   }
 
   /** Records a guard's outcome. Returns the value with which the evaluation continues. */
-  evaluated(guard: number, holds: boolean, isBranch: boolean): boolean {
+  recordOutcome(guard: number, holds: boolean, isBranch: boolean): boolean {
     const trail = this.#trail;
     const position = this.#positions[guard] ?? Infinity;
     // If a guard recurs, the search has backtracked to it to try the next element of a set.
@@ -203,7 +203,9 @@ export class SteppedModel {
     );
     this.#checksDeadlock = cfg.checkDeadlock !== false;
     this.#allowance = allowance;
-    program.watchGuards((guard, holds, isBranch) => this.#trail.evaluated(guard, holds, isBranch));
+    program.watchGuards((guard, holds, isBranch) =>
+      this.#trail.recordOutcome(guard, holds, isBranch),
+    );
   }
 
   /** The names of the cfg's invariants and properties that `violation` checks. */
@@ -225,12 +227,12 @@ export class SteppedModel {
   initialStates(): Visit[] {
     return this.#evaluate((program) => {
       const found: Visit[] = [];
-      const alike = new Map<number, Visit>();
+      const byFingerprint = new Map<number, Visit>();
       program.init(() => {
-        const visit = this.#visit(program, undefined, -1, true);
-        const other = alike.get(visit.fingerprint);
+        const visit = this.#createVisit(program, undefined, -1, true);
+        const other = byFingerprint.get(visit.fingerprint);
         if (other !== undefined && isSameState(other, visit)) return;
-        alike.set(visit.fingerprint, visit);
+        byFingerprint.set(visit.fingerprint, visit);
         if (found.push(visit) > initialStatesMax)
           throw new LimitReached(`the model has more than ${initialStatesMax} initial states`);
       });
@@ -250,7 +252,7 @@ export class SteppedModel {
         const isAllowed = stepConstraints.every(({ holds }) => holds());
         if (isAllowed) allowed += 1;
         if (label >= this.labels.length) return;
-        const step = this.#visit(program, from, label, isAllowed);
+        const step = this.#createVisit(program, from, label, isAllowed);
         for (let i = first; i < steps.length; i++) if (isSameState(steps[i]!, step)) return;
         steps.push(step);
       };
@@ -287,14 +289,17 @@ export class SteppedModel {
       } catch (error) {
         // After a waived guard an expression may well be undefined. Any other evaluation error
         // recurs when the state is visited.
-        if (error instanceof LimitReached || !(isForTlc(error) || error instanceof RangeError))
+        if (
+          error instanceof LimitReached ||
+          !(shouldFallBackToTlc(error) || error instanceof RangeError)
+        )
           throw error;
         const { waivedGuard: guard } = trail;
         if (guard !== undefined) nearMisses.push({ label, branch: 0, guard });
       }
     };
     try {
-      withinLate({ ...this.#allowance, timeoutMs: previewMsMax }, () => {
+      withinLazyBudget({ ...this.#allowance, timeoutMs: previewMsMax }, () => {
         for (let label = 0; label < this.labels.length; label++)
           for (const search of this.#searches[label]!) evaluate(label, search);
       });
@@ -308,14 +313,19 @@ export class SteppedModel {
   /** The name of an invariant or action property that the state or its last step violates. */
   violation({ state, parent }: Visit): string | undefined {
     return this.#evaluate((program) => {
-      const claims = [...program.invariants, ...(parent ? program.steps : program.beginnings)];
+      const properties = [...program.invariants, ...(parent ? program.steps : program.beginnings)];
       program.setStep(parent?.state ?? state, state);
-      return claims.find(({ holds }) => !holds())?.name;
+      return properties.find(({ holds }) => !holds())?.name;
     });
   }
 
   /** Creates the `Visit` for the state that a search has just found. */
-  #visit(program: Program, parent: Visit | undefined, label: number, isAllowed: boolean): Visit {
+  #createVisit(
+    program: Program,
+    parent: Visit | undefined,
+    label: number,
+    isAllowed: boolean,
+  ): Visit {
     const isInside = isAllowed && program.constraints.every(({ holds }) => holds());
     const state = [...program.next];
     const branch = parent ? this.#trail.branch : 0;
@@ -324,6 +334,8 @@ export class SteppedModel {
   }
 
   #evaluate<T>(work: Evaluation<T>): T {
-    return this.#system.evaluate((program) => withinLate(this.#allowance, () => work(program)));
+    return this.#system.evaluate((program) =>
+      withinLazyBudget(this.#allowance, () => work(program)),
+    );
   }
 }

@@ -3,7 +3,7 @@
  * unknown, so states are never reported as a percentage.
  */
 import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
-import { placeOf } from '../../spec/syntax.ts';
+import { spanLocation } from '../../spec/syntax.ts';
 import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
 
 /** Limits memory: further states are not counted. */
@@ -24,14 +24,14 @@ export class WalkCoverage {
     this.#outcomes = new Uint8Array(2 * model.guards.length);
   }
 
-  reached({ fingerprint, depth }: Visit, { outcomes }: Successors): void {
+  recordState({ fingerprint, depth }: Visit, { outcomes }: Successors): void {
     if (this.#states.size < statesMax) this.#states.add(fingerprint);
     this.#depth = Math.max(this.#depth, depth);
     for (const outcome of outcomes) this.#outcomes[outcome] = 1;
   }
 
   /** Records that the code took a step with this label, and that the result matched the model's. */
-  took(label: number): void {
+  recordStep(label: number): void {
     this.#taken[label]! += 1;
   }
 
@@ -51,7 +51,7 @@ export class WalkCoverage {
         ignored: ignored.includes(action),
       })),
       guards: guards.map((span, i) => {
-        const { file, line, column } = placeOf(span);
+        const { file, line, column } = spanLocation(span);
         const [wasFalse, wasTrue] = [this.#outcomes[2 * i] === 1, this.#outcomes[2 * i + 1] === 1];
         return { file, line, column, wasTrue, wasFalse };
       }),

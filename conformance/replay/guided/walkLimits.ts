@@ -26,7 +26,7 @@ export function walkLimits({ steps, seconds, depth = depthDefault }: GuidedBudge
 }
 
 /** Adds the walks' time budget to a timeout, which is only meant to catch code that hangs. */
-export function timeoutBeyond(
+export function timeoutAfterBudget(
   { budgetMs = Infinity }: Partial<WalkLimits>,
   timeoutMs: number,
 ): number {

@@ -11,7 +11,7 @@ import type { CodeBinding, Driver, DriverOptions, Execution } from '../driver.ts
 import { driverFor } from '../driver.ts';
 import type { Failure } from '../failure.ts';
 import { GrowingGraph } from './growingGraph.ts';
-import { isSameState, looksAlike, pathOf } from './steppedModel.ts';
+import { isSameState, hasSameView, pathOf } from './steppedModel.ts';
 import type { SteppedModel, Successors, Visit } from './steppedModel.ts';
 import type { Strategy } from './strategy.ts';
 import { WalkCoverage } from './walkCoverage.ts';
@@ -53,7 +53,7 @@ const valuesMax = 1_000_000;
 const idleWalksMax = 1_000;
 /** A walk ends when hidden variables leave more than this many states possible. */
 const possibleStatesMax = 1_000;
-const turnMs = 50;
+const yieldIntervalMs = 50;
 
 /** The walks of one run, which share a budget, their coverage and a driver. */
 export class Walker {
@@ -65,7 +65,7 @@ export class Walker {
   readonly #startNumbers: ReadonlyMap<Visit, number>;
   readonly #deadline: number;
   #driver: Driver | undefined;
-  #turnEnd = performance.now() + turnMs;
+  #nextYieldAt = performance.now() + yieldIntervalMs;
 
   constructor(readonly setting: WalkSetting) {
     this.coverage = new WalkCoverage(setting.model);
@@ -74,19 +74,19 @@ export class Walker {
   }
 
   /** The time budget applies only after the first step, because a run without steps would fail. */
-  get isOver(): boolean {
+  get isFinished(): boolean {
     const { limits, options } = this.setting;
-    const isLate = this.steps > 0 && performance.now() >= this.#deadline;
-    return this.steps >= limits.steps || isLate || options.signal?.aborted === true;
+    const isOutOfTime = this.steps > 0 && performance.now() >= this.#deadline;
+    return this.steps >= limits.steps || isOutOfTime || options.signal?.aborted === true;
   }
 
   /** Walks until the budget is spent, or until a mismatch or violation is found. */
   async run(): Promise<Finding | undefined> {
-    while (!this.isOver && (this.steps > 0 || this.walks < idleWalksMax)) {
+    while (!this.isFinished && (this.steps > 0 || this.walks < idleWalksMax)) {
       this.walks += 1;
       const finding = await this.walk(this.setting.strategy.resume());
       if (finding !== undefined) return finding;
-      await this.pause();
+      await this.yieldIfDue();
     }
     return undefined;
   }
@@ -112,9 +112,9 @@ export class Walker {
   }
 
   /** Yields to the event loop periodically, so that progress and cancellation are delivered. */
-  pause(): Promise<void> | undefined {
-    if (performance.now() < this.#turnEnd) return undefined;
-    this.#turnEnd = performance.now() + turnMs;
+  yieldIfDue(): Promise<void> | undefined {
+    if (performance.now() < this.#nextYieldAt) return undefined;
+    this.#nextYieldAt = performance.now() + yieldIntervalMs;
     this.setting.onProgress?.(this.steps);
     return setImmediate();
   }
@@ -126,15 +126,15 @@ export class Walker {
     if (property !== undefined) return { visit, property };
     const successors = model.successors(visit);
     if (successors.isDeadlock) return { visit, property: undefined };
-    this.coverage.reached(visit, successors);
+    this.coverage.recordState(visit, successors);
     return corrupt ? { ...successors, steps: successors.steps.flatMap(corrupt) } : successors;
   }
 
   /** Records that the code took this step, and that the result matched the model's. */
-  took(step: Visit): void {
+  recordStep(step: Visit): void {
     const { model, binding } = this.setting;
-    this.coverage.took(step.label);
-    if (this.witness === undefined && !looksAlike(model, binding, step, step.parent!))
+    this.coverage.recordStep(step.label);
+    if (this.witness === undefined && !hasSameView(model, binding, step, step.parent!))
       this.witness = step;
   }
 }
@@ -146,7 +146,7 @@ class Walk {
   readonly #graph: GrowingGraph;
   readonly #ignored: Uint8Array;
   /** The states that the code may be in, by node. There is only one unless variables are hidden. */
-  #possible = new Map<number, Successors>();
+  #possibleStates = new Map<number, Successors>();
 
   /** `script` lists the steps of the earlier walk that this walk resumes. */
   constructor(
@@ -162,25 +162,28 @@ class Walk {
   async run(start: number): Promise<ModelViolation | undefined> {
     const { walker, execution } = this;
     // Running code cannot be copied, so it must repeat the script.
-    const skips = execution.continueWith !== undefined && this.script.length > 0;
-    let violation = skips ? this.#skipScript(start) : await this.#begin();
+    const skipsScript = execution.continueWith !== undefined && this.script.length > 0;
+    let violation = skipsScript ? this.#skipScript(start) : await this.#enterInitialStates();
     while (violation === undefined && this.#isWithinBounds()) {
       if (this.script.length === 0 && this.driver.offers) await execution.checkDisabled();
       this.#recordBranches();
-      const edges = walker.isOver ? undefined : await this.#step();
+      const edges = walker.isFinished ? undefined : await this.#step();
       if (edges === undefined) break;
       violation = this.#arrive(edges);
-      await walker.pause();
+      await walker.yieldIfDue();
     }
     return violation;
   }
 
-  async #begin(): Promise<ModelViolation | undefined> {
+  async #enterInitialStates(): Promise<ModelViolation | undefined> {
     const [graph, { execution }] = [this.#graph, this];
     await execution.checkInitial();
     execution.checkRequestedStart?.();
     return this.#enter(
-      execution.nodes.map((start) => [graph.starts[start]!, (steps) => graph.begin(start, steps)]),
+      execution.nodes.map((start) => [
+        graph.starts[start]!,
+        (steps) => graph.enterInitial(start, steps),
+      ]),
     );
   }
 
@@ -204,7 +207,7 @@ class Walk {
     const { walker } = this;
     for (const { edge, state, choice } of this.execution.branches?.() ?? []) {
       const step = this.#graph.stepOf(edge);
-      if (step.taken === undefined) walker.took(step);
+      if (step.taken === undefined) walker.recordStep(step);
       // Several code states may have the same view, so choose at random which of them to save.
       if (step.taken === undefined || walker.setting.random.below(2) === 1)
         step.taken = { state, choice };
@@ -226,20 +229,23 @@ class Walk {
   }
 
   #enter(states: readonly Arrival[]): ModelViolation | undefined {
-    this.#possible = new Map();
+    this.#possibleStates = new Map();
     if (states.length > possibleStatesMax || states.some(([{ isInside }]) => !isInside))
       return undefined;
     for (const [visit, enter] of states) {
       const successors = this.walker.expand(visit);
       if ('property' in successors) return successors;
-      this.#possible.set(enter(successors.steps), successors);
+      this.#possibleStates.set(enter(successors.steps), successors);
     }
-    this.execution.nodes = [...this.#possible.keys()];
+    this.execution.nodes = [...this.#possibleStates.keys()];
     return undefined;
   }
 
   #isWithinBounds(): boolean {
-    return this.#possible.size > 0 && [...this.#possible.values()].every(({ isBound }) => !isBound);
+    return (
+      this.#possibleStates.size > 0 &&
+      [...this.#possibleStates.values()].every(({ isBound }) => !isBound)
+    );
   }
 
   /** Takes one step. Returns the edges that match it, or undefined if the walk ends here. */
@@ -251,7 +257,7 @@ class Walk {
         (edge) => this.#ignored[edgeLabel[edge]!] !== 1 && !refused.has(edgeLabel[edge]!),
       );
       const scripted = this.script.shift();
-      const edge = this.#like(scripted, edges) ?? this.#chosen(edges);
+      const edge = this.#findScriptedEdge(scripted, edges) ?? this.#chooseEdge(edges);
       if (edge === undefined) return undefined;
       const taken = await this.#take(edge, scripted?.taken?.choiceIndex);
       if (taken !== undefined) return taken;
@@ -259,22 +265,22 @@ class Walk {
     }
   }
 
-  #like(step: Visit | undefined, edges: readonly number[]): number | undefined {
+  #findScriptedEdge(step: Visit | undefined, edges: readonly number[]): number | undefined {
     if (step === undefined) return undefined;
     const graph = this.#graph;
-    const alike = edges.filter((edge) => graph.edgeLabel[edge] === step.label);
-    if (alike.length === 0) this.script = [];
-    return alike.find((edge) => isSameState(graph.stepOf(edge), step)) ?? alike[0];
+    const sameLabel = edges.filter((edge) => graph.edgeLabel[edge] === step.label);
+    if (sameLabel.length === 0) this.script = [];
+    return sameLabel.find((edge) => isSameState(graph.stepOf(edge), step)) ?? sameLabel[0];
   }
 
   /** Lets the strategy choose among the steps that stay within the model's bounds. */
-  #chosen(edges: readonly number[]): number | undefined {
+  #chooseEdge(edges: readonly number[]): number | undefined {
     const { strategy, limits } = this.walker.setting;
     const node = this.execution.nodes[0]!;
     const at = this.#graph.visitAt(node);
     const steps = edges.map((edge) => this.#graph.stepOf(edge));
     const options = at.depth < limits.depth ? steps.filter(({ isInside }) => isInside) : [];
-    const chosen = strategy.next(at, this.#possible.get(node)!, options);
+    const chosen = strategy.next(at, this.#possibleStates.get(node)!, options);
     return chosen && edges[steps.indexOf(chosen)];
   }
 
@@ -293,7 +299,7 @@ class Walk {
     const { edges, choiceIndex } = step;
     if (choiceIndex !== undefined)
       for (const each of edges) this.#graph.stepOf(each).taken = { choiceIndex };
-    walker.took(this.#graph.stepOf(edges[0]!));
+    walker.recordStep(this.#graph.stepOf(edges[0]!));
     return edges;
   }
 }

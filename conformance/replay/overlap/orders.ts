@@ -4,7 +4,7 @@ import { edgesOf, type Nodes } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 
 /** The result that one call of a group reported. */
-export interface Answer {
+export interface CallResult {
   /** The label that the call performed, or the requested label if the call refused. */
   readonly label: number;
   readonly taken: boolean;
@@ -30,13 +30,18 @@ export interface Order {
 }
 
 /** The edges that a call may take from a node; undefined stands for no step. */
-type Moves = (
+type MoveGenerator = (
   call: number,
   node: number,
   before: Order['steps'],
 ) => readonly (number | undefined)[];
 
-function search<S>(driver: RunningDriver<S>, nodes: Nodes, size: number, moves: Moves): Order[] {
+function enumerateOrders<S>(
+  driver: RunningDriver<S>,
+  nodes: Nodes,
+  size: number,
+  moves: MoveGenerator,
+): Order[] {
   let orders: Order[] = nodes.map((end) => ({ steps: [], end }));
   const calls = Array.from({ length: size }, (_, call) => call);
   for (let length = 0; length < size; length += 1) {
@@ -60,22 +65,22 @@ export function modelOrders<S>(
   nodes: Nodes,
   labels: readonly number[],
 ): Order[] {
-  return search(driver, nodes, labels.length, (call, node) => {
+  return enumerateOrders(driver, nodes, labels.length, (call, node) => {
     const edges = edgesOf(driver, [node], labels[call]);
     return edges.length === 0 ? [undefined] : edges;
   });
 }
 
 /** Returns the orders that are consistent with the results of the calls. */
-export function explainingOrders<S>(
+export function consistentOrders<S>(
   driver: RunningDriver<S>,
   nodes: Nodes,
-  answers: readonly Answer[],
+  results: readonly CallResult[],
 ): Order[] {
-  const actionOf = (call: number): string => driver.graph.labels[answers[call]!.label]!.action;
-  const anyTaken = answers.some(({ taken }) => taken);
-  return search(driver, nodes, answers.length, (call, node, before) => {
-    const { label, taken, trust, after } = answers[call]!;
+  const actionOf = (call: number): string => driver.graph.labels[results[call]!.label]!.action;
+  const anyTaken = results.some(({ taken }) => taken);
+  return enumerateOrders(driver, nodes, results.length, (call, node, before) => {
+    const { label, taken, trust, after } = results[call]!;
     if (!after.every((earlier) => before.some((step) => step.call === earlier))) return [];
     const edges = edgesOf(driver, [node], label);
     if (taken) {
@@ -84,8 +89,8 @@ export function explainingOrders<S>(
       const wasPreempted = before.some(
         (step) => step.call < call && actionOf(step.call) !== actionOf(call),
       );
-      const mayIdle = trust === 'unconfirmed' || (trust === 'void' && wasPreempted);
-      return edges.length === 0 && mayIdle ? [undefined] : edges;
+      const mayBeNoOp = trust === 'unconfirmed' || (trust === 'void' && wasPreempted);
+      return edges.length === 0 && mayBeNoOp ? [undefined] : edges;
     }
     const mayRefuse =
       edges.length === 0 ||
@@ -94,13 +99,13 @@ export function explainingOrders<S>(
       driver.call(label).choices !== undefined ||
       trust === 'unconfirmed' ||
       (trust !== 'strict' && anyTaken);
-    const silent = edges.filter((edge) => isControlOnly(driver, edge));
-    return mayRefuse ? [undefined, ...silent] : silent;
+    const controlOnlyEdges = edges.filter((edge) => isControlOnly(driver, edge));
+    return mayRefuse ? [undefined, ...controlOnlyEdges] : controlOnlyEdges;
   });
 }
 
 /** Whether some order passes through a state on the model's bound, whose steps are unknown. */
-export function leavesTheBound<S>(driver: RunningDriver<S>, orders: readonly Order[]): boolean {
+export function crossesModelBound<S>(driver: RunningDriver<S>, orders: readonly Order[]): boolean {
   const { edgeTarget } = driver.graph;
   return orders.some(({ steps }) =>
     steps.slice(0, -1).some(({ edge }) => edge !== undefined && driver.isLeaf(edgeTarget[edge]!)),

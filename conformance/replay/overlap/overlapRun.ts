@@ -7,21 +7,27 @@ import { performance } from 'node:perf_hooks';
 import { edgeSource } from '../../graph/graph.ts';
 import { pathTree } from '../../graph/tour.ts';
 import { Random } from '../../runtime/random.ts';
-import { real } from '../../runtime/realTimers.ts';
+import { realTimers } from '../../runtime/realTimers.ts';
 import { edgesOf, type Nodes, type Rejection } from '../compare.ts';
 import { labelText } from '../coverage.ts';
 import type { OpenCall } from '../driver.ts';
 import type { Failure, FailureReport } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { withText } from '../failureText.ts';
-import { isPromise, NoAnswer, RunEnded } from '../running/answerLimit.ts';
+import { isPromise, NoAnswer, RunEnded } from '../running/callTimeLimit.ts';
 import { choiceKey } from '../running/instance.ts';
 import { asOrigin, describeUncaught } from '../running/origins.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
 import { rejectionOf, Session } from '../running/session.ts';
-import { explainingOrders, isContested, modelOrders, type Answer, type Order } from './orders.ts';
+import {
+  consistentOrders,
+  isContested,
+  modelOrders,
+  type CallResult,
+  type Order,
+} from './orders.ts';
 import type { OverlapReport } from './overlapReport.ts';
-import type { Gap, OverlapCase, Policy, SocketWatch } from './plan.ts';
+import type { Gap, OverlapCase, OverlapPolicy, SocketWatch } from './plan.ts';
 
 interface PlannedCall {
   readonly label: number;
@@ -31,7 +37,7 @@ interface PlannedCall {
   readonly contested: boolean;
 }
 
-interface BegunCall extends OpenCall {
+interface StartedCall extends OpenCall {
   readonly label: number;
   readonly choice: unknown;
   readonly contested: boolean;
@@ -43,45 +49,47 @@ interface BegunCall extends OpenCall {
 const blockedAfterMs = 250;
 const blockedAfterFactor = 4;
 
-const isTaken = ({ result }: BegunCall): boolean =>
+const isTaken = ({ result }: StartedCall): boolean =>
   result !== undefined && 'answer' in result && result.answer !== false;
 
 /**
  * Starts the calls, and resolves when all have ended or only blocked calls remain. `virtualMs` is
  * the virtual time that the calls take when run one after another.
  */
-async function beginTogether<S>(
+async function startConcurrently<S>(
   session: Session<S>,
   planned: readonly PlannedCall[],
   { gap, virtualMs }: { readonly gap: Gap; readonly virtualMs: number },
-): Promise<BegunCall[]> {
+): Promise<StartedCall[]> {
   const startedAt = performance.now();
   const { runtime } = session.instance;
   const horizon = (runtime?.now ?? 0) + virtualMs;
-  const begun: BegunCall[] = [];
+  const started: StartedCall[] = [];
   for (const { label, find, contested } of planned) {
-    for (let i = 0; begun.length > 0 && i < gap.count; i += 1)
-      await (gap.unit === 'microtask' ? undefined : new Promise((done) => real.setImmediate(done)));
+    for (let i = 0; started.length > 0 && i < gap.count; i += 1)
+      await (gap.unit === 'microtask'
+        ? undefined
+        : new Promise((performedLabel) => realTimers.setImmediate(performedLabel)));
     const call = session.driver.call(label);
     // An earlier call may have consumed the choice or changed its position.
-    const offered = session.instance.choices(call);
-    const choices = isPromise(offered) ? await offered : offered;
+    const available = session.instance.choices(call);
+    const choices = isPromise(available) ? await available : available;
     const position = find(choices);
     if (position < 0) continue;
-    const after = begun.flatMap(({ result, immediate }, i) => (result && !immediate ? [i] : []));
+    const after = started.flatMap(({ result, immediate }, i) => (result && !immediate ? [i] : []));
     const choice = choices[position];
-    begun.push(Object.assign(session.begin(label, choice), { label, choice, contested, after }));
+    started.push(Object.assign(session.begin(label, choice), { label, choice, contested, after }));
   }
-  const ends = begun.map(({ ended }) => ended);
+  const completions = started.map(({ ended }) => ended);
   // Until some call has taken a step, none can have been disabled.
-  while (!begun.some(isTaken) && begun.some(({ result }) => result === undefined))
-    await Promise.race(ends.filter((_, i) => begun[i]!.result === undefined));
-  await Promise.all(ends.filter((_, i) => !begun[i]!.contested));
-  if (begun.every(({ result }) => result !== undefined)) return begun;
+  while (!started.some(isTaken) && started.some(({ result }) => result === undefined))
+    await Promise.race(completions.filter((_, i) => started[i]!.result === undefined));
+  await Promise.all(completions.filter((_, i) => !started[i]!.contested));
+  if (started.every(({ result }) => result !== undefined)) return started;
   const graceMs = blockedAfterMs + blockedAfterFactor * (performance.now() - startedAt);
-  const waits: Promise<unknown>[] = [Promise.all(ends)];
+  const waits: Promise<unknown>[] = [Promise.all(completions)];
   let timer: NodeJS.Timeout | undefined;
-  waits.push(new Promise((resolve) => (timer = real.setTimeout(resolve, graceMs))));
+  waits.push(new Promise((resolve) => (timer = realTimers.setTimeout(resolve, graceMs))));
   if (runtime !== undefined) {
     // A blocked call that polls must not advance time so far that, say, the winner's lease expires.
     runtime.horizon = horizon;
@@ -89,9 +97,9 @@ async function beginTogether<S>(
     if (runtime.autoAdvance) waits.push(runtime.settle().catch(() => undefined));
   }
   await Promise.race(waits);
-  real.clearTimeout(timer);
+  realTimers.clearTimeout(timer);
   if (runtime !== undefined) runtime.horizon = Infinity;
-  return begun;
+  return started;
 }
 
 /** Calls that were started together at `node`, the end of `path`. */
@@ -101,13 +109,13 @@ interface Group<S> {
   readonly path: readonly PathEdge[];
   /** The nodes at which the model could have been at that time, given hidden variables. */
   readonly nodes: Nodes;
-  readonly calls: readonly BegunCall[];
+  readonly calls: readonly StartedCall[];
   readonly gap: Gap;
 }
 
 type Problem =
   | { readonly rejection: Rejection }
-  | { readonly row: Int32Array; readonly explaining: readonly Order[] };
+  | { readonly row: Int32Array; readonly consistent: readonly Order[] };
 
 const ordersMax = 6;
 
@@ -115,16 +123,18 @@ const ordersMax = 6;
 function groupFailure<S>(group: Group<S>, problem: Problem): Failure {
   const { session, node, nodes, path, calls } = group;
   const { driver } = session;
-  const { failing: _, enabled: __, ...place } = driver.where.of(node, path);
+  const { failing: _, enabled: __, ...location } = driver.locator.describeNode(node, path);
   const labels = calls.map(({ label }) => label);
   const orders = modelOrders(driver, nodes, labels);
   const report: FailureReport = {
-    ...('row' in problem ? mismatch(group, problem, orders) : thrown(group, problem.rejection)),
-    ...driver.where.label(labels[0]!),
-    ...place,
+    ...('row' in problem
+      ? describeMismatch(group, problem, orders)
+      : describeException(group, problem.rejection)),
+    ...driver.locator.label(labels[0]!),
+    ...location,
     step: path.length + 1,
     overlap: {
-      ...overlapOf(group, path.length + 1),
+      ...toOverlapReport(group, path.length + 1),
       orders: [...new Set(orders.map((order) => orderText(group, order)))].slice(0, ordersMax),
     },
   };
@@ -149,57 +159,60 @@ function followUpFailure<S>(
   const { text: _, ...plain } = Session.failure(driver, session, rejection);
   const { failing: __, ...report }: FailureReport = {
     ...plain,
-    ...driver.where.of(node, path),
-    summary: `after ${namesOf(group)} overlapped, ${plain.summary}`,
+    ...driver.locator.describeNode(node, path),
+    summary: `after ${formatCallNames(group)} overlapped, ${plain.summary}`,
     step: path.length + 1,
-    overlap: overlapOf(group, before.length + 1),
+    overlap: toOverlapReport(group, before.length + 1),
   };
   return withText(report);
 }
 
-type Verdict = Pick<
+type FailureDetails = Pick<
   FailureReport,
   'kind' | 'summary' | 'differences' | 'after' | 'comparedWith' | 'error'
 >;
 
-function mismatch<S>(
+function describeMismatch<S>(
   group: Group<S>,
-  { row, explaining }: Extract<Problem, { row: Int32Array }>,
+  { row, consistent }: Extract<Problem, { row: Int32Array }>,
   all: readonly Order[],
-): Verdict {
-  const { where } = group.session.driver;
-  const ends = (explaining.length > 0 ? explaining : all).map(({ end }) => where.row(end));
-  const what = explaining.length > 0 ? 'reaches this state' : 'gives these results';
+): FailureDetails {
+  const { locator } = group.session.driver;
+  const completions = (consistent.length > 0 ? consistent : all).map(({ end }) => locator.row(end));
+  const clause = consistent.length > 0 ? 'reaches this state' : 'gives these results';
   return {
     kind: 'forbidden',
-    summary: `${namesOf(group)} overlapped, and no order of them in the model ${what}`,
-    after: where.view(row),
-    differences: where.differences(row, where.nearest(row, ends)!),
+    summary: `${formatCallNames(group)} overlapped, and no order of them in the model ${clause}`,
+    after: locator.view(row),
+    differences: locator.differences(row, locator.nearest(row, completions)!),
     comparedWith: 'the closest order',
   };
 }
 
-function thrown<S>(group: Group<S>, { kind, summary, error }: Rejection): Verdict {
+function describeException<S>(
+  group: Group<S>,
+  { kind, summary, error }: Rejection,
+): FailureDetails {
   return {
     kind,
-    summary: `when ${namesOf(group)} overlapped, ${summary}`,
+    summary: `when ${formatCallNames(group)} overlapped, ${summary}`,
     differences: [],
     ...(error !== undefined && { error }),
   };
 }
 
-function namesOf<S>({ session, calls }: Group<S>): string {
+function formatCallNames<S>({ session, calls }: Group<S>): string {
   const names = calls.map(({ label }) => labelText(session.driver.graph, label));
   return new Intl.ListFormat('en-GB').format(names);
 }
 
-function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapReport {
-  const { graph, where } = session.driver;
+function toOverlapReport<S>({ session, calls, gap }: Group<S>, step: number): OverlapReport {
+  const { graph, locator } = session.driver;
   return {
     step,
     calls: calls.map(({ label, choice, result, after }) => ({
       label: labelText(graph, label),
-      ...(choice !== undefined && { choice: where.choice(choice) }),
+      ...(choice !== undefined && { choice: locator.choice(choice) }),
       result: resultText(result),
       ...(after.length > 0 && { after: after.map((i) => i + 1) }),
     })),
@@ -207,7 +220,7 @@ function overlapOf<S>({ session, calls, gap }: Group<S>, step: number): OverlapR
   };
 }
 
-function resultText(result: BegunCall['result']): string {
+function resultText(result: StartedCall['result']): string {
   if (result === undefined) return 'blocked';
   if ('error' in result) return result.error instanceof NoAnswer ? 'blocked' : 'threw';
   if (typeof result.answer === 'string') return `taken as ${result.answer}`;
@@ -215,11 +228,11 @@ function resultText(result: BegunCall['result']): string {
 }
 
 function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
-  const { graph, where } = session.driver;
+  const { graph, locator } = session.driver;
   const texts = steps.map(({ call, edge }) => {
     const { label, choice } = calls[call]!;
     const name =
-      labelText(graph, label) + (choice === undefined ? '' : ` with ${where.choice(choice)}`);
+      labelText(graph, label) + (choice === undefined ? '' : ` with ${locator.choice(choice)}`);
     return edge === undefined ? `${name} refused` : name;
   });
   return texts.join(', then ');
@@ -227,7 +240,7 @@ function orderText<S>({ session, calls }: Group<S>, { steps }: Order): string {
 
 /**
  * - `skipped`: the code did not reach the state, or not all calls could be started.
- * - `blocked` and `threw`: a call that another call can disable blocked or threw. That is legal,
+ * - `blocked` and `reportException`: a call that another call can disable blocked or threw. That is legal,
  *   and leaves nothing to compare.
  */
 export type CaseResult = 'matched' | 'skipped' | 'blocked' | 'threw' | Failure;
@@ -249,37 +262,40 @@ const missesMax = 8;
 export class OverlapRunner<S> {
   steps = 0;
   /** For each edge that was run alone: the key of its choice, and the virtual time it took. */
-  private readonly known = new Map<number, { readonly key: string; readonly virtualMs: number }>();
+  private readonly soloRuns = new Map<
+    number,
+    { readonly key: string; readonly virtualMs: number }
+  >();
   private readonly wrongChoices = new Set<string>();
   /** How many times in a row the code has failed to take each edge. */
   private readonly misses = new Map<number, number>();
 
   constructor(
     private readonly driver: RunningDriver<S>,
-    private readonly policy: Policy<S>,
+    private readonly policy: OverlapPolicy<S>,
     private readonly sockets: SocketWatch,
   ) {}
 
-  async run(given: OverlapCase): Promise<CaseResult> {
-    const { known } = this;
+  async run(testCase: OverlapCase): Promise<CaseResult> {
+    const { soloRuns } = this;
     // Run each call alone first, to find the choice that takes its edge.
-    for (const edge of given.edges) {
-      if (known.has(edge)) continue;
-      const result = await this.runAfterPath(given, [edge], () => Promise.resolve('skipped'));
-      if (result !== 'skipped' || !known.has(edge)) return result;
+    for (const edge of testCase.edges) {
+      if (soloRuns.has(edge)) continue;
+      const result = await this.runAfterPath(testCase, [edge], () => Promise.resolve('skipped'));
+      if (result !== 'skipped' || !soloRuns.has(edge)) return result;
     }
-    return this.runAfterPath(given, [], (session) => this.runOverlap(session, given));
+    return this.runAfterPath(testCase, [], (session) => this.runOverlap(session, testCase));
   }
 
-  /** Runs `body` on an instance that has reached the case's state and then taken `more`. */
+  /** Runs `body` on an instance that has reached the case's state and then taken `extraEdges`. */
   private async runAfterPath(
     { node, seed }: OverlapCase,
-    more: readonly number[],
+    extraEdges: readonly number[],
     body: (session: Session<S>) => Promise<CaseResult>,
   ): Promise<CaseResult> {
     const { misses } = this;
     const { start, edges } = pathTree(this.driver.graph).pathTo(node);
-    const path = [...edges, ...more];
+    const path = [...edges, ...extraEdges];
     if (path.some((edge) => (misses.get(edge) ?? 0) >= missesMax)) return 'skipped';
     const attempt = async (session: Session<S>): Promise<CaseResult | undefined> => {
       await session.checkInitial();
@@ -316,11 +332,11 @@ export class OverlapRunner<S> {
     session: Session<S>,
     edge: number,
   ): Promise<'arrived' | 'wrong-choice' | 'missed'> {
-    const { driver, known, wrongChoices } = this;
+    const { driver, soloRuns, wrongChoices } = this;
     const { instance } = session;
     const call = driver.call(driver.graph.edgeLabel[edge]!);
     if (call.action === undefined) return 'missed';
-    const knownKey = known.get(edge)?.key;
+    const knownKey = soloRuns.get(edge)?.key;
     const attempts = (await instance.choices(call))
       .map((choice, i) => ({ choice, key: choiceKey(driver.graph.values, choice, i) }))
       .filter(({ key }) => !wrongChoices.has(`${edge} ${key}`))
@@ -333,17 +349,17 @@ export class OverlapRunner<S> {
       const virtualMs = (instance.runtime?.now ?? 0) - before;
       // Without choices, the call is the same whichever of its results the code picks.
       for (const each of call.choices === undefined ? [edge] : edges)
-        known.set(each, { key, virtualMs });
+        soloRuns.set(each, { key, virtualMs });
       if (edges.includes(edge)) return 'arrived';
-      if (key === known.get(edge)?.key) return 'missed';
+      if (key === soloRuns.get(edge)?.key) return 'missed';
       wrongChoices.add(`${edge} ${key}`);
       return 'wrong-choice';
     }
-    return call.choices === undefined && (await session.stutters(edge)) ? 'arrived' : 'missed';
+    return call.choices === undefined && (await session.tryStutter(edge)) ? 'arrived' : 'missed';
   }
 
   /** Takes random steps, and checks between them that the code refuses the disabled actions. */
-  private async wander(session: Session<S>, random: Random, count: number): Promise<void> {
+  private async takeRandomSteps(session: Session<S>, random: Random, count: number): Promise<void> {
     const { driver } = this;
     for (let i = 0; i < count && !session.nodes.some((node) => driver.isLeaf(node)); i += 1) {
       if (driver.offers && !(await session.checkDisabled(false))) await session.rejectRefusals();
@@ -364,41 +380,42 @@ export class OverlapRunner<S> {
     if (edges.length === 1) this.driver.coverage.cover(edges[0]!);
   }
 
-  private async runOverlap(session: Session<S>, given: OverlapCase): Promise<CaseResult> {
-    const { driver, known } = this;
-    const planned = this.planCalls(session, given);
+  private async runOverlap(session: Session<S>, testCase: OverlapCase): Promise<CaseResult> {
+    const { driver, soloRuns } = this;
+    const planned = this.planCalls(session, testCase);
     if (planned === undefined || this.sockets.seen) return 'skipped';
     const { runtime } = session.instance;
     const advances = runtime?.advances;
-    const virtualMs = given.edges.reduce((ms, edge) => ms + known.get(edge)!.virtualMs, 0);
-    const calls = await beginTogether(session, planned, { gap: given.gap, virtualMs });
+    const virtualMs = testCase.edges.reduce((ms, edge) => ms + soloRuns.get(edge)!.virtualMs, 0);
+    const calls = await startConcurrently(session, planned, { gap: testCase.gap, virtualMs });
     this.steps += calls.length;
-    const { node, gap } = given;
+    const { node, gap } = testCase;
     const path = session.pathTo(node);
     const group: Group<S> = { session, calls, gap, node, nodes: session.nodes, path };
     describeUncaught((rejection) => groupFailure(group, { rejection }));
-    const thrown = calls.find((call) => this.isFault(call, calls))?.result;
-    if (thrown !== undefined && 'error' in thrown) return this.threw(group, thrown.error);
+    const faultResult = calls.find((call) => this.isFault(call, calls))?.result;
+    if (faultResult !== undefined && 'error' in faultResult)
+      return this.reportException(group, faultResult.error);
     if (calls.some(({ result }) => result === undefined)) return 'blocked';
     if (calls.some(({ result }) => 'error' in result!)) return 'threw';
     // If a call advanced time, the guards before that ran before the other calls took effect.
-    const answers = calls.map((call) => this.answerOf(call, runtime?.advances === advances));
-    const explaining = explainingOrders(driver, session.nodes, answers);
+    const results = calls.map((call) => this.toCallResult(call, runtime?.advances === advances));
+    const consistent = consistentOrders(driver, session.nodes, results);
     let match: Match;
     try {
-      match = await this.matching(session, explaining);
+      match = await this.findMatchingOrders(session, consistent);
     } catch (error) {
-      return this.threw(group, error);
+      return this.reportException(group, error);
     }
-    if (match.orders.length === 0) return groupFailure(group, { row: match.row, explaining });
+    if (match.orders.length === 0) return groupFailure(group, { row: match.row, consistent });
     if (calls.length < 2) return 'skipped';
-    return (await this.runFollowUp(group, { ...match, explaining }, given)) ?? 'matched';
+    return (await this.runFollowUp(group, { ...match, consistent }, testCase)) ?? 'matched';
   }
 
   private planCalls(session: Session<S>, { edges }: OverlapCase): PlannedCall[] | undefined {
-    const { driver, known } = this;
+    const { driver, soloRuns } = this;
     const labels = edges.map((edge) => driver.graph.edgeLabel[edge]!);
-    const keys = edges.map((edge) => known.get(edge)!.key);
+    const keys = edges.map((edge) => soloRuns.get(edge)!.key);
     const choices = keys.filter((key) => key !== '');
     // A binding may assume that a choice is used once, as when it removes a message.
     const ids = keys.map((key, i) => (this.policy.strict ? `${labels[i]} ${key}` : key));
@@ -408,12 +425,12 @@ export class OverlapRunner<S> {
     return labels.map((label, i) => ({
       label,
       contested: isContested(orders, i),
-      find: (offered) =>
-        offered.findIndex((choice, at) => choiceKey(driver.graph.values, choice, at) === keys[i]),
+      find: (available) =>
+        available.findIndex((choice, at) => choiceKey(driver.graph.values, choice, at) === keys[i]),
     }));
   }
 
-  private isFault({ result, contested }: BegunCall, calls: readonly BegunCall[]): boolean {
+  private isFault({ result, contested }: StartedCall, calls: readonly StartedCall[]): boolean {
     if (result === undefined || !('error' in result)) return false;
     if (!contested || this.policy.strict || result.error instanceof RunEnded) return true;
     if (calls.some(isTaken)) return false;
@@ -421,40 +438,40 @@ export class OverlapRunner<S> {
     return this.driver.binding.refines !== true || result.error instanceof NoAnswer;
   }
 
-  private threw(group: Group<S>, error: unknown): CaseResult {
+  private reportException(group: Group<S>, error: unknown): CaseResult {
     if (error instanceof RunEnded) return 'skipped';
     return groupFailure(group, { rejection: rejectionOf(error) });
   }
 
-  private answerOf(
-    { label, result, immediate, isVoid, after }: BegunCall,
-    isTimeStill: boolean,
-  ): Answer {
+  private toCallResult(
+    { label, result, immediate, isVoid, after }: StartedCall,
+    isClockUnchanged: boolean,
+  ): CallResult {
     const { driver } = this;
     const { answer } = result as { readonly answer: boolean | string };
-    const done =
+    const performedLabel =
       typeof answer === 'string'
         ? driver.graph.labels.indexOf(driver.outcome(driver.call(label), answer).label)
         : label;
     const confirmed = isVoid === true ? 'void' : 'awaited';
-    const trust = immediate || !isTimeStill ? 'unconfirmed' : confirmed;
+    const trust = immediate || !isClockUnchanged ? 'unconfirmed' : confirmed;
     const taken = answer !== false;
     // By default an action may return before its effect, so real time does not order the calls.
     return this.policy.strict
-      ? { label: done, taken, trust: 'strict', after }
-      : { label: done, taken, trust, after: [] };
+      ? { label: performedLabel, taken, trust: 'strict', after }
+      : { label: performedLabel, taken, trust, after: [] };
   }
 
-  private async matching(session: Session<S>, orders: readonly Order[]): Promise<Match> {
+  private async findMatchingOrders(session: Session<S>, orders: readonly Order[]): Promise<Match> {
     const observe = async (): Promise<Match> => {
-      const row = await session.look();
-      return { row, orders: orders.filter(({ end }) => this.driver.shows(row, end)) };
+      const row = await session.observe();
+      return { row, orders: orders.filter(({ end }) => this.driver.matchesNode(row, end)) };
     };
     let found = await observe();
     if (orders.length === 0 || session.instance.runtime?.autoAdvance === true) return found;
     for (const ms of lateEffectsMs) {
       if (found.orders.length > 0) break;
-      await new Promise((resolve) => real.setTimeout(resolve, ms));
+      await new Promise((resolve) => realTimers.setTimeout(resolve, ms));
       found = await observe();
     }
     return found;
@@ -462,28 +479,29 @@ export class OverlapRunner<S> {
 
   private async runFollowUp(
     group: Group<S>,
-    { orders, row, explaining }: Match & { readonly explaining: readonly Order[] },
+    { orders, row, consistent }: Match & { readonly consistent: readonly Order[] },
     { seed, followUp }: OverlapCase,
   ): Promise<Failure | undefined> {
     const { session, calls } = group;
     // A call that ran where the model disables it may have left the binding's bookkeeping wrong.
-    const isIdle = ({ call, edge }: Order['steps'][number]): boolean =>
+    const isNoOp = ({ call, edge }: Order['steps'][number]): boolean =>
       edge === undefined && isTaken(calls[call]!);
-    if (orders.every(({ steps }) => steps.some(isIdle))) return undefined;
+    if (orders.every(({ steps }) => steps.some(isNoOp))) return undefined;
     describeUncaught((rejection) => followUpFailure(group, orders, rejection));
     // No single edge describes the group, so the session's path starts again after it.
     session.steps.length = 0;
     session.nodes = [...new Set(orders.map(({ end }) => end))];
     session.row.set(row);
     try {
-      await this.wander(session, new Random(seed), followUp);
+      await this.takeRandomSteps(session, new Random(seed), followUp);
       return undefined;
     } catch (error) {
       if (error instanceof RunEnded) return undefined;
-      const rejection = rejectionOf(error, session.asked);
+      const rejection = rejectionOf(error, session.lastRequest);
       // The late effect of one call may turn the result of one legal order into that of another.
-      const [shown] = rejection.kind === 'mutated' ? (rejection.rows ?? []) : [];
-      const isLegal = shown && explaining.some(({ end }) => this.driver.shows(shown, end));
+      const [observed] = rejection.kind === 'mutated' ? (rejection.rows ?? []) : [];
+      const isLegal =
+        observed && consistent.some(({ end }) => this.driver.matchesNode(observed, end));
       if (isLegal && session.steps.length === 0) return undefined;
       return followUpFailure(group, orders, rejection);
     }

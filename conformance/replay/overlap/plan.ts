@@ -9,7 +9,7 @@ import { pathTree } from '../../graph/tour.ts';
 import { Random } from '../../runtime/random.ts';
 import { edgesOf, type Nodes } from '../compare.ts';
 import type { RunningDriver } from '../running/runningDriver.ts';
-import { isContested, leavesTheBound, modelOrders } from './orders.ts';
+import { isContested, crossesModelBound, modelOrders } from './orders.ts';
 
 /** Words that mark an action as passing time. Two overlapping sleeps last only as long as one. */
 const timeWord = /^(tick|wait|sleep|time|elaps|expir|advanc|clock|delay)/;
@@ -21,13 +21,13 @@ const words = (name: string): string[] =>
 
 export const passesTime = (action: string): boolean => words(action).some((w) => timeWord.test(w));
 
-export class Policy<S> {
+export class OverlapPolicy<S> {
   /**
    * In strict mode every result comes from the code itself, and a caller may overlap with itself.
    */
   readonly strict: boolean;
   /** The actions that are excluded only because of their names. */
-  readonly guessed: readonly string[];
+  readonly excludedByName: readonly string[];
   private readonly excluded: ReadonlySet<string>;
 
   constructor(private readonly driver: RunningDriver<S>) {
@@ -46,11 +46,11 @@ export class Policy<S> {
       words(action).some((word) => lifecycleWord.test(word)) ||
       (deterministic === false && passesTime(action));
     this.strict = strict;
-    this.guessed =
+    this.excludedByName =
       except === undefined
         ? actions.filter((action) => isEnvironment(action) && !ignored.includes(action))
         : [];
-    this.excluded = new Set([...ignored, ...(except ?? this.guessed)]);
+    this.excluded = new Set([...ignored, ...(except ?? this.excludedByName)]);
   }
 
   admits(label: number): boolean {
@@ -61,7 +61,7 @@ export class Policy<S> {
   allows(nodes: Nodes, labels: readonly number[]): boolean {
     const { driver } = this;
     const orders = modelOrders(driver, nodes, labels);
-    if (leavesTheBound(driver, orders)) return false;
+    if (crossesModelBound(driver, orders)) return false;
     const timed = labels.filter((label) => passesTime(driver.graph.labels[label]!.action));
     if (timed.length > 1 && !this.strict) return false;
     if (!labels.some((_, call) => isContested(orders, call))) return true;
@@ -135,20 +135,20 @@ const edgesPerNode = 16;
 const roundsMax = 64;
 const followUp = 6;
 
-export class Plan<S> {
+export class OverlapPlan<S> {
   /** The equivalence classes of pairs. Each lists its pairs in order of depth. */
   private readonly classes: readonly (readonly Pair[])[];
   private readonly random: Random;
 
   constructor(
     private readonly driver: RunningDriver<S>,
-    private readonly policy: Policy<S>,
+    private readonly policy: OverlapPolicy<S>,
     seed: number,
   ) {
     this.random = new Random(seed, -2);
     const classes = new Map<string, Pair[]>();
     for (const node of this.sampleNodes()) {
-      const edges = this.random.shuffled(this.startable(node)).slice(0, edgesPerNode);
+      const edges = this.random.shuffled(this.callableEdges(node)).slice(0, edgesPerNode);
       for (const pair of edges.flatMap((a) => edges.map((b) => ({ node, edges: [a, b] })))) {
         if (!this.allows(pair)) continue;
         const key = this.classOf(pair);
@@ -177,7 +177,7 @@ export class Plan<S> {
   }
 
   /** Returns the pairs of the same actions in states closer to the start, closest first. */
-  shallower({ node, edges }: Pair): Pair[] {
+  shallowerPairs({ node, edges }: Pair): Pair[] {
     const { depth } = pathTree(this.driver.graph);
     const wanted = this.actionsOf(edges);
     return this.classes
@@ -201,18 +201,22 @@ export class Plan<S> {
   private sampleNodes(): number[] {
     const { order } = pathTree(this.driver.graph);
     const all = order.length <= shallowNodes + sampledNodes;
-    const deep = (): number => shallowNodes + this.random.below(order.length - shallowNodes);
-    const places = all
+    const randomDeepPosition = (): number =>
+      shallowNodes + this.random.below(order.length - shallowNodes);
+    const positions = all
       ? [...order.keys()]
-      : [...Array(shallowNodes).keys(), ...new Set(Array.from({ length: sampledNodes }, deep))];
-    return places.sort((a, b) => a - b).map((place) => order[place]!);
+      : [
+          ...Array(shallowNodes).keys(),
+          ...new Set(Array.from({ length: sampledNodes }, randomDeepPosition)),
+        ];
+    return positions.sort((a, b) => a - b).map((position) => order[position]!);
   }
 
   /**
    * Returns one edge for each call that can be made. Edges with the same label are distinct calls
    * only if the action has choices.
    */
-  private startable(node: number): number[] {
+  private callableEdges(node: number): number[] {
     const { driver } = this;
     const { edgeLabel } = driver.graph;
     return edgesOf(driver, [node]).filter((edge, i, edges) => {
@@ -233,7 +237,7 @@ export class Plan<S> {
   }
 
   private withThird(pair: Pair): Pair {
-    const third = this.random.pick(this.startable(pair.node));
+    const third = this.random.pick(this.callableEdges(pair.node));
     const triple = { node: pair.node, edges: [...pair.edges, third] };
     return this.allows(triple) ? triple : pair;
   }

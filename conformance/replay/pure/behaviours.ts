@@ -18,8 +18,14 @@ import {
   checkView,
   type CodeView,
 } from '../../binding/binding.ts';
-import { ActionInvoker, attempt, Thrown } from '../actionInvoker.ts';
-import { forbiddenStep, missingStep, Rejected, type Rejection, reportOf } from '../compare.ts';
+import { ActionInvoker, callBinding, BindingCallError } from '../actionInvoker.ts';
+import {
+  forbiddenStep,
+  missingStep,
+  RejectionError,
+  type Rejection,
+  reportOf,
+} from '../compare.ts';
 import type { DriverOptions, PathResult, Probe } from '../driver.ts';
 import { errorOf, type Failure } from '../failure.ts';
 import { FailureLocator } from '../failureLocator.ts';
@@ -83,21 +89,21 @@ export class BehaviourRunner<S> {
   private readonly checkpoints = new Map<number, Checkpoint<S>>();
   private view: CodeView = {};
 
-  /** Every trace must have the same variables and value table as `like`. */
+  /** Every trace must have the same variables and value table as `template`. */
   constructor(
-    like: { readonly variables: readonly string[]; readonly values: ValueTable },
+    template: { readonly variables: readonly string[]; readonly values: ValueTable },
     binding: Binding<S>,
     options: BehaviourOptions,
   ) {
     const actions = new Set(Object.keys(options.parameterNames));
-    checkBinding(binding, { actions, variables: like.variables });
+    checkBinding(binding, { actions, variables: template.variables });
     this.binding = binding;
     this.options = options;
-    this.values = like.values;
-    this.variables = like.variables;
+    this.values = template.values;
+    this.variables = template.variables;
     this.invoker = new ActionInvoker({ ...options, binding, labels: [] });
-    this.reader = new RowReader(like.values, like.variables, binding.hidden);
-    this.row = new Int32Array(like.variables.length).fill(-1);
+    this.reader = new RowReader(template.values, template.variables, binding.hidden);
+    this.row = new Int32Array(template.variables.length).fill(-1);
   }
 
   /** Replays `trace`, then checks the action in `probe`, if given, in the final state. */
@@ -126,13 +132,13 @@ export class BehaviourRunner<S> {
       throw new TypeError('the trace and the runner have different variables or value tables');
     const { checkpoints } = this;
     let at = shared.findLastIndex((node) => checkpoints.has(node));
-    const known = at < 0 ? undefined : checkpoints.get(shared[at]!);
-    const events = [...(known?.events ?? [])];
+    const checkpoint = at < 0 ? undefined : checkpoints.get(shared[at]!);
+    const events = [...(checkpoint?.events ?? [])];
     try {
-      let state = known === undefined ? this.start(trace) : known.state;
+      let state = checkpoint === undefined ? this.start(trace) : checkpoint.state;
       for (at = Math.max(at, 0); at < trace.length - 1; at += 1) {
         const step = this.takeStep(trace, at, state);
-        this.record(step, state, events);
+        this.recordHistory(step, state, events);
         state = step.state;
         const node = shared[at + 1];
         // A state that cannot be frozen might be changed by a later step.
@@ -151,50 +157,52 @@ export class BehaviourRunner<S> {
   private start(trace: Trace): S {
     const { binding } = this;
     if (trace.length === 0)
-      throw new Rejected({ kind: 'empty', summary: 'the behaviour has no states' });
-    const made = attempt('init', () => binding.init(this.options.constants));
-    for (const state of Array.isArray(made) ? (made as readonly S[]) : [made as S]) {
+      throw new RejectionError({ kind: 'empty', summary: 'the behaviour has no states' });
+    const initial = callBinding('init', () => binding.init(this.options.constants));
+    for (const state of Array.isArray(initial) ? (initial as readonly S[]) : [initial as S]) {
       checkView(
         binding,
         this.variables,
-        attempt('view', () => binding.view(state)),
+        callBinding('view', () => binding.view(state)),
       );
-      if (!this.shows(state, trace, 0)) continue;
+      if (!this.matchesTrace(state, trace, 0)) continue;
       this.reader.useBase(this.view, this.row);
       return state;
     }
     const summary = "the code never starts in the behaviour's first state";
-    throw new Rejected({ kind: 'init', summary });
+    throw new RejectionError({ kind: 'init', summary });
   }
 
   /** Makes the code take the step from state `at` of the trace to the next state. */
   private takeStep(trace: Trace, at: number, state: S): Step<S> {
     seal(state);
-    const given = trace.labels[at];
+    const traceLabel = trace.labels[at];
     let found: Step<S> | undefined;
     const others: Int32Array[] = [];
-    for (const label of this.candidates(given)) {
-      const number = this.invoker.numberOf(label);
-      this.invoker.visit(state, number, (result, choice) => {
-        if (this.shows(result, trace, at + 1)) found = { label, number, state: result, choice };
+    for (const label of this.candidateLabels(traceLabel)) {
+      const labelIndex = this.invoker.numberOf(label);
+      this.invoker.visit(state, labelIndex, (result, choice) => {
+        if (this.matchesTrace(result, trace, at + 1))
+          found = { label, number: labelIndex, state: result, choice };
         else others.push(this.row.slice());
         return found !== undefined;
       });
       if (found !== undefined) break;
     }
-    found ??= this.stay(trace, at, state);
+    found ??= this.stutter(trace, at, state);
     if (found === undefined)
-      throw new Rejected({ ...missingStep(trace, given, others), expected: at + 1 });
+      throw new RejectionError({ ...missingStep(trace, traceLabel, others), expected: at + 1 });
     this.reader.useBase(this.view, this.row);
     return found;
   }
 
   /** If the step changes only a hidden `pc`, the code matches it by keeping its state. */
-  private stay(trace: Trace, at: number, state: S): Step<S> | undefined {
+  private stutter(trace: Trace, at: number, state: S): Step<S> | undefined {
     const width = this.variables.length;
-    const [label] = this.candidates(trace.labels[at]);
+    const [label] = this.candidateLabels(trace.labels[at]);
     const isStep = this.reader.isControlOnly(trace.states, at * width, (at + 1) * width);
-    if (label === undefined || !isStep || !this.shows(state, trace, at + 1)) return undefined;
+    if (label === undefined || !isStep || !this.matchesTrace(state, trace, at + 1))
+      return undefined;
     return { label, number: this.invoker.numberOf(label), state, choice: undefined };
   }
 
@@ -205,51 +213,60 @@ export class BehaviourRunner<S> {
       this.read(result);
       if (allowed.some((each) => reader.equal(row, each, 0))) return;
       const step = { choice, row, isEnabled: allowed.length > 0 };
-      throw new Rejected({ ...forbiddenStep({ values }, label, step), allowed });
+      throw new RejectionError({ ...forbiddenStep({ values }, label, step), allowed });
     });
   }
 
   /** The labels that a step may have. There is only one if the trace specifies it in full. */
-  private candidates(given: EdgeLabel | undefined): readonly EdgeLabel[] {
+  private candidateLabels(traceLabel: EdgeLabel | undefined): readonly EdgeLabel[] {
     const { parameterNames, labels } = this.options;
-    if (given !== undefined && (parameterNames[given.action]?.length ?? 0) === given.args.length)
-      return [given];
+    if (
+      traceLabel !== undefined &&
+      (parameterNames[traceLabel.action]?.length ?? 0) === traceLabel.args.length
+    )
+      return [traceLabel];
     if (labels === undefined) {
       throw new BindingError(
         'unlabelled-step',
-        `the trace does not specify ${given === undefined ? 'the action' : `the arguments of ${given.action}`} of a step`,
+        `the trace does not specify ${traceLabel === undefined ? 'the action' : `the arguments of ${traceLabel.action}`} of a step`,
         'pass all labels of the model, or include actions and their arguments in the trace',
       );
     }
-    return given === undefined ? labels : labels.filter(({ action }) => action === given.action);
+    return traceLabel === undefined
+      ? labels
+      : labels.filter(({ action }) => action === traceLabel.action);
   }
 
   /** Whether the view of `state` equals state `at` of the trace. */
-  private shows(state: S, trace: Trace, at: number): boolean {
+  private matchesTrace(state: S, trace: Trace, at: number): boolean {
     this.read(state);
     return this.reader.equal(this.row, trace.states, at * this.variables.length);
   }
 
   /** Reads the view of `state` into `view` and `row`. */
   private read(state: S): void {
-    this.view = attempt('view', () => this.binding.view(state));
+    this.view = callBinding('view', () => this.binding.view(state));
     this.reader.read(this.view, this.row);
   }
 
-  private record({ label, number, state, choice }: Step<S>, before: S, into: HistoryEvent[]): void {
+  private recordHistory(
+    { label, number: labelIndex, state, choice }: Step<S>,
+    before: S,
+    events: HistoryEvent[],
+  ): void {
     if (this.binding.history === undefined) return;
-    const args = this.invoker.argsOf(number);
-    const seen = attempt('history', () =>
+    const args = this.invoker.argsOf(labelIndex);
+    const newEvents = callBinding('history', () =>
       this.binding.history?.(label.action, args, before, state, choice),
     );
-    if (Array.isArray(seen)) into.push(...(seen as readonly HistoryEvent[]));
-    else if (seen !== undefined) into.push(seen as HistoryEvent);
+    if (Array.isArray(newEvents)) events.push(...(newEvents as readonly HistoryEvent[]));
+    else if (newEvents !== undefined) events.push(newEvents as HistoryEvent);
   }
 
   /** `at` is the state before the failed step, or -1 if the first state does not match. */
   private buildFailure(trace: Trace, at: number, rejection: Rejection): Failure {
-    const where = new FailureLocator(
-      lineOf(trace),
+    const locator = new FailureLocator(
+      traceToGraph(trace),
       this.options.parameterNames,
       this.reader.columns,
     );
@@ -259,17 +276,17 @@ export class BehaviourRunner<S> {
       node: __,
       failing: ___,
       ...path
-    } = trace.length === 0 ? {} : where.of(node);
-    const position = { place: { step: at + 1, ...path }, nodes: [], row: where.row(node) };
-    return withText(reportOf(where, position, rejection));
+    } = trace.length === 0 ? {} : locator.describeNode(node);
+    const position = { place: { step: at + 1, ...path }, nodes: [], row: locator.row(node) };
+    return withText(reportOf(locator, position, rejection));
   }
 }
 
 /** Converts an error thrown by the code under test to a rejection. Rethrows any other error. */
 function rejectionOf(error: unknown): Rejection {
-  if (error instanceof Rejected) return error.rejection;
+  if (error instanceof RejectionError) return error.rejection;
   if (error instanceof ViewError) return { kind: 'view', summary: error.summary };
-  if (!(error instanceof Thrown)) throw error;
+  if (!(error instanceof BindingCallError)) throw error;
   const { cause, choice } = error;
   if (cause instanceof BindingError) throw cause;
   const kind = thrownKind(cause);
@@ -277,7 +294,7 @@ function rejectionOf(error: unknown): Rejection {
 }
 
 /** Converts a trace to a linear graph with one node per state, for use in failure reports. */
-export function lineOf(trace: Trace): StateGraph {
+export function traceToGraph(trace: Trace): StateGraph {
   const { variables, values, states, length } = trace;
   const edgeCount = Math.max(0, length - 1);
   const unknown: EdgeLabel = { action: '(unknown action)', args: [] };

@@ -3,17 +3,17 @@
  * with the node's edges. This is the hot loop of replay, so scratch arrays are reused.
  *
  * Invariants:
- * - Every result matches an edge with the same label. Otherwise the failure is `forbidden`.
- * - Every edge is matched by a result. Otherwise the failure is `missing`.
+ * - Every result matches an edge with the same label. Otherwise the failure is `reportForbidden`.
+ * - Every edge is matched by a result. Otherwise the failure is `reportMissing`.
  * - The actions leave the input state unchanged.
  */
 import { serialize } from 'node:v8';
 import type { StateGraph } from '../../graph/graph.ts';
 import { labelText } from '../coverage.ts';
 import { forbiddenStep, missingEdge, type Rejection, reportOf } from '../compare.ts';
-import { Thrown, type Visit } from '../actionInvoker.ts';
+import { BindingCallError, type ResultVisitor } from '../actionInvoker.ts';
 import { seal } from './seal.ts';
-import type { Place, Subject } from './subject.ts';
+import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 
 /** Called for each result that matches an edge. */
 type OnMatch<S> = (edge: number, result: S, choice: unknown) => void;
@@ -26,192 +26,205 @@ const repeatEvery = 16;
 const repeatFirst = 16;
 
 export class Expansion<S> {
-  private readonly subject: Subject<S>;
+  private readonly context: PureReplayContext<S>;
   private readonly graph: StateGraph;
   /**
    * The node's edges as one linked list per label: the first edge of each label, and the next edge
    * with the same label. -1 ends a list.
    */
-  private readonly head: Int32Array;
-  private next = new Int32Array(0);
-  private hit = new Uint8Array(0);
-  private readonly threwAt: Int32Array;
-  private readonly repeated: Uint8Array;
+  private readonly firstEdgeOfLabel: Int32Array;
+  private nextEdge = new Int32Array(0);
+  private isMatched = new Uint8Array(0);
+  private readonly failedInExpansion: Int32Array;
+  private readonly repeatCounts: Uint8Array;
   /** 1 for each label that the binding ignores. Its edges are neither run nor reported missing. */
   private readonly ignored: Uint8Array;
   private readonly row: Int32Array;
-  private readonly onResult: Visit<S>;
-  private readonly onRepeat: Visit<S>;
+  private readonly onResult: ResultVisitor<S>;
+  private readonly onRepeat: ResultVisitor<S>;
   private readonly onMatch: OnMatch<S> | undefined;
   private node = 0;
-  private first = 0;
+  private firstEdge = 0;
   private label = 0;
   private expansions = 0;
-  private print = 0;
-  private place: Place = () => ({});
+  private resultsHash = 0;
+  private location: LazyLocation = () => ({});
 
-  constructor(subject: Subject<S>, onMatch?: OnMatch<S>) {
-    const { graph } = subject;
-    this.subject = subject;
+  constructor(context: PureReplayContext<S>, onMatch?: OnMatch<S>) {
+    const { graph } = context;
+    this.context = context;
     this.graph = graph;
-    this.head = new Int32Array(graph.labels.length).fill(-1);
-    this.threwAt = new Int32Array(graph.labels.length).fill(-1);
-    this.repeated = new Uint8Array(graph.labels.length);
-    this.ignored = subject.ignored;
-    this.row = new Int32Array(subject.width).fill(-1);
+    this.firstEdgeOfLabel = new Int32Array(graph.labels.length).fill(-1);
+    this.failedInExpansion = new Int32Array(graph.labels.length).fill(-1);
+    this.repeatCounts = new Uint8Array(graph.labels.length);
+    this.ignored = context.ignored;
+    this.row = new Int32Array(context.width).fill(-1);
     this.onMatch = onMatch;
     this.onResult = (result, choice) => this.matchResult(result, choice);
-    this.onRepeat = (result) => this.mix(result);
+    this.onRepeat = (result) => this.hashResult(result);
   }
 
   /**
    * `state` must correspond to `node`, and the caller must have read its view as the reader's base.
    */
-  expand(state: S, node: number, place: Place): void {
-    const { subject } = this;
-    this.place = place;
+  expand(state: S, node: number, location: LazyLocation): void {
+    const { context } = this;
+    this.location = location;
     this.node = node;
     this.expansions += 1;
-    const before = seal(state) ? undefined : contentOf(state);
-    this.enter();
-    for (let label = 0; label < this.head.length; label += 1) {
+    const before = seal(state) ? undefined : trySerialize(state);
+    this.groupEdgesByLabel();
+    for (let label = 0; label < this.firstEdgeOfLabel.length; label += 1) {
       if (this.ignored[label] === 1) continue;
       this.label = label;
-      this.print = 0;
+      this.resultsHash = 0;
       try {
-        subject.offers.visit(state, label, this.onResult);
-        if (this.isRepeated(label)) this.repeat(state, this.print);
+        context.invoker.visit(state, label, this.onResult);
+        if (this.shouldRepeat(label)) this.checkDeterminism(state, this.resultsHash);
       } catch (error) {
-        if (!(error instanceof Thrown)) throw error;
-        this.threwAt[label] = this.expansions;
-        subject.threw(error, label, place);
+        if (!(error instanceof BindingCallError)) throw error;
+        this.failedInExpansion[label] = this.expansions;
+        context.reportException(error, label, location);
       }
     }
-    this.leave(state);
-    if (before !== undefined && contentOf(state)?.equals(before) === false) this.changed();
+    this.reportUnmatchedEdges(state);
+    if (before !== undefined && trySerialize(state)?.equals(before) === false)
+      this.reportMutation();
   }
 
   /** Groups the node's edges by label. */
-  private enter(): void {
+  private groupEdgesByLabel(): void {
     const { edgeOffset, edgeLabel } = this.graph;
-    this.first = edgeOffset[this.node]!;
+    this.firstEdge = edgeOffset[this.node]!;
     const end = edgeOffset[this.node + 1]!;
-    if (end - this.first > this.next.length) {
-      this.next = new Int32Array(2 * (end - this.first));
-      this.hit = new Uint8Array(this.next.length);
+    if (end - this.firstEdge > this.nextEdge.length) {
+      this.nextEdge = new Int32Array(2 * (end - this.firstEdge));
+      this.isMatched = new Uint8Array(this.nextEdge.length);
     }
-    for (let edge = end - 1; edge >= this.first; edge -= 1) {
+    for (let edge = end - 1; edge >= this.firstEdge; edge -= 1) {
       const label = edgeLabel[edge]!;
-      this.next[edge - this.first] = this.head[label]!;
-      this.head[label] = edge;
-      this.hit[edge - this.first] = 0;
+      this.nextEdge[edge - this.firstEdge] = this.firstEdgeOfLabel[label]!;
+      this.firstEdgeOfLabel[label] = edge;
+      this.isMatched[edge - this.firstEdge] = 0;
     }
   }
 
   /** Reports the edges that no result matched, and clears the lists for the next node. */
-  private leave(state: S): void {
+  private reportUnmatchedEdges(state: S): void {
     const { edgeOffset, edgeLabel } = this.graph;
     const end = edgeOffset[this.node + 1]!;
-    for (let edge = this.first; edge < end; edge += 1) {
+    for (let edge = this.firstEdge; edge < end; edge += 1) {
       const label = edgeLabel[edge]!;
-      this.head[label] = -1;
+      this.firstEdgeOfLabel[label] = -1;
       if (this.ignored[label] === 1) continue;
-      if (this.hit[edge - this.first] !== 0 || this.threwAt[label] === this.expansions) continue;
-      if (this.isControlOnly(edge)) this.stay(state, edge);
-      else this.missing(state, edge);
+      if (
+        this.isMatched[edge - this.firstEdge] !== 0 ||
+        this.failedInExpansion[label] === this.expansions
+      )
+        continue;
+      if (this.isControlOnly(edge)) this.coverStutter(state, edge);
+      else this.reportMissing(state, edge);
     }
   }
 
   private isControlOnly(edge: number): boolean {
-    const { reader, width } = this.subject;
+    const { reader, width } = this.context;
     const { states, edgeTarget } = this.graph;
     return reader.isControlOnly(states, this.node * width, edgeTarget[edge]! * width);
   }
 
   /** Covers an edge on which only the model moves, while the code keeps its state. */
-  private stay(state: S, edge: number): void {
-    this.subject.coverage.cover(edge);
+  private coverStutter(state: S, edge: number): void {
+    this.context.coverage.cover(edge);
     this.onMatch?.(edge, state, undefined);
   }
 
   private matchResult(result: S, choice: unknown): void {
-    const { subject, row } = this;
-    if (!subject.readRow(result, row, this.placeOfStep)) return;
-    this.print = mixed(this.print, row);
+    const { context, row } = this;
+    if (!context.readRow(result, row, this.stepLocation)) return;
+    this.resultsHash = mixRow(this.resultsHash, row);
     const { edgeTarget, states } = this.graph;
     let matched = false;
-    for (let edge = this.head[this.label]!; edge >= 0; edge = this.next[edge - this.first]!) {
-      if (!subject.reader.equal(row, states, edgeTarget[edge]! * subject.width)) continue;
+    for (
+      let edge = this.firstEdgeOfLabel[this.label]!;
+      edge >= 0;
+      edge = this.nextEdge[edge - this.firstEdge]!
+    ) {
+      if (!context.reader.equal(row, states, edgeTarget[edge]! * context.width)) continue;
       matched = true;
-      this.hit[edge - this.first] = 1;
-      subject.coverage.cover(edge);
+      this.isMatched[edge - this.firstEdge] = 1;
+      context.coverage.cover(edge);
       this.onMatch?.(edge, result, choice);
     }
-    if (!matched) this.forbidden(choice);
+    if (!matched) this.reportForbidden(choice);
   }
 
-  private readonly placeOfStep: Place = () => ({
-    ...this.subject.where.label(this.label),
-    ...this.place(),
+  private readonly stepLocation: LazyLocation = () => ({
+    ...this.context.locator.label(this.label),
+    ...this.location(),
   });
 
-  private isRepeated(label: number): boolean {
-    if (this.repeated[label]! < repeatFirst) {
-      this.repeated[label] = this.repeated[label]! + 1;
+  private shouldRepeat(label: number): boolean {
+    if (this.repeatCounts[label]! < repeatFirst) {
+      this.repeatCounts[label] = this.repeatCounts[label]! + 1;
       return true;
     }
     return (this.expansions + label) % repeatEvery === 0;
   }
 
-  private repeat(state: S, print: number): void {
-    this.print = 0;
-    this.subject.offers.visit(state, this.label, this.onRepeat);
-    if (this.print !== print) this.unstable();
+  private checkDeterminism(state: S, resultsHash: number): void {
+    this.resultsHash = 0;
+    this.context.invoker.visit(state, this.label, this.onRepeat);
+    if (this.resultsHash !== resultsHash) this.reportUnstable();
   }
 
-  private unstable(): void {
+  private reportUnstable(): void {
     // Report each label once per node, and do not also report its edges as missing.
-    if (this.threwAt[this.label] === this.expansions) return;
-    this.threwAt[this.label] = this.expansions;
-    const { action } = this.subject.where.label(this.label);
-    this.subject.log.add('unstable', action, () => ({
+    if (this.failedInExpansion[this.label] === this.expansions) return;
+    this.failedInExpansion[this.label] = this.expansions;
+    const { action } = this.context.locator.label(this.label);
+    this.context.log.add('unstable', action, () => ({
       kind: 'unstable',
       summary: `${labelText(this.graph, this.label)} is nondeterministic: a second call with the same state and arguments returned different results`,
       differences: [],
-      ...this.placeOfStep(),
+      ...this.stepLocation(),
     }));
   }
 
-  private mix(result: S): void {
-    if (this.subject.readRow(result, this.row, this.placeOfStep))
-      this.print = mixed(this.print, this.row);
+  private hashResult(result: S): void {
+    if (this.context.readRow(result, this.row, this.stepLocation))
+      this.resultsHash = mixRow(this.resultsHash, this.row);
   }
 
-  private forbidden(choice: unknown): void {
+  private reportForbidden(choice: unknown): void {
     const { graph, row, label } = this;
-    const step = { choice, row, isEnabled: this.head[label]! >= 0 };
+    const step = { choice, row, isEnabled: this.firstEdgeOfLabel[label]! >= 0 };
     this.reject('forbidden', label, () => forbiddenStep(graph, graph.labels[label]!, step));
   }
 
   private reject(kind: 'missing' | 'forbidden', label: number, rejection: () => Rejection): void {
-    const { subject, node } = this;
-    const { where, log } = subject;
+    const { context, node } = this;
+    const { locator, log } = context;
     log.add(kind, this.graph.labels[label]!.action, () =>
-      reportOf(where, { place: this.place(), nodes: [node], row: where.row(node) }, rejection()),
+      reportOf(
+        locator,
+        { place: this.location(), nodes: [node], row: locator.row(node) },
+        rejection(),
+      ),
     );
   }
 
-  private missing(state: S, edge: number): void {
-    const { subject, graph } = this;
+  private reportMissing(state: S, edge: number): void {
+    const { context, graph } = this;
     const label = graph.edgeLabel[edge]!;
-    const offered = this.resultRows(state, label);
+    const rows = this.resultRows(state, label);
     // If this second call reaches the target that the first call missed, the code is unstable.
-    if (offered.some((row) => subject.isNode(row, graph.edgeTarget[edge]!))) {
+    if (rows.some((row) => context.matchesNode(row, graph.edgeTarget[edge]!))) {
       this.label = label;
-      this.unstable();
+      this.reportUnstable();
       return;
     }
-    this.reject('missing', label, () => missingEdge(graph, edge, offered));
+    this.reject('missing', label, () => missingEdge(graph, edge, rows));
   }
 
   /**
@@ -219,10 +232,10 @@ export class Expansion<S> {
    * the first call has already reported them.
    */
   private resultRows(state: S, label: number): Int32Array[] {
-    const { binding, offers, reader, width } = this.subject;
+    const { binding, invoker, reader, width } = this.context;
     const rows: Int32Array[] = [];
     try {
-      offers.visit(state, label, (result) => {
+      invoker.visit(state, label, (result) => {
         const row = new Int32Array(width).fill(-1);
         reader.read(binding.view(result), row);
         rows.push(row);
@@ -233,24 +246,24 @@ export class Expansion<S> {
     return rows;
   }
 
-  changed(): void {
-    this.subject.log.add('mutated', undefined, () => ({
+  reportMutation(): void {
+    this.context.log.add('mutated', undefined, () => ({
       kind: 'mutated',
       summary: 'an action mutated its input state; each must return a new one',
       differences: [],
-      ...this.place(),
+      ...this.location(),
     }));
   }
 }
 
-function mixed(print: number, row: Int32Array): number {
-  let hash = print;
+function mixRow(resultsHash: number, row: Int32Array): number {
+  let hash = resultsHash;
   for (let i = 0; i < row.length; i += 1) hash = Math.imul(hash ^ row[i]!, 0x85ebca6b) + 0x7f4a7c15;
   return hash | 0;
 }
 
 /** Serializes a state that cannot be sealed, to detect mutation. Undefined if that fails too. */
-function contentOf(state: unknown): Buffer | undefined {
+function trySerialize(state: unknown): Buffer | undefined {
   try {
     return serialize(state);
   } catch {

@@ -4,7 +4,7 @@ import type { AnyBinding } from '../../binding/loadBinding.ts';
 import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
-import { attempt, Thrown } from '../actionInvoker.ts';
+import { callBinding, BindingCallError } from '../actionInvoker.ts';
 import type { Nodes } from '../compare.ts';
 import { EdgeCoverage } from '../coverage.ts';
 import type { Branch, Driver, DriverOptions, Execution } from '../driver.ts';
@@ -16,7 +16,7 @@ import { replayEdges, type ReplayOptions, type ReplayResult } from './replayGrap
 import { BehaviourRunner, traceOf } from './behaviours.ts';
 import { Expansion } from './expansion.ts';
 import { seal } from './seal.ts';
-import { Subject } from './subject.ts';
+import { PureReplayContext } from './pureReplayContext.ts';
 
 export class PureDriver implements Driver {
   readonly instancesMax = 1;
@@ -52,8 +52,8 @@ export class PureDriver implements Driver {
     if (failure === undefined) return result;
     // A trace cannot list the actions that are enabled at the failure, so take them from the graph.
     const node = steps === 0 ? start : graph.edgeTarget[edges[steps - 1]!]!;
-    const where = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
-    const enabled = failure.step === 0 ? {} : { enabled: where.enabled([node]) };
+    const locator = new FailureLocator(graph, options.parameterNames, new Int32Array(0));
+    const enabled = failure.step === 0 ? {} : { enabled: locator.enabled([node]) };
     const failing = { start, edges: [...edges.subarray(0, steps + 1)] };
     return { ...result, failure: withText({ ...failure, ...enabled, failing }) };
   }
@@ -63,23 +63,23 @@ export class PureDriver implements Driver {
   }
 
   execute(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
-    return (this.#execution ??= new PureExecution(this.#subject())).run(start, steer);
+    return (this.#execution ??= new PureExecution(this.#createContext())).run(start, steer);
   }
 
   replayEdges(options: Partial<ReplayOptions>): ReplayResult {
-    return replayEdges(this.#subject(options));
+    return replayEdges(this.#createContext(options));
   }
 
   release(): void {}
 
-  #subject(more: Partial<ReplayOptions> = {}): Subject<unknown> {
-    const options = { boundedLeaves: false, ...this.options, ...more };
-    return new Subject(this.graph, this.binding, options, this.coverage);
+  #createContext(overrides: Partial<ReplayOptions> = {}): PureReplayContext<unknown> {
+    const options = { boundedLeaves: false, ...this.options, ...overrides };
+    return new PureReplayContext(this.graph, this.binding, options, this.coverage);
   }
 }
 
 /** Thrown to end an execution whose failure is already in the failure log. */
-class Logged extends Error {}
+class FailureLogged extends Error {}
 
 /**
  * Compares all of the code's steps with all of the model's in every state of a path. This finds
@@ -97,21 +97,22 @@ class PureExecution implements Execution {
   /** Undefined until the current state is expanded. */
   #matches: Branch[] | undefined;
 
-  constructor(private readonly subject: Subject<unknown>) {
-    this.#row = new Int32Array(subject.width).fill(-1);
-    this.#expansion = new Expansion(subject, (edge, state, choice) =>
+  constructor(private readonly context: PureReplayContext<unknown>) {
+    this.#row = new Int32Array(context.width).fill(-1);
+    this.#expansion = new Expansion(context, (edge, state, choice) =>
       this.#matches!.push({ edge, state, choice }),
     );
   }
 
   async run(start: number, steer: (execution: Execution) => Promise<void>): Promise<PathResult> {
-    const log = (this.subject.log = new FailureLog(1));
+    const log = (this.context.log = new FailureLog(1));
     [this.nodes, this.#path, this.#matches] = [[start], [], undefined];
     try {
       await steer(this);
     } catch (error) {
-      if (error instanceof Thrown) this.subject.threw(error, undefined, () => ({}));
-      else if (!(error instanceof Logged)) throw error;
+      if (error instanceof BindingCallError)
+        this.context.reportException(error, undefined, () => ({}));
+      else if (!(error instanceof FailureLogged)) throw error;
     }
     const [failure] = log.failures;
     const result = { steps: this.#path.length, events: [] };
@@ -119,8 +120,8 @@ class PureExecution implements Execution {
   }
 
   checkInitial(): void {
-    const starts = this.#starts ?? this.subject.compareInitial();
-    if (this.subject.log.total > 0) throw new Logged();
+    const starts = this.#starts ?? this.context.compareInitial();
+    if (this.context.log.total > 0) throw new FailureLogged();
     this.#starts = starts;
     // Several initial states of the code may have the same view, so use them in rotation.
     const matching = starts.filter(({ node }) => node === this.nodes[0]);
@@ -133,13 +134,14 @@ class PureExecution implements Execution {
 
   branches(): readonly Branch[] {
     if (this.#matches !== undefined) return this.#matches;
-    const { subject } = this;
+    const { context } = this;
     const node = this.nodes[0]!;
-    const place = (): ReturnType<FailureLocator['of']> => subject.where.of(node, this.#path);
+    const location = (): ReturnType<FailureLocator['describeNode']> =>
+      context.locator.describeNode(node, this.#path);
     this.#matches = [];
-    if (subject.readRow(this.#state, this.#row, place, node))
-      this.#expansion.expand(this.#state, node, place);
-    if (subject.log.total > 0) throw new Logged();
+    if (context.readRow(this.#state, this.#row, location, node))
+      this.#expansion.expand(this.#state, node, location);
+    if (context.log.total > 0) throw new FailureLogged();
     return this.#matches;
   }
 
@@ -151,13 +153,13 @@ class PureExecution implements Execution {
 
   continueWith({ edge, state, choice }: Branch): void {
     this.#path.push({ edge, choice });
-    this.nodes = [this.subject.graph.edgeTarget[edge]!];
+    this.nodes = [this.context.graph.edgeTarget[edge]!];
     [this.#state, this.#matches] = [state, undefined];
   }
 
   initialStates(): Observation[] {
-    const states = this.subject.initialStates();
-    if (this.subject.log.total > 0) throw new Logged();
+    const states = this.context.initialStates();
+    if (this.context.log.total > 0) throw new FailureLogged();
     return states.map((state) => this.#observe(state));
   }
 
@@ -167,27 +169,27 @@ class PureExecution implements Execution {
   }
 
   results(from: Observation, { label }: { label: EdgeLabel }, wanted?: Int32Array): Observation[] {
-    const { offers, reader } = this.subject;
+    const { invoker, reader } = this.context;
     const results: Observation[] = [];
     const isSealed = seal(from.state);
-    offers.visit(from.state, offers.numberOf(label), (state) => {
+    invoker.visit(from.state, invoker.numberOf(label), (state) => {
       results.push(this.#observe(state));
       return wanted !== undefined && reader.equal(results.at(-1)!.row, wanted, 0);
     });
     if (isSealed || reader.equal(this.#observe(from.state).row, from.row, 0)) return results;
-    this.#expansion.changed();
-    throw new Logged();
+    this.#expansion.reportMutation();
+    throw new FailureLogged();
   }
 
   decode(state: ModelState): Observation | undefined {
-    const { binding, options } = this.subject;
+    const { binding, options } = this.context;
     if (binding.decode === undefined) return undefined;
-    return this.#observe(attempt('decode', () => binding.decode!(state, options.constants)));
+    return this.#observe(callBinding('decode', () => binding.decode!(state, options.constants)));
   }
 
   #observe(state: unknown): Observation {
-    const row = new Int32Array(this.subject.width).fill(-1);
-    if (!this.subject.readRow(state, row, () => ({}))) throw new Logged();
+    const row = new Int32Array(this.context.width).fill(-1);
+    if (!this.context.readRow(state, row, () => ({}))) throw new FailureLogged();
     return { row, state };
   }
 }

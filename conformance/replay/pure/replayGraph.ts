@@ -14,15 +14,15 @@ import * as crypto from 'node:crypto';
 import { serialize } from 'node:v8';
 import { type StateGraph, stateOf } from '../../graph/graph.ts';
 import { pathTree } from '../../graph/tour.ts';
-import { Thrown } from '../actionInvoker.ts';
+import { BindingCallError } from '../actionInvoker.ts';
 import type { ActionCoverage, LabelCoverage, UncoveredEdge } from '../coverage.ts';
 import type { Failure, FailureCount } from '../failure.ts';
 import type { PathEdge } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
 import { Expansion } from './expansion.ts';
-import type { Place, Subject } from './subject.ts';
+import type { LazyLocation, PureReplayContext } from './pureReplayContext.ts';
 
-export type { ReplayOptions } from './subject.ts';
+export type { ReplayOptions } from './pureReplayContext.ts';
 export type { Failure, FailureKind } from '../failure.ts';
 
 const defaultPairsMax = 5_000_000;
@@ -30,12 +30,12 @@ const progressEvery = 4096;
 /**
  * Limits on extra expansions of states with private fields and equal keys: per key, and in total.
  */
-const alikeMax = 7;
-const alikeInAllMax = 10_000;
+const extraPerKeyMax = 7;
+const extraTotalMax = 10_000;
 const privateWarning =
   'code states have #private fields, which replay cannot compare, so some states may have been skipped. Give the binding a `key` that distinguishes them.';
 
-interface Explored {
+interface Exploration {
   readonly pairs: number;
   /** The reason why exploration ended early, if it did. */
   readonly reason?: string | undefined;
@@ -47,8 +47,8 @@ class PairReplay<S> {
   private readonly expansion: Expansion<S>;
   private readonly seen = new Set<string>();
   /** For each key of a state with private fields, the number of extra states that were expanded. */
-  private readonly alike = new Map<string, number>();
-  private alikeInAll = 0;
+  private readonly extraByKey = new Map<string, number>();
+  private extraTotal = 0;
   /**
    * Parallel arrays, indexed by pair: the node, the code state (until it is expanded), and the
    * parent and step by which the pair was reached.
@@ -57,24 +57,24 @@ class PairReplay<S> {
   private readonly states: (S | undefined)[] = [];
   private readonly parents: number[] = [];
   private readonly steps: (PathEdge | undefined)[] = [];
-  private readonly atNode: Uint8Array;
+  private readonly isNodeReached: Uint8Array;
   private current = -1;
 
-  constructor(private readonly subject: Subject<S>) {
-    this.atNode = new Uint8Array(subject.graph.nodeCount);
-    this.expansion = new Expansion(subject, (edge, result, choice) =>
-      this.reach(subject.graph.edgeTarget[edge]!, result, { edge, choice }),
+  constructor(private readonly context: PureReplayContext<S>) {
+    this.isNodeReached = new Uint8Array(context.graph.nodeCount);
+    this.expansion = new Expansion(context, (edge, result, choice) =>
+      this.enqueue(context.graph.edgeTarget[edge]!, result, { edge, choice }),
     );
   }
 
-  run(): Explored {
-    const { subject } = this;
-    const { onProgress, pairsMax = defaultPairsMax } = subject.options;
-    for (const { state, node } of subject.compareInitial()) this.reach(node, state, undefined);
-    const row = new Int32Array(subject.width).fill(-1);
+  run(): Exploration {
+    const { context } = this;
+    const { onProgress, pairsMax = defaultPairsMax } = context.options;
+    for (const { state, node } of context.compareInitial()) this.enqueue(node, state, undefined);
+    const row = new Int32Array(context.width).fill(-1);
     let at = 0;
     let reason: string | undefined;
-    for (; at < this.nodes.length && !subject.stopped; at += 1) {
+    for (; at < this.nodes.length && !context.shouldStop; at += 1) {
       if (at >= pairsMax) {
         reason = `limit reached after exploring ${pairsMax} pairs of a model state and a code state`;
         break;
@@ -84,18 +84,18 @@ class PairReplay<S> {
       const state = this.states[at] as S;
       this.states[at] = undefined;
       if (at % progressEvery === 0) onProgress?.(at, this.nodes.length);
-      if (subject.isLeaf(node)) continue;
-      if (subject.readRow(state, row, this.place, node))
-        this.expansion.expand(state, node, this.place);
+      if (context.isLeaf(node)) continue;
+      if (context.readRow(state, row, this.location, node))
+        this.expansion.expand(state, node, this.location);
     }
     onProgress?.(at, this.nodes.length);
     return { pairs: at, reason, warning: this.warning };
   }
 
-  private readonly place: Place = () =>
+  private readonly location: LazyLocation = () =>
     this.current < 0
       ? {}
-      : this.subject.where.of(this.nodes[this.current]!, this.pathTo(this.current));
+      : this.context.locator.describeNode(this.nodes[this.current]!, this.pathTo(this.current));
 
   private pathTo(pair: number): PathEdge[] {
     const path: PathEdge[] = [];
@@ -106,18 +106,18 @@ class PairReplay<S> {
     return path.reverse();
   }
 
-  private reach(node: number, state: S, step: PathEdge | undefined): void {
+  private enqueue(node: number, state: S, step: PathEdge | undefined): void {
     let key: string;
     try {
-      key = `${node} ${this.subject.binding.key?.(state) ?? contentKey(state)}`;
+      key = `${node} ${this.context.binding.key?.(state) ?? contentKey(state)}`;
     } catch (error) {
-      this.subject.threw(new Thrown('key', error), undefined, this.place);
+      this.context.reportException(new BindingCallError('key', error), undefined, this.location);
       return;
     }
     if (!this.isNew(key, state)) return;
-    if (this.atNode[node] === 0) {
-      this.atNode[node] = 1;
-      if (this.subject.isLeaf(node)) this.subject.leaves += 1;
+    if (this.isNodeReached[node] === 0) {
+      this.isNodeReached[node] = 1;
+      if (this.context.isLeaf(node)) this.context.leaves += 1;
     }
     this.nodes.push(node);
     this.states.push(state);
@@ -128,17 +128,18 @@ class PairReplay<S> {
   private isNew(key: string, state: S): boolean {
     if (!this.seen.has(key)) {
       this.seen.add(key);
-      if (this.subject.binding.key === undefined && hasPrivateFields(state)) this.alike.set(key, 0);
+      if (this.context.binding.key === undefined && hasPrivateFields(state))
+        this.extraByKey.set(key, 0);
       return true;
     }
-    const taken = this.alike.get(key);
-    if (taken === undefined) return false;
-    if (taken >= alikeMax || this.alikeInAll >= alikeInAllMax) {
+    const extra = this.extraByKey.get(key);
+    if (extra === undefined) return false;
+    if (extra >= extraPerKeyMax || this.extraTotal >= extraTotalMax) {
       this.warning = privateWarning;
       return false;
     }
-    this.alike.set(key, taken + 1);
-    this.alikeInAll += 1;
+    this.extraByKey.set(key, extra + 1);
+    this.extraTotal += 1;
     return true;
   }
 }
@@ -156,7 +157,7 @@ function contentKey(state: unknown): string {
   return crypto.createHash('sha256').update(bytes).digest('base64');
 }
 
-const byPrototype = new WeakMap<object, boolean>();
+const privateFieldsByPrototype = new WeakMap<object, boolean>();
 
 /** Whether a state has `#private` fields, which serialization omits. */
 function hasPrivateFields(state: unknown): boolean {
@@ -166,7 +167,7 @@ function hasPrivateFields(state: unknown): boolean {
   };
   add(state);
   for (const part of parts) {
-    if (keepsPrivate(Object.getPrototypeOf(part) as object | null)) return true;
+    if (declaresPrivateFields(Object.getPrototypeOf(part) as object | null)) return true;
     if (part instanceof Map) for (const key of part.keys()) add(key);
     if (part instanceof Map || part instanceof Set) part.forEach(add);
     else if (!ArrayBuffer.isView(part)) Object.values(part).forEach(add);
@@ -175,15 +176,15 @@ function hasPrivateFields(state: unknown): boolean {
 }
 
 /** Whether a class or one of its ancestors has private fields. Only its source text shows them. */
-function keepsPrivate(prototype: object | null): boolean {
+function declaresPrivateFields(prototype: object | null): boolean {
   if (prototype === null || prototype === Object.prototype || prototype === Array.prototype)
     return false;
-  let known = byPrototype.get(prototype);
+  let known = privateFieldsByPrototype.get(prototype);
   if (known === undefined) {
     known =
       /\.#[\p{L}_$]/u.test(String(prototype.constructor)) ||
-      keepsPrivate(Object.getPrototypeOf(prototype) as object | null);
-    byPrototype.set(prototype, known);
+      declaresPrivateFields(Object.getPrototypeOf(prototype) as object | null);
+    privateFieldsByPrototype.set(prototype, known);
   }
   return known;
 }
@@ -218,30 +219,30 @@ export interface ReplayResult {
   readonly seconds: number;
 }
 
-export const onlyIgnored =
+export const onlyIgnoredEdgesMessage =
   'every edge belongs to an ignored action, or is reachable only through one';
 const uncoveredMax = 100;
 
-export function replayEdges<S>(subject: Subject<S>): ReplayResult {
-  return resultOf(subject, isEmpty(subject) ? { pairs: 0 } : explore(subject));
+export function replayEdges<S>(context: PureReplayContext<S>): ReplayResult {
+  return buildReplayResult(context, isEmpty(context) ? { pairs: 0 } : explore(context));
 }
 
-function explore<S>(subject: Subject<S>): Explored {
-  const { binding, options, coverage, log } = subject;
+function explore<S>(context: PureReplayContext<S>): Exploration {
+  const { binding, options, coverage, log } = context;
   const byPairs = binding.decode === undefined || options.pairs === true;
-  const explored = byPairs ? new PairReplay(subject).run() : replayNodes(subject);
-  if (subject.isLate)
+  const explored = byPairs ? new PairReplay(context).run() : replayNodes(context);
+  if (context.isTimedOut)
     return { ...explored, reason: `the time limit of ${options.timeoutMs! / 1000} s was exceeded` };
   // A single shard may replay no edge, so the caller checks the merged results instead.
   const needsEdge = options.shard === undefined && options.mayStandStill !== true;
   if (needsEdge && coverage.replayed === 0 && log.total === 0 && explored.reason === undefined)
-    noteEmpty(subject, onlyIgnored);
+    reportEmpty(context, onlyIgnoredEdgesMessage);
   return explored;
 }
 
-function isEmpty<S>(subject: Subject<S>): boolean {
-  const { graph, options } = subject;
-  const lacks =
+function isEmpty<S>(context: PureReplayContext<S>): boolean {
+  const { graph, options } = context;
+  const deficiency =
     graph.nodeCount === 0
       ? 'no states'
       : graph.initial.length === 0
@@ -249,90 +250,99 @@ function isEmpty<S>(subject: Subject<S>): boolean {
         : graph.edgeCount === 0 && options.mayStandStill !== true
           ? 'no edges'
           : undefined;
-  if (lacks !== undefined) noteEmpty(subject, `the graph has ${lacks}`);
-  return lacks !== undefined;
+  if (deficiency !== undefined) reportEmpty(context, `the graph has ${deficiency}`);
+  return deficiency !== undefined;
 }
 
-function noteEmpty<S>({ log }: Subject<S>, why: string): void {
-  log.add('empty', undefined, () => emptyFailure(why));
+function reportEmpty<S>({ log }: PureReplayContext<S>, reason: string): void {
+  log.add('empty', undefined, () => emptyFailure(reason));
 }
 
 /** Returns all nodes in breadth-first order, so that the first failure has a shortest path. */
-function nearestFirst(graph: StateGraph): Int32Array {
+function breadthFirstOrder(graph: StateGraph): Int32Array {
   const { order, depth } = pathTree(graph);
   if (order.length === graph.nodeCount) return order;
   return Int32Array.from([...order, ...[...depth.keys()].filter((node) => depth[node] === -1)]);
 }
 
-function replayNodes<S>(subject: Subject<S>): Explored {
-  const { graph, options, where } = subject;
+function replayNodes<S>(context: PureReplayContext<S>): Exploration {
+  const { graph, options, locator } = context;
   const { shard } = options;
-  subject.compareInitial();
-  const expansion = new Expansion(subject);
-  const row = new Int32Array(subject.width).fill(-1);
-  const order = nearestFirst(graph);
-  let mine = 0;
+  context.compareInitial();
+  const expansion = new Expansion(context);
+  const row = new Int32Array(context.width).fill(-1);
+  const order = breadthFirstOrder(graph);
+  let shardNodeCount = 0;
   let done = 0;
-  for (; done < order.length && !subject.stopped; done += 1) {
+  for (; done < order.length && !context.shouldStop; done += 1) {
     if (shard !== undefined && done % shard.count !== shard.index) continue;
-    mine += 1;
+    shardNodeCount += 1;
     const node = order[done]!;
-    const place = () => where.of(node);
-    const state = decoded(subject, node);
+    const location = () => locator.describeNode(node);
+    const state = decodeState(context, node);
     if (done % progressEvery === 0) options.onProgress?.(done, order.length);
-    if (state === undefined || !subject.readRow(state, row, place, node)) continue;
-    if (!subject.isNode(row, node)) viewDiffers(subject, node, row);
-    else if (subject.isLeaf(node)) subject.leaves += 1;
-    else expansion.expand(state, node, place);
+    if (state === undefined || !context.readRow(state, row, location, node)) continue;
+    if (!context.matchesNode(row, node)) reportViewMismatch(context, node, row);
+    else if (context.isLeaf(node)) context.leaves += 1;
+    else expansion.expand(state, node, location);
   }
   options.onProgress?.(done, graph.nodeCount);
-  return { pairs: mine };
+  return { pairs: shardNodeCount };
 }
 
-function decoded<S>(subject: Subject<S>, node: number): S | undefined {
-  const { graph, binding, options } = subject;
+function decodeState<S>(context: PureReplayContext<S>, node: number): S | undefined {
+  const { graph, binding, options } = context;
   const model = stateOf(graph, node);
   try {
     const state = binding.decode?.(model, options.constants);
     if (state === undefined) throw new TypeError('it returned undefined');
     return state;
   } catch (error) {
-    subject.threw(new Thrown('decode', error), undefined, () => subject.where.of(node));
+    context.reportException(new BindingCallError('decode', error), undefined, () =>
+      context.locator.describeNode(node),
+    );
     return undefined;
   }
 }
 
-function viewDiffers<S>({ log, where }: Subject<S>, node: number, row: Int32Array): void {
+function reportViewMismatch<S>(
+  { log, locator }: PureReplayContext<S>,
+  node: number,
+  row: Int32Array,
+): void {
   const copy = row.slice();
   log.add('view', undefined, () => ({
     kind: 'view',
     summary: 'view(decode(state)) differs from the original state',
-    differences: where.differences(copy, where.row(node)),
+    differences: locator.differences(copy, locator.row(node)),
     comparedWith: 'the state that was decoded',
-    ...where.of(node),
+    ...locator.describeNode(node),
   }));
 }
 
-export function resultOf<S>(subject: Subject<S>, o: Explored): ReplayResult {
-  const { graph, log, coverage, options, offers } = subject;
+export function buildReplayResult<S>(
+  context: PureReplayContext<S>,
+  exploration: Exploration,
+): ReplayResult {
+  const { graph, log, coverage, options, invoker } = context;
   return {
-    verdict: log.total > 0 ? 'violation' : o.reason === undefined ? 'ok' : 'unknown',
-    ...(o.reason !== undefined && { reason: o.reason }),
-    ...(o.warning !== undefined && { warning: o.warning }),
-    binding: subject.binding.name,
+    verdict: log.total > 0 ? 'violation' : exploration.reason === undefined ? 'ok' : 'unknown',
+    ...(exploration.reason !== undefined && { reason: exploration.reason }),
+    ...(exploration.warning !== undefined && { warning: exploration.warning }),
+    binding: context.binding.name,
     edges: graph.edgeCount,
     replayed: coverage.replayed,
     ignored: coverage.ignoredEdges,
     nodes: graph.nodeCount,
-    leaves: subject.leaves,
-    pairs: o.pairs,
-    calls: offers.count,
+    leaves: context.leaves,
+    pairs: exploration.pairs,
+    calls: invoker.count,
     perAction: coverage.actions(Object.keys(options.parameterNames)),
     perLabel: coverage.labels(),
     uncovered: coverage.uncovered(uncoveredMax),
     failures: log.failures,
     failureCount: log.total,
     failureCounts: log.counts(),
-    seconds: subject.elapsedMs / 1000,
+    seconds: context.elapsedMs / 1000,
   };
 }

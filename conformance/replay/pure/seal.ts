@@ -7,13 +7,13 @@ class SealError extends Error {
   override readonly name = 'SealError';
 }
 
-function refuse(): never {
+function throwSealError(): never {
   throw new SealError('the action mutated its input state; it must return a new one');
 }
 
 /** Makes `add`, `set`, `delete` and `clear` of one Set or Map throw. */
-function closeCollection(collection: object): void {
-  const property = { value: refuse, enumerable: false };
+function disableMutators(collection: object): void {
+  const property = { value: throwSealError, enumerable: false };
   for (const name of collection instanceof Set
     ? ['add', 'delete', 'clear']
     : ['set', 'delete', 'clear'])
@@ -21,7 +21,7 @@ function closeCollection(collection: object): void {
 }
 
 /** Caches whether each frozen object is deeply frozen. States share most of their parts. */
-const lookedInto = new WeakMap<object, boolean>();
+const deeplyFrozen = new WeakMap<object, boolean>();
 
 /**
  * Deep-freezes `state` in place, including the contents of objects that are already frozen. Private
@@ -31,13 +31,13 @@ const lookedInto = new WeakMap<object, boolean>();
 export function seal(state: unknown, depth = 0): boolean {
   if (typeof state !== 'object' || state === null) return true;
   if (!Object.isFrozen(state)) return sealParts(state, depth);
-  const known = lookedInto.get(state);
-  if (known !== undefined) return known;
+  const cached = deeplyFrozen.get(state);
+  if (cached !== undefined) return cached;
   // Set the entry before descending, so that a cycle terminates.
-  lookedInto.set(state, true);
-  const whole = sealParts(state, depth);
-  if (!whole) lookedInto.set(state, false);
-  return whole;
+  deeplyFrozen.set(state, true);
+  const isSealed = sealParts(state, depth);
+  if (!isSealed) deeplyFrozen.set(state, false);
+  return isSealed;
 }
 
 function sealParts(state: object, depth: number): boolean {
@@ -48,26 +48,27 @@ function sealParts(state: object, depth: number): boolean {
     return false;
   if (state instanceof Set || state instanceof Map) return sealCollection(state, depth);
   Object.freeze(state);
-  let whole = true;
+  let isSealed = true;
   const fields = state as Record<string, unknown>;
   for (const name in fields) {
     const field = fields[name];
-    if (typeof field === 'object' && field !== null) whole = seal(field, depth + 1) && whole;
+    if (typeof field === 'object' && field !== null) isSealed = seal(field, depth + 1) && isSealed;
   }
-  return whole;
+  return isSealed;
 }
 
 function sealCollection(state: Set<unknown> | Map<unknown, unknown>, depth: number): boolean {
-  if (Object.isExtensible(state)) closeCollection(state);
+  if (Object.isExtensible(state)) disableMutators(state);
   Object.freeze(state);
   // If the code froze the collection itself, its methods cannot be replaced, so it stays mutable.
-  let whole = state.clear !== (state instanceof Set ? Set : Map).prototype.clear;
-  for (const element of state.values()) whole = seal(element, depth + 1) && whole;
-  if (state instanceof Map) for (const key of state.keys()) whole = seal(key, depth + 1) && whole;
-  return whole;
+  let isSealed = state.clear !== (state instanceof Set ? Set : Map).prototype.clear;
+  for (const element of state.values()) isSealed = seal(element, depth + 1) && isSealed;
+  if (state instanceof Map)
+    for (const key of state.keys()) isSealed = seal(key, depth + 1) && isSealed;
+  return isSealed;
 }
 
-const engineTexts =
+const frozenWriteMessages =
   /read only property|object is not extensible|Cannot delete property|Cannot redefine property|which has only a getter/;
 
 /** Returns `mutated` if the error shows that an action tried to write to its sealed input state. */
@@ -76,6 +77,6 @@ export function thrownKind(error: unknown): 'mutated' | 'threw' {
     error instanceof SealError ||
     (error instanceof Error && error.name === 'ValueError' && 'code' in error
       ? error.code === 'frozen'
-      : error instanceof TypeError && engineTexts.test(error.message));
+      : error instanceof TypeError && frozenWriteMessages.test(error.message));
   return isWrite ? 'mutated' : 'threw';
 }

@@ -21,10 +21,10 @@ import type { SubjectRuntime } from '../../runtime/subjectRuntime.ts';
 import { UsageError } from '../../sources/usageError.ts';
 import type { ValueTable } from '../../value/table.ts';
 import type { TlaValue } from '../../value/value.ts';
-import { type During, namedArguments, own, Thrown } from '../actionInvoker.ts';
+import { type BindingPhase, namedArguments, getOwn, BindingCallError } from '../actionInvoker.ts';
 import type { CodeBinding, DriverOptions, OpenCall } from '../driver.ts';
 import { errorOf } from '../failure.ts';
-import { AnswerLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './answerLimit.ts';
+import { CallTimeLimit, type Awaitable, isPromise, NoAnswer, RunEnded } from './callTimeLimit.ts';
 
 /** An action with its arguments. */
 export interface Call<S> {
@@ -45,38 +45,38 @@ export function choiceKey(values: ValueTable, choice: unknown, position: number)
   }
 }
 
-function refuse(): never {
+function throwNotDeterministic(): never {
   throw new Error('the runtime needs `deterministic: true` in the binding');
 }
 
 /** The runtime that `start` receives if the binding is not deterministic. */
 const noRuntime: Runtime = {
-  advance: refuse,
-  nextTimer: refuse,
-  pause: refuse,
-  interleave: refuse,
-  network: refuse,
+  advance: throwNotDeterministic,
+  nextTimer: throwNotDeterministic,
+  pause: throwNotDeterministic,
+  interleave: throwNotDeterministic,
+  network: throwNotDeterministic,
 };
 
 /** Loaded on first use, since most bindings do not need it. */
 let runtimeModule: Promise<{ SubjectRuntime: typeof SubjectRuntime }> | undefined;
 
 /** Starts the instances of one run, which share its time limit and its cache of calls. */
-export class Instances<S> {
-  readonly limit: AnswerLimit;
+export class InstanceFactory<S> {
+  readonly limit: CallTimeLimit;
   readonly #calls = new Map<EdgeLabel, Call<S>>();
 
   constructor(
     readonly binding: RunningBinding<S>,
     readonly options: DriverOptions,
   ) {
-    this.limit = new AnswerLimit(binding.stepMs, options.signal);
+    this.limit = new CallTimeLimit(binding.stepMs, options.signal);
   }
 
   async start(initial: ModelState, seed = this.options.seed ?? 1): Promise<Instance<S>> {
     const { binding, limit } = this;
     const { constants } = this.options;
-    const runtime = binding.deterministic ? await this.#runtime(seed) : undefined;
+    const runtime = binding.deterministic ? await this.#createRuntime(seed) : undefined;
     let starting: Awaitable<S> | undefined;
     try {
       starting =
@@ -86,9 +86,9 @@ export class Instances<S> {
       return new Instance(this, await limit.within('start', starting), runtime);
     } catch (error) {
       runtime?.close();
-      const isLate = error instanceof NoAnswer || error instanceof RunEnded;
+      const isAbandoned = error instanceof NoAnswer || error instanceof RunEnded;
       // The instance may still come up later, and must then be stopped.
-      if (isLate && isPromise(starting))
+      if (isAbandoned && isPromise(starting))
         starting.then((subject) => binding.stop?.(subject)).then(undefined, () => undefined);
       throw asThrown('start', error);
     }
@@ -105,16 +105,16 @@ export class Instances<S> {
     const { binding, options } = this;
     const args = namedArguments(label, options.parameterNames[label.action]);
     if (binding.ignored?.includes(label.action) === true) return { label, args };
-    const action = own(binding.actions, label.action);
+    const action = getOwn(binding.actions, label.action);
     if (action === undefined) {
       const message = `binding ${binding.name} lacks ${label.action}`;
       throw new BindingError('missing-action', message, 'add it, or list it in `ignored`');
     }
-    const choices = own(binding.choices ?? {}, label.action);
+    const choices = getOwn(binding.choices ?? {}, label.action);
     return { label, args, action, ...(choices !== undefined && { choices }) };
   }
 
-  async #runtime(seed: number): Promise<SubjectRuntime> {
+  async #createRuntime(seed: number): Promise<SubjectRuntime> {
     const { deterministic } = this.binding;
     runtimeModule ??= import('../../runtime/subjectRuntime.ts');
     const options = typeof deterministic === 'object' ? deterministic : {};
@@ -126,7 +126,7 @@ const noChoice: readonly unknown[] = [undefined];
 
 export class Instance<S> {
   constructor(
-    private readonly shared: Instances<S>,
+    private readonly factory: InstanceFactory<S>,
     readonly subject: S,
     /** Present if the binding is deterministic. */
     readonly runtime: SubjectRuntime | undefined,
@@ -134,48 +134,48 @@ export class Instance<S> {
 
   observe(): Awaitable<CodeView> {
     const observe = (): Awaitable<CodeView> =>
-      this.ask('observe', () => this.shared.binding.observe(this.subject));
+      this.invoke('observe', () => this.factory.binding.observe(this.subject));
     const { runtime } = this;
     // Let background work finish first, and attribute any error or timeout to the last action.
     return runtime === undefined
       ? observe()
-      : Promise.resolve(this.limited('action', () => runtime.settle())).then(observe);
+      : Promise.resolve(this.withTimeLimit('action', () => runtime.settle())).then(observe);
   }
 
   /** The candidates for the action's choice, in the binding's order. */
   choices({ choices, args }: Call<S>): Awaitable<readonly unknown[]> {
     if (choices === undefined) return noChoice;
-    const { constants } = this.shared.options;
-    const given = this.ask('choices', () => choices(this.subject, args, constants));
-    return isPromise(given) ? given.then((each) => [...each]) : [...given];
+    const { constants } = this.factory.options;
+    const candidates = this.invoke('choices', () => choices(this.subject, args, constants));
+    return isPromise(candidates) ? candidates.then((each) => [...each]) : [...candidates];
   }
 
   /** Returns whether the step was taken, or the name of the outcome that was taken instead. */
   perform({ action, args }: Call<S>, choice: unknown): Awaitable<boolean | string> {
     if (action === undefined) return false;
-    const { constants } = this.shared.options;
+    const { constants } = this.factory.options;
     const call = (): unknown => action(this.subject, args, choice, constants);
-    const answer = this.ask('action', call, choice);
-    return isPromise(answer) ? answer.then(resultOf) : resultOf(answer);
+    const result = this.invoke('action', call, choice);
+    return isPromise(result) ? result.then(toStepResult) : toStepResult(result);
   }
 
   /** Like `perform`, but returns without waiting for the result. */
   begin(call: Call<S>, choice: unknown): OpenCall {
     const open: Omit<OpenCall, 'ended'> = { immediate: true };
     const action: Call<S>['action'] = (...args) => {
-      const answer = call.action!(...args);
-      if (isPromise(answer)) open.immediate = false;
-      if (answer instanceof Promise) {
+      const result = call.action!(...args);
+      if (isPromise(result)) open.immediate = false;
+      if (result instanceof Promise) {
         // The callback of a promise that is already resolved is queued ahead of the marker.
-        let isLate = false;
-        const note = (value: unknown): void => {
-          open.immediate = !isLate;
+        let hasMarkerRun = false;
+        const onSettled = (value: unknown): void => {
+          open.immediate = !hasMarkerRun;
           open.isVoid = value === undefined;
         };
-        answer.then(note, note);
-        void Promise.resolve().then(() => (isLate = true));
+        result.then(onSettled, onSettled);
+        void Promise.resolve().then(() => (hasMarkerRun = true));
       }
-      return answer;
+      return result;
     };
     const perform = async (): Promise<void> => {
       try {
@@ -188,57 +188,69 @@ export class Instance<S> {
   }
 
   async stop(): Promise<void> {
-    const { binding } = this.shared;
+    const { binding } = this.factory;
     try {
-      if (binding.stop !== undefined) await this.ask('stop', () => binding.stop?.(this.subject));
+      if (binding.stop !== undefined) await this.invoke('stop', () => binding.stop?.(this.subject));
     } finally {
       this.runtime?.close();
     }
   }
 
-  private ask<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
+  private invoke<T>(
+    during: BindingPhase,
+    call: () => Awaitable<T>,
+    choice?: unknown,
+  ): Awaitable<T> {
     const { runtime } = this;
-    return this.limited(during, runtime === undefined ? call : () => runtime.run(call), choice);
+    return this.withTimeLimit(
+      during,
+      runtime === undefined ? call : () => runtime.run(call),
+      choice,
+    );
   }
 
-  private limited<T>(during: During, call: () => Awaitable<T>, choice?: unknown): Awaitable<T> {
-    let answer: Awaitable<T>;
+  private withTimeLimit<T>(
+    during: BindingPhase,
+    call: () => Awaitable<T>,
+    choice?: unknown,
+  ): Awaitable<T> {
+    let result: Awaitable<T>;
     try {
-      answer = this.shared.limit.within(during, call());
+      result = this.factory.limit.within(during, call());
     } catch (error) {
       throw asThrown(during, error, choice);
     }
-    if (!isPromise(answer)) return answer;
-    return answer.then(undefined, (error: unknown) => {
+    if (!isPromise(result)) return result;
+    return result.then(undefined, (error: unknown) => {
       throw asThrown(during, error, choice);
     });
   }
 }
 
-const resultOf = (answer: unknown): boolean | string => outcomeOf(answer) ?? answer !== false;
+const toStepResult = (result: unknown): boolean | string => outcomeOf(result) ?? result !== false;
 
-function asThrown(during: During, error: unknown, choice?: unknown): Error {
-  if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof Thrown)
+function asThrown(during: BindingPhase, error: unknown, choice?: unknown): Error {
+  if (error instanceof NoAnswer || error instanceof RunEnded || error instanceof BindingCallError)
     return error;
-  return new Thrown(during, error, choice);
+  return new BindingCallError(during, error, choice);
 }
 
 export async function closeBinding(binding: CodeBinding): Promise<void> {
   if (!isRunning(binding) || binding.close === undefined) return;
-  const limit = new AnswerLimit(binding.stepMs);
+  const limit = new CallTimeLimit(binding.stepMs);
   try {
     await limit.within('stop', binding.close());
   } catch (error) {
-    const what = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
+    const problem = error instanceof NoAnswer ? 'timed out' : `threw: ${errorOf(error).message}`;
     const next = 'close must release shared resources and return within stepMs.';
-    throw new UsageError('close', `close of binding ${binding.name} ${what}`, next);
+    throw new UsageError('close', `close of binding ${binding.name} ${problem}`, next);
   } finally {
     limit.end();
   }
 }
 
 /** Runs `work`, then closes the binding. If both fail, the error of `work` is thrown. */
-export async function closing<T>(binding: CodeBinding, work: () => Promise<T>): Promise<T> {
+export async function runThenClose<T>(binding: CodeBinding, work: () => Promise<T>): Promise<T> {
   let result: T;
   try {
     result = await work();

@@ -10,15 +10,15 @@ import type { EdgeLabel, StateGraph } from '../../graph/graph.ts';
 import type { Path } from '../../graph/tour.ts';
 import type { Trace } from '../../graph/traces/simulation.ts';
 import type { TlaValue } from '../../value/value.ts';
-import { edgesOf, missingEdge, Rejected, type Nodes, type Rejection } from '../compare.ts';
+import { edgesOf, missingEdge, RejectionError, type Nodes, type Rejection } from '../compare.ts';
 import { callText, EdgeCoverage } from '../coverage.ts';
 import type { Driver, DriverOptions, PathResult, PlannedStep, Probe } from '../driver.ts';
 import { FailureLocator } from '../failureLocator.ts';
 import { emptyFailure } from '../failureText.ts';
-import { lineOf } from '../pure/behaviours.ts';
+import { traceToGraph } from '../pure/behaviours.ts';
 import { RowReader } from '../rows.ts';
-import { RunEnded } from './answerLimit.ts';
-import { choiceKey, Instances, type Call } from './instance.ts';
+import { RunEnded } from './callTimeLimit.ts';
+import { choiceKey, InstanceFactory, type Call } from './instance.ts';
 import { asOrigin } from './origins.ts';
 import { rejectionOf, Session } from './session.ts';
 
@@ -37,14 +37,14 @@ class PathRun<S> {
   /**
    * For each step: how often each attempt left the path, and the states that it reached instead.
    */
-  private readonly tried = new Map<number, Map<string, number>>();
+  private readonly deviationCounts = new Map<number, Map<string, number>>();
   private readonly deviatingRows = new Map<number, Int32Array[]>();
   /** The keys of the probe's choices that the code has already taken with an allowed result. */
   private readonly probed = new Set<string>();
   /**
    * The step before which the code is observed after each refusal, to find one that changes state.
    */
-  private careful = -1;
+  private observeEachAt = -1;
   /** For a remote instance: whether the disabled actions are called, for each announced step. */
   private announced: boolean[] = [];
   private readonly announcedNodes = new Set<number>();
@@ -60,7 +60,7 @@ class PathRun<S> {
     for (let restarts = 0; restarts <= restartsMax && !driver.isStopped; restarts += 1) {
       let progress = 'on-path' as Progress;
       const result = await driver.execute(path.start, async (session) => {
-        progress = await this.once(session);
+        progress = await this.runOnce(session);
       });
       if (result.verdict !== 'ok' || progress === 'on-path') return result;
       if (progress === 'diverged') return { ...result, verdict: progress };
@@ -68,7 +68,7 @@ class PathRun<S> {
     return { verdict: 'unknown', steps: 0, events: [] };
   }
 
-  private async once(session: Session<S>): Promise<Progress> {
+  private async runOnce(session: Session<S>): Promise<Progress> {
     const { driver, path } = this;
     if (driver.isRemote) {
       this.announced = [];
@@ -82,7 +82,7 @@ class PathRun<S> {
     await session.checkInitial();
     if (!session.checkRequestedStart()) return 'diverged';
     for (let at = 0; !driver.isStopped; at += 1) {
-      if (!(await this.offer(session, at))) return 'restart';
+      if (!(await this.checkDisabledAt(session, at))) return 'restart';
       if (at === path.edges.length) return (await this.callProbe(session)) ? 'on-path' : 'restart';
       const progress = await this.step(session, at);
       if (progress !== 'on-path') return progress;
@@ -109,18 +109,19 @@ class PathRun<S> {
   }
 
   /** Calls the disabled actions, once per node. Returns false if the path must be run again. */
-  private async offer(session: Session<S>, at: number): Promise<boolean> {
-    const { driver, careful } = this;
+  private async checkDisabledAt(session: Session<S>, at: number): Promise<boolean> {
+    const { driver, observeEachAt } = this;
     const { nodes } = session;
     if (driver.isRemote && at === this.announced.length) this.announce(session, nodes);
-    const isDue =
-      this.announced[at] ?? (careful === at || nodes.some((node) => driver.offered[node] !== 1));
-    if (!driver.offers || !isDue || nodes.some((node) => driver.isLeaf(node))) return true;
+    const needsCheck =
+      this.announced[at] ??
+      (observeEachAt === at || nodes.some((node) => driver.offered[node] !== 1));
+    if (!driver.offers || !needsCheck || nodes.some((node) => driver.isLeaf(node))) return true;
     for (const node of nodes) driver.offered[node] = 1;
     // Observing a remote instance costs nothing, because its state comes with each reply.
-    if (await session.checkDisabled(careful === at || driver.isRemote)) return true;
-    if (careful === at) await session.rejectRefusals();
-    this.careful = at;
+    if (await session.checkDisabled(observeEachAt === at || driver.isRemote)) return true;
+    if (observeEachAt === at) await session.rejectRefusals();
+    this.observeEachAt = at;
     return false;
   }
 
@@ -134,13 +135,18 @@ class PathRun<S> {
       const key = choiceKey(driver.graph.values, choice, i);
       if (probed.has(key)) continue;
       const taken = await session.perform(call, choice);
-      const shown = await session.look();
-      const { label } = session.done!;
+      const observed = await session.observe();
+      const { label } = session.performed!;
       // A refusal, or another outcome of the same call, is the right response to a disabled action.
       const isOtherOutcome = label.action !== call.label.action;
       if ((!taken || (isOtherOutcome && allowed.length === 0)) && session.isUnchanged()) continue;
-      if (!taken || !allowed.some((row) => driver.reader.equal(shown, row, 0)))
-        session.forbid(label, choice, taken, driver.whole || isOtherOutcome ? undefined : allowed);
+      if (!taken || !allowed.some((row) => driver.reader.equal(observed, row, 0)))
+        session.rejectAsForbidden(
+          label,
+          choice,
+          taken,
+          driver.isFullGraph || isOtherOutcome ? undefined : allowed,
+        );
       probed.add(key);
       return false;
     }
@@ -153,24 +159,24 @@ class PathRun<S> {
     const calls = driver.candidates(edge);
     const refused = new Set<string>();
     const repeats = calls.length > 1 || session.mayDecline ? 1 : 2;
-    const tried = this.tried.get(at) ?? new Map<string, number>();
-    this.tried.set(at, tried);
+    const counts = this.deviationCounts.get(at) ?? new Map<string, number>();
+    this.deviationCounts.set(at, counts);
     for (const attempt of await this.listAttempts(session, edge, calls)) {
       const { call, choice, key } = attempt;
-      if ((tried.get(key) ?? 0) >= repeats) continue;
-      const answer = session.perform(call, choice);
-      if (!(typeof answer === 'boolean' ? answer : await answer)) {
+      if ((counts.get(key) ?? 0) >= repeats) continue;
+      const result = session.perform(call, choice);
+      if (!(typeof result === 'boolean' ? result : await result)) {
         refused.add(callText(driver.graph, call.label));
         continue;
       }
       if (await this.isOnPath(session, at, attempt)) return 'on-path';
-      tried.set(key, (tried.get(key) ?? 0) + 1);
+      counts.set(key, (counts.get(key) ?? 0) + 1);
       return 'restart';
     }
-    if (await session.stutters(edge)) return 'on-path';
+    if (await session.tryStutter(edge)) return 'on-path';
     if (!session.mayDecline && this.isRequired(session.nodes, edge)) {
       const missing = missingEdge(driver.graph, edge, this.deviatingRows.get(at));
-      throw new Rejected({ ...missing, refused: [...refused] });
+      throw new RejectionError({ ...missing, refused: [...refused] });
     }
     if (session.mayDecline && refused.size > 0) await session.checkRefusal(calls[0]!.label);
     return 'diverged';
@@ -179,22 +185,23 @@ class PathRun<S> {
   private async isOnPath(session: Session<S>, at: number, attempt: Attempt<S>): Promise<boolean> {
     const { driver, path } = this;
     const { choice, key } = attempt;
-    const call = session.done!;
+    const call = session.performed!;
     const edge = path.edges[at]!;
-    const shown = await session.look();
-    const edges = session.reached(
+    const observed = await session.observe();
+    const edges = session.matchingEdges(
       call === attempt.call ? driver.graph.edgeLabel[edge]! : call.label,
     );
     if (edges.includes(edge)) {
       driver.coverage.cover(edge);
       if (key !== '') driver.choices.set(edge, key);
-      session.moved(edges, call, choice);
+      session.recordStep(edges, call, choice);
       return true;
     }
-    if (driver.whole && edges.length === 0) session.forbid(call.label, choice, true);
+    if (driver.isFullGraph && edges.length === 0)
+      session.rejectAsForbidden(call.label, choice, true);
     if (edges.length === 1) driver.coverage.cover(edges[0]!);
     const rows = this.deviatingRows.get(at) ?? [];
-    if (rows.length < rowsMax) this.deviatingRows.set(at, [...rows, shown.slice()]);
+    if (rows.length < rowsMax) this.deviatingRows.set(at, [...rows, observed.slice()]);
     return false;
   }
 
@@ -220,9 +227,9 @@ class PathRun<S> {
       return [{ call: only, choice: undefined, key: '' }];
     const { graph, choices } = this.driver;
     const attempts: Attempt<S>[] = [];
-    for (const [number, call] of calls.entries()) {
+    for (const [callIndex, call] of calls.entries()) {
       for (const [i, choice] of (await session.instance.choices(call)).entries())
-        attempts.push({ call, choice, key: `${number} ${choiceKey(graph.values, choice, i)}` });
+        attempts.push({ call, choice, key: `${callIndex} ${choiceKey(graph.values, choice, i)}` });
     }
     const first = attempts.findIndex(({ key }) => key === choices.get(edge));
     if (first > 0) attempts.unshift(...attempts.splice(first, 1));
@@ -233,13 +240,13 @@ class PathRun<S> {
 export class RunningDriver<S> implements Driver {
   readonly isRemote: boolean = false;
   readonly hasImmutableStates = false;
-  readonly instances: Instances<S>;
+  readonly instances: InstanceFactory<S>;
   readonly coverage: EdgeCoverage;
   readonly reader: RowReader;
-  readonly where: FailureLocator;
+  readonly locator: FailureLocator;
   readonly width: number;
   /** Whether the graph has every step that the model allows. False for the graph of a trace. */
-  readonly whole: boolean;
+  readonly isFullGraph: boolean;
   /** 1 for each node whose disabled actions have been called. */
   readonly offered: Uint8Array;
   /** For each edge, the key of the choice that last took it. */
@@ -257,11 +264,11 @@ export class RunningDriver<S> implements Driver {
     checkBinding(binding, { actions, variables: graph.variables });
     checkSubjects(binding);
     this.width = graph.variables.length;
-    this.whole = parent === undefined;
-    this.instances = parent?.instances ?? new Instances(binding, options);
+    this.isFullGraph = parent === undefined;
+    this.instances = parent?.instances ?? new InstanceFactory(binding, options);
     this.coverage = new EdgeCoverage(graph, binding.ignored);
     this.reader = new RowReader(graph.values, graph.variables, binding.hidden);
-    this.where = new FailureLocator(graph, parameterNames, this.reader.columns);
+    this.locator = new FailureLocator(graph, parameterNames, this.reader.columns);
     this.offered = options.offered ?? new Uint8Array(graph.nodeCount);
   }
 
@@ -270,7 +277,7 @@ export class RunningDriver<S> implements Driver {
   }
 
   get offers(): boolean {
-    return this.whole && this.options.offers !== false;
+    return this.isFullGraph && this.options.offers !== false;
   }
 
   get isStopped(): boolean {
@@ -290,10 +297,10 @@ export class RunningDriver<S> implements Driver {
       const failure = emptyFailure('the trace has no states');
       return { verdict: 'violation', steps: 0, events: [], failure };
     }
-    const graph = lineOf(trace);
-    const Same = this.constructor as typeof RunningDriver<S>;
-    const onTrace = new Same(graph, this.binding, this.options, this);
-    return onTrace.follow({ start: 0, edges: graph.edgeLabel }, probe);
+    const graph = traceToGraph(trace);
+    const DriverClass = this.constructor as typeof RunningDriver<S>;
+    const traceDriver = new DriverClass(graph, this.binding, this.options, this);
+    return traceDriver.follow({ start: 0, edges: graph.edgeLabel }, probe);
   }
 
   async execute(
@@ -307,7 +314,7 @@ export class RunningDriver<S> implements Driver {
       session = await Session.start(this, start, seed);
       await steer(session);
     } catch (error) {
-      if (!(error instanceof RunEnded)) rejection = rejectionOf(error, session?.asked);
+      if (!(error instanceof RunEnded)) rejection = rejectionOf(error, session?.lastRequest);
     } finally {
       await session?.instance.stop().catch((error: unknown) => {
         if (!(error instanceof RunEnded)) rejection ??= rejectionOf(error);
@@ -331,7 +338,7 @@ export class RunningDriver<S> implements Driver {
   }
 
   /** The labels that may be called at all of these nodes, whether or not they are enabled. */
-  offerable(_nodes: Nodes): Iterable<number> {
+  callableLabels(_nodes: Nodes): Iterable<number> {
     return this.graph.labels.keys();
   }
 
@@ -344,7 +351,7 @@ export class RunningDriver<S> implements Driver {
     const enabled = edgesOf(this, nodes).map((edge) => this.graph.edgeLabel[edge]!);
     const isEnabled = new Set(enabled);
     const disabled: Call<S>[] = [];
-    for (const label of this.offerable(nodes)) {
+    for (const label of this.callableLabels(nodes)) {
       if (isEnabled.has(label)) continue;
       const call = this.call(label);
       if (call.action !== undefined && !this.hasEnabledOutcome(call, enabled)) disabled.push(call);
@@ -354,8 +361,8 @@ export class RunningDriver<S> implements Driver {
 
   /** Actions that share a function are outcomes of one call, which is legal if any is enabled. */
   private hasEnabledOutcome({ action, label }: Call<S>, enabled: readonly number[]): boolean {
-    return enabled.some((number) => {
-      const other = this.call(number);
+    return enabled.some((labelIndex) => {
+      const other = this.call(labelIndex);
       const isOutcome = other.action === action && other.label.action !== label.action;
       return isOutcome && this.sameArguments(other.label, label);
     });
@@ -367,7 +374,7 @@ export class RunningDriver<S> implements Driver {
       (each) => each.action === action && this.sameArguments(each, call.label),
     );
     if (label !== undefined) return this.instances.call(label);
-    if (!this.whole) return this.instances.call({ action, args: call.label.args });
+    if (!this.isFullGraph) return this.instances.call({ action, args: call.label.args });
     throw new BindingError(
       'outcome',
       `${call.label.action} of binding ${this.binding.name} returned the outcome ${action}, which the spec does not have with these arguments`,
@@ -384,15 +391,16 @@ export class RunningDriver<S> implements Driver {
 
   /** The calls that may take an edge. There is only one unless a trace omits part of its label. */
   candidates(edge: number): readonly Call<S>[] {
-    const given = this.graph.labels[this.graph.edgeLabel[edge]!]!;
+    const edgeLabel = this.graph.labels[this.graph.edgeLabel[edge]!]!;
     const { parameterNames, labels = [] } = this.options;
-    const names = parameterNames[given.action];
-    if (names?.length === given.args.length) return [this.instances.call(given)];
-    const some = names === undefined ? labels : labels.filter((l) => l.action === given.action);
-    return some.map((label) => this.instances.call(label));
+    const names = parameterNames[edgeLabel.action];
+    if (names?.length === edgeLabel.args.length) return [this.instances.call(edgeLabel)];
+    const matching =
+      names === undefined ? labels : labels.filter((l) => l.action === edgeLabel.action);
+    return matching.map((label) => this.instances.call(label));
   }
 
-  shows(row: Int32Array, node: number): boolean {
+  matchesNode(row: Int32Array, node: number): boolean {
     return this.reader.equal(row, this.graph.states, node * this.width);
   }
 

@@ -29,30 +29,35 @@ type PackedLabel = Omit<ModelStep<string>, 'state'>;
 export function packTraces(
   values: ValueTable,
   traces: readonly Trace[],
-  o: { readonly variables: readonly string[]; readonly labels: readonly EdgeLabel[] },
+  model: { readonly variables: readonly string[]; readonly labels: readonly EdgeLabel[] },
 ): PackedTraces {
-  const numbers = new Map<number, number>();
+  const indexById = new Map<number, number>();
   const texts: string[] = [];
   const pack = (label: EdgeLabel | undefined): PackedLabel | undefined =>
     label && { action: label.action, args: argumentTexts({ values }, label) };
   const packed = traces.map(({ states, labels }) => ({
     states: states.map((id) => {
-      let number = numbers.get(id);
-      if (number === undefined) numbers.set(id, (number = texts.push(values.format(id)) - 1));
-      return number;
+      let index = indexById.get(id);
+      if (index === undefined) indexById.set(id, (index = texts.push(values.format(id)) - 1));
+      return index;
     }),
     labels: labels.map(pack),
   }));
-  return { variables: o.variables, texts, traces: packed, labels: o.labels.map((l) => pack(l)!) };
+  return {
+    variables: model.variables,
+    texts,
+    traces: packed,
+    labels: model.labels.map((l) => pack(l)!),
+  };
 }
 
 /**
  * A cache key that hashes the traces' entire content, so it does not depend on how they were made.
  */
-export function keyOf({ variables, texts, traces, labels }: PackedTraces): string {
-  const said = { variables, texts, labels, steps: traces.map((trace) => trace.labels) };
+export function hashTraces({ variables, texts, traces, labels }: PackedTraces): string {
+  const content = { variables, texts, labels, steps: traces.map((trace) => trace.labels) };
   const states = traces.map((trace) => new Uint8Array(trace.states.slice().buffer));
-  return hashParts([JSON.stringify(said), ...states]);
+  return hashParts([JSON.stringify(content), ...states]);
 }
 
 interface UnpackedTraces {
@@ -65,15 +70,15 @@ interface UnpackedTraces {
 export function unpackTraces({ variables, texts, traces, labels }: PackedTraces): UnpackedTraces {
   const values = new ValueTable();
   const ids = texts.map((text) => values.parse(text));
-  const known = new Map<string, EdgeLabel>();
+  const labelCache = new Map<string, EdgeLabel>();
   const unpack = (label: PackedLabel): EdgeLabel => {
     const key = JSON.stringify(label);
-    let made = known.get(key);
-    if (made === undefined) {
+    let unpacked = labelCache.get(key);
+    if (unpacked === undefined) {
       const args = label.args.map((text) => values.value(values.parse(text)));
-      known.set(key, (made = { action: label.action, args }));
+      labelCache.set(key, (unpacked = { action: label.action, args }));
     }
-    return made;
+    return unpacked;
   };
   const width = variables.length;
   return {
@@ -84,7 +89,7 @@ export function unpackTraces({ variables, texts, traces, labels }: PackedTraces)
       variables,
       values,
       length: trace.states.length / width,
-      states: trace.states.map((number) => ids[number]!),
+      states: trace.states.map((index) => ids[index]!),
       labels: trace.labels.map((label) => label && unpack(label)),
     })),
   };

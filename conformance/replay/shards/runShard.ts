@@ -6,7 +6,7 @@
 import { setMaxListeners } from 'node:events';
 import { performance } from 'node:perf_hooks';
 import { setImmediate, setTimeout } from 'node:timers/promises';
-import { unknownFields } from '../../binding/fields.ts';
+import { unknownFieldWarnings } from '../../binding/fields.ts';
 import { ValueTable } from '../../value/table.ts';
 import { causesFirst } from '../causes.ts';
 import { EdgeCoverage } from '../coverage.ts';
@@ -14,7 +14,7 @@ import { capabilitiesOf, modelOptions, type CodeBinding } from '../driver.ts';
 import { shrinkFailure, type RunCase } from '../failingCase.ts';
 import { errorOf, type Failure } from '../failure.ts';
 import { withText } from '../failureText.ts';
-import { lineOf } from '../pure/behaviours.ts';
+import { traceToGraph } from '../pure/behaviours.ts';
 import type { RunnerOptions } from '../runner.ts';
 import { asOrigin, currentOrigin, withOrigins, type Origin } from '../running/origins.ts';
 import { Session } from '../running/session.ts';
@@ -30,7 +30,7 @@ const reportedMax = 3;
 /** How long to wait for an error that a timer raises after its path has ended. */
 const lingerMsMax = 2_000;
 
-interface Located {
+interface LocatedError {
   /** Call this only after the path has ended, so that it includes the step that was in progress. */
   readonly failure: () => Failure;
   readonly origin: Origin;
@@ -38,11 +38,14 @@ interface Located {
   readonly delayMs: number;
 }
 
-export interface Locating {
+export interface LocateOptions {
   /** Repeats the replay, until `signal` aborts. */
   readonly rerun: (signal: AbortSignal) => Promise<unknown>;
-  /** Shrinks a failure. `watched` turns a case runner into one that detects this error. */
-  readonly shrink: (failure: Failure, watched: (run: RunCase) => RunCase) => Promise<ShardFailure>;
+  /** Shrinks a failure. `detectError` turns a case runner into one that detects this error. */
+  readonly shrink: (
+    failure: Failure,
+    detectError: (run: RunCase) => RunCase,
+  ) => Promise<ShardFailure>;
   readonly signal: AbortSignal;
 }
 
@@ -50,7 +53,7 @@ export class UncaughtErrors {
   /** The first few distinct errors, by message. */
   private readonly errors = new Map<string, unknown>();
   private readonly reported = new Set<string>();
-  private onLocated: ((message: string, located: Located) => void) | undefined;
+  private onLocated: ((message: string, located: LocatedError) => void) | undefined;
 
   readonly add = (thrown: unknown): void => {
     const { message } = errorOf(thrown);
@@ -67,13 +70,13 @@ export class UncaughtErrors {
   };
 
   /** Repeats the replay, and returns a failure with a path for each error that recurs. */
-  async locate({ rerun, shrink, signal }: Locating): Promise<ShardFailure[]> {
+  async locate({ rerun, shrink, signal }: LocateOptions): Promise<ShardFailure[]> {
     // Node reports unhandled rejections only once the microtask queue is empty.
     await setImmediate();
     if (this.errors.size === 0 || signal.aborted) return [];
     return withOrigins(async () => {
       const wanted = new Set(this.errors.keys());
-      const found = new Map<string, Located>();
+      const found = new Map<string, LocatedError>();
       const complete = new AbortController();
       this.onLocated = (message, located) => {
         if (!wanted.delete(message)) return;
@@ -83,31 +86,31 @@ export class UncaughtErrors {
         if (located.origin.endedAt === undefined) located.origin.onEnded = () => complete.abort();
         else complete.abort();
       };
-      const over = AbortSignal.any([signal, complete.signal]);
-      await rerun(over);
-      await wait(lingerMsMax, over);
+      const stopSignal = AbortSignal.any([signal, complete.signal]);
+      await rerun(stopSignal);
+      await wait(lingerMsMax, stopSignal);
       const failures: ShardFailure[] = [];
       for (const [message, { failure, delayMs }] of found) {
         this.reported.add(message);
-        failures.push(await shrink(failure(), (run) => this.watched(run, message, delayMs)));
+        failures.push(await shrink(failure(), (run) => this.detectError(run, message, delayMs)));
       }
       return failures;
     });
   }
 
   /** Failures, without a path, for the errors that `locate` has not reported. */
-  unlocated(): ShardFailure[] {
-    const left = [...this.errors].filter(([message]) => !this.reported.has(message));
-    return left.map(([, thrown]) => ({
+  unlocatedFailures(): ShardFailure[] {
+    const remaining = [...this.errors].filter(([message]) => !this.reported.has(message));
+    return remaining.map(([, thrown]) => ({
       failure: withText({ ...rejectionOf(thrown), differences: [] }),
     }));
   }
 
-  private watched(run: RunCase, message: string, delayMs: number): RunCase {
+  private detectError(run: RunCase, message: string, delayMs: number): RunCase {
     return async (failing) => {
       const origin: Origin = {};
       const seen = new AbortController();
-      let failure: Located['failure'] | undefined;
+      let failure: LocatedError['failure'] | undefined;
       this.onLocated = (other, located) => {
         if (other !== message || located.origin !== origin) return;
         failure ??= located.failure;
@@ -136,7 +139,7 @@ export interface ReplayPart
   readonly strategy: Strategy;
 }
 
-interface ShardTools {
+interface ShardOptions {
   readonly signal: AbortSignal;
   readonly onProgress?: (done: number, total?: number) => void;
   readonly part?: ReplayPart | undefined;
@@ -149,42 +152,50 @@ const shrunkMax = 3;
 export async function runShard(
   job: ShardJob,
   binding: CodeBinding,
-  tools: ShardTools,
+  shardOptions: ShardOptions,
 ): Promise<ShardResult> {
-  const begun = performance.now();
-  const { signal, part, uncaught } = tools;
+  const startedAt = performance.now();
+  const { signal, part, uncaught } = shardOptions;
   // Every path in progress listens for the end of the run.
   setMaxListeners(0, signal);
-  const context = contextOf(job, binding, tools);
-  const run = async (until: AbortSignal): Promise<ShardResult> =>
+  const context = createContext(job, binding, shardOptions);
+  const run = async (stopSignal: AbortSignal): Promise<ShardResult> =>
     (part?.strategy.run ?? runStrategies)({
       ...context,
-      options: { ...context.options, signal: until },
+      options: { ...context.options, signal: stopSignal },
     });
   const result = await run(signal);
   const isShrinkable = job.graph !== undefined && job.settings.firstFailureOnly !== true;
-  const failures = isShrinkable ? await shrinkFirst(context, result.failures) : result.failures;
-  const shrink: Locating['shrink'] = (failure, watched) => shrinkFailure(context, failure, watched);
+  const failures = isShrinkable
+    ? await shrinkFirstFailures(context, result.failures)
+    : result.failures;
+  const shrink: LocateOptions['shrink'] = (failure, detectError) =>
+    shrinkFailure(context, failure, detectError);
   const { hasImmutableStates } = capabilitiesOf(binding);
   const located = hasImmutableStates ? [] : await uncaught?.locate({ signal, rerun: run, shrink });
-  const whole = {
+  const completeResult = {
     ...result,
     failures,
     failureCount: result.failureCount ?? result.failures.length,
-    warning: [...unknownFields(binding), result.warning ?? []].flat(),
+    warning: [...unknownFieldWarnings(binding), result.warning ?? []].flat(),
     ignored: binding.ignored,
-    seconds: (performance.now() - begun) / 1000,
+    seconds: (performance.now() - startedAt) / 1000,
   };
-  return withFailures(whole, located);
+  return withFailures(completeResult, located);
 }
 
-function contextOf(job: ShardJob, binding: CodeBinding, tools: ShardTools): ReplayContext {
+function createContext(
+  job: ShardJob,
+  binding: CodeBinding,
+  shardOptions: ShardOptions,
+): ReplayContext {
   const { facts, settings, shard, guided, subjects } = job;
-  const { signal, onProgress, part } = tools;
+  const { signal, onProgress, part } = shardOptions;
   const unpacked = job.traces && unpackTraces(job.traces);
   const { variables = [], values = new ValueTable() } = unpacked ?? {};
   const graph =
-    job.graph ?? lineOf({ variables, values, length: 0, states: new Int32Array(0), labels: [] });
+    job.graph ??
+    traceToGraph({ variables, values, length: 0, states: new Int32Array(0), labels: [] });
   const traces = unpacked?.traces.map((trace, i) => {
     const probe = job.probes?.[i];
     return { trace, probe: probe && unpackProbe(graph, probe) };
@@ -216,7 +227,7 @@ function contextOf(job: ShardJob, binding: CodeBinding, tools: ShardTools): Repl
   };
 }
 
-async function shrinkFirst(
+async function shrinkFirstFailures(
   context: ReplayContext,
   found: readonly ShardFailure[],
 ): Promise<ShardFailure[]> {
@@ -230,8 +241,16 @@ async function shrinkFirst(
   return failures;
 }
 
-export function withFailures(result: ShardResult, more: readonly ShardFailure[] = []): ShardResult {
-  if (more.length === 0) return result;
-  const failureCount = (result.failureCount ?? 0) + more.length;
-  return { ...result, verdict: 'violation', failures: [...result.failures, ...more], failureCount };
+export function withFailures(
+  result: ShardResult,
+  extra: readonly ShardFailure[] = [],
+): ShardResult {
+  if (extra.length === 0) return result;
+  const failureCount = (result.failureCount ?? 0) + extra.length;
+  return {
+    ...result,
+    verdict: 'violation',
+    failures: [...result.failures, ...extra],
+    failureCount,
+  };
 }

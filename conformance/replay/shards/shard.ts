@@ -2,7 +2,7 @@
 import type { TourCoverage } from '../../graph/coverTours.ts';
 import type { StateGraph } from '../../graph/graph.ts';
 import { mergeCoverage } from '../guided/walkCoverage.ts';
-import type { Histories } from '../histories.ts';
+import type { HistoryCheckResult } from '../histories.ts';
 import type { Failure, FailureCount } from '../failure.ts';
 import type { GuidedModel } from '../guided/guidedModel.ts';
 import type { GuidedCoverage } from '../../report/schemas/guidedCoverage.ts';
@@ -18,12 +18,12 @@ export interface Shard {
   readonly count: number;
 }
 
-export const wholeRun: Shard = { index: 0, count: 1 };
+export const singleShard: Shard = { index: 0, count: 1 };
 
 /** Yields this shard's part of a sequence: every `count`th element, starting at `index`. */
 export function* shardOf<T>(all: Iterable<T>, { index, count }: Shard): Generator<T, void, void> {
-  let number = 0;
-  for (const one of all) if (number++ % count === index) yield one;
+  let position = 0;
+  for (const item of all) if (position++ % count === index) yield item;
 }
 
 export interface ReplaySettings {
@@ -62,10 +62,10 @@ export interface ReplaySettings {
  * time budget.
  */
 export function replaySettings(
-  given: { readonly [K in keyof ReplaySettings]?: ReplaySettings[K] | undefined } = {},
+  overrides: { readonly [K in keyof ReplaySettings]?: ReplaySettings[K] | undefined } = {},
 ): ReplaySettings {
-  const defined = Object.entries(given).filter(([, value]) => value !== undefined);
-  const allPhases = given.mode === undefined;
+  const defined = Object.entries(overrides).filter(([, value]) => value !== undefined);
+  const allPhases = overrides.mode === undefined;
   return {
     mode: 'tours',
     coverage: 'edge',
@@ -74,9 +74,9 @@ export function replaySettings(
     steps: 10_000,
     depth: 200,
     offers: true,
-    maxFailures: given.firstFailureOnly === true ? 1 : 10,
+    maxFailures: overrides.firstFailureOnly === true ? 1 : 10,
     ...(allPhases && { allPhases }),
-    ...(allPhases && given.steps === undefined && { budgetMs: 20_000 }),
+    ...(allPhases && overrides.steps === undefined && { budgetMs: 20_000 }),
     ...Object.fromEntries(defined),
   };
 }
@@ -137,7 +137,7 @@ export interface ShardResult {
   readonly dropped?: number;
   readonly guided?: GuidedCoverage | undefined;
   readonly phases?: readonly PhaseCount[] | undefined;
-  readonly histories?: Histories | undefined;
+  readonly histories?: HistoryCheckResult | undefined;
   readonly failures: readonly ShardFailure[];
   /** The number of failures, including those that were only counted. */
   readonly failureCount?: number;
@@ -149,24 +149,28 @@ export interface ShardResult {
 
 export const emptyResult: ShardResult = { verdict: 'ok', paths: 0, steps: 0, failures: [] };
 
-type Summed = 'diverged' | 'dropped' | 'failureCount' | 'counts' | 'knownBad' | 'seconds';
+type MergedField = 'diverged' | 'dropped' | 'failureCount' | 'counts' | 'knownBad' | 'seconds';
 
-export type Total = ShardResult &
-  Required<Pick<ShardResult, Summed>> & { readonly warning: readonly string[] };
+export type MergedResult = ShardResult &
+  Required<Pick<ShardResult, MergedField>> & { readonly warning: readonly string[] };
 
-export function sumResults(results: readonly ShardResult[]): Total {
+export function sumResults(results: readonly ShardResult[]): MergedResult {
   const all = <K extends keyof ShardResult>(key: K): NonNullable<ShardResult[K]>[] =>
     results.map((result) => result[key]).filter((value) => value !== undefined) as never;
   const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
   const [verdicts, phases, guided] = [all('verdict'), all('phases').flat(), all('guided')];
   const phaseTotal = (name: string): PhaseCount => {
-    const some = phases.filter((phase) => phase.name === name);
-    return { name, paths: sum(some.map((p) => p.paths)), steps: sum(some.map((p) => p.steps)) };
+    const matching = phases.filter((phase) => phase.name === name);
+    return {
+      name,
+      paths: sum(matching.map((p) => p.paths)),
+      steps: sum(matching.map((p) => p.steps)),
+    };
   };
   const controls = new Map<string, NegativeControl>();
   for (const control of all('knownBad').flat())
     if (controls.get(control.what)?.rejected !== false) controls.set(control.what, control);
-  const counted = ({ failure: { kind, action } }: ShardFailure): FailureCount => ({
+  const toFailureCount = ({ failure: { kind, action } }: ShardFailure): FailureCount => ({
     kind,
     ...(action && { action }),
     count: 1,
@@ -188,7 +192,7 @@ export function sumResults(results: readonly ShardResult[]): Total {
     histories: all('histories')[0],
     failures: results.flatMap(({ failures }, source) => failures.map((f) => ({ ...f, source }))),
     failureCount: sum(results.map(({ failureCount, failures }) => failureCount ?? failures.length)),
-    counts: results.flatMap(({ counts, failures }) => counts ?? failures.map(counted)),
+    counts: results.flatMap(({ counts, failures }) => counts ?? failures.map(toFailureCount)),
     knownBad: [...controls.values()],
     seconds: Math.max(0, ...all('seconds')),
   };

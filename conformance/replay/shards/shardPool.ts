@@ -5,12 +5,12 @@
  */
 import { setMaxListeners } from 'node:events';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
-import { builtWorker, WorkerPool } from '../../model/workerPool.ts';
-import { real } from '../../runtime/realTimers.ts';
+import { findBuiltWorker, WorkerPool } from '../../model/workerPool.ts';
+import { realTimers } from '../../runtime/realTimers.ts';
 import { TimeLimitError, timerMsMax } from '../../sources/watchdog.ts';
 import type { CodeBinding } from '../driver.ts';
 import { adapterOf } from '../exec/adapterDriver.ts';
-import { closing } from '../running/instance.ts';
+import { runThenClose } from '../running/instance.ts';
 import { activityCells, blockedReason, graceMs, ThreadGuard } from '../timeLimit.ts';
 import type { ReplayPart } from './runShard.ts';
 import { emptyResult, type ShardJob, type ShardResult, sumResults } from './shard.ts';
@@ -51,15 +51,18 @@ export interface PoolOptions {
 
 const ticksPerLimit = 10;
 
-export async function runShards(jobs: readonly ShardJob[], o: PoolOptions): Promise<ShardResult[]> {
+export async function runShards(
+  jobs: readonly ShardJob[],
+  options: PoolOptions,
+): Promise<ShardResult[]> {
   // An adapter cannot block this thread, and has no file that a worker could load.
-  const isLoadable = o.path !== undefined && adapterOf(o.binding) === undefined;
-  const worker = isLoadable ? builtWorker('./shardWorker.js', import.meta.url) : undefined;
-  const run = new ShardRun(jobs, o, worker !== undefined && o.limitsEachCall === true);
+  const isLoadable = options.path !== undefined && adapterOf(options.binding) === undefined;
+  const worker = isLoadable ? findBuiltWorker('./shardWorker.js', import.meta.url) : undefined;
+  const run = new ShardRun(jobs, options, worker !== undefined && options.limitsEachCall === true);
   try {
-    const results = await (worker === undefined ? run.here() : run.inWorkers(worker));
+    const results = await (worker === undefined ? run.inThisThread() : run.inWorkers(worker));
     return results.map((result) =>
-      result.verdict === 'unknown' && run.isLate ? { ...result, timedOut: true } : result,
+      result.verdict === 'unknown' && run.isTimedOut ? { ...result, timedOut: true } : result,
     );
   } finally {
     run.release();
@@ -72,12 +75,12 @@ type ShardWorkers = WorkerPool<WorkerShard, ShardResult, ShardMessage>;
 let reusedWorkers: ShardWorkers | undefined;
 
 class ShardRun {
-  isLate = false;
-  readonly #ending = new AbortController();
-  readonly #end = (): void => this.#ending.abort();
+  isTimedOut = false;
+  readonly #stopRequest = new AbortController();
+  readonly #requestStop = (): void => this.#stopRequest.abort();
   readonly #cells: readonly Int32Array[];
   /** For each unfinished shard, the activity descriptions that its shared cell indexes. */
-  readonly #open: Map<number, readonly string[]>;
+  readonly #unfinished: Map<number, readonly string[]>;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(
@@ -86,56 +89,56 @@ class ShardRun {
     limitsEachCall: boolean,
   ) {
     this.#cells = jobs.map(activityCells);
-    this.#open = new Map(jobs.map((_, i) => [i, ['while the binding was loaded']]));
-    if (options.signal.aborted) this.#end();
-    options.signal.addEventListener('abort', this.#end, { once: true });
+    this.#unfinished = new Map(jobs.map((_, i) => [i, ['while the binding was loaded']]));
+    if (options.signal.aborted) this.#requestStop();
+    options.signal.addEventListener('abort', this.#requestStop, { once: true });
     const ticksMax = limitsEachCall ? ticksPerLimit : 1;
-    const tickMs = Math.min(this.#leftMs / ticksMax, timerMsMax);
+    const tickMs = Math.min(this.#remainingMs / ticksMax, timerMsMax);
     let [calls, ticks] = [0, 0];
     const tick = (): void => {
       const before = calls;
       if (limitsEachCall) calls = this.#cells.reduce((sum, cells) => sum + cells[1]!, 0);
       ticks = calls === before ? ticks + 1 : 0;
-      this.isLate = ticks >= ticksMax;
-      if (this.isLate) this.#end();
-      else this.#timer = real.setTimeout(tick, tickMs);
+      this.isTimedOut = ticks >= ticksMax;
+      if (this.isTimedOut) this.#requestStop();
+      else this.#timer = realTimers.setTimeout(tick, tickMs);
     };
-    this.#timer = real.setTimeout(tick, tickMs);
+    this.#timer = realTimers.setTimeout(tick, tickMs);
   }
 
-  get #leftMs(): number {
+  get #remainingMs(): number {
     return Math.max(1, this.options.timeoutMs - (this.options.spentMs ?? 0));
   }
 
   release(): void {
-    real.clearTimeout(this.#timer);
-    this.options.signal.removeEventListener('abort', this.#end);
+    realTimers.clearTimeout(this.#timer);
+    this.options.signal.removeEventListener('abort', this.#requestStop);
   }
 
-  async here(): Promise<ShardResult[]> {
-    const { path, isSupervised, keepsOpen, binding: given } = this.options;
-    const loaded = given ?? (await loadAnyBinding(path!, this.jobs[0]!.transpiled));
+  async inThisThread(): Promise<ShardResult[]> {
+    const { path, isSupervised, keepsOpen, binding: preloaded } = this.options;
+    const loaded = preloaded ?? (await loadAnyBinding(path!, this.jobs[0]!.transpiled));
     const run = (binding: CodeBinding): Promise<ShardResult[]> =>
-      keepsOpen === true && given !== undefined
-        ? this.#inTurn(binding)
-        : closing(binding, () => this.#inTurn(binding));
+      keepsOpen === true && preloaded !== undefined
+        ? this.#runSequentially(binding)
+        : runThenClose(binding, () => this.#runSequentially(binding));
     if (isSupervised === true || adapterOf(loaded) !== undefined) return run(loaded);
     const guard = new ThreadGuard(loaded, Math.min(this.options.timeoutMs, timerMsMax));
     try {
-      return await guard.run(() => run(guard.binding), this.#leftMs);
+      return await guard.run(() => run(guard.binding), this.#remainingMs);
     } catch (error) {
-      if (error instanceof TimeLimitError) return [this.#stopped(error.message)];
+      if (error instanceof TimeLimitError) return [this.#stoppedResult(error.message)];
       throw error;
     }
   }
 
-  async #inTurn(binding: CodeBinding): Promise<ShardResult[]> {
+  async #runSequentially(binding: CodeBinding): Promise<ShardResult[]> {
     const { runShard } = await import('./runShard.ts');
     const { onProgress, part } = this.options;
     const results: ShardResult[] = [];
     for (const [i, job] of this.jobs.entries()) {
       const result = await runShard(job, binding, {
-        signal: this.#ending.signal,
+        signal: this.#stopRequest.signal,
         onProgress: (done, total) => onProgress?.(i, done, total),
         part,
       });
@@ -152,23 +155,23 @@ class ShardRun {
 
   async inWorkers(worker: string): Promise<ShardResult[]> {
     const { path, onProgress, reusesThread } = this.options;
-    const { signal: ending } = this.#ending;
+    const { signal: stopRequested } = this.#stopRequest;
     const newPool = (): ShardWorkers => new WorkerPool({ path: worker, threads: 256 });
     const pool = reusesThread === true ? (reusedWorkers ??= newPool()) : newPool();
-    const stop = new AbortController();
-    setMaxListeners(0, ending, stop.signal);
-    const stopSoon = (): void => {
-      real.clearTimeout(this.#timer);
-      this.#timer = real.setTimeout(() => stop.abort(), graceMs);
+    const terminate = new AbortController();
+    setMaxListeners(0, stopRequested, terminate.signal);
+    const terminateAfterGrace = (): void => {
+      realTimers.clearTimeout(this.#timer);
+      this.#timer = realTimers.setTimeout(() => terminate.abort(), graceMs);
     };
-    if (ending.aborted) stopSoon();
-    ending.addEventListener('abort', stopSoon, { once: true });
+    if (stopRequested.aborted) terminateAfterGrace();
+    stopRequested.addEventListener('abort', terminateAfterGrace, { once: true });
     const { graph } = this.jobs[0]!;
     const packed = graph && packGraph(graph);
     const runOne = async (job: ShardJob, i: number): Promise<ShardResult> => {
-      const onTold = (message: ShardMessage): void =>
+      const onMessage = (message: ShardMessage): void =>
         'activities' in message
-          ? void this.#open.set(i, message.activities)
+          ? void this.#unfinished.set(i, message.activities)
           : onProgress?.(i, message.done, message.total);
       const shard = {
         job: { ...job, graph: undefined },
@@ -176,24 +179,30 @@ class ShardRun {
         path: path!,
         cells: this.#cells[i]!,
       };
-      const result = await pool.run(shard, { ending, stop: stop.signal, onTold });
-      this.#open.delete(i);
+      const result = await pool.run(shard, {
+        cancel: stopRequested,
+        stop: terminate.signal,
+        onMessage,
+      });
+      this.#unfinished.delete(i);
       return result;
     };
     try {
       return await Promise.all(this.jobs.map(runOne));
     } catch (error) {
-      if (!stop.signal.aborted) throw error;
-      const doing = new Set(
-        [...this.#open].map(([i, texts]) => texts[this.#cells[i]![0]!] ?? texts[0]),
+      if (!terminate.signal.aborted) throw error;
+      const activities = new Set(
+        [...this.#unfinished].map(([i, texts]) => texts[this.#cells[i]![0]!] ?? texts[0]),
       );
-      return [this.#stopped(blockedReason(this.options.timeoutMs, [...doing].join('; ')))];
+      return [
+        this.#stoppedResult(blockedReason(this.options.timeoutMs, [...activities].join('; '))),
+      ];
     } finally {
       if (pool !== reusedWorkers) await pool.close();
     }
   }
 
-  #stopped(blocked: string): ShardResult {
+  #stoppedResult(blocked: string): ShardResult {
     const reason = this.options.signal.aborted ? 'interrupted' : blocked;
     return { ...emptyResult, verdict: 'unknown', reason };
   }

@@ -4,8 +4,8 @@
  */
 import { setImmediate } from 'node:timers/promises';
 import { loadAnyBinding } from '../../binding/loadBinding.ts';
-import { answering } from '../../model/workerJob.ts';
-import { closing } from '../running/instance.ts';
+import { createJobHandler } from '../../model/workerJob.ts';
+import { runThenClose } from '../running/instance.ts';
 import { activitiesOf, withActivity } from '../timeLimit.ts';
 import { runShard, UncaughtErrors, withFailures } from './runShard.ts';
 import type { ShardResult } from './shard.ts';
@@ -19,9 +19,9 @@ process.exit = (code): never => {
   throw new Error(`process.exit(${code ?? ''}) was called`);
 };
 
-export const run = answering<WorkerShard, ShardResult, ShardMessage>(
+export const run = createJobHandler<WorkerShard, ShardResult, ShardMessage>(
   'replay',
-  async ({ job, graph, path, cells }, { signal, tell }) => {
+  async ({ job, graph, path, cells }, { signal, report: send }) => {
     const uncaught = new UncaughtErrors();
     process.on('uncaughtException', uncaught.add).on('unhandledRejection', uncaught.add);
     let reportedAt = 0;
@@ -29,17 +29,19 @@ export const run = answering<WorkerShard, ShardResult, ShardMessage>(
       const now = performance.now();
       if (now - reportedAt < reportEveryMs) return;
       reportedAt = now;
-      tell({ done, total });
+      send({ done, total });
     };
     try {
       const binding = withActivity(await loadAnyBinding(path, job.transpiled), cells);
-      tell({ activities: activitiesOf(binding) });
-      const whole = { ...job, graph: graph && unpackGraph(graph) };
-      const tools = { signal, onProgress, uncaught };
-      const result = await closing(binding, () => runShard(whole, binding, tools));
+      send({ activities: activitiesOf(binding) });
+      const unpackedJob = { ...job, graph: graph && unpackGraph(graph) };
+      const shardOptions = { signal, onProgress, uncaught };
+      const result = await runThenClose(binding, () =>
+        runShard(unpackedJob, binding, shardOptions),
+      );
       // Node reports unhandled rejections once the microtask queue is empty.
       await setImmediate();
-      return withFailures(result, uncaught.unlocated());
+      return withFailures(result, uncaught.unlocatedFailures());
     } finally {
       process.off('uncaughtException', uncaught.add).off('unhandledRejection', uncaught.add);
     }

@@ -3,11 +3,11 @@
  * harnesses and histories.
  */
 import { embeddedTimeline } from '../../history/timeline/timelineHtml.tsx';
-import { grouped } from '../columns.ts';
+import { formatInteger } from '../columns.ts';
 import { combinationsSummary, modelLabel, tupleSummary } from '../combinationsText.ts';
 import { countsSummary, runsSummary } from '../harnessText.ts';
 import { constantText, obligationCounts, obligationTitle, suggestionText } from '../proofText.ts';
-import type { ShownHistory, ShownProof } from '../reportPage.ts';
+import type { HistoryView, ProofView } from '../reportPage.ts';
 import type {
   CombinationsReport,
   GeneratedModel,
@@ -15,7 +15,7 @@ import type {
 } from '../schemas/combinationsReport.ts';
 import type { HarnessReport } from '../schemas/harnessReport.ts';
 import type { ObligationReport } from '../schemas/proveReport.ts';
-import { Markup, markup, none, shortened } from './markup.ts';
+import { Markup, markup, noMarkup, truncateText } from './markup.ts';
 import type { Section } from './section.ts';
 import { badge, table } from './tables.ts';
 
@@ -32,14 +32,14 @@ function labelOf({ status, queries }: ObligationReport): string {
   return queries === 0 ? 'proved without the solver' : status;
 }
 
-function cell(obligations: readonly ObligationReport[]): Markup {
+function obligationCell(obligations: readonly ObligationReport[]): Markup {
   const mark = marks.find(({ label }) => obligations.some((each) => labelOf(each) === label));
   if (mark === undefined) return markup`<td></td>`;
   const title = obligations.map((each) => `${obligationTitle(each)}: ${labelOf(each)}`).join('\n');
   return markup`<td class="${mark.tone}" title="${title}" aria-label="${mark.label}">${mark.symbol}</td>`;
 }
 
-function grid({ obligations, lemmas, properties, satisfiability }: ShownProof): Markup {
+function obligationGrid({ obligations, lemmas, properties, satisfiability }: ProofView): Markup {
   const rowOf = ({ action, kind }: ObligationReport): string =>
     action ?? (kind === 'definedness' ? '(defined)' : '(implied)');
   const goals = [
@@ -50,11 +50,12 @@ function grid({ obligations, lemmas, properties, satisfiability }: ShownProof): 
   );
   const rows = [...new Set(obligations.map(rowOf))].map((row) => {
     const inRow = obligations.filter((each) => rowOf(each) === row);
-    const cells = goals.map((goal) => cell(inRow.filter((each) => each.goal === goal)));
+    const cells = goals.map((goal) => obligationCell(inRow.filter((each) => each.goal === goal)));
     const { answer = 'sat' } =
       satisfiability.find(({ kind, name }) => kind === 'action' && name === row) ?? {};
     const finding = answer === 'unsat' ? 'never enabled' : 'not shown enabled';
-    const warning = answer === 'sat' ? none : markup` <span class="badge warn">${finding}</span>`;
+    const warning =
+      answer === 'sat' ? noMarkup : markup` <span class="badge warn">${finding}</span>`;
     return markup`<tr><th scope="row" class="code">${row}${warning}</th>${cells}</tr>\n`;
   });
   const legend = marks.map(
@@ -65,27 +66,27 @@ function grid({ obligations, lemmas, properties, satisfiability }: ShownProof): 
 ${rows}</tbody></table></div><p class="proof-legend">${legend}</p>`;
 }
 
-function proofArticle(proof: ShownProof): Markup {
+function proofArticle(proof: ProofView): Markup {
   const facts = [
     ...proof.constants.map((constant) => [constant.name, constantText(constant)] as const),
     ...proof.unused.map((entry) => ['Not used', entry] as const),
     ...proof.notes.map((note) => ['Note', note] as const),
-  ].map(([label, text]) => markup`<div><dt>${label}</dt><dd>${shortened(text, 400)}</dd></div>`);
+  ].map(([label, text]) => markup`<div><dt>${label}</dt><dd>${truncateText(text, 400)}</dd></div>`);
   const suggestion = proof.suggestion
     ? markup`<pre class="scroll">${suggestionText(proof.suggestion)}</pre>`
-    : none;
+    : noMarkup;
   return markup`<article><h3>${proof.name} ${badge(proof.result)} <span class="muted">${obligationCounts(proof)}</span></h3>
-<dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? none : grid(proof)}${suggestion}</article>\n`;
+<dl class="facts">${facts}</dl>${proof.obligations.length === 0 ? noMarkup : obligationGrid(proof)}${suggestion}</article>\n`;
 }
 
 /** Shows each proof as a grid, with a row per action and a column per lemma or property. */
-export function proofSection(proofs: readonly ShownProof[]): Section {
+export function proofSection(proofs: readonly ProofView[]): Section {
   const pieces = proofs.map(proofArticle);
   return { id: 'proofs', title: 'Proofs', count: proofs.length, pieces, unit: 'proofs' };
 }
 
 function tupleList(title: string, coverage: TupleCoverage): Markup {
-  if (coverage.total === 0) return none;
+  if (coverage.total === 0) return noMarkup;
   const lines = coverage.list.map((tuple) => tuple.join('; ')).join('\n');
   return markup`<details><summary>${title}: ${tupleSummary(coverage)}</summary><pre class="scroll">${lines}</pre></details>`;
 }
@@ -93,7 +94,7 @@ function tupleList(title: string, coverage: TupleCoverage): Markup {
 function modelRow(model: GeneratedModel): Markup {
   const { status, distinct, depth, reason = '' } = model;
   return markup`<tr><th scope="row" class="code">${modelLabel(model)}</th><td>${badge(status)}</td>
-<td class="n">${grouped(distinct)}</td><td class="n">${depth}</td><td class="why">${shortened(reason, 600)}</td></tr>\n`;
+<td class="n">${formatInteger(distinct)}</td><td class="n">${depth}</td><td class="why">${truncateText(reason, 600)}</td></tr>\n`;
 }
 
 function combinationsArticle(report: CombinationsReport): Markup {
@@ -102,7 +103,7 @@ function combinationsArticle(report: CombinationsReport): Markup {
   return markup`<article><h3>${name} ${badge(verdict)} <span class="muted">${combinationsSummary([report])}</span></h3>
 <p>Narrowest model: ${narrowest.join('; ')}</p><p>Compared with: ${listed.join(', ') || 'no listed model'}</p>
 ${tupleList('Pairs', report.pairs)}${tupleList('Triples', report.triples)}
-<details><summary>Generated models: ${grouped(generated.length)}</summary>${models}</details></article>\n`;
+<details><summary>Generated models: ${formatInteger(generated.length)}</summary>${models}</details></article>\n`;
 }
 
 /**
@@ -115,7 +116,7 @@ export function combinationsSection(reports: readonly CombinationsReport[]): Sec
 }
 
 function deviationList({ deviations }: HarnessReport): Markup {
-  if (deviations.length === 0) return none;
+  if (deviations.length === 0) return noMarkup;
   const rows = deviations.map(
     ({ behaviour, step, action, reason }) =>
       markup`<tr><th scope="row">${behaviour}</th><td class="n">${step}</td><td class="code">${action}</td><td class="why">${reason}</td></tr>\n`,
@@ -141,7 +142,7 @@ const dataBytesMax = 7_000_000;
 
 const staticNote = markup`<p class="cut">This timeline is static because the report is capped in size. For an interactive one, run <code>bisim linearize FILE --html PAGE</code>.</p>`;
 
-export function historySection(histories: readonly ShownHistory[]): Section {
+export function historySection(histories: readonly HistoryView[]): Section {
   let bytesLeft = dataBytesMax;
   const embed = (page: string): Markup => {
     const { picture, data } = embeddedTimeline(page);
@@ -154,10 +155,12 @@ export function historySection(histories: readonly ShownHistory[]): Section {
     (a, b) => Number(a.verdict === 'ok') - Number(b.verdict === 'ok'),
   );
   const pieces = failuresFirst.map(({ title, verdict, reason, timeline }) => {
-    const said =
-      reason === undefined ? none : markup`<p class="reason">${shortened(reason, 4_000)}</p>`;
-    return markup`<article class="history"><h3>${title} ${badge(verdict)}</h3>${said}
-${timeline === '' ? none : embed(timeline)}</article>
+    const reasonMarkup =
+      reason === undefined
+        ? noMarkup
+        : markup`<p class="reason">${truncateText(reason, 4_000)}</p>`;
+    return markup`<article class="history"><h3>${title} ${badge(verdict)}</h3>${reasonMarkup}
+${timeline === '' ? noMarkup : embed(timeline)}</article>
 `;
   });
   const [id, title] = ['histories', 'Histories'];

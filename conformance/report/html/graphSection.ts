@@ -2,43 +2,44 @@
  * The state graph section of the HTML report. A small graph is drawn, with links to a list of its
  * states. A large graph is summarized by its edges per action and its out-degrees.
  */
-import { grouped } from '../columns.ts';
-import { drawnStatesMax } from '../drawnGraph.ts';
-import type { DrawnGraph, GraphNode } from '../reportPage.ts';
-import { markup, none, shortened, type Markup } from './markup.ts';
+import { formatInteger } from '../columns.ts';
+import { drawnStatesMax } from '../graphView.ts';
+import type { GraphView, GraphNode } from '../reportPage.ts';
+import { markup, noMarkup, truncateText, type Markup } from './markup.ts';
 import type { Section } from './section.ts';
 import { bar } from './tables.ts';
 
 const valueMax = 1_000;
 
-export async function graphSection(graphs: readonly DrawnGraph[]): Promise<Section> {
+export async function graphSection(graphs: readonly GraphView[]): Promise<Section> {
   const pieces: Markup[] = [];
-  for (const [at, graph] of graphs.entries()) pieces.push(await oneGraph(graph, `g${at}`));
+  for (const [index, graph] of graphs.entries())
+    pieces.push(await graphArticle(graph, `g${index}`));
   const [id, title] = ['graph', 'State graph'];
   return { id, title, count: graphs.length, pieces, unit: 'graphs' };
 }
 
-async function oneGraph(graph: DrawnGraph, id: string): Promise<Markup> {
+async function graphArticle(graph: GraphView, id: string): Promise<Markup> {
   const { name, states, edges, actions, nodes = [] } = graph;
-  const drawn = nodes.length > 0 && nodes.length <= drawnStatesMax;
-  const what = `${grouped(states)} states, ${grouped(edges)} edges`;
-  const body = drawn ? await drawing(graph) : summary(graph);
-  const shown = drawn
+  const isDrawable = nodes.length > 0 && nodes.length <= drawnStatesMax;
+  const sizeText = `${formatInteger(states)} states, ${formatInteger(edges)} edges`;
+  const body = isDrawable ? await drawingPanel(graph) : summaryTables(graph);
+  const actionButtons = isDrawable
     ? actions.map(
         ({ action, edges: count }) =>
-          markup`<button type="button" data-action="${action}">${action} <span class="muted">${grouped(count)}</span></button>`,
+          markup`<button type="button" data-action="${action}">${action} <span class="muted">${formatInteger(count)}</span></button>`,
       )
     : [];
   const chips =
-    shown.length === 0
-      ? none
-      : markup`<div class="filters actions" role="group" aria-label="Highlight an action">${shown}</div>`;
-  return markup`<article class="stategraph" id="${id}"><h3>${name} <span class="muted">${what}</span></h3>
+    actionButtons.length === 0
+      ? noMarkup
+      : markup`<div class="filters actions" role="group" aria-label="Highlight an action">${actionButtons}</div>`;
+  return markup`<article class="stategraph" id="${id}"><h3>${name} <span class="muted">${sizeText}</span></h3>
 ${chips}${body}</article>
 `;
 }
 
-async function drawing(graph: DrawnGraph): Promise<Markup> {
+async function drawingPanel(graph: GraphView): Promise<Markup> {
   const { nodes = [] } = graph;
   const picture = await graphDrawing(graph);
   return markup`<div class="controls"><button type="button" data-zoom="fit">Fit</button><button type="button" data-zoom="out" aria-label="Smaller">−</button><button type="button" data-zoom="in" aria-label="Larger">+</button></div>
@@ -48,24 +49,25 @@ async function drawing(graph: DrawnGraph): Promise<Markup> {
 
 function stateItem({ id, initial, state }: GraphNode): Markup {
   const pairs = Object.entries(state).map(
-    ([name, value]) => markup`<dt>${name}</dt><dd><code>${shortened(value, valueMax)}</code></dd>`,
+    ([name, value]) =>
+      markup`<dt>${name}</dt><dd><code>${truncateText(value, valueMax)}</code></dd>`,
   );
-  return markup`<li data-state="${id}"><h4>State ${id}${initial ? markup` <span class="badge dull">initial</span>` : none}</h4><dl>${pairs}</dl></li>`;
+  return markup`<li data-state="${id}"><h4>State ${id}${initial ? markup` <span class="badge dull">initial</span>` : noMarkup}</h4><dl>${pairs}</dl></li>`;
 }
 
-function summary({ actions, edges, degrees = [] }: DrawnGraph): Markup {
+function summaryTables({ actions, edges, degrees = [] }: GraphView): Markup {
   const rows = actions.map(
     ({ action, edges: count }) =>
-      markup`<tr><th scope="row" class="code">${action}</th><td class="n">${grouped(count)}</td><td class="wide">${bar(count, edges)}</td></tr>`,
+      markup`<tr><th scope="row" class="code">${action}</th><td class="n">${formatInteger(count)}</td><td class="wide">${bar(count, edges)}</td></tr>`,
   );
-  const most = degrees.reduce((max, { states }) => Math.max(max, states), 0);
+  const maxStates = degrees.reduce((max, { states }) => Math.max(max, states), 0);
   const steps = degrees.map(
     ({ degree, states }) =>
-      markup`<tr><th scope="row">${degree}</th><td class="n">${grouped(states)}</td><td class="wide">${bar(states, most)}</td></tr>`,
+      markup`<tr><th scope="row">${degree}</th><td class="n">${formatInteger(states)}</td><td class="wide">${bar(states, maxStates)}</td></tr>`,
   );
   const histogram =
     steps.length === 0
-      ? none
+      ? noMarkup
       : markup`<div class="scroll"><table class="plainbars"><thead><tr><th>Steps from a state</th><th>States</th><th></th></tr></thead><tbody>${steps}</tbody></table></div>`;
   return markup`<p class="muted">Too large to draw; summarized by action and by out-degree.</p>
 <div class="groups"><div class="scroll"><table class="plainbars"><thead><tr><th>Action</th><th>Edges</th><th></th></tr></thead><tbody>${rows}</tbody></table></div>${histogram}</div>`;
@@ -87,30 +89,30 @@ interface Bundle {
  * Graphviz only computes positions. It sees numbers, and placeholders as wide as the labels, but never
  * text from the spec: the SVG is written here.
  */
-export async function graphDrawing(graph: DrawnGraph): Promise<Markup> {
+export async function graphDrawing(graph: GraphView): Promise<Markup> {
   const { nodes = [], arrows = [] } = graph;
-  const bundles = bundled(arrows);
+  const bundles = bundleArrows(arrows);
   const labelled = bundles.length <= labelledArrowsMax;
   const { Graphviz } = await import('@hpcc-js/wasm-graphviz');
   const engine = await Graphviz.load();
-  const placed = JSON.parse(
-    engine.layout(dotOf(nodes, bundles, labelled), 'json', 'dot'),
-  ) as Placed;
-  const [, , width = 0, height = 0] = numbers(placed.bb);
+  const layout = JSON.parse(
+    engine.layout(toDot(nodes, bundles, labelled), 'json', 'dot'),
+  ) as GraphvizLayout;
+  const [, , width = 0, height = 0] = parseNumbers(layout.bb);
   const flip = ([x = 0, y = 0]: readonly number[]): string =>
     `${x.toFixed(1)} ${(height - y).toFixed(1)}`;
-  const drawn = (placed.edges ?? []).map((edge) => arrow(edge, bundles, flip));
+  const arrowMarkup = (layout.edges ?? []).map((edge) => arrow(edge, bundles, flip));
   const initial = new Set(nodes.filter((node) => node.initial).map(({ id }) => id));
-  const discs = (placed.objects ?? []).map((object, at) => {
+  const discs = (layout.objects ?? []).map((object, index) => {
     const id = Number(object.name.slice(1));
-    const [x = 0, y = 0] = numbers(object.pos);
-    return markup`<g class="state${initial.has(id) ? ' initial' : ''}" data-state="${id}" role="button" tabindex="${at === 0 ? 0 : -1}" aria-label="State ${id}" transform="translate(${flip([x, y])})"><circle r="11"/><text>${id}</text></g>`;
+    const [x = 0, y = 0] = parseNumbers(object.pos);
+    return markup`<g class="state${initial.has(id) ? ' initial' : ''}" data-state="${id}" role="button" tabindex="${index === 0 ? 0 : -1}" aria-label="State ${id}" transform="translate(${flip([x, y])})"><circle r="11"/><text>${id}</text></g>`;
   });
   const [w, h] = [Math.ceil(width) + 8, Math.ceil(height) + 8];
-  return markup`<svg class="graph" width="${w}" height="${h}" viewBox="-4 -4 ${w} ${h}" role="group" aria-label="State graph">${drawn}${discs}</svg>`;
+  return markup`<svg class="graph" width="${w}" height="${h}" viewBox="-4 -4 ${w} ${h}" role="group" aria-label="State graph">${arrowMarkup}${discs}</svg>`;
 }
 
-function bundled(arrows: NonNullable<DrawnGraph['arrows']>): Bundle[] {
+function bundleArrows(arrows: NonNullable<GraphView['arrows']>): Bundle[] {
   const bundles = new Map<string, Bundle>();
   for (const { from, to, label } of arrows) {
     const key = `${from} ${to}`;
@@ -121,15 +123,15 @@ function bundled(arrows: NonNullable<DrawnGraph['arrows']>): Bundle[] {
   return [...bundles.values()];
 }
 
-function dotOf(
-  nodes: NonNullable<DrawnGraph['nodes']>,
+function toDot(
+  nodes: NonNullable<GraphView['nodes']>,
   bundles: readonly Bundle[],
   labelled: boolean,
 ): string {
   const lines = nodes.map(({ id }) => `n${id};`);
-  for (const [at, bundle] of bundles.entries()) {
+  for (const [index, bundle] of bundles.entries()) {
     const label = labelled ? `,label="${'x'.repeat(labelOf(bundle).length)}"` : '';
-    lines.push(`n${bundle.from}->n${bundle.to}[comment="${at}"${label}];`);
+    lines.push(`n${bundle.from}->n${bundle.to}[comment="${index}"${label}];`);
   }
   return `digraph{nslimit=2;nslimit1=2;mclimit=0.4;nodesep=0.25;ranksep=0.4;node[shape=circle,fixedsize=true,width=0.31,label=""];
 edge[fontname="Courier",fontsize=${fontSize},arrowsize=0.6];${lines.join('\n')}}`;
@@ -141,13 +143,13 @@ function labelOf({ labels }: Bundle): string {
   return labels.length > 1 ? `${name} +${labels.length - 1}` : name;
 }
 
-interface Placed {
+interface GraphvizLayout {
   readonly bb: string;
   readonly objects?: readonly { readonly name: string; readonly pos: string }[];
-  readonly edges?: readonly PlacedEdge[];
+  readonly edges?: readonly GraphvizEdge[];
 }
 
-interface PlacedEdge {
+interface GraphvizEdge {
   readonly comment: string;
   readonly pos: string;
   readonly lp?: string;
@@ -159,24 +161,27 @@ type Flip = (point: readonly number[]) => string;
  * Draws an edge from Graphviz's spline format: the tip as `e,x,y`, then a start point and groups of
  * three control points.
  */
-function arrow({ comment, pos, lp }: PlacedEdge, bundles: readonly Bundle[], flip: Flip): Markup {
+function arrow({ comment, pos, lp }: GraphvizEdge, bundles: readonly Bundle[], flip: Flip): Markup {
   const bundle = bundles[Number(comment)];
-  if (bundle === undefined) return none;
+  if (bundle === undefined) return noMarkup;
   const parts = pos.split(' ');
   const tip = parts.find((part) => part.startsWith('e,'));
-  const points = parts.filter((part) => !/^[es],/.test(part)).map(numbers);
+  const points = parts.filter((part) => !/^[es],/.test(part)).map(parseNumbers);
   const [start = [0, 0], ...rest] = points;
   const line = `M${flip(start)}C${rest.map(flip).join(' ')}`;
-  const end = tip === undefined ? none : head(points.at(-1) ?? start, numbers(tip.slice(2)), flip);
+  const end =
+    tip === undefined
+      ? noMarkup
+      : arrowhead(points.at(-1) ?? start, parseNumbers(tip.slice(2)), flip);
   const label =
     lp === undefined
-      ? none
-      : markup`<text transform="translate(${flip(numbers(lp))})">${labelOf(bundle)}</text>`;
+      ? noMarkup
+      : markup`<text transform="translate(${flip(parseNumbers(lp))})">${labelOf(bundle)}</text>`;
   const actions = [...new Set(bundle.labels.map(actionOf))].join(' ');
-  return markup`<g class="step" data-actions="${actions}" data-from="${bundle.from}" data-to="${bundle.to}"><title>${shortened(bundle.labels.join('\n'), titleMax)}</title><path d="${line}"/>${end}${label}</g>`;
+  return markup`<g class="step" data-actions="${actions}" data-from="${bundle.from}" data-to="${bundle.to}"><title>${truncateText(bundle.labels.join('\n'), titleMax)}</title><path d="${line}"/>${end}${label}</g>`;
 }
 
-function head(from: readonly number[], to: readonly number[], flip: Flip): Markup {
+function arrowhead(from: readonly number[], to: readonly number[], flip: Flip): Markup {
   const [[x1 = 0, y1 = 0], [x2 = 0, y2 = 0]] = [from, to];
   const length = Math.hypot(x2 - x1, y2 - y1) || 1;
   const [dx, dy] = [(2.6 * (x2 - x1)) / length, (2.6 * (y2 - y1)) / length];
@@ -188,6 +193,6 @@ function actionOf(label: string): string {
   return /^[^\s(]+/.exec(label)?.[0] ?? '';
 }
 
-function numbers(text: string): number[] {
+function parseNumbers(text: string): number[] {
   return text.split(',').map(Number);
 }

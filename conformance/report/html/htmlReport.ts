@@ -20,11 +20,11 @@ import {
   proofSection,
 } from './articleSections.ts';
 import { graphSection } from './graphSection.ts';
-import { Markup, markup, none, shortened } from './markup.ts';
+import { Markup, markup, noMarkup, truncateText } from './markup.ts';
 import { pageScript } from './pageScript.ts';
 import { pageStyle } from './pageStyle.ts';
 import type { Section } from './section.ts';
-import { fitting } from './section.ts';
+import { renderWithinBudget } from './section.ts';
 import {
   badge,
   caseSection,
@@ -42,7 +42,7 @@ export const reportBytesMax = 8_000_000;
  * The order in which sections get space from the size budget, so the last is truncated first. The
  * page displays them in a different order.
  */
-const takenOrder = [
+const budgetOrder = [
   'problems',
   'warnings',
   'counterexamples',
@@ -56,7 +56,7 @@ const takenOrder = [
   'histories',
   'graph',
 ];
-const shownOrder = [
+const displayOrder = [
   'problems',
   'warnings',
   'models',
@@ -72,55 +72,57 @@ const shownOrder = [
 ];
 
 export async function htmlReport(outcome: Outcome, bytesMax = reportBytesMax): Promise<string> {
-  const page = outcome.page ?? bare(outcome);
-  const sections = await sectionsOf(page, outcome);
-  sections.sort((a, b) => takenOrder.indexOf(a.id) - takenOrder.indexOf(b.id));
-  const shell = document(page, [], []);
-  let left = bytesMax - shell.bytes - 1_000 * sections.length;
+  const page = outcome.page ?? defaultPage(outcome);
+  const sections = await buildSections(page, outcome);
+  sections.sort((a, b) => budgetOrder.indexOf(a.id) - budgetOrder.indexOf(b.id));
+  const shell = renderDocument(page, [], []);
+  let bytesLeft = bytesMax - shell.bytes - 1_000 * sections.length;
   const html = new Map<string, Markup>();
   for (const section of sections) {
-    const fitted = fitting(section, left);
-    left -= fitted.bytes;
+    const fitted = renderWithinBudget(section, bytesLeft);
+    bytesLeft -= fitted.bytes;
     html.set(section.id, fitted.html);
   }
-  sections.sort((a, b) => shownOrder.indexOf(a.id) - shownOrder.indexOf(b.id));
-  const bodies = sections.map(({ id }) => html.get(id) ?? none);
-  return document(page, sections, bodies).text;
+  sections.sort((a, b) => displayOrder.indexOf(a.id) - displayOrder.indexOf(b.id));
+  const bodies = sections.map(({ id }) => html.get(id) ?? noMarkup);
+  return renderDocument(page, sections, bodies).text;
 }
 
 /** The default page for a command that provides none. It only lists the cases. */
-function bare({ report, cases }: Outcome): ReportPage {
-  const verb = report.schema.split('.')[1] ?? '';
+function defaultPage({ report, cases }: Outcome): ReportPage {
+  const command = report.schema.split('.')[1] ?? '';
   const facts = [['Checks', String(cases.length)]] as const;
-  return { title: `bisim ${verb}`, verdict: report.verdict, facts };
+  return { title: `bisim ${command}`, verdict: report.verdict, facts };
 }
 
-function warned(cases: Outcome['cases']): string[] {
+function caseWarnings(cases: Outcome['cases']): string[] {
   return cases.flatMap(({ name, warnings = [] }) => warnings.map((text) => `${name}: ${text}`));
 }
 
-async function sectionsOf(page: ReportPage, { cases }: Outcome): Promise<Section[]> {
+async function buildSections(page: ReportPage, { cases }: Outcome): Promise<Section[]> {
   const { models, graphs, coverage, counterexamples, histories, mutants, problems } = page;
-  const some = <T>(list: readonly T[] | undefined, make: (list: readonly T[]) => Section) =>
-    list === undefined || list.length === 0 ? [] : [make(list)];
+  const optionalSection = <T>(
+    list: readonly T[] | undefined,
+    build: (list: readonly T[]) => Section,
+  ) => (list === undefined || list.length === 0 ? [] : [build(list)]);
   return [
-    ...some(problems, problemSection),
-    ...some(warned(cases), warningSection),
-    ...some(models, modelSection),
-    ...some(page.harnesses, harnessSection),
-    ...some(page.proofs, proofSection),
-    ...some(page.combinations, combinationsSection),
-    ...some(counterexamples, traceSection),
+    ...optionalSection(problems, problemSection),
+    ...optionalSection(caseWarnings(cases), warningSection),
+    ...optionalSection(models, modelSection),
+    ...optionalSection(page.harnesses, harnessSection),
+    ...optionalSection(page.proofs, proofSection),
+    ...optionalSection(page.combinations, combinationsSection),
+    ...optionalSection(counterexamples, traceSection),
     ...(graphs === undefined || graphs.length === 0 ? [] : [await graphSection(graphs)]),
-    ...some(coverage, coverageSection),
-    ...some(histories, historySection),
-    ...some(mutants, mutantSection),
-    ...some(cases, caseSection),
+    ...optionalSection(coverage, coverageSection),
+    ...optionalSection(histories, historySection),
+    ...optionalSection(mutants, mutantSection),
+    ...optionalSection(cases, caseSection),
   ];
 }
 
 /** The Content Security Policy, which allows only what is inlined in the page. */
-function policy(scripts: readonly string[]): string {
+function contentSecurityPolicy(scripts: readonly string[]): string {
   return [
     "default-src 'none'",
     "style-src 'unsafe-inline'",
@@ -131,7 +133,7 @@ function policy(scripts: readonly string[]): string {
   ].join('; ');
 }
 
-function document(
+function renderDocument(
   { title, verdict, facts, counterexamples = [], histories = [] }: ReportPage,
   sections: readonly Section[],
   bodies: readonly Markup[],
@@ -143,14 +145,14 @@ function document(
     ({ id, title: name, count }) =>
       markup`<li><a href="#${id}">${name} <span class="count">${count}</span></a></li>`,
   );
-  const shown = facts.map(
-    ([label, value]) => markup`<div><dt>${label}</dt><dd>${shortened(value, 400)}</dd></div>`,
+  const factItems = facts.map(
+    ([label, value]) => markup`<div><dt>${label}</dt><dd>${truncateText(value, 400)}</dd></div>`,
   );
   return markup`<!doctype html>
 <html lang="en">
 <head>
 <meta charset="utf-8">
-<meta http-equiv="Content-Security-Policy" content="${policy(scripts)}">
+<meta http-equiv="Content-Security-Policy" content="${contentSecurityPolicy(scripts)}">
 <meta name="viewport" content="width=device-width,initial-scale=1">
 <meta name="referrer" content="no-referrer">
 <title>${title}: ${verdict}</title>
@@ -158,7 +160,7 @@ function document(
 </head>
 <body>
 <header><div><div class="head"><h1>${title}</h1>${badge(verdict)}</div>
-<dl class="facts">${shown}</dl></div></header>
+<dl class="facts">${factItems}</dl></div></header>
 <nav aria-label="Sections"><ul>${links}</ul></nav>
 <main>
 ${bodies}</main>

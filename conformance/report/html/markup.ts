@@ -24,33 +24,35 @@ export class Markup {
   }
 }
 
-type Hole = string | number | Markup | readonly Markup[] | undefined;
+type Interpolation = string | number | Markup | readonly Markup[] | undefined;
 
-export function markup(strings: TemplateStringsArray, ...holes: readonly Hole[]): Markup {
-  const parts = strings.map((text, at) => text + (at < holes.length ? filled(holes[at]) : ''));
+export function markup(strings: TemplateStringsArray, ...values: readonly Interpolation[]): Markup {
+  const parts = strings.map(
+    (text, index) => text + (index < values.length ? renderValue(values[index]) : ''),
+  );
   return Markup.trusted(parts.join(''));
 }
 
-export const none = markup``;
+export const noMarkup = markup``;
 
-function filled(hole: Hole): string {
-  if (hole === undefined) return '';
-  if (hole instanceof Markup) return hole.text;
-  if (typeof hole === 'object') return hole.map(({ text }) => text).join('');
-  return escaped(String(hole));
+function renderValue(value: Interpolation): string {
+  if (value === undefined) return '';
+  if (value instanceof Markup) return value.text;
+  if (typeof value === 'object') return value.map(({ text }) => text).join('');
+  return escapeHtml(String(value));
 }
 
 // Browsers drop or alter these control characters, so the page would misrepresent the text.
-const unshowable = /[\u0000-\u0008\u000b-\u001f\u007f]/g;
+const controlCharacters = /[\u0000-\u0008\u000b-\u001f\u007f]/g;
 
-function escaped(text: string): string {
+function escapeHtml(text: string): string {
   return text
-    .replace(unshowable, '\ufffd')
+    .replace(controlCharacters, '\ufffd')
     .replace(/[&<>"'`]/g, (char) => `&#${char.charCodeAt(0)};`);
 }
 
 /** Truncates text to `max` characters, and appends a note of how many were omitted. */
-export function shortened(text: string, max: number): string {
+export function truncateText(text: string, max: number): string {
   if (text.length <= max) return text;
   return `${text.slice(0, max)} … (${text.length - max} more characters)`;
 }

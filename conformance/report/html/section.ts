@@ -18,25 +18,25 @@ export interface Section {
 }
 
 /** Renders a section with as many of its pieces as fit in `budget` bytes. */
-export function fitting(
+export function renderWithinBudget(
   { id, title, count, pieces, frame, unit }: Section,
   budget: number,
 ): { readonly html: Markup; readonly bytes: number; readonly leftOut: number } {
   let bytes = 0;
-  const taken: Markup[] = [];
+  const included: Markup[] = [];
   for (const piece of pieces) {
     if (bytes + piece.bytes > budget) break;
     bytes += piece.bytes;
-    taken.push(piece);
+    included.push(piece);
   }
-  const leftOut = pieces.length - taken.length;
+  const leftOut = pieces.length - included.length;
   const note =
     leftOut === 0
       ? undefined
       : markup`<p class="cut">${leftOut} of ${pieces.length} ${unit} left out: this file is capped in size. The JSON report has them all.</p>`;
   const html = markup`<section id="${id}" aria-labelledby="${id}-title">
 <h2 id="${id}-title">${title} <span class="count">${count}</span></h2>
-${taken.length === 0 && leftOut > 0 ? undefined : (frame?.(taken) ?? taken)}${note}
+${included.length === 0 && leftOut > 0 ? undefined : (frame?.(included) ?? included)}${note}
 </section>
 `;
   return { html, bytes: html.bytes, leftOut };

@@ -2,18 +2,18 @@
  * The sections of the HTML report that are tables or lists: models, coverage, mutants, individual
  * checks, problems and warnings.
  */
-import { grouped, seconds } from '../columns.ts';
+import { formatInteger, formatSeconds } from '../columns.ts';
 import type { ReportCase } from '../outcome.ts';
-import type { CoverageRow, ModelRow, ReportPage, ShownMutant } from '../reportPage.ts';
+import type { CoverageRow, ModelRow, ReportPage, MutantView } from '../reportPage.ts';
 import type { Markup } from './markup.ts';
-import { markup, shortened } from './markup.ts';
+import { markup, truncateText } from './markup.ts';
 import type { Section } from './section.ts';
 
 const messageMax = 20_000;
 /**
  * The number of problems that start expanded. The others show only their first line until opened.
  */
-const problemsOpen = 1;
+const expandedProblemsMax = 1;
 
 /** Renders a verdict as a coloured badge. An unrecognized verdict is grey. */
 export function badge(verdict: string): Markup {
@@ -35,15 +35,15 @@ export function table(head: readonly string[], rows: readonly Markup[], name = '
 ${rows}</tbody></table></div>`;
 }
 
-const numberOrNothing = (value: number): string => (value === 0 ? '–' : grouped(value));
+const countOrDash = (value: number): string => (value === 0 ? '–' : formatInteger(value));
 
 export function modelSection(models: readonly ModelRow[]): Section {
   const head = ['Model', 'Verdict', 'States', 'Depth', 'Edges', 'Replayed', 'Seconds'];
   const pieces = models.map(
     (row) => markup`<tr><th scope="row">${row.name}</th><td>${badge(row.verdict)}</td>
-<td class="n">${numberOrNothing(row.distinct)}</td><td class="n">${numberOrNothing(row.depth)}</td>
-<td class="n">${numberOrNothing(row.edges)}</td><td class="n">${numberOrNothing(row.replayed)}</td>
-<td class="n">${seconds(row.seconds)}</td></tr>
+<td class="n">${countOrDash(row.distinct)}</td><td class="n">${countOrDash(row.depth)}</td>
+<td class="n">${countOrDash(row.edges)}</td><td class="n">${countOrDash(row.replayed)}</td>
+<td class="n">${formatSeconds(row.seconds)}</td></tr>
 `,
   );
   const frame = (rows: readonly Markup[]): Markup => table(head, rows, 'models');
@@ -75,32 +75,35 @@ ${table(['Action', 'Reached', 'Edges', 'Share'], lines, 'coverage')}</div>
 }
 
 function coverageRow({ action, edges, reached }: CoverageRow): Markup {
-  const never = reached === 0 ? markup` <span class="badge bad">never reached</span>` : undefined;
-  return markup`<tr><th scope="row" class="code">${action}${never}</th><td class="n">${grouped(reached)}</td>
-<td class="n">${grouped(edges)}</td><td class="wide">${bar(reached, edges)}</td></tr>
+  const neverBadge =
+    reached === 0 ? markup` <span class="badge bad">never reached</span>` : undefined;
+  return markup`<tr><th scope="row" class="code">${action}${neverBadge}</th><td class="n">${formatInteger(reached)}</td>
+<td class="n">${formatInteger(edges)}</td><td class="wide">${bar(reached, edges)}</td></tr>
 `;
 }
 
-export function mutantSection(mutants: readonly ShownMutant[]): Section {
+export function mutantSection(mutants: readonly MutantView[]): Section {
   const head = ['Mutant', 'Verdict', 'What it does', 'Caught by', 'Why'];
-  const worst = ['survived', 'error', 'equivalent', 'killed'];
-  const sorted = [...mutants].sort((a, b) => worst.indexOf(a.verdict) - worst.indexOf(b.verdict));
+  const worstFirst = ['survived', 'error', 'equivalent', 'killed'];
+  const sorted = [...mutants].sort(
+    (a, b) => worstFirst.indexOf(a.verdict) - worstFirst.indexOf(b.verdict),
+  );
   const pieces = sorted.map(
     (
       row,
     ) => markup`<tr data-verdict="${row.verdict}"><th scope="row">${row.id}</th><td>${badge(row.verdict)}</td>
-<td>${shortened(row.what, 400)}<span class="path">${row.file}</span></td><td>${row.by}</td><td class="why">${shortened(row.reason, 600)}</td></tr>
+<td>${truncateText(row.what, 400)}<span class="path">${row.file}</span></td><td>${row.by}</td><td class="why">${truncateText(row.reason, 600)}</td></tr>
 `,
   );
-  const kinds = worst.flatMap((verdict) => {
-    const count = mutants.filter((one) => one.verdict === verdict).length;
+  const filterButtons = worstFirst.flatMap((verdict) => {
+    const count = mutants.filter((item) => item.verdict === verdict).length;
     if (count === 0) return [];
     return [markup`<button type="button" data-filter="${verdict}">${verdict} ${count}</button>`];
   });
   const killed = mutants.filter(({ verdict }) => verdict === 'killed').length;
   const frame = (
     rows: readonly Markup[],
-  ): Markup => markup`<div class="filters" role="group" aria-label="Filter mutants"><button type="button" data-filter="" aria-pressed="true">all ${mutants.length}</button>${kinds}
+  ): Markup => markup`<div class="filters" role="group" aria-label="Filter mutants"><button type="button" data-filter="" aria-pressed="true">all ${mutants.length}</button>${filterButtons}
 <input type="search" placeholder="Find" aria-label="Find mutants by text"></div>
 <p class="score">${bar(killed, mutants.length)}<span>${killed} of ${mutants.length} killed</span></p>
 ${table(head, rows, 'mutants')}`;
@@ -118,9 +121,9 @@ export function warningSection(warnings: readonly string[]): Section {
 }
 
 function textSection(id: string, title: string, texts: readonly string[]): Section {
-  const pieces = texts.map((text, at) => {
-    const [first = '', ...rest] = shortened(text, messageMax).split('\n');
-    const open = at < problemsOpen ? markup` open` : undefined;
+  const pieces = texts.map((text, index) => {
+    const [first = '', ...rest] = truncateText(text, messageMax).split('\n');
+    const open = index < expandedProblemsMax ? markup` open` : undefined;
     return rest.length === 0
       ? markup`<li><p class="first">${first}</p></li>
 `
@@ -133,17 +136,17 @@ function textSection(id: string, title: string, texts: readonly string[]): Secti
 
 export function caseSection(cases: readonly ReportCase[]): Section {
   const order = ['failed', 'error', 'skipped', 'passed'];
-  const sorted = [...together(cases)].sort(
+  const sorted = [...mergeSkippedCases(cases)].sort(
     (a, b) => order.indexOf(a.verdict) - order.indexOf(b.verdict),
   );
-  const pieces = sorted.map((one) => {
-    const { group, name, verdict, message, details, seconds: time } = one;
-    const more =
+  const pieces = sorted.map((item) => {
+    const { group, name, verdict, message, details, seconds: time } = item;
+    const detailsMarkup =
       details === undefined
         ? undefined
-        : markup`<details><summary>Details</summary><pre>${shortened(details, messageMax)}</pre></details>`;
+        : markup`<details><summary>Details</summary><pre>${truncateText(details, messageMax)}</pre></details>`;
     return markup`<tr><td>${badge(verdict)}</td><td>${group}</td><th scope="row">${name}</th>
-<td>${shortened(message ?? '', 600)}${more}</td><td class="n">${time === undefined ? '' : seconds(time)}</td></tr>
+<td>${truncateText(message ?? '', 600)}${detailsMarkup}</td><td class="n">${time === undefined ? '' : formatSeconds(time)}</td></tr>
 `;
   });
   const head = ['Verdict', 'Group', 'Check', 'Message', 'Seconds'];
@@ -151,23 +154,23 @@ export function caseSection(cases: readonly ReportCase[]): Section {
   return { id: 'checks', title: 'Checks', count: cases.length, pieces, frame, unit: 'checks' };
 }
 
-const togetherMin = 4;
+const mergedCasesMin = 4;
 
 /**
  * Merges the cases that were skipped for the same reason into one row. Otherwise a hundred
  * unselected models would bury the few that ran.
  */
-function together(cases: readonly ReportCase[]): ReportCase[] {
+function mergeSkippedCases(cases: readonly ReportCase[]): ReportCase[] {
   const byReason = new Map<string, ReportCase[]>();
   const skipped = cases.filter(({ verdict }) => verdict === 'skipped');
-  for (const one of skipped) {
-    const reason = one.message ?? '';
-    byReason.set(reason, [...(byReason.get(reason) ?? []), one]);
+  for (const item of skipped) {
+    const reason = item.message ?? '';
+    byReason.set(reason, [...(byReason.get(reason) ?? []), item]);
   }
   const rows = [...byReason].flatMap(([message, list]): ReportCase[] => {
-    if (list.length < togetherMin) return list;
+    if (list.length < mergedCasesMin) return list;
     const details = list.map(({ name }) => name).join('\n');
-    const name = `${grouped(list.length)} checks`;
+    const name = `${formatInteger(list.length)} checks`;
     return [{ group: 'skipped', name, verdict: 'skipped', message, details }];
   });
   return [...cases.filter(({ verdict }) => verdict !== 'skipped'), ...rows];

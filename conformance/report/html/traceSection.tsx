@@ -6,17 +6,17 @@ import type { VNode } from 'preact';
 import { renderToString } from 'preact-render-to-string';
 import { JsonData } from '../../viewer/pageShell.tsx';
 import { stepTitle } from '../behaviourText.ts';
-import type { ShownBehaviour, ShownStep } from '../reportPage.ts';
+import type { BehaviourView, StepView } from '../reportPage.ts';
 import { Ending } from '../trace/stepper.tsx';
 import type { TraceData } from '../trace/traceViewer.tsx';
 import { StaticTrace } from '../trace/traceViewer.tsx';
-import { Markup, shortened } from './markup.ts';
+import { Markup, truncateText } from './markup.ts';
 import type { Section } from './section.ts';
 
 const valueMax = 4_000;
 const changesMax = 20;
 
-export function traceSection(behaviours: readonly ShownBehaviour[]): Section {
+export function traceSection(behaviours: readonly BehaviourView[]): Section {
   return {
     id: 'counterexamples',
     title: 'Counterexamples',
@@ -32,19 +32,19 @@ export function traceSection(behaviours: readonly ShownBehaviour[]): Section {
  * Truncates every string in a step. It keeps the list of changes only for truncated variables,
  * whose changes might otherwise be invisible.
  */
-function abridged(step: ShownStep): ShownStep {
+function truncateStep(step: StepView): StepView {
   const changes = step.changes
     ?.filter(({ variable }) => (step.state[variable] ?? '').length > valueMax)
     .slice(0, changesMax);
   const shorten = (_: string, value: unknown): unknown =>
-    typeof value === 'string' ? shortened(value, valueMax) : value;
-  return JSON.parse(JSON.stringify({ ...step, changes }, shorten)) as ShownStep;
+    typeof value === 'string' ? truncateText(value, valueMax) : value;
+  return JSON.parse(JSON.stringify({ ...step, changes }, shorten)) as StepView;
 }
 
-function article(behaviour: ShownBehaviour, id: string): VNode {
+function article(behaviour: BehaviourView, id: string): VNode {
   const { title, reason, steps, lasso, back, repeat, explore } = behaviour;
-  const data: TraceData = { id, steps: steps.map(abridged), lasso };
-  const [summary = '', ...rest] = shortened(reason, valueMax).split('\n');
+  const data: TraceData = { id, steps: steps.map(truncateStep), lasso };
+  const [summary = '', ...rest] = truncateText(reason, valueMax).split('\n');
   const isInTitle = title.includes(summary.replace(/^[a-z]+: /, ''));
   return (
     <article class="behaviour" aria-label={title}>
@@ -60,7 +60,7 @@ function article(behaviour: ShownBehaviour, id: string): VNode {
         <StaticTrace {...data} />
       </div>
       <JsonData id={`${id}-data`} value={data} />
-      <Ending lasso={lasso} by={back?.action && shortened(stepTitle(back), valueMax)} />
+      <Ending lasso={lasso} by={back?.action && truncateText(stepTitle(back), valueMax)} />
       {repeat !== undefined && (
         <p class="repeat">
           Repeat: <code>{repeat}</code>

@@ -29,7 +29,7 @@ const action = z.object({
   recorded: count,
 });
 
-const covered = z.object({
+const coveredBinding = z.object({
   binding: z.string(),
   model: z.string(),
   states: count,
@@ -52,7 +52,7 @@ export const coverageReportSchema = z.object({
   schema: z.literal('bisim.coverage.1'),
   /** `violation` means that a run or a trace failed, or that nothing was reached at all. */
   verdict: z.enum(['ok', 'violation', 'unknown']),
-  bindings: z.array(covered),
+  bindings: z.array(coveredBinding),
   seconds: z.number(),
 });
 

@@ -1,7 +1,7 @@
 /** The schema of the output of `bisim types --json`. */
 import { z } from 'zod';
 
-const typed = z.object({ name: z.string(), type: z.string() });
+const typedName = z.object({ name: z.string(), type: z.string() });
 
 /** The zod schema of the output of `bisim types --json`. */
 export const typesReportSchema = z.object({
@@ -17,9 +17,9 @@ export const typesReportSchema = z.object({
   types: z
     .object({
       module: z.string(),
-      constants: z.array(typed),
-      variables: z.array(typed.extend({ from: z.string() })),
-      actions: z.array(z.object({ name: z.string(), args: z.array(typed) })),
+      constants: z.array(typedName),
+      variables: z.array(typedName.extend({ from: z.string() })),
+      actions: z.array(z.object({ name: z.string(), args: z.array(typedName) })),
       unknown: z.array(z.string()),
     })
     .optional(),

@@ -1,8 +1,8 @@
 /** Draws the visible rows of a space-time diagram. Time runs downwards. */
 import type { VNode } from 'preact';
-import { shortened } from '../html/markup.ts';
-import type { ShownBehaviour } from '../reportPage.ts';
-import type { Flight, LaneLayout } from './lanes.ts';
+import { truncateText } from '../html/markup.ts';
+import type { BehaviourView } from '../reportPage.ts';
+import type { MessageArrow, LaneLayout } from './lanes.ts';
 
 export const rowHeight = 26;
 export const lassoWidth = 14;
@@ -20,7 +20,7 @@ interface DiagramProps {
   readonly layout: LaneLayout;
   readonly range: RowRange;
   readonly current: number;
-  readonly lasso: ShownBehaviour['lasso'];
+  readonly lasso: BehaviourView['lasso'];
 }
 
 type Point = readonly [x: number, y: number];
@@ -51,9 +51,9 @@ export function Diagram({ layout, range, current, lasso }: DiagramProps): VNode 
   const height = (range.to - range.from) * rowHeight;
   const x = (step: number): number => centres[laneOfStep[step] ?? 0]!;
   const y = (step: number): number => rowHeight * (step - range.from + 0.5);
-  const flight = ({ message, from, to }: Flight): VNode => (
+  const flight = ({ message, from, to }: MessageArrow): VNode => (
     <g class={from === current || to === current ? 'flight now' : 'flight'}>
-      <title>{shortened(message, 500)}</title>
+      <title>{truncateText(message, 500)}</title>
       {to === undefined ? (
         <path class="undelivered" d={`M${x(from)} ${y(from)}l17 11`} />
       ) : (

@@ -1,9 +1,9 @@
 /** The layout of a space-time diagram: a lane per process, and an arrow per delivered message. */
-import type { ShownStep } from '../reportPage.ts';
+import type { StepView } from '../reportPage.ts';
 
-export type TraceStep = Omit<ShownStep, 'state'> & { readonly problem?: string | undefined };
+export type TraceStep = Omit<StepView, 'state'> & { readonly problem?: string | undefined };
 
-export interface Flight {
+export interface MessageArrow {
   readonly message: string;
   readonly from: number;
   /** The index of the receiving step. Absent if no step receives the message. */
@@ -14,7 +14,7 @@ export interface LaneLayout {
   readonly lanes: readonly string[];
   /** The lane of each step. Undefined for a first state. */
   readonly laneOfStep: readonly (number | undefined)[];
-  readonly flights: readonly Flight[];
+  readonly flights: readonly MessageArrow[];
 }
 
 const receiversMax = 20;
@@ -33,7 +33,7 @@ export function laneLayout(steps: readonly TraceStep[]): LaneLayout {
   const lanes = named.map(unquoted);
   if (named.length === 0) lanes.push('');
   else if (laneOfStep.includes(named.length)) lanes.push('other');
-  return { lanes, laneOfStep, flights: flightsOf(steps) };
+  return { lanes, laneOfStep, flights: findMessageArrows(steps) };
 }
 
 interface MessageKeys {
@@ -42,36 +42,40 @@ interface MessageKeys {
 }
 
 /** A cache, because a growing trace is laid out again after each step. */
-const knownKeys = new WeakMap<TraceStep, MessageKeys>();
+const keyCache = new WeakMap<TraceStep, MessageKeys>();
 
 /** If a spec never removes messages from the network, the receiving step has one as an argument. */
 function messageKeys(step: TraceStep): MessageKeys {
-  let keys = knownKeys.get(step);
+  let keys = keyCache.get(step);
   if (keys === undefined) {
     const { args, received = [], sent = [] } = step;
     const named = [...received, ...args.map(({ value }) => value)];
     keys = { sent: sent.map(compact), received: [...new Set(named.map(compact))] };
-    knownKeys.set(step, keys);
+    keyCache.set(step, keys);
   }
   return keys;
 }
 
-function flightsOf(steps: readonly TraceStep[]): Flight[] {
-  const flights: Flight[] = [];
+function findMessageArrows(steps: readonly TraceStep[]): MessageArrow[] {
+  const flights: MessageArrow[] = [];
   /** The latest send of each message: its index in `flights`, and how often it was received. */
   const latest = new Map<string, { readonly index: number; receivers: number }>();
-  steps.forEach((step, at) => {
+  steps.forEach((step, stepIndex) => {
     const { sent, received } = messageKeys(step);
     for (const key of received) {
-      const sending = latest.get(key);
-      if (sending === undefined || sending.receivers === receiversMax) continue;
-      const { message, from } = flights[sending.index]!;
-      flights[sending.receivers === 0 ? sending.index : flights.length] = { message, from, to: at };
-      sending.receivers += 1;
+      const lastSend = latest.get(key);
+      if (lastSend === undefined || lastSend.receivers === receiversMax) continue;
+      const { message, from } = flights[lastSend.index]!;
+      flights[lastSend.receivers === 0 ? lastSend.index : flights.length] = {
+        message,
+        from,
+        to: stepIndex,
+      };
+      lastSend.receivers += 1;
     }
     step.sent?.forEach((message, index) => {
       latest.set(sent[index]!, { index: flights.length, receivers: 0 });
-      flights.push({ message, from: at });
+      flights.push({ message, from: stepIndex });
     });
   });
   return flights;

@@ -3,16 +3,16 @@
  * with its changes.
  */
 import type { VNode } from 'preact';
-import type { ShownStep } from '../reportPage.ts';
+import type { StepView } from '../reportPage.ts';
 import { StepTitle } from './traceList.tsx';
 import { Value } from './value.tsx';
 import type { Filter } from './variableFilter.tsx';
 import { passesFilter } from './variableFilter.tsx';
 
-type State = ShownStep['state'];
+type State = StepView['state'];
 
 interface StepDetailProps {
-  readonly step: ShownStep;
+  readonly step: StepView;
   readonly index: number;
   readonly before: State | undefined;
   readonly code?: State | undefined;
@@ -35,7 +35,7 @@ function headings(...titles: string[]): VNode {
   );
 }
 
-function Divergence({ model, parts }: NonNullable<ShownStep['apart']>): VNode {
+function Divergence({ model, parts }: NonNullable<StepView['apart']>): VNode {
   const side = (text: string | undefined, other = ''): VNode => (
     <td>
       {text === undefined ? (
@@ -75,7 +75,9 @@ function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps)
       return 'differs';
     return before === undefined || step.changed.includes(name) ? 'updated' : 'unchanged';
   };
-  const shown = names.filter((name) => passesFilter(filter, name, statusOf(name) !== 'unchanged'));
+  const visibleNames = names.filter((name) =>
+    passesFilter(filter, name, statusOf(name) !== 'unchanged'),
+  );
   const row = (name: string): VNode => {
     const status = statusOf(name);
     const [inModel, inCode] = [valueIn(step.state, name), valueIn(code, name)];
@@ -102,7 +104,7 @@ function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps)
     );
   };
   const rows = (status: string): VNode[] =>
-    shown.filter((name) => statusOf(name) === status).map(row);
+    visibleNames.filter((name) => statusOf(name) === status).map(row);
   const unchanged = rows('unchanged');
   const divider = (
     <tr key="-" class="divider">
@@ -111,7 +113,7 @@ function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps)
   );
   return (
     <>
-      {shown.length > 0 && (
+      {visibleNames.length > 0 && (
         <table class="variables">
           {code ? headings('Variable', 'Model', 'Code') : headings('Variable', 'Value')}
           <tbody>
@@ -124,9 +126,9 @@ function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps)
           </tbody>
         </table>
       )}
-      {shown.length < names.length && (
+      {visibleNames.length < names.length && (
         <p class="muted">
-          {names.length - shown.length} of {names.length} variables{' '}
+          {names.length - visibleNames.length} of {names.length} variables{' '}
           {filter.text === '' ? 'unchanged' : 'hidden'}
         </p>
       )}
@@ -136,10 +138,10 @@ function StateTable({ step, before, code, codeBefore, filter }: StepDetailProps)
 
 export function StepDetail(props: StepDetailProps): VNode {
   const { step, index } = props;
-  const messages = (verb: string, list: readonly string[] = []): VNode[] =>
+  const messages = (direction: string, list: readonly string[] = []): VNode[] =>
     list.map((text) => (
       <p class="message">
-        <span class="muted">{verb}</span> <Value text={text} />
+        <span class="muted">{direction}</span> <Value text={text} />
       </p>
     ));
   return (

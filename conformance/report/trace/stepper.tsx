@@ -1,6 +1,6 @@
 /** Buttons and keyboard shortcuts for stepping through a trace. */
 import type { VNode } from 'preact';
-import type { ShownBehaviour } from '../reportPage.ts';
+import type { BehaviourView } from '../reportPage.ts';
 
 const horizontalKeys: Readonly<Record<string, number>> = {
   ArrowLeft: -1,
@@ -74,7 +74,7 @@ export function Ending({
   lasso,
   by,
 }: {
-  readonly lasso: ShownBehaviour['lasso'];
+  readonly lasso: BehaviourView['lasso'];
   readonly by?: string | undefined;
 }): VNode | null {
   if (lasso === undefined) return null;

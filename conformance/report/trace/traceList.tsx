@@ -1,8 +1,8 @@
 /** Lists the steps of a trace beside its space-time diagram. Only the visible rows are rendered. */
 import type { VNode } from 'preact';
 import { useEffect, useLayoutEffect, useMemo, useRef, useState } from 'preact/hooks';
-import { shortened } from '../html/markup.ts';
-import type { ShownBehaviour } from '../reportPage.ts';
+import { truncateText } from '../html/markup.ts';
+import type { BehaviourView } from '../reportPage.ts';
 import type { RowRange } from './diagram.tsx';
 import { Diagram, laneWidth, lassoWidth, rowHeight } from './diagram.tsx';
 import type { TraceStep } from './lanes.ts';
@@ -19,7 +19,7 @@ export interface TraceColumn {
 interface TraceListProps {
   readonly id: string;
   readonly steps: readonly TraceStep[];
-  readonly lasso: ShownBehaviour['lasso'];
+  readonly lasso: BehaviourView['lasso'];
   readonly current: number;
   /** Without this callback, the list is static and renders all its rows. */
   readonly onSelect?: (step: number) => void;
@@ -29,7 +29,7 @@ interface TraceListProps {
 
 export function argumentText(args: TraceStep['args']): string {
   return args
-    .map(({ name, value }) => `${name && `${name} = `}${shortened(value, 200)}`)
+    .map(({ name, value }) => `${name && `${name} = `}${truncateText(value, 200)}`)
     .join(', ');
 }
 
@@ -53,10 +53,10 @@ export function StepTitle({
 
 function cell(column: TraceColumn, step: number): VNode {
   const text = column.cell(step);
-  const shown = shortened(text ?? '', 500);
+  const truncated = truncateText(text ?? '', 500);
   return (
-    <code class={text === column.cell(step - 1) ? 'cell muted' : 'cell'} title={shown}>
-      {shown}
+    <code class={text === column.cell(step - 1) ? 'cell muted' : 'cell'} title={truncated}>
+      {truncated}
     </code>
   );
 }
@@ -82,8 +82,11 @@ export function TraceList(props: TraceListProps): VNode {
   }, []);
   useLayoutEffect(() => {
     const element = scroller.current!;
-    const least = (current + 3) * rowHeight - element.clientHeight;
-    element.scrollTop = Math.min(Math.max(element.scrollTop, least), (current - 1) * rowHeight);
+    const minScrollTop = (current + 3) * rowHeight - element.clientHeight;
+    element.scrollTop = Math.min(
+      Math.max(element.scrollTop, minScrollTop),
+      (current - 1) * rowHeight,
+    );
     measure();
   }, [current, steps, rows]);
   useEffect(() => onRange?.({ from, to }), [from, to]);
@@ -124,8 +127,8 @@ export function TraceList(props: TraceListProps): VNode {
       >
         <div class="lanes" aria-hidden="true">
           {layout.lanes.map((name) => (
-            <span style={`width:${laneWidth(name)}px`} title={shortened(name, 500)}>
-              {shortened(name, 40)}
+            <span style={`width:${laneWidth(name)}px`} title={truncateText(name, 500)}>
+              {truncateText(name, 40)}
             </span>
           ))}
           <div />

@@ -5,7 +5,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 import { useStored } from '../../viewer/useStored.ts';
-import type { ShownBehaviour, ShownStep } from '../reportPage.ts';
+import type { BehaviourView, StepView } from '../reportPage.ts';
 import { StepDetail } from './stepDetail.tsx';
 import { moveByKey, Stepper } from './stepper.tsx';
 import { TraceList } from './traceList.tsx';
@@ -16,11 +16,11 @@ import { noFilter, VariableFilter } from './variableFilter.tsx';
 export interface TraceData {
   readonly id: string;
   /** `changes` are listed only for variables that are too long to include in full. */
-  readonly steps: readonly ShownStep[];
-  readonly lasso: ShownBehaviour['lasso'];
+  readonly steps: readonly StepView[];
+  readonly lasso: BehaviourView['lasso'];
 }
 
-function detail(steps: readonly ShownStep[], index: number, filter: Filter): VNode | undefined {
+function detail(steps: readonly StepView[], index: number, filter: Filter): VNode | undefined {
   const step = steps[index];
   return (
     step && (

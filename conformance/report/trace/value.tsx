@@ -1,8 +1,8 @@
 /** Renders values in TLA+ text, wrapping lines between their entries and marking differences. */
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
-import { shortened } from '../html/markup.ts';
-import type { ShownChange } from '../reportPage.ts';
+import { truncateText } from '../html/markup.ts';
+import type { ChangeView } from '../reportPage.ts';
 import type { Composite, Diff, Entry } from './valueDiff.ts';
 import { splitValue, valueDiff } from './valueDiff.ts';
 
@@ -10,14 +10,14 @@ const unbrokenMax = 24;
 const entriesMax = 40;
 const entryTextMax = 2_000;
 
-interface Rendering {
+interface RenderOptions {
   /** Shows only this value's side of the difference, without the removed parts. */
   readonly isComparison: boolean;
   /** Undefined once the whole value is shown. */
   readonly expand: (() => void) | undefined;
 }
 
-function more(label: string, { expand }: Rendering): VNode {
+function expandButton(label: string, { expand }: RenderOptions): VNode {
   return (
     <button type="button" class="link" onClick={expand}>
       … {label}
@@ -28,54 +28,60 @@ function more(label: string, { expand }: Rendering): VNode {
 /**
  * Keeps each field name on one line with its `|->`, inside which browsers would otherwise break.
  */
-function withWholeFields(text: string): ComponentChildren {
+function keepFieldsUnbroken(text: string): ComponentChildren {
   if (text.length <= unbrokenMax) return text;
   return text
     .split(/(\w{1,12} \|->(?: [\w"]{1,8}(?![\w"]))?)/)
     .map((part, index) => (index % 2 === 0 ? part : <span class="field">{part}</span>));
 }
 
-function limited(text: string, rendering: Rendering): ComponentChildren {
-  if (text.length <= entryTextMax) return withWholeFields(text);
-  return rendering.expand ? [text.slice(0, entryTextMax), more('show all', rendering)] : text;
+function renderText(text: string, options: RenderOptions): ComponentChildren {
+  if (text.length <= entryTextMax) return keepFieldsUnbroken(text);
+  return options.expand ? [text.slice(0, entryTextMax), expandButton('show all', options)] : text;
 }
 
-function marked({ label, value: diff }: Entry<Diff>, rendering: Rendering): ComponentChildren {
-  const Added = rendering.isComparison ? 'mark' : 'ins';
+function renderEntry(
+  { label, value: diff }: Entry<Diff>,
+  options: RenderOptions,
+): ComponentChildren {
+  const Added = options.isComparison ? 'mark' : 'ins';
   switch (diff.kind) {
     case 'same':
-      return limited(label + diff.text, rendering);
+      return renderText(label + diff.text, options);
     case 'added':
-      return <Added>{limited(label + diff.text, rendering)}</Added>;
+      return <Added>{renderText(label + diff.text, options)}</Added>;
     case 'removed':
-      return <del>{limited(label + diff.text, rendering)}</del>;
+      return <del>{renderText(label + diff.text, options)}</del>;
     case 'replaced':
       return (
         <>
           {label}
-          {!rendering.isComparison && <del>{limited(diff.before, rendering)}</del>}
-          <Added>{limited(diff.after, rendering)}</Added>
+          {!options.isComparison && <del>{renderText(diff.before, options)}</del>}
+          <Added>{renderText(diff.after, options)}</Added>
         </>
       );
     case 'nested':
-      return [label, composite(diff, rendering)];
+      return [label, renderComposite(diff, options)];
   }
 }
 
-function composite(
+function renderComposite(
   { open, close, separator, entries }: Composite<Diff>,
-  rendering: Rendering,
+  options: RenderOptions,
 ): ComponentChildren {
-  const own = entries.filter(({ value }) => !rendering.isComparison || value.kind !== 'removed');
+  const candidates = entries.filter(
+    ({ value }) => !options.isComparison || value.kind !== 'removed',
+  );
   // Differences are shown even if they lie beyond the limit on entries.
-  const shown =
-    rendering.expand === undefined
-      ? own
-      : own
+  const visible =
+    options.expand === undefined
+      ? candidates
+      : candidates
           .filter(({ value }, index) => index < entriesMax || value.kind !== 'same')
           .slice(0, 2 * entriesMax);
-  const items = shown.map((entry) => marked(entry, rendering));
-  if (shown.length < own.length) items.push(more(`${own.length - shown.length} more`, rendering));
+  const items = visible.map((entry) => renderEntry(entry, options));
+  if (visible.length < candidates.length)
+    items.push(expandButton(`${candidates.length - visible.length} more`, options));
   if (items.length === 0) return open + close;
   return items.map((item, index) => [
     index > 0 && ' ',
@@ -87,7 +93,7 @@ function composite(
   ]);
 }
 
-function unchanged(text: string): Diff {
+function unchangedDiff(text: string): Diff {
   const parts = text.length > unbrokenMax ? splitValue(text) : undefined;
   if (parts === undefined) return { kind: 'same', text };
   const entries = parts.entries.map(({ label, value }): Entry<Diff> => ({
@@ -110,14 +116,14 @@ export function Value({ text, before, versus }: ValueProps): VNode {
   const other = versus ?? before ?? text;
   const isComparison = versus !== undefined;
   return useMemo(() => {
-    const value = other === text ? unchanged(text) : valueDiff(other, text);
+    const value = other === text ? unchangedDiff(text) : valueDiff(other, text);
     const expand = expandedText === text ? undefined : () => setExpandedText(text);
-    return <code class="value">{marked({ label: '', value }, { isComparison, expand })}</code>;
+    return <code class="value">{renderEntry({ label: '', value }, { isComparison, expand })}</code>;
   }, [text, other, isComparison, expandedText]);
 }
 
 /** One changed part of a variable, on one line. */
-export function Change({ change }: { readonly change: ShownChange }): VNode {
+export function Change({ change }: { readonly change: ChangeView }): VNode {
   const { at, before, after, isElement } = change;
   const sign = after === undefined ? '−' : isElement ? '+' : '=';
   return (
@@ -125,7 +131,7 @@ export function Change({ change }: { readonly change: ShownChange }): VNode {
       <span class="muted">
         {at} {sign}
       </span>{' '}
-      {shortened(after ?? before ?? '', 300)}
+      {truncateText(after ?? before ?? '', 300)}
     </code>
   );
 }

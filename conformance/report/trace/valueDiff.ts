@@ -65,37 +65,44 @@ export function splitValue(text: string): Composite<string> | undefined {
 
 export function valueDiff(before: string, after: string, depth = 0): Diff {
   if (before === after) return { kind: 'same', text: after };
-  const [old, now] = depth < depthMax ? [splitValue(before), splitValue(after)] : [];
-  if (old === undefined || old.open !== now?.open) return { kind: 'replaced', before, after };
-  const match = now.open === '<<' ? byPosition : byKey;
-  return { ...now, kind: 'nested', entries: match(old.entries, now.entries, depth + 1) };
+  const [old, current] = depth < depthMax ? [splitValue(before), splitValue(after)] : [];
+  if (old === undefined || old.open !== current?.open) return { kind: 'replaced', before, after };
+  const match = current.open === '<<' ? diffByPosition : diffByKey;
+  return { ...current, kind: 'nested', entries: match(old.entries, current.entries, depth + 1) };
 }
 
 type Entries = readonly Entry<string>[];
 
-function whole(kind: 'same' | 'added' | 'removed', { label, value }: Entry<string>): Entry<Diff> {
+function leafEntry(
+  kind: 'same' | 'added' | 'removed',
+  { label, value }: Entry<string>,
+): Entry<Diff> {
   return { label, value: { kind, text: value } };
 }
 
-function paired(old: Entry<string> | undefined, now: Entry<string>, depth: number): Entry<Diff> {
-  if (old === undefined) return whole('added', now);
-  return { label: now.label, value: valueDiff(old.value, now.value, depth) };
+function diffEntry(
+  old: Entry<string> | undefined,
+  current: Entry<string>,
+  depth: number,
+): Entry<Diff> {
+  if (old === undefined) return leafEntry('added', current);
+  return { label: current.label, value: valueDiff(old.value, current.value, depth) };
 }
 
-function byKey(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
+function diffByKey(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
   const keyOf = ({ label, value }: Entry<string>): string => label || value;
   const old = new Map(before.map((entry) => [keyOf(entry), entry]));
   const remaining = new Set(after.map(keyOf));
   return [
     ...before
       .filter((entry) => !remaining.has(keyOf(entry)))
-      .map((entry) => whole('removed', entry)),
-    ...after.map((entry) => paired(old.get(keyOf(entry)), entry, depth)),
+      .map((entry) => leafEntry('removed', entry)),
+    ...after.map((entry) => diffEntry(old.get(keyOf(entry)), entry, depth)),
   ];
 }
 
 /** Aligns the common suffix, so that removing a queue's head does not mark every element. */
-function byPosition(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
+function diffByPosition(before: Entries, after: Entries, depth: number): Entry<Diff>[] {
   const shorter = Math.min(before.length, after.length);
   let head = 0;
   while (head < shorter && before[head]?.value === after[head]?.value) head += 1;
@@ -103,10 +110,10 @@ function byPosition(before: Entries, after: Entries, depth: number): Entry<Diff>
   while (head + tail < shorter && before.at(-1 - tail)?.value === after.at(-1 - tail)?.value)
     tail += 1;
   const old = before.slice(0, before.length - tail);
-  const now = after.slice(0, after.length - tail);
+  const current = after.slice(0, after.length - tail);
   return [
-    ...now.map((entry, index) => paired(old[index], entry, depth)),
-    ...old.slice(now.length).map((entry) => whole('removed', entry)),
-    ...after.slice(now.length).map((entry) => whole('same', entry)),
+    ...current.map((entry, index) => diffEntry(old[index], entry, depth)),
+    ...old.slice(current.length).map((entry) => leafEntry('removed', entry)),
+    ...after.slice(current.length).map((entry) => leafEntry('same', entry)),
   ];
 }

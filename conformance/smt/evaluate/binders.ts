@@ -104,7 +104,7 @@ const quantifier =
     return scalar(nested(boundsOf(e, whole), body!));
   };
 
-function satisfying(e: Evaluator, bound: Bound, predicate: Closure): SetValue {
+function filterByPredicate(e: Evaluator, bound: Bound, predicate: Closure): SetValue {
   const test = checkedOn(e, bound.set, (element) => e.boolean(bound.bind(predicate, element)));
   return filter(bound.set, test);
 }
@@ -119,7 +119,7 @@ const mapping =
 
 const choose: Rule = (e, [predicate], whole) => {
   const bound = jointBound(e, whole);
-  const candidates = satisfying(e, bound, predicate!);
+  const candidates = filterByPredicate(e, bound, predicate!);
   e.require(whole, 'no element satisfies the CHOOSE', () => isNonEmpty(candidates));
   return e.environment.choices.choose(bound.set, candidates);
 };
@@ -149,7 +149,7 @@ export const binderRules: Readonly<Record<string, Rule>> = {
   $BoundedForall: quantifier(every),
   $BoundedExists: quantifier(some),
   $BoundedChoose: choose,
-  $SubsetOf: (e, [predicate], whole) => satisfying(e, jointBound(e, whole), predicate!),
+  $SubsetOf: (e, [predicate], whole) => filterByPredicate(e, jointBound(e, whole), predicate!),
   $SetOfAll: mapping(image),
   $FcnConstructor: mapping(makeFunction),
   $NonRecursiveFcnSpec: mapping(makeFunction),

@@ -24,7 +24,7 @@ import { armCondition, noCaseApplies } from './builtins.ts';
 import {
   Evaluator,
   limitRecursion,
-  located,
+  withLocation,
   type Environment,
   type Rule,
   type StateReader,
@@ -99,14 +99,15 @@ export class Brancher {
 
   /** The disjunction of the result is equivalent to the conjunction of `from` and `formula`. */
   branches(formula: Closure, from: Branch): readonly Branch[] {
-    return located(formula.term.span, () => {
+    return withLocation(formula.term.span, () => {
       try {
         return restrict(
           from,
           this.within(from, (e) => e.boolean(formula)),
         );
       } catch (error) {
-        const branches = error instanceof Unassigned ? this.#assigning(formula, from) : undefined;
+        const branches =
+          error instanceof Unassigned ? this.#assigningBranches(formula, from) : undefined;
         if (branches === undefined) throw error;
         return branches;
       }
@@ -156,7 +157,7 @@ export class Brancher {
   }
 
   /** Splits a formula that assigns variables. Undefined if the formula cannot assign any. */
-  #assigning(formula: Closure, from: Branch): readonly Branch[] | undefined {
+  #assigningBranches(formula: Closure, from: Branch): readonly Branch[] | undefined {
     const { term } = formula;
     const definition = this.environment.names.unfold(formula);
     if (definition !== undefined) {

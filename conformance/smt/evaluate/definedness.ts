@@ -56,13 +56,13 @@ export class Definedness {
 
   collect<T>(evaluate: () => T): Checked<T> {
     const conditions: Condition[] = [];
-    const result = this.#into(conditions, evaluate);
+    const result = this.#collectInto(conditions, evaluate);
     return { result, conditions: combine(conditions) };
   }
 
   /** For an expression that is checked elsewhere, such as a function's body at each application. */
   unchecked<T>(evaluate: () => T): T {
-    return this.#into(undefined, evaluate);
+    return this.#collectInto(undefined, evaluate);
   }
 
   /** The conditions of `evaluate` must hold for all `variables` that satisfy `guard`. */
@@ -75,7 +75,7 @@ export class Definedness {
     return result;
   }
 
-  #into<T>(conditions: Condition[] | undefined, evaluate: () => T): T {
+  #collectInto<T>(conditions: Condition[] | undefined, evaluate: () => T): T {
     const outer = this.#conditions;
     this.#conditions = conditions;
     try {

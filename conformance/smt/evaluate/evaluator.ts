@@ -93,7 +93,7 @@ export function limitRecursion<T>(name: string, evaluate: () => T): T {
 /**
  * Runs `evaluate`, and attaches the innermost expression's location to an `Untranslatable` error.
  */
-export function located<T>(span: Span, evaluate: () => T): T {
+export function withLocation<T>(span: Span, evaluate: () => T): T {
   try {
     return evaluate();
   } catch (error) {
@@ -128,7 +128,7 @@ export class Evaluator {
   }
 
   value(closure: Closure): Value {
-    return located(closure.term.span, () => {
+    return withLocation(closure.term.span, () => {
       const { term } = closure;
       const definition = this.environment.names.unfold(closure);
       if (definition === undefined) return this.#primitive(closure);

@@ -63,9 +63,9 @@ export const invoke = (operator: Operator, scope: Scope, args: readonly Binding[
   ),
 });
 
-function enterInstance(given: ReadonlyMap<string, Term>, scope: Scope): Scope {
+function enterInstance(instanceSubstitutions: ReadonlyMap<string, Term>, scope: Scope): Scope {
   const substitutions = new Map(scope.instance.substitutions);
-  for (const [id, term] of given) substitutions.set(id, { term, scope });
+  for (const [id, term] of instanceSubstitutions) substitutions.set(id, { term, scope });
   return { names: scope.names, instance: { substitutions, definitions: new Map() } };
 }
 

@@ -25,17 +25,17 @@ export function not(a: Expr): Expr {
 
 function junction(op: 'and' | 'or', operands: readonly Operand[]): Expr {
   const [unit, zero] = op === 'and' ? [TRUE, FALSE] : [FALSE, TRUE];
-  const kept = new Set<Expr>();
+  const distinct = new Set<Expr>();
   for (const operand of operands) {
     const value = typeof operand === 'function' ? operand() : operand;
     if (value === zero) return zero;
     for (const each of value.op === op ? value.args : [value]) {
       countStep();
-      if (each !== unit) kept.add(each);
+      if (each !== unit) distinct.add(each);
     }
   }
-  const args = [...kept];
-  if (args.some((each) => each.op === 'not' && kept.has(each.args[0]!))) return zero;
+  const args = [...distinct];
+  if (args.some((each) => each.op === 'not' && distinct.has(each.args[0]!))) return zero;
   return args.length < 2 ? (args[0] ?? unit) : node(op, 'Bool', args);
 }
 

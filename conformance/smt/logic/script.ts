@@ -22,7 +22,7 @@ function excludedTriggers({ args: [body, ...bound] }: Expr): readonly Expr[] {
     .filter(({ args: [element] }) => bound.includes(element!) && matched.includes(element!));
 }
 
-const plain = (name: string): string => name.replace(/[^A-Za-z0-9.]/g, '').slice(0, 40);
+const sanitizeName = (name: string): string => name.replace(/[^A-Za-z0-9.]/g, '').slice(0, 40);
 
 export const integerText = (value: bigint): string => (value < 0n ? `(- ${-value})` : `${value}`);
 
@@ -116,7 +116,7 @@ export class Script {
   }
 
   #name(hint: string): string {
-    return `$${plain(hint)}_${this.#names++}`;
+    return `$${sanitizeName(hint)}_${this.#names++}`;
   }
 
   #parameters(variables: readonly Expr[]): string {

@@ -24,7 +24,7 @@ type Modules = ReadonlyMap<string, Module>;
 
 const escapes: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', f: '\f' };
 const isLiteral = (token: string): boolean => token.startsWith('"');
-const unquoted = (literal: string): string =>
+const unquote = (literal: string): string =>
   literal.slice(1, -1).replace(/\\(.)/g, (_, char: string) => escapes[char] ?? char);
 
 function readModule(text: string): Module {
@@ -65,9 +65,18 @@ function inParseOrder({ root, textOf }: InternInput): Modules {
   return modules;
 }
 
-const opening = new Set(['(', '[', '{', '<<', '⟨']);
-const closing = new Set([')', ']', ']_', '}', '>>', '>>_', '⟩']);
-const binding = new Set(['\\A', '\\E', '\\forall', '\\exists', '∀', '∃', 'CHOOSE', 'LAMBDA']);
+const openingBrackets = new Set(['(', '[', '{', '<<', '⟨']);
+const closingBrackets = new Set([')', ']', ']_', '}', '>>', '>>_', '⟩']);
+const binderKeywords = new Set([
+  '\\A',
+  '\\E',
+  '\\forall',
+  '\\exists',
+  '∀',
+  '∃',
+  'CHOOSE',
+  'LAMBDA',
+]);
 
 /** Whether `x \in` or `<<x, y>> \in` starts here, as in a set filter. */
 function startsWithBinder(tokens: readonly string[], at: number): boolean {
@@ -93,14 +102,14 @@ function literalsOf({ tokens }: Module): readonly string[] {
   const open: Bracket[] = [];
   for (const [i, token] of tokens.entries()) {
     const bracket = open.at(-1);
-    if (isLiteral(token)) literals.push(unquoted(token));
-    else if (opening.has(token)) {
+    if (isLiteral(token)) literals.push(unquote(token));
+    else if (openingBrackets.has(token)) {
       const mayBeSetMap = token === '{' && !startsWithBinder(tokens, i + 1);
       open.push({ start: literals.length, mayBeSetMap, binders: 0 });
-    } else if (closing.has(token)) {
+    } else if (closingBrackets.has(token)) {
       for (const literal of open.pop()?.deferred ?? []) literals.push(literal);
     } else if (bracket?.mayBeSetMap && bracket.deferred === undefined) {
-      if (binding.has(token)) bracket.binders += 1;
+      if (binderKeywords.has(token)) bracket.binders += 1;
       else if (token === ':' && bracket.binders-- === 0)
         bracket.deferred = literals.splice(bracket.start);
     }

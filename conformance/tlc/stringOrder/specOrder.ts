@@ -20,22 +20,22 @@ export type ModuleTexts = (name: string) => string | undefined;
 /**
  * Caches the text of the modules bundled with TLC, keyed by the jar's hash and then by module name.
  */
-const bundled = new Map<string, ReadonlyMap<string, string>>();
+const bundledModulesCache = new Map<string, ReadonlyMap<string, string>>();
 
-function bundledIn({ path, sha256 }: Jar): ReadonlyMap<string, string> {
-  const known = bundled.get(sha256);
-  if (known !== undefined) return known;
+function loadBundledModules({ path, sha256 }: Jar): ReadonlyMap<string, string> {
+  const cached = bundledModulesCache.get(sha256);
+  if (cached !== undefined) return cached;
   const entries = zipEntries(readFileSync(path), (name) =>
     /^(tla2sany\/StandardModules\/)?\w+\.tla$/.test(name),
   );
   const texts = new Map(
     [...entries].map(([name, text]) => [basename(name, '.tla'), text.toString()]),
   );
-  bundled.set(sha256, texts);
+  bundledModulesCache.set(sha256, texts);
   return texts;
 }
 
-function providedText(
+function readProvidedModule(
   { module, libraryPaths = [], modules }: SpecModules,
   name: string,
 ): string | undefined {
@@ -54,17 +54,17 @@ function providedText(
   return undefined;
 }
 
-export function moduleTexts(o: SpecModules, jar: Jar): ModuleTexts {
-  const provided: ModuleTexts = (name) => providedText(o, name);
+export function moduleTexts(spec: SpecModules, jar: Jar): ModuleTexts {
+  const provided: ModuleTexts = (name) => readProvidedModule(spec, name);
   let standIns: ReadonlyMap<string, string> | undefined;
   return (name) =>
     provided(name) ??
-    bundledIn(jar).get(name) ??
-    (standIns ??= proofStandIns([basename(o.module, '.tla')], provided)).get(name);
+    loadBundledModules(jar).get(name) ??
+    (standIns ??= proofStandIns([basename(spec.module, '.tla')], provided)).get(name);
 }
 
 /** Returns the string order that TLC uses when it checks the root module under this cfg. */
-export function specOrder(o: SpecModules, cfg: string, jar: Jar): readonly string[] {
-  const root = basename(o.module, '.tla');
-  return internOrder({ root, cfg, rolling: jar.rolling, textOf: moduleTexts(o, jar) });
+export function specOrder(spec: SpecModules, cfg: string, jar: Jar): readonly string[] {
+  const root = basename(spec.module, '.tla');
+  return internOrder({ root, cfg, rolling: jar.rolling, textOf: moduleTexts(spec, jar) });
 }

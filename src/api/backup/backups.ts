@@ -4,28 +4,28 @@
  * Invariant: a backup in progress is listed in its table's record, and is removed from the record
  * only after the archive lists it.
  */
-import type { Content } from '../../services/backup/tableBackups.ts';
-import { isLost, lost } from '../../services/backup/tableHistory.ts';
-import type { Point } from '../../services/backup/tableHistory.ts';
+import type { BackupContent } from '../../services/backup/tableBackups.ts';
+import { isArchiveLoss, archiveLossError } from '../../services/backup/tableHistory.ts';
+import type { TableRestorePoint } from '../../services/backup/tableHistory.ts';
 import { lineageOf, rootsOf } from '../../services/requests/lineage.ts';
-import { sleep } from '../../world/clock.ts';
+import { sleep } from '../../platform/clock.ts';
 import type { Context } from '../context.ts';
-import { backupsNotThere, noSuch, validation } from '../errors.ts';
+import { tableNotFoundException, dynamoDbError, validation } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import type { Backup, Table } from '../table/table.ts';
-import { arnOf, partInArn } from '../table/tableArn.ts';
+import { arnOf, parseSubresourceArn } from '../table/tableArn.ts';
 import { tableDescription } from '../tableDescription.ts';
 import { isServed } from '../table/tables.ts';
 
 /** A backup. The content fields are absent while it is being created. */
-export type FoundBackup = Backup & Partial<Content>;
+export type FoundBackup = Backup & Partial<BackupContent>;
 
-const waitMs = 500;
+const archivePollMs = 500;
 /**
  * The limit on polls of the archive. After half as many, the table's groups are written to again.
  */
-const waitsMax = 40;
-const idForm = /^\d{14}-[0-9a-f]{8}$/;
+const archivePollsMax = 40;
+const backupIdPattern = /^\d{14}-[0-9a-f]{8}$/;
 
 /** Ids begin with a timestamp, so they sort oldest first. */
 export const newBackupId = ({ nowMs, newId }: Context): string =>
@@ -34,11 +34,12 @@ export const newBackupId = ({ nowMs, newId }: Context): string =>
 export const backupArn = ({ table, id }: Pick<Backup, 'table' | 'id'>): string =>
   `${arnOf(table.name)}/backup/${id}`;
 
-export const backupInUse = (why: string): ApiError => noSuch('BackupInUseException', why);
+export const backupInUse = (message: string): ApiError =>
+  dynamoDbError('BackupInUseException', message);
 
 export function archiveOf({ archive }: Context): NonNullable<Context['archive']> {
   if (archive !== undefined) return archive;
-  throw noSuch(
+  throw dynamoDbError(
     'ContinuousBackupsUnavailableException',
     'Backups require an archive, and this region has none. Configure ' +
       '`archive` in region.json and store the region on disk',
@@ -47,15 +48,18 @@ export function archiveOf({ archive }: Context): NonNullable<Context['archive']>
 
 /** Throws unless the table exists and can be backed up. */
 export function checkSource(table: Table | undefined, name: string): asserts table is Table {
-  if (table === undefined) throw backupsNotThere(name);
+  if (table === undefined) throw tableNotFoundException(name);
   if (!isServed(table))
-    throw noSuch('TableInUseException', `Table is being created or deleted: ${table.name}`);
+    throw dynamoDbError('TableInUseException', `Table is being created or deleted: ${table.name}`);
 }
 
 /**
  * Returns a point in the logs of the table's groups that includes every write acknowledged so far.
  */
-export async function pointNow({ items, transactions }: Context, { id }: Table): Promise<Point> {
+export async function currentLogPoint(
+  { items, transactions }: Context,
+  { id }: Table,
+): Promise<TableRestorePoint> {
   const groups = await lineageOf(items, id);
   const slots = groups.map(
     async ({ group }) =>
@@ -69,10 +73,10 @@ export async function pointNow({ items, transactions }: Context, { id }: Table):
 }
 
 /** Defines a backup of the table's current state. A background job writes its content later. */
-export async function backupNow(context: Context, source: Table, name: string): Promise<Backup> {
+export async function newBackup(context: Context, source: Table, name: string): Promise<Backup> {
   const { backingUp: _, owners: __, jobs: ___, ...table } = source;
   const [id, createdMs] = [newBackupId(context), context.nowMs()];
-  return { id, name, createdMs, table, point: await pointNow(context, table) };
+  return { id, name, createdMs, table, point: await currentLogPoint(context, table) };
 }
 
 export const isExpired = ({ expiresMs = Infinity }: Backup, nowMs: number): boolean =>
@@ -92,52 +96,53 @@ export const isRestoring = async (
  * Writes a new log entry to each of the table's groups. An idle group archives nothing, and so
  * never repairs an earlier archiving failure.
  */
-async function markAgain(context: Context, point: Point): Promise<void> {
+async function triggerArchiving(context: Context, point: TableRestorePoint): Promise<void> {
   const table = (await context.tables.readAll()).find(({ id }) => id === point.table);
-  if (table === undefined) throw lost('the table was deleted before it was fully archived');
-  await pointNow(context, table);
+  if (table === undefined)
+    throw archiveLossError('the table was deleted before it was fully archived');
+  await currentLogPoint(context, table);
 }
 
 /**
  * Waits until the archive has reached `point`. Throws on timeout, so that other jobs can run before
  * this one is retried.
  */
-export async function untilArchived(
+export async function waitUntilArchived(
   context: Context,
-  point: Point,
+  point: TableRestorePoint,
   signal: AbortSignal,
 ): Promise<void> {
   const { history } = archiveOf(context);
-  for (let waits = 1; !(await history.reaches(point)); waits += 1) {
-    if (waits === waitsMax)
+  for (let polls = 1; !(await history.hasArchived(point)); polls += 1) {
+    if (polls === archivePollsMax)
       throw new Error(
         `the archive is behind the table with id ${point.table}: see its nodes' logs`,
       );
-    if (waits === waitsMax / 2) await markAgain(context, point);
-    await sleep(context.clock, waitMs, signal);
+    if (polls === archivePollsMax / 2) await triggerArchiving(context, point);
+    await sleep(context.clock, archivePollMs, signal);
     signal.throwIfAborted();
   }
 }
 
-export const backupsBeingMade = async ({ tables }: Context): Promise<readonly Backup[]> =>
+export const pendingBackups = async ({ tables }: Context): Promise<readonly Backup[]> =>
   (await tables.readAll()).flatMap(({ backingUp = [] }) => backingUp);
 
 /**
  * Reads a backup for a listing. A damaged backup is logged and skipped, so that it does not hide
  * the others.
  */
-export async function readableBackup(
+export async function findBackupIfReadable(
   context: Context,
   id: string,
 ): Promise<FoundBackup | undefined> {
   try {
     return await archiveOf(context).backups.find(id);
   } catch (error) {
-    if (!isLost(error)) throw error;
-    const why =
+    if (!isArchiveLoss(error)) throw error;
+    const message =
       `backup ${id} is damaged and is not listed: remove it with ` +
       `DeleteBackup on ${arnOf('TABLE')}/backup/${id}`;
-    context.failed(new Error(why, { cause: error }));
+    context.reportError(new Error(message, { cause: error }));
     return undefined;
   }
 }
@@ -147,14 +152,14 @@ export async function findBackup(
   { tables, archive, nowMs }: Context,
   arn: string,
 ): Promise<FoundBackup> {
-  const named = partInArn(arn, 'backup');
-  if (named === undefined) throw validation('Invalid Backup ARN');
-  const { table, label: id } = named;
-  const making = (await tables.find(table))?.backingUp?.find((each) => each.id === id);
+  const parsed = parseSubresourceArn(arn, 'backup');
+  if (parsed === undefined) throw validation('Invalid Backup ARN');
+  const { table, label: id } = parsed;
+  const pending = (await tables.find(table))?.backingUp?.find((each) => each.id === id);
   // The id becomes part of a file name, so its format is checked first.
-  const found = making ?? (idForm.test(id) ? await archive?.backups.find(id) : undefined);
+  const found = pending ?? (backupIdPattern.test(id) ? await archive?.backups.find(id) : undefined);
   if (found?.table.name !== table || isExpired(found, nowMs()))
-    throw noSuch('BackupNotFoundException', `Backup not found: ${arn}`);
+    throw dynamoDbError('BackupNotFoundException', `Backup not found: ${arn}`);
   return found;
 }
 
@@ -171,27 +176,27 @@ export const backupDetails = (backup: FoundBackup): Json => ({
   BackupCreationDateTime: backup.createdMs / 1_000,
 });
 
-const tableNames = ['TableName', 'TableId', 'TableArn'];
+const tableIdentityFields = ['TableName', 'TableId', 'TableArn'];
 
 export const backupSummary = (backup: FoundBackup): Json => ({
-  ...pick(tableDescription(backup.table), tableNames),
+  ...pick(tableDescription(backup.table), tableIdentityFields),
   ...backupDetails(backup),
 });
 
 export function backupDescription(backup: FoundBackup): Json {
   const { table } = backup;
-  const told = tableDescription(table);
+  const description = tableDescription(table);
   const settings = ['KeySchema', 'ProvisionedThroughput', 'OnDemandThroughput'];
   const indexes = (kind: string, names = settings): Json => ({
-    [kind]: (told[kind] as Json[] | undefined)?.map((index) =>
+    [kind]: (description[kind] as Json[] | undefined)?.map((index) =>
       pick(index, ['IndexName', 'Projection', ...names]),
     ),
   });
   return {
     BackupDetails: backupDetails(backup),
     SourceTableDetails: {
-      ...pick(told, [...tableNames, ...settings]),
-      TableCreationDateTime: told['CreationDateTime'],
+      ...pick(description, [...tableIdentityFields, ...settings]),
+      TableCreationDateTime: description['CreationDateTime'],
       TableSizeBytes: backup.bytes ?? 0,
       ItemCount: backup.items ?? 0,
       BillingMode: table.throughput === undefined ? 'PAY_PER_REQUEST' : 'PROVISIONED',
@@ -205,8 +210,8 @@ export function backupDescription(backup: FoundBackup): Json {
         'Dimensions',
         'DistanceFunction',
       ]),
-      SSEDescription: told['SSEDescription'],
-      StreamDescription: told['StreamSpecification'],
+      SSEDescription: description['SSEDescription'],
+      StreamDescription: description['StreamSpecification'],
       TimeToLiveDescription: table.timeToLive && {
         TimeToLiveStatus: 'ENABLED',
         AttributeName: table.timeToLive.attribute,

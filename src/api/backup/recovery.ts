@@ -4,28 +4,31 @@
  */
 import { lineageOf } from '../../services/requests/lineage.ts';
 import type { Context } from '../context.ts';
-import { noSuch } from '../errors.ts';
+import { dynamoDbError } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import type { Table } from '../table/table.ts';
 import { archiveOf } from './backups.ts';
 
 const dayMs = 86_400_000;
 /** The precision of the archive's write timestamps. */
-const exactMs = 1_000;
+const timestampPrecisionMs = 1_000;
 
-export const notRecoverable = (name: string): ApiError =>
-  noSuch(
+export const recoveryNotEnabled = (name: string): ApiError =>
+  dynamoDbError(
     'PointInTimeRecoveryUnavailableException',
     `Point in time recovery is not enabled for table '${name}'`,
   );
 
 /** The earliest time to which the table can be restored, or undefined if recovery is disabled. */
-export function earliestMs({ archive, nowMs }: Context, { recovery }: Table): number | undefined {
+export function earliestRestorableMs(
+  { archive, nowMs }: Context,
+  { recovery }: Table,
+): number | undefined {
   if (recovery === undefined || archive === undefined) return undefined;
   return Math.max(recovery.sinceMs, nowMs() - Math.min(recovery.days, archive.days) * dayMs);
 }
 
-interface AskedTime {
+interface RequestedTime {
   readonly atMs: number;
   readonly parameter: string;
   /** The name of the exception to throw if the time is invalid. */
@@ -33,19 +36,21 @@ interface AskedTime {
 }
 
 /** Throws unless the archive can reconstruct the table as of the requested time. */
-export async function checkTime(
+export async function checkRestorableTime(
   context: Context,
   table: Table,
-  { atMs, parameter, error }: AskedTime,
+  { atMs, parameter, error }: RequestedTime,
 ): Promise<void> {
-  const [firstMs, lastMs] = [earliestMs(context, table), context.nowMs()];
-  if (firstMs === undefined) throw notRecoverable(table.name);
+  const [firstMs, lastMs] = [earliestRestorableMs(context, table), context.nowMs()];
+  if (firstMs === undefined) throw recoveryNotEnabled(table.name);
   if (atMs < firstMs || atMs > lastMs) {
     const [first, last] = [firstMs, lastMs].map((ms) => new Date(ms).toISOString());
-    throw noSuch(error, `${parameter} must be between ${first} and ${last}`);
+    throw dynamoDbError(error, `${parameter} must be between ${first} and ${last}`);
   }
-  if (!(await archiveOf(context).history.tells(await lineageOf(context.items, table.id), atMs)))
-    throw noSuch(
+  if (
+    !(await archiveOf(context).history.canRestoreTo(await lineageOf(context.items, table.id), atMs))
+  )
+    throw dynamoDbError(
       error,
       'A partition was splitting at that time, or the archive has lost its ' +
         'timestamps. Choose an earlier or later time',
@@ -53,7 +58,7 @@ export async function checkTime(
 }
 
 export function recoveryDescription(context: Context, table: Table): Json {
-  const fromMs = earliestMs(context, table);
+  const fromMs = earliestRestorableMs(context, table);
   const PointInTimeRecoveryDescription =
     fromMs === undefined
       ? { PointInTimeRecoveryStatus: 'DISABLED' }
@@ -61,7 +66,8 @@ export function recoveryDescription(context: Context, table: Table): Json {
           PointInTimeRecoveryStatus: 'ENABLED',
           RecoveryPeriodInDays: table.recovery?.days,
           EarliestRestorableDateTime: fromMs / 1_000,
-          LatestRestorableDateTime: Math.max(fromMs, context.nowMs() - exactMs) / 1_000,
+          LatestRestorableDateTime:
+            Math.max(fromMs, context.nowMs() - timestampPrecisionMs) / 1_000,
         };
   return {
     ContinuousBackupsDescription: {

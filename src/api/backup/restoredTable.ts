@@ -5,17 +5,17 @@
  * overrides them. It does not inherit the stream, tags or time to live.
  */
 import { keysOf } from '../../item/indexes.ts';
-import { billingAsked, throughputOf } from '../table/billing.ts';
+import { parseBilling, throughputOf } from '../table/billing.ts';
 import type { Context } from '../context.ts';
-import { kmsKeyAsked } from '../table/encryption.ts';
-import { invalidValues, noSuch } from '../errors.ts';
+import { parseKmsKey } from '../table/encryption.ts';
+import { invalidValues, dynamoDbError } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkUnits, readIndex } from '../table/indexDefinitions.ts';
-import { writtenIndexes } from '../indexes/indexing.ts';
+import { checkIndexThroughput, readIndex } from '../table/indexDefinitions.ts';
+import { liveGlobalIndexes } from '../indexes/indexing.ts';
 import { Parameters } from '../input/parameters.ts';
-import type { Index, Restored, Table, VectorIndex } from '../table/table.ts';
+import type { Index, RestoreOrigin, Table, VectorIndex } from '../table/table.ts';
 import { tableDescription } from '../tableDescription.ts';
-import { limitsIn, withLimits } from '../table/throughputLimits.ts';
+import { parseThroughputLimits, withLimits } from '../table/throughputLimits.ts';
 import { isSameVectorIndex, isVectorIndex, readVectorIndex } from '../vector/vectorDefinitions.ts';
 import { backupArn, checkSource, findBackup } from './backups.ts';
 
@@ -25,15 +25,19 @@ const namesOf = (keys: readonly { readonly name: string }[]): string =>
 /**
  * Returns the indexes to restore. An override may omit indexes of the source, but may not add any.
  */
-function chosen(all: readonly Index[], given: Parameters, parameter: string): readonly Index[] {
-  if (!given.has(parameter)) return all;
-  const left = new Map(all.map((index) => [index.name, index]));
-  return given
-    .each(parameter)
+function selectIndexes(
+  sourceIndexes: readonly Index[],
+  params: Parameters,
+  parameter: string,
+): readonly Index[] {
+  if (!params.has(parameter)) return sourceIndexes;
+  const remaining = new Map(sourceIndexes.map((index) => [index.name, index]));
+  return params
+    .nestedList(parameter)
     .map(readIndex)
     .map(({ name, schema, projection, included, units, limits }) => {
-      const index = left.get(name);
-      left.delete(name);
+      const index = remaining.get(name);
+      remaining.delete(name);
       if (
         index === undefined ||
         index.projection !== projection ||
@@ -44,70 +48,81 @@ function chosen(all: readonly Index[], given: Parameters, parameter: string): re
           `Index ${name} does not match a secondary index that existed in the source table`,
         );
       // Whether the index keeps its throughput is decided later, by the table's billing mode.
-      const { throughput: before, ...rest } = index;
-      const throughput = units ?? before;
+      const { throughput: sourceThroughput, ...rest } = index;
+      const throughput = units ?? sourceThroughput;
       return { ...withLimits(rest, limits), ...(throughput && { throughput }) };
     });
 }
 
-/** Like `chosen`, for vector indexes. */
-function chosenVectors(all: readonly VectorIndex[], given: Parameters): readonly Index[] {
-  if (!given.has('VectorIndexOverride')) return all;
-  const left = new Map(all.map((index) => [index.name, index]));
-  return given
-    .each('VectorIndexOverride')
+/** Like `selectIndexes`, for vector indexes. */
+function selectVectorIndexes(
+  sourceIndexes: readonly VectorIndex[],
+  params: Parameters,
+): readonly Index[] {
+  if (!params.has('VectorIndexOverride')) return sourceIndexes;
+  const remaining = new Map(sourceIndexes.map((index) => [index.name, index]));
+  return params
+    .nestedList('VectorIndexOverride')
     .map(readVectorIndex)
-    .map((asked) => {
-      const index = left.get(asked.name);
-      left.delete(asked.name);
-      if (index !== undefined && isSameVectorIndex(index, asked)) return index;
+    .map((requested) => {
+      const index = remaining.get(requested.name);
+      remaining.delete(requested.name);
+      if (index !== undefined && isSameVectorIndex(index, requested)) return index;
       throw invalidValues(
-        `Index ${asked.name} does not match a vector index that existed in the source table`,
+        `Index ${requested.name} does not match a vector index that existed in the source table`,
       );
     });
 }
 
 function capacityOf(
   { throughput, onDemand }: Table,
-  given: Parameters,
+  params: Parameters,
 ): Pick<Table, 'throughput' | 'onDemand'> {
   const overrides = new Parameters({
     BillingMode:
-      given.text('BillingModeOverride') ?? (throughput ? 'PROVISIONED' : 'PAY_PER_REQUEST'),
-    ProvisionedThroughput: given.object('ProvisionedThroughputOverride'),
-    OnDemandThroughput: given.object('OnDemandThroughputOverride'),
+      params.text('BillingModeOverride') ?? (throughput ? 'PROVISIONED' : 'PAY_PER_REQUEST'),
+    ProvisionedThroughput: params.object('ProvisionedThroughputOverride'),
+    OnDemandThroughput: params.object('OnDemandThroughputOverride'),
   });
-  const { mode, units } = billingAsked(overrides);
-  const kept = mode === 'PROVISIONED' ? throughput : undefined;
-  const paid = throughputOf({ mode, units: units ?? kept });
+  const { mode, units } = parseBilling(overrides);
+  const inherited = mode === 'PROVISIONED' ? throughput : undefined;
+  const billing = throughputOf({ mode, units: units ?? inherited });
   return withLimits(
-    { ...paid, ...(onDemand && !paid.throughput && { onDemand }) },
-    limitsIn(overrides),
+    { ...billing, ...(onDemand && !billing.throughput && { onDemand }) },
+    parseThroughputLimits(overrides),
   );
 }
 
-function targetOf({ newId, nowMs }: Context, source: Table, given: Parameters): Table {
-  const capacity = capacityOf(source, given);
-  const anew = ({ since: _, work: __, insights: ___, throughput, ...index }: Index): Index => ({
+function buildTargetTable({ newId, nowMs }: Context, source: Table, params: Parameters): Table {
+  const capacity = capacityOf(source, params);
+  const copyIndex = ({
+    since: _,
+    work: __,
+    insights: ___,
+    throughput,
+    ...index
+  }: Index): Index => ({
     ...index,
     id: newId(),
     ...(capacity.throughput &&
       throughput && { throughput: { read: throughput.read, write: throughput.write } }),
   });
-  const local = chosen(source.local ?? [], given, 'LocalSecondaryIndexOverride').map(anew);
-  const written = writtenIndexes(source);
-  const secondary = written.filter((index) => !isVectorIndex(index));
+  const local = selectIndexes(source.local ?? [], params, 'LocalSecondaryIndexOverride').map(
+    copyIndex,
+  );
+  const liveIndexes = liveGlobalIndexes(source);
+  const secondary = liveIndexes.filter((index) => !isVectorIndex(index));
   const global = [
-    ...chosen(secondary, given, 'GlobalSecondaryIndexOverride'),
-    ...chosenVectors(written.filter(isVectorIndex), given),
-  ].map(anew);
-  checkUnits({ ...capacity, global });
+    ...selectIndexes(secondary, params, 'GlobalSecondaryIndexOverride'),
+    ...selectVectorIndexes(liveIndexes.filter(isVectorIndex), params),
+  ].map(copyIndex);
+  checkIndexThroughput({ ...capacity, global });
   return {
-    name: given.neededText('TargetTableName'),
+    name: params.requiredText('TargetTableName'),
     id: newId(),
     status: 'ACTIVE',
     createdMs: nowMs(),
-    // Version 0 is reserved for the initial load: see src/api/backup/filling.ts.
+    // Version 0 is reserved for the initial load: see src/api/backup/initialLoad.ts.
     version: 1,
     isProtected: false,
     partition: source.partition,
@@ -118,30 +133,34 @@ function targetOf({ newId, nowMs }: Context, source: Table, given: Parameters): 
   };
 }
 
-async function checkThere(context: Context, source: Table, from: Restored['from']): Promise<void> {
+async function checkSourceExists(
+  context: Context,
+  source: Table,
+  from: RestoreOrigin['from'],
+): Promise<void> {
   if (typeof from === 'string') await findBackup(context, backupArn({ table: source, id: from }));
-  else checkSource(await context.tables.withId(source.name, source.id, true), source.name);
+  else checkSource(await context.tables.findById(source.name, source.id, true), source.name);
 }
 
 /** Creates the target table. The first endpoint to notice it loads the items. */
-export async function beginRestore(
+export async function startRestore(
   context: Context,
-  given: Parameters,
-  { source, ...restored }: Omit<Restored, 'table'> & { readonly source: Table },
+  params: Parameters,
+  { source, ...restored }: Omit<RestoreOrigin, 'table'> & { readonly source: Table },
 ): Promise<Json> {
-  const override = kmsKeyAsked(given.inner('SSESpecificationOverride'), context);
+  const override = parseKmsKey(params.nested('SSESpecificationOverride'), context);
   const kmsKey = override === undefined ? source.kmsKey : override;
   const table: Table = {
-    ...targetOf(context, source, given),
+    ...buildTargetTable(context, source, params),
     ...(kmsKey && { kmsKey }),
     restored: { ...restored, table: source.name },
   };
   if (!(await context.tables.create(table)))
-    throw noSuch('TableAlreadyExistsException', `Table already exists: ${table.name}`);
+    throw dynamoDbError('TableAlreadyExistsException', `Table already exists: ${table.name}`);
   // The new record now prevents the source from being dropped, so check that it still exists.
-  await checkThere(context, source, restored.from).catch(async (error: unknown) => {
-    await context.tables.update(table.name, (now) =>
-      now.id === table.id ? { ...now, status: 'DELETING' } : now,
+  await checkSourceExists(context, source, restored.from).catch(async (error: unknown) => {
+    await context.tables.update(table.name, (latest) =>
+      latest.id === table.id ? { ...latest, status: 'DELETING' } : latest,
     );
     throw error;
   });

@@ -4,99 +4,117 @@
 import type { Json } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 
-const readBytes = 4096;
-const writeBytes = 1024;
+const bytesPerReadUnit = 4096;
+const bytesPerWriteUnit = 1024;
 
 export const readUnits = (bytes: number, isConsistent: boolean): number =>
-  Math.max(1, Math.ceil(bytes / readBytes)) * (isConsistent ? 1 : 0.5);
+  Math.max(1, Math.ceil(bytes / bytesPerReadUnit)) * (isConsistent ? 1 : 0.5);
 
-export const writeUnits = (bytes: number): number => Math.max(1, Math.ceil(bytes / writeBytes));
+export const writeUnits = (bytes: number): number =>
+  Math.max(1, Math.ceil(bytes / bytesPerWriteUnit));
 
 /** Vector indexes are metered in bytes, with a minimum of one write unit's size. */
-export const vectorBytes = (bytes: number): number => Math.max(writeBytes, bytes);
+export const vectorBytes = (bytes: number): number => Math.max(bytesPerWriteUnit, bytes);
 
-export type Wanted = 'INDEXES' | 'TOTAL' | 'NONE' | undefined;
+export type CapacityDetail = 'INDEXES' | 'TOTAL' | 'NONE' | undefined;
 
-export const wantedCapacity = (given: Parameters): Wanted =>
-  given.text('ReturnConsumedCapacity') as Wanted;
+export const requestedCapacityDetail = (params: Parameters): CapacityDetail =>
+  params.text('ReturnConsumedCapacity') as CapacityDetail;
 
-export const isTold = (wanted: Wanted): boolean => wanted !== undefined && wanted !== 'NONE';
+export const shouldReportCapacity = (detail: CapacityDetail): boolean =>
+  detail !== undefined && detail !== 'NONE';
 
-type ByIndex = ReadonlyMap<string, number>;
+type UnitsByIndex = ReadonlyMap<string, number>;
 
-interface PartedUnits {
+interface UnitsBreakdown {
   readonly table: number;
-  readonly local: ByIndex;
-  readonly global: ByIndex;
+  readonly local: UnitsByIndex;
+  readonly global: UnitsByIndex;
   /** In bytes, so never included in a total of units. */
-  readonly vector?: ByIndex;
+  readonly vector?: UnitsByIndex;
 }
 
 /** Consumed capacity. A plain number means that only the table consumed any, not its indexes. */
-export type Units = number | PartedUnits;
+export type Units = number | UnitsBreakdown;
 
-const none: ByIndex = new Map();
-const parted = (units: Units): PartedUnits =>
-  typeof units === 'number' ? { table: units, local: none, global: none } : units;
+const noIndexUnits: UnitsByIndex = new Map();
+const toBreakdown = (units: Units): UnitsBreakdown =>
+  typeof units === 'number' ? { table: units, local: noIndexUnits, global: noIndexUnits } : units;
 
 /**
  * The units charged to the table, including its local indexes. Global indexes have their own
  * capacity.
  */
 export function unitsOfTable(units: Units): number {
-  const { table, local } = parted(units);
-  return [...local.values()].reduce((sum, each) => sum + each, table);
+  const { table, local } = toBreakdown(units);
+  return [...local.values()].reduce((sum, amount) => sum + amount, table);
 }
 
-function bothOf(a = none, b = none): ByIndex {
+function sumByIndex(a = noIndexUnits, b = noIndexUnits): UnitsByIndex {
   const names = new Set([...a.keys(), ...b.keys()]);
   return new Map([...names].map((name) => [name, (a.get(name) ?? 0) + (b.get(name) ?? 0)]));
 }
 
-export function added(a: Units, b: Units): Units {
-  const [one, other] = [parted(a), parted(b)];
+export function addUnits(a: Units, b: Units): Units {
+  const [first, second] = [toBreakdown(a), toBreakdown(b)];
   return {
-    table: one.table + other.table,
-    local: bothOf(one.local, other.local),
-    global: bothOf(one.global, other.global),
-    vector: bothOf(one.vector, other.vector),
+    table: first.table + second.table,
+    local: sumByIndex(first.local, second.local),
+    global: sumByIndex(first.global, second.global),
+    vector: sumByIndex(first.vector, second.vector),
   };
 }
 
 /** A transaction is charged twice for the item itself, but only once for its index updates. */
-export const doubled = (units: Units): Units => added(units, parted(units).table);
+export const transactionalUnits = (units: Units): Units =>
+  addUnits(units, toBreakdown(units).table);
 
 /** Transactions also report their units under the field for their kind. */
-type Kind = 'ReadCapacityUnits' | 'WriteCapacityUnits';
+type UnitsField = 'ReadCapacityUnits' | 'WriteCapacityUnits';
 
-function capacity(wanted: Wanted, name: string, units: Units, kind?: Kind): Json {
-  const told = (each: number): Json => ({ CapacityUnits: each, ...(kind && { [kind]: each }) });
-  const byName = (of: ByIndex): Json =>
-    Object.fromEntries([...of].map(([index, each]) => [index, told(each)]));
-  const { table, local, global, vector = none } = parted(units);
-  const all = [table, ...local.values(), ...global.values()].reduce((sum, each) => sum + each, 0);
-  const total = { TableName: name, ...told(all) };
-  if (wanted !== 'INDEXES') return total;
-  const bytes = [...vector].map(([index, each]) => [index, { VectorWriteRequestBytes: each }]);
+function describeCapacity(
+  detail: CapacityDetail,
+  name: string,
+  units: Units,
+  kind?: UnitsField,
+): Json {
+  const describeUnits = (amount: number): Json => ({
+    CapacityUnits: amount,
+    ...(kind && { [kind]: amount }),
+  });
+  const describeByIndex = (unitsByIndex: UnitsByIndex): Json =>
+    Object.fromEntries([...unitsByIndex].map(([index, amount]) => [index, describeUnits(amount)]));
+  const { table, local, global, vector = noIndexUnits } = toBreakdown(units);
+  const totalUnits = [table, ...local.values(), ...global.values()].reduce(
+    (sum, amount) => sum + amount,
+    0,
+  );
+  const total = { TableName: name, ...describeUnits(totalUnits) };
+  if (detail !== 'INDEXES') return total;
+  const bytes = [...vector].map(([index, amount]) => [index, { VectorWriteRequestBytes: amount }]);
   return {
     ...total,
-    Table: told(table),
-    ...(local.size > 0 && { LocalSecondaryIndexes: byName(local) }),
-    ...(global.size > 0 && { GlobalSecondaryIndexes: byName(global) }),
+    Table: describeUnits(table),
+    ...(local.size > 0 && { LocalSecondaryIndexes: describeByIndex(local) }),
+    ...(global.size > 0 && { GlobalSecondaryIndexes: describeByIndex(global) }),
     ...(vector.size > 0 && { VectorIndexes: Object.fromEntries(bytes) as Json }),
   };
 }
 
 /** The ConsumedCapacity part of a response, which is empty unless the client requested it. */
-export const consumed = (wanted: Wanted, table: string, units: Units): Json =>
-  isTold(wanted) ? { ConsumedCapacity: capacity(wanted, table, units) } : {};
+export const consumedCapacity = (detail: CapacityDetail, table: string, units: Units): Json =>
+  shouldReportCapacity(detail) ? { ConsumedCapacity: describeCapacity(detail, table, units) } : {};
 
 /** The ConsumedCapacity part of a response that covers several tables. */
-export const consumedByAll = (
-  wanted: Wanted,
+export const consumedCapacityByTable = (
+  detail: CapacityDetail,
   units: ReadonlyMap<string, Units>,
-  kind?: Kind,
+  kind?: UnitsField,
 ): Json =>
-  isTold(wanted)
-    ? { ConsumedCapacity: [...units].map(([table, each]) => capacity(wanted, table, each, kind)) }
+  shouldReportCapacity(detail)
+    ? {
+        ConsumedCapacity: [...units].map(([table, amount]) =>
+          describeCapacity(detail, table, amount, kind),
+        ),
+      }
     : {};

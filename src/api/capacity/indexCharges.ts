@@ -11,28 +11,30 @@ import type { Context } from '../context.ts';
 import { Meter } from './metering.ts';
 import type { Index, Table } from '../table/table.ts';
 
-const paying = ({ global = [] }: Table): readonly Index[] =>
+const chargeableIndexes = ({ global = [] }: Table): readonly Index[] =>
   global.filter(({ vector, work }) => vector === undefined && work === undefined);
 
 /**
  * Whether throttling or Contributor Insights needs the index cost of a write. Computing it requires
  * the previous item.
  */
-export const chargesIndexes = ({ tolls }: Context, table: Table): boolean =>
+export const needsIndexCharges = ({ admission }: Context, table: Table): boolean =>
   table.global !== undefined &&
-  paying(table).some(({ insights }) => tolls?.isHeld === true || insights?.mode !== undefined);
+  chargeableIndexes(table).some(
+    ({ insights }) => admission?.isEnforced === true || insights?.mode !== undefined,
+  );
 
 /**
  * Throws a throttling error if any global index has run out of capacity. `key` has the attributes
  * of the item that the request provides.
  */
-export async function checkIndexesCanPay(
+export async function checkIndexCapacity(
   context: Context,
   table: Table,
   key: Attributes | undefined,
 ): Promise<void> {
-  for (const index of paying(table))
-    await new Meter(context, { table, index, kind: 'write', key }).checkPaidUp();
+  for (const index of chargeableIndexes(table))
+    await new Meter(context, { table, index, kind: 'write', key }).checkNotOverdrawn();
 }
 
 /** `items` are the new and the old version of the item. */
@@ -43,7 +45,7 @@ export function chargeIndexes(
   items: readonly (Attributes | undefined)[],
 ): void {
   if (typeof units === 'number') return;
-  for (const index of paying(table)) {
+  for (const index of chargeableIndexes(table)) {
     const key = items.find((item) => hasEntry(index, item));
     new Meter(context, { table, index, kind: 'write', key }).charge(
       units.global.get(index.name) ?? 0,

@@ -1,22 +1,22 @@
 /** Raises the `WarmThroughput` of on-demand tables and indexes to the rates that they have reached. */
-import type { ReachedRate } from '../../services/admission/tolls.ts';
-import { sleep } from '../../world/clock.ts';
+import type { ReachedRate } from '../../services/admission/admissionClient.ts';
+import { sleep } from '../../platform/clock.ts';
 import type { Context } from '../context.ts';
 import type { Index, Table } from '../table/table.ts';
-import { warmOf } from '../table/throughputLimits.ts';
+import { warmThroughput } from '../table/throughputLimits.ts';
 
-const recordMs = 10_000;
+const recordIntervalMs = 10_000;
 
 /** Returns its argument if nothing changes. */
 function withRates<T extends Table | Index>(before: T, rates: readonly ReachedRate[]): T {
   if (before.throughput !== undefined) return before;
-  return rates.reduce((now, { id, kind, units }) => {
-    if (id !== now.id || units <= warmOf(now, kind)) return now;
-    return { ...now, reached: { read: 0, write: 0, ...now.reached, [kind]: units } };
+  return rates.reduce((latest, { id, kind, units }) => {
+    if (id !== latest.id || units <= warmThroughput(latest, kind)) return latest;
+    return { ...latest, reached: { read: 0, write: 0, ...latest.reached, [kind]: units } };
   }, before);
 }
 
-function warmed(before: Table, rates: readonly ReachedRate[]): Table {
+function withReachedRates(before: Table, rates: readonly ReachedRate[]): Table {
   if (before.status !== 'ACTIVE' || before.throughput !== undefined) return before;
   const table = withRates(before, rates);
   const global = table.global?.map((index) => withRates(index, rates)) ?? [];
@@ -25,13 +25,13 @@ function warmed(before: Table, rates: readonly ReachedRate[]): Table {
 
 /** The rates are stored with the table, so every endpoint reports them, also after a restart. */
 export async function runWarming(context: Context, signal: AbortSignal): Promise<void> {
-  const { tolls, tables, clock } = context;
+  const { admission, tables, clock } = context;
   while (!signal.aborted) {
-    await sleep(clock, recordMs, signal);
-    const rates = tolls?.reachedRates() ?? [];
+    await sleep(clock, recordIntervalMs, signal);
+    const rates = admission?.reachedRates() ?? [];
     if (rates.length === 0 || signal.aborted) continue;
     for (const table of await tables.all())
-      if (warmed(table, rates) !== table)
-        await tables.update(table.name, (now) => warmed(now, rates));
+      if (withReachedRates(table, rates) !== table)
+        await tables.update(table.name, (latest) => withReachedRates(latest, rates));
   }
 }

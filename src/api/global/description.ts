@@ -3,9 +3,15 @@ import type { Json } from '../errors.ts';
 import type { Member, SettingValues, Table } from '../table/table.ts';
 import { arnOf, withRegion } from '../table/tableArn.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';
-import { isGlobal, isStrong, othersOf, passingStatus, selfOf } from '../table/replication.ts';
+import {
+  isGlobal,
+  isStrong,
+  remoteMembers,
+  transitionalStatus,
+  localMember,
+} from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
-import { ofIndex } from './settings.ts';
+import { indexSettingPrefix } from './settings.ts';
 
 const statuses = {
   filling: 'CREATING',
@@ -18,10 +24,10 @@ const statuses = {
 /** The mode that AWS reports for every global table whose replicas belong to one account. */
 const settingsMode = { GlobalTableSettingsReplicationMode: 'ENABLED_WITH_OVERRIDES' };
 
-export const statusOf = ({ state }: Member): string => statuses[state];
+export const replicaStatusOf = ({ state }: Member): string => statuses[state];
 
-function overridesDescription(values: SettingValues, of = ''): Json {
-  const [read, maxRead] = [values[`${of}read`], values[`${of}maxRead`]];
+function overridesDescription(values: SettingValues, prefix = ''): Json {
+  const [read, maxRead] = [values[`${prefix}read`], values[`${prefix}maxRead`]];
   return {
     ...(read !== undefined && { ProvisionedThroughputOverride: { ReadCapacityUnits: read } }),
     ...(maxRead !== undefined && { OnDemandThroughputOverride: { MaxReadRequestUnits: maxRead } }),
@@ -30,20 +36,20 @@ function overridesDescription(values: SettingValues, of = ''): Json {
 
 function replicaDescription(table: Replica, member: Member): Json {
   const { values, overrides } = table.replication.settings;
-  const own = overrides[member.region] ?? {};
-  const tableClass = own['class'] ?? values['class'];
+  const regionOverrides = overrides[member.region] ?? {};
+  const tableClass = regionOverrides['class'] ?? values['class'];
   const indexes = (table.global ?? []).filter((index) => !isVectorIndex(index));
   return {
     RegionName: member.region,
-    ReplicaStatus: statusOf(member),
+    ReplicaStatus: replicaStatusOf(member),
     ReplicaArn: withRegion(arnOf(table.name), member.region),
     ...settingsMode,
-    ...overridesDescription(own),
+    ...overridesDescription(regionOverrides),
     ...(tableClass !== undefined && { ReplicaTableClassSummary: { TableClass: tableClass } }),
     ...(indexes.length > 0 && {
       GlobalSecondaryIndexes: indexes.map(({ name }) => ({
         IndexName: name,
-        ...overridesDescription(own, ofIndex(name)),
+        ...overridesDescription(regionOverrides, indexSettingPrefix(name)),
       })),
     }),
   };
@@ -51,24 +57,26 @@ function replicaDescription(table: Replica, member: Member): Json {
 
 export function replicasDescription(table: Table): Json {
   if (!isGlobal(table)) return {};
-  const { kind, mayPart = false } = table.replication;
+  const { kind, mayPart: canDisassociate = false } = table.replication;
   if (kind === 'legacy') return { GlobalTableVersion: '2017.11.29' };
-  const others = othersOf(table);
+  const others = remoteMembers(table);
   const witnesses = others.filter(({ isWitness }) => isWitness === true);
-  const isChanging = [selfOf(table), ...others].some(({ state }) => state !== 'active');
+  const isChanging = [localMember(table), ...others].some(({ state }) => state !== 'active');
   return {
     ...(isChanging &&
-      table.status === 'ACTIVE' && { TableStatus: passingStatus(table) ?? 'UPDATING' }),
+      table.status === 'ACTIVE' && { TableStatus: transitionalStatus(table) ?? 'UPDATING' }),
     GlobalTableVersion: '2019.11.21',
     ...settingsMode,
-    Replicas: others.flatMap((each) => (each.isWitness ? [] : replicaDescription(table, each))),
+    Replicas: others.flatMap((member) =>
+      member.isWitness ? [] : replicaDescription(table, member),
+    ),
     ...(isStrong(table)
       ? { MultiRegionConsistency: 'STRONG' }
-      : { DisassociationProtectionEnabled: !mayPart }),
+      : { DisassociationProtectionEnabled: !canDisassociate }),
     ...(witnesses.length > 0 && {
-      GlobalTableWitnesses: witnesses.map((each) => ({
-        RegionName: each.region,
-        WitnessStatus: statusOf(each),
+      GlobalTableWitnesses: witnesses.map((member) => ({
+        RegionName: member.region,
+        WitnessStatus: replicaStatusOf(member),
       })),
     }),
   };

@@ -7,17 +7,22 @@
  * - A failed request rolls back the members that it created. A member that it cannot reach
  *   discovers through heartbeats that its creation was aborted.
  */
-import { changeText } from '../../item/change.ts';
+import { encodeChange } from '../../item/change.ts';
 import type { Context } from '../context.ts';
-import { inUse, limitExceeded, unknownRegion, validation } from '../errors.ts';
+import { resourceInUse, limitExceeded, unknownRegion, validation } from '../errors.ts';
 import { firstStream } from '../stream/streams.ts';
 import type { Member, Replication, Table } from '../table/table.ts';
-import { refuseDeleted } from '../table/tables.ts';
+import { requireActive } from '../table/tables.ts';
 import type { TableCalls } from './calls.ts';
-import { keyIn } from './itemSteps.ts';
-import { hasRecord, isGlobal, nameAt, withState } from '../table/replication.ts';
+import { storageKey } from './itemSteps.ts';
+import {
+  hasReplication,
+  isGlobal,
+  memberTableName,
+  withMemberState,
+} from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
-import { settled, valuesOf } from './settings.ts';
+import { withAgreedSettings, settingValuesOf } from './settings.ts';
 
 /**
  * Includes former members, which stay listed so that a delayed heartbeat cannot bring them back.
@@ -35,14 +40,14 @@ export function checkRegions({ regions }: Context, names: readonly string[]): vo
  * Throws `Unavailable` if the storage node runs a release without global tables. The probe writes
  * nothing, because every group rejects table version -1.
  */
-async function checkNodes({ items }: Context): Promise<void> {
-  const text = changeText({ kind: 'delete', values: new Map(), version: -1 });
-  const key = keyIn('replicates'.padEnd(16, '-'), '');
+async function checkNodeSupport({ items }: Context): Promise<void> {
+  const text = encodeChange({ kind: 'delete', values: new Map(), version: -1 });
+  const key = storageKey('replicates'.padEnd(16, '-'), '');
   await items.change(key, `{"indexing":{"replicas":null},${text.slice(1)}`);
 }
 
 export async function checkJoinable(context: Context, table: Table): Promise<void> {
-  refuseDeleted(table);
+  requireActive(table);
   if (table.parts === undefined)
     throw validation(
       `Table ${table.name} was created by an earlier version and cannot have ` +
@@ -50,11 +55,15 @@ export async function checkJoinable(context: Context, table: Table): Promise<voi
     );
   if (isGlobal(table) && table.replication.members.length >= membersMax)
     throw limitExceeded(`A global table can have at most ${membersMax} replicas over its lifetime`);
-  await checkNodes(context);
+  await checkNodeSupport(context);
 }
 
 /** Returns a planned member. Its state version, `nth`, is 0 until it has been created. */
-export const planned = ({ newId }: Context, region: string, state: Member['state']): Member => ({
+export const newPlannedMember = (
+  { newId }: Context,
+  region: string,
+  state: Member['state'],
+): Member => ({
   id: newId(),
   region,
   state,
@@ -62,13 +71,13 @@ export const planned = ({ newId }: Context, region: string, state: Member['state
 });
 
 /** Returns the replication record of a table that becomes the first member. */
-export function firstReplication(
+export function initialReplication(
   context: Context,
   table: Table,
   kind: Replication['kind'],
 ): Replication {
-  const self = planned(context, context.regions.own, 'active');
-  const settings = { time: 0, region: self.region, values: valuesOf(table), overrides: {} };
+  const self = newPlannedMember(context, context.regions.localRegion, 'active');
+  const settings = { time: 0, region: self.region, values: settingValuesOf(table), overrides: {} };
   const { id: own } = self;
   return {
     kind,
@@ -82,25 +91,38 @@ export function firstReplication(
   };
 }
 
-export const made = (member: Member): Member => ({ ...member, nth: Math.max(1, member.nth) });
+export const markCreated = (member: Member): Member => ({
+  ...member,
+  nth: Math.max(1, member.nth),
+});
 
 /**
  * Adapts a received replication record for the region in which its member `own` is now being
  * created.
  */
-export function arrived(told: Replication, nowMs: number): Replication {
-  const members = told.members.map((each) => (each.id === told.own ? made(each) : each));
-  return { ...told, members, createdMs: nowMs, since: 0, fenced: 0, filling: {}, mayPart: false };
+export function localizeReplication(received: Replication, nowMs: number): Replication {
+  const members = received.members.map((member) =>
+    member.id === received.own ? markCreated(member) : member,
+  );
+  return {
+    ...received,
+    members,
+    createdMs: nowMs,
+    since: 0,
+    fenced: 0,
+    filling: {},
+    mayPart: false,
+  };
 }
 
-export async function answerCreate(
+export async function handleCreate(
   context: Context,
   name: string,
   { keys: { view, local, ...keys }, replication }: TableCalls['create'][0],
 ): Promise<null> {
-  await checkNodes(context);
+  await checkNodeSupport(context);
   const { newId, nowMs } = context;
-  const plain: Replica = {
+  const baseTable: Replica = {
     ...keys,
     name,
     id: newId(),
@@ -109,13 +131,13 @@ export async function answerCreate(
     isProtected: false,
     ...(local && { local: local.map((index) => ({ ...index, id: newId() })) }),
     ...(view && { streams: [firstStream(view, context)] }),
-    replication: arrived(replication, nowMs()),
+    replication: localizeReplication(replication, nowMs()),
   };
-  const { version: _, global, ...table } = settled(plain, context);
+  const { version: _, global, ...table } = withAgreedSettings(baseTable, context);
   // The indexes are created together with the empty table, so they need no backfill.
-  const whole = global?.map(({ since: __, work: ___, ...index }) => index);
-  if (!(await context.tables.create({ ...table, ...(whole && { global: whole }) })))
-    throw inUse(`Table already exists: ${name}`);
+  const readyIndexes = global?.map(({ since: __, work: ___, ...index }) => index);
+  if (!(await context.tables.create({ ...table, ...(readyIndexes && { global: readyIndexes }) })))
+    throw resourceInUse(`Table already exists: ${name}`);
   return null;
 }
 
@@ -123,21 +145,22 @@ export async function answerCreate(
  * A rollback may overtake the `join` that it undoes. It is therefore recorded, so that the `join`
  * is rejected.
  */
-export async function answerWithdraw(
+export async function handleWithdraw(
   context: Context,
   name: string,
   { member, id }: TableCalls['withdraw'][0],
 ): Promise<null> {
-  await context.tables.update(name, (now) => {
-    if (now.status !== 'ACTIVE') return now;
-    if (hasRecord(now) && now.replication.own === member.id) return withState(now, 'gone');
-    if (now.id !== id) return now;
-    return { ...now, withdrawn: [...(now.withdrawn ?? []), member.id].slice(-withdrawnMax) };
+  await context.tables.update(name, (latest) => {
+    if (latest.status !== 'ACTIVE') return latest;
+    if (hasReplication(latest) && latest.replication.own === member.id)
+      return withMemberState(latest, 'gone');
+    if (latest.id !== id) return latest;
+    return { ...latest, withdrawn: [...(latest.withdrawn ?? []), member.id].slice(-withdrawnMax) };
   });
   return null;
 }
 
-interface Joining {
+interface JoinPlan {
   readonly name: string;
   readonly members: readonly Member[];
   /**
@@ -146,32 +169,36 @@ interface Joining {
    */
   readonly ids?: ReadonlyMap<string, string>;
   /** Creates one member in its region. */
-  readonly make: (member: Member) => Promise<unknown>;
+  readonly createMember: (member: Member) => Promise<unknown>;
 }
 
 /**
- * Creates all the members and then calls `tell`, which announces them. Rolls them back if any step
+ * Creates all the members and then calls `announce`, which announces them. Rolls them back if any step
  * fails.
  */
-export async function allOrNone<T>(
+export async function createMembersOrRollBack<T>(
   { regions }: Context,
-  { name, members, ids, make }: Joining,
-  tell: () => Promise<T>,
+  { name, members, ids, createMember }: JoinPlan,
+  announce: () => Promise<T>,
 ): Promise<T> {
-  const begun: Member[] = [];
+  const attempted: Member[] = [];
   try {
     for (const member of members) {
-      begun.push(member);
-      await make(member);
+      attempted.push(member);
+      await createMember(member);
     }
-    return await tell();
+    return await announce();
   } catch (error) {
     const withdraw = (member: Member): Promise<null> =>
-      regions.askRegion({ region: member.region, table: nameAt(member, name) }, 'withdraw', {
-        member,
-        id: ids?.get(member.region),
-      });
-    await Promise.allSettled(begun.map(withdraw));
+      regions.callRegion(
+        { region: member.region, table: memberTableName(member, name) },
+        'withdraw',
+        {
+          member,
+          id: ids?.get(member.region),
+        },
+      );
+    await Promise.allSettled(attempted.map(withdraw));
     throw error;
   }
 }

@@ -10,22 +10,22 @@
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Member } from '../table/table.ts';
-import type { News } from './calls.ts';
-import { carry, isFilling } from './carrying.ts';
-import type { Way } from './carrying.ts';
-import { greet, newsOf } from './greeting.ts';
-import { revise } from './record.ts';
+import type { Gossip } from './calls.ts';
+import { replicateChanges, needsBackfill } from './sender.ts';
+import type { ReplicaPair } from './sender.ts';
+import { sendHeartbeat, gossipOf } from './heartbeat.ts';
+import { updateReplica } from './record.ts';
 import {
   isStrong,
-  othersOf,
-  selfOf,
-  withMembers,
+  remoteMembers,
+  localMember,
+  mergeMembers,
   withReplication,
-  withState,
+  withMemberState,
 } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-export const protectedReplica = (): Error =>
+export const replicaProtectedError = (): Error =>
   validation(
     'Replica cannot be deleted as it is currently protected against deletion. Disable deletion protection first.',
   );
@@ -35,8 +35,8 @@ export const protectedReplica = (): Error =>
  * the heir is sent every item. A strongly consistent table marks every value that it learns, and
  * needs no such backfill.
  */
-function leavingTo(before: Replica, heir: Member): Replica {
-  const table = withState(before, 'leaving', heir.id);
+function startLeaving(before: Replica, heir: Member): Replica {
+  const table = withMemberState(before, 'leaving', heir.id);
   const { members, filling } = table.replication;
   if (members.length === 2 || isStrong(table)) return table;
   return withReplication(table, { filling: { ...filling, [heir.id]: '' } });
@@ -46,78 +46,93 @@ function leavingTo(before: Replica, heir: Member): Replica {
  * Makes one attempt. Returns true if the remote member has every write that this replica must send
  * it.
  */
-async function handOver(context: Context, way: Way, signal: AbortSignal): Promise<boolean> {
-  return !isFilling(way) && carry(context, way, signal);
+async function handOver(
+  context: Context,
+  pair: ReplicaPair,
+  signal: AbortSignal,
+): Promise<boolean> {
+  return !needsBackfill(pair) && replicateChanges(context, pair, signal);
 }
 
 /**
  * The caller becomes the heir. A replica that is still being backfilled has served no client, so it
  * leaves immediately.
  */
-export async function answerLeave(context: Context, { table, to }: Way): Promise<News> {
-  const after = await revise(context, table, (now) => {
-    if (now.isProtected) throw protectedReplica();
-    const { state } = selfOf(now);
-    if (state === 'leaving') return now;
-    return state === 'filling' ? withState(now, 'gone') : leavingTo(now, to);
+export async function handleLeave(context: Context, { table, to }: ReplicaPair): Promise<Gossip> {
+  const after = await updateReplica(context, table, (latest) => {
+    if (latest.isProtected) throw replicaProtectedError();
+    const { state } = localMember(latest);
+    if (state === 'leaving') return latest;
+    return state === 'filling' ? withMemberState(latest, 'gone') : startLeaving(latest, to);
   });
-  return newsOf(after);
+  return gossipOf(after);
 }
 
 async function deleteIf(
   context: Context,
   table: Replica,
-  isDue: (now: Replica) => boolean,
+  shouldDelete: (latest: Replica) => boolean,
 ): Promise<void> {
-  await revise(context, table, (now) => (isDue(now) ? { ...now, status: 'DELETING' } : now));
+  await updateReplica(context, table, (latest) =>
+    shouldDelete(latest) ? { ...latest, status: 'DELETING' } : latest,
+  );
 }
 
 const heirOf = (table: Replica): Member | undefined =>
-  othersOf(table).find(({ id }) => id === selfOf(table).heir);
+  remoteMembers(table).find(({ id }) => id === localMember(table).heir);
 
 /**
  * Marks the lost members as gone. A leaving replica whose heir is among them stays and resumes
  * serving.
  */
-export function withoutLost(before: Replica, lost: readonly Member[]): Replica {
-  const table = withMembers(
+export function withoutLostMembers(before: Replica, lost: readonly Member[]): Replica {
+  const table = mergeMembers(
     before,
     lost.map((member) => ({ ...member, state: 'gone' })),
   );
-  const isStranded = selfOf(table).state === 'leaving' && heirOf(table) === undefined;
-  return isStranded ? withState(table, 'active') : table;
+  const hasLostHeir = localMember(table).state === 'leaving' && heirOf(table) === undefined;
+  return hasLostHeir ? withMemberState(table, 'active') : table;
 }
 
 async function leave(context: Context, before: Replica, signal: AbortSignal): Promise<void> {
-  const known = heirOf(before);
-  const table = known === undefined ? before : await greet(context, { table: before, to: known });
-  const [self, heir] = [selfOf(table), heirOf(table)];
-  const isSame = (now: Replica): boolean => selfOf(now).nth === selfOf(before).nth;
+  const knownHeir = heirOf(before);
+  const table =
+    knownHeir === undefined
+      ? before
+      : await sendHeartbeat(context, { table: before, to: knownHeir });
+  const [self, heir] = [localMember(table), heirOf(table)];
+  const isStateUnchanged = (latest: Replica): boolean =>
+    localMember(latest).nth === localMember(before).nth;
   if (heir === undefined || (heir.state === 'leaving' && self.region < heir.region)) {
-    await revise(context, table, (now) => (isSame(now) ? withState(now, 'active') : now));
+    await updateReplica(context, table, (latest) =>
+      isStateUnchanged(latest) ? withMemberState(latest, 'active') : latest,
+    );
     return;
   }
   if (heir.state === 'leaving' || !(await handOver(context, { table, to: heir }, signal))) return;
-  if (isStrong(table)) await context.regions.askMember({ table, to: heir }, 'settle', {});
-  await deleteIf(context, table, isSame);
+  if (isStrong(table)) await context.regions.callMember({ table, to: heir }, 'settle', {});
+  await deleteIf(context, table, isStateUnchanged);
 }
 
 /**
  * Disassociates the replica: it becomes an independent table with its items, once the other members
  * have every write made before the request.
  */
-async function part(context: Context, table: Replica, signal: AbortSignal): Promise<void> {
-  for (const to of othersOf(table)) if (!(await handOver(context, { table, to }, signal))) return;
-  await revise(context, table, (now) =>
-    selfOf(now).state === 'parting' ? withState(now, 'gone') : now,
+async function disassociate(context: Context, table: Replica, signal: AbortSignal): Promise<void> {
+  for (const to of remoteMembers(table))
+    if (!(await handOver(context, { table, to }, signal))) return;
+  await updateReplica(context, table, (latest) =>
+    localMember(latest).state === 'parting' ? withMemberState(latest, 'gone') : latest,
   );
 }
 
 /** Whether this is a witness or an incomplete replica, and no complete replica remains. */
 function isOrphan(table: Replica): boolean {
-  const { state, isWitness } = selfOf(table);
+  const { state, isWitness } = localMember(table);
   if (state !== 'filling' && isWitness !== true) return false;
-  return othersOf(table).every((other) => other.state === 'filling' || other.isWitness === true);
+  return remoteMembers(table).every(
+    (other) => other.state === 'filling' || other.isWitness === true,
+  );
 }
 
 /**
@@ -129,8 +144,8 @@ export async function leaveIfDue(
   table: Replica,
   signal: AbortSignal,
 ): Promise<void> {
-  const { state } = selfOf(table);
+  const { state } = localMember(table);
   if (isOrphan(table)) await deleteIf(context, table, isOrphan);
   else if (state === 'leaving') await leave(context, table, signal);
-  else if (state === 'parting') await part(context, table, signal);
+  else if (state === 'parting') await disassociate(context, table, signal);
 }

@@ -9,48 +9,57 @@
 import { keysOf } from '../../item/indexes.ts';
 import { checkInput } from '../input/checkInput.ts';
 import type { Context, Operation } from '../context.ts';
-import { backupsNotThere, invalidValues, noSuch, validation } from '../errors.ts';
+import { tableNotFoundException, invalidValues, dynamoDbError, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { updateTable } from '../operation/updateTable.ts';
 import { Parameters } from '../input/parameters.ts';
 import { liveStream } from '../stream/streams.ts';
 import type { Member, Replication, Table } from '../table/table.ts';
 import type { TableCalls } from './calls.ts';
-import { statusOf } from './description.ts';
-import { greet } from './greeting.ts';
+import { replicaStatusOf } from './description.ts';
+import { sendHeartbeat } from './heartbeat.ts';
 import {
-  allOrNone,
-  arrived,
+  createMembersOrRollBack,
+  localizeReplication,
   checkJoinable,
   checkRegions,
-  firstReplication,
-  made,
-  planned,
+  initialReplication,
+  markCreated,
+  newPlannedMember,
 } from './joining.ts';
-import { fence, revise } from './record.ts';
-import { hasRecord, isGlobal, othersOf, selfOf, withMembers } from '../table/replication.ts';
+import { fenceReplica, updateReplica } from './record.ts';
+import {
+  hasReplication,
+  isGlobal,
+  remoteMembers,
+  localMember,
+  mergeMembers,
+} from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-const listedMax = 100;
+const defaultListLimit = 100;
 
 /** Whether the table belongs to a legacy global table, possibly as its only member. */
 const isMember = (table: Table | undefined): table is Replica =>
-  hasRecord(table) &&
+  hasReplication(table) &&
   table.status === 'ACTIVE' &&
   table.replication.kind === 'legacy' &&
-  selfOf(table).state !== 'gone';
+  localMember(table).state !== 'gone';
 
 export const membersOf = (table: Replica): readonly Member[] =>
-  [selfOf(table), ...othersOf(table)].sort((a, b) => (a.region < b.region ? -1 : 1));
+  [localMember(table), ...remoteMembers(table)].sort((a, b) => (a.region < b.region ? -1 : 1));
 
-export async function findLegacy({ tables }: Context, given: Parameters): Promise<Replica> {
-  const name = given.neededText('GlobalTableName');
+export async function findLegacyGlobalTable(
+  { tables }: Context,
+  params: Parameters,
+): Promise<Replica> {
+  const name = params.requiredText('GlobalTableName');
   const table = await tables.find(name);
   if (isMember(table)) return table;
-  throw noSuch('GlobalTableNotFoundException', `Global table not found: ${name}`);
+  throw dynamoDbError('GlobalTableNotFoundException', `Global table not found: ${name}`);
 }
 
-function description(table: Replica, status: string, members = membersOf(table)): Json {
+function globalTableDescription(table: Replica, status: string, members = membersOf(table)): Json {
   return {
     GlobalTableDescription: {
       GlobalTableName: table.name,
@@ -59,158 +68,180 @@ function description(table: Replica, status: string, members = membersOf(table))
       CreationDateTime: table.replication.createdMs / 1_000,
       ReplicationGroup: members.map((each) => ({
         RegionName: each.region,
-        ReplicaStatus: statusOf(each),
+        ReplicaStatus: replicaStatusOf(each),
       })),
     },
   };
 }
 
-const exists = (name: string): Error =>
-  noSuch('GlobalTableAlreadyExistsException', `Global table already exists: ${name}`);
+const alreadyExistsError = (name: string): Error =>
+  dynamoDbError('GlobalTableAlreadyExistsException', `Global table already exists: ${name}`);
 
 /** The keys and indexes, which must be the same in all members. */
-const schemaOf = (table: Table): string =>
+const schemaFingerprint = (table: Table): string =>
   JSON.stringify([
     keysOf(table),
-    ...[table.local, table.global].map((all = []) =>
-      all.map((index) => JSON.stringify([index.name, keysOf(index)])).sort(),
+    ...[table.local, table.global].map((indexes = []) =>
+      indexes.map((index) => JSON.stringify([index.name, keysOf(index)])).sort(),
     ),
   ]);
 
 /**
- * Returns the region's table, or throws if it cannot become a member. `like` is a current or future
+ * Returns the region's table, or throws if it cannot become a member. `reference` is a current or future
  * member whose schema it must match.
  */
-async function joinable({ regions }: Context, region: string, like: Table): Promise<Table> {
-  const { name } = like;
-  const found = await regions.askRegion({ region, table: name }, 'look', {});
-  if (found?.table.status !== 'ACTIVE') throw backupsNotThere(`${name} in region ${region}`);
+async function findJoinableTable(
+  { regions }: Context,
+  region: string,
+  reference: Table,
+): Promise<Table> {
+  const { name } = reference;
+  const found = await regions.callRegion({ region, table: name }, 'look', {});
+  if (found?.table.status !== 'ACTIVE') throw tableNotFoundException(`${name} in region ${region}`);
   const { table, isEmpty } = found;
-  const refuse = (why: string): Error => validation(`Table ${name} in region ${region} ${why}`);
-  if (isMember(table) || isGlobal(table)) throw exists(name);
-  if (schemaOf(table) !== schemaOf(like)) throw refuse('has different keys or indexes');
+  const notJoinable = (reason: string): Error =>
+    validation(`Table ${name} in region ${region} ${reason}`);
+  if (isMember(table) || isGlobal(table)) throw alreadyExistsError(name);
+  if (schemaFingerprint(table) !== schemaFingerprint(reference))
+    throw notJoinable('has different keys or indexes');
   if (liveStream(table)?.view !== 'NEW_AND_OLD_IMAGES')
-    throw refuse('must have a stream of NEW_AND_OLD_IMAGES');
-  if (!isEmpty) throw refuse('is not empty');
+    throw notJoinable('must have a stream of NEW_AND_OLD_IMAGES');
+  if (!isEmpty) throw notJoinable('is not empty');
   return table;
 }
 
-export async function answerJoin(
+export async function handleJoin(
   context: Context,
   name: string,
-  asked: TableCalls['join'][0],
+  call: TableCalls['join'][0],
 ): Promise<null> {
-  const before = await context.tables.findMade(name);
-  if (before?.id !== asked.id) throw backupsNotThere(name);
+  const before = await context.tables.findWhenCreated(name);
+  if (before?.id !== call.id) throw tableNotFoundException(name);
   await checkJoinable(context, before);
-  const { members, ...told } = arrived(asked.replication, context.nowMs());
-  const replication = { ...told, members: members.filter(({ id }) => id === told.own) };
-  const table = await context.tables.update(name, (now) => {
-    if (now.id !== asked.id || isMember(now) || isGlobal(now)) throw exists(name);
-    if (now.withdrawn?.includes(told.own)) throw validation('The request was rolled back');
-    return withMembers({ ...now, replication }, members);
+  const { members, ...received } = localizeReplication(call.replication, context.nowMs());
+  const replication = { ...received, members: members.filter(({ id }) => id === received.own) };
+  const table = await context.tables.update(name, (latest) => {
+    if (latest.id !== call.id || isMember(latest) || isGlobal(latest))
+      throw alreadyExistsError(name);
+    if (latest.withdrawn?.includes(received.own)) throw validation('The request was rolled back');
+    return mergeMembers({ ...latest, replication }, members);
   });
-  if (hasRecord(table)) await fence(context, table);
+  if (hasReplication(table)) await fenceReplica(context, table);
   return null;
 }
 
 /**
  * Joins the tables of the given regions. The local region is called in the same way as the others.
  */
-async function join(
+async function joinRegions(
   context: Context,
-  like: Table,
-  first: Replication,
+  reference: Table,
+  baseReplication: Replication,
   regions: readonly string[],
 ): Promise<readonly Member[]> {
-  const { name } = like;
+  const { name } = reference;
   checkRegions(context, regions);
   const ids = new Map<string, string>();
-  for (const region of regions) ids.set(region, (await joinable(context, region, like)).id);
-  const members = regions.map((region) => planned(context, region, 'active'));
-  const make = ({ id, region }: Member): Promise<null> => {
-    const replication = { ...first, own: id, members: [...first.members, ...members] };
-    return context.regions.askRegion({ region, table: name }, 'join', {
+  for (const region of regions)
+    ids.set(region, (await findJoinableTable(context, region, reference)).id);
+  const members = regions.map((region) => newPlannedMember(context, region, 'active'));
+  const createMember = ({ id, region }: Member): Promise<null> => {
+    const replication = {
+      ...baseReplication,
+      own: id,
+      members: [...baseReplication.members, ...members],
+    };
+    return context.regions.callRegion({ region, table: name }, 'join', {
       id: ids.get(region)!,
       replication,
     });
   };
-  return allOrNone(context, { name, members, ids, make }, () => Promise.resolve(members.map(made)));
+  return createMembersOrRollBack(context, { name, members, ids, createMember }, () =>
+    Promise.resolve(members.map(markCreated)),
+  );
 }
 
-export const createGlobalTable: Operation = async (given, context) => {
-  const name = given.neededText('GlobalTableName');
-  const regions = given.each('ReplicationGroup').map((each) => each.text('RegionName') ?? '');
-  const table = await context.tables.findMade(name);
-  if (table === undefined) throw backupsNotThere(name);
-  if (new Set(regions).size < regions.length || !regions.includes(context.regions.own))
+export const createGlobalTable: Operation = async (params, context) => {
+  const name = params.requiredText('GlobalTableName');
+  const regions = params
+    .nestedList('ReplicationGroup')
+    .map((each) => each.text('RegionName') ?? '');
+  const table = await context.tables.findWhenCreated(name);
+  if (table === undefined) throw tableNotFoundException(name);
+  if (new Set(regions).size < regions.length || !regions.includes(context.regions.localRegion))
     throw invalidValues(
-      `ReplicationGroup must name each region once, including this one: ${context.regions.own}`,
+      `ReplicationGroup must name each region once, including this one: ${context.regions.localRegion}`,
     );
-  const first = { ...firstReplication(context, table, 'legacy'), members: [] };
+  const baseReplication = { ...initialReplication(context, table, 'legacy'), members: [] };
   // Regions are joined in sorted order, so the first region decides between two concurrent
   // requests.
-  await join(context, table, first, regions.sort());
-  return description(await findLegacy(context, given), 'CREATING');
+  await joinRegions(context, table, baseReplication, regions.sort());
+  return globalTableDescription(await findLegacyGlobalTable(context, params), 'CREATING');
 };
 
-export const describeGlobalTable: Operation = async (given, context) =>
-  description(await findLegacy(context, given), 'ACTIVE');
+export const describeGlobalTable: Operation = async (params, context) =>
+  globalTableDescription(await findLegacyGlobalTable(context, params), 'ACTIVE');
 
-export const updateGlobalTable: Operation = async (given, context) => {
-  const before = await findLegacy(context, given);
+export const updateGlobalTable: Operation = async (params, context) => {
+  const before = await findLegacyGlobalTable(context, params);
   const regionsOf = (kind: string): readonly string[] => [
     ...new Set(
-      given.each('ReplicaUpdates').flatMap((each) => each.inner(kind)?.text('RegionName') ?? []),
+      params
+        .nestedList('ReplicaUpdates')
+        .flatMap((each) => each.nested(kind)?.text('RegionName') ?? []),
     ),
   ];
   const memberIn = (region: string): Member | undefined =>
     membersOf(before).find((each) => each.region === region);
-  const there = regionsOf('Create').find(memberIn);
-  if (there !== undefined)
-    throw noSuch('ReplicaAlreadyExistsException', `Replica already exists: ${there}`);
-  const gone = regionsOf('Delete').map((region): Member => {
+  const duplicate = regionsOf('Create').find(memberIn);
+  if (duplicate !== undefined)
+    throw dynamoDbError('ReplicaAlreadyExistsException', `Replica already exists: ${duplicate}`);
+  const removed = regionsOf('Delete').map((region): Member => {
     const member = memberIn(region);
     if (member === undefined)
-      throw noSuch('ReplicaNotFoundException', `Replica not found: ${region}`);
+      throw dynamoDbError('ReplicaNotFoundException', `Replica not found: ${region}`);
     return { ...member, state: 'gone' };
   });
-  const added = await join(context, before, before.replication, regionsOf('Create'));
-  const table = await revise(context, before, (now) => withMembers(now, [...added, ...gone]));
+  const added = await joinRegions(context, before, before.replication, regionsOf('Create'));
+  const table = await updateReplica(context, before, (latest) =>
+    mergeMembers(latest, [...added, ...removed]),
+  );
   // Members that miss this update learn of it from their next heartbeat.
-  await Promise.allSettled(othersOf(before).map((to) => greet(context, { table, to })));
-  return description(
+  await Promise.allSettled(
+    remoteMembers(before).map((to) => sendHeartbeat(context, { table, to })),
+  );
+  return globalTableDescription(
     table,
     'UPDATING',
     table.replication.members.filter(({ state }) => state !== 'gone'),
   );
 };
 
-export const listGlobalTables: Operation = async (given, { tables }) => {
-  const after = given.text('ExclusiveStartGlobalTableName') ?? '';
-  const region = given.text('RegionName');
-  const isThere = (table: Replica): boolean =>
+export const listGlobalTables: Operation = async (params, { tables }) => {
+  const after = params.text('ExclusiveStartGlobalTableName') ?? '';
+  const region = params.text('RegionName');
+  const matchesRegion = (table: Replica): boolean =>
     region === undefined || membersOf(table).some((each) => each.region === region);
-  const all = (await tables.readAll())
+  const matching = (await tables.readAll())
     .filter(isMember)
-    .filter((table) => table.name > after && isThere(table));
-  const page = all.slice(0, given.whole('Limit') ?? listedMax);
+    .filter((table) => table.name > after && matchesRegion(table));
+  const page = matching.slice(0, params.integer('Limit') ?? defaultListLimit);
   return {
     GlobalTables: page.map((table) => ({
       GlobalTableName: table.name,
       ReplicationGroup: membersOf(table).map((each) => ({ RegionName: each.region })),
     })),
-    ...(page.length < all.length && { LastEvaluatedGlobalTableName: page.at(-1)!.name }),
+    ...(page.length < matching.length && { LastEvaluatedGlobalTableName: page.at(-1)!.name }),
   };
 };
 
-export async function answerUpdate(
+export async function handleUpdate(
   context: Context,
   name: string,
-  asked: TableCalls['update'][0],
+  call: TableCalls['update'][0],
 ): Promise<null> {
-  const request = { ...asked.request, TableName: name };
-  await findLegacy(context, new Parameters({ GlobalTableName: name }));
+  const request = { ...call.request, TableName: name };
+  await findLegacyGlobalTable(context, new Parameters({ GlobalTableName: name }));
   checkInput('UpdateTable', request);
   await updateTable(new Parameters(request), context, { isSecure: false });
   return null;

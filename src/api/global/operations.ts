@@ -12,20 +12,20 @@ import {
   updateGlobalTableSettings,
   updateTableReplicaAutoScaling,
 } from './replicaSettings.ts';
-import { tellAway } from './replicaUpdates.ts';
+import { rethrowRegionError } from './replicaUpdates.ts';
 
-const asking =
+const withRegionErrors =
   (operation: Operation): Operation =>
-  (given, context, caller) =>
-    Promise.resolve(operation(given, context, caller)).catch(tellAway);
+  (params, context, caller) =>
+    Promise.resolve(operation(params, context, caller)).catch(rethrowRegionError);
 
 export const globalOperations: Readonly<Record<string, Operation>> = {
-  CreateGlobalTable: asking(createGlobalTable),
+  CreateGlobalTable: withRegionErrors(createGlobalTable),
   DescribeGlobalTable: describeGlobalTable,
-  DescribeGlobalTableSettings: asking(describeGlobalTableSettings),
+  DescribeGlobalTableSettings: withRegionErrors(describeGlobalTableSettings),
   DescribeTableReplicaAutoScaling: describeTableReplicaAutoScaling,
   ListGlobalTables: listGlobalTables,
-  UpdateGlobalTable: asking(updateGlobalTable),
-  UpdateGlobalTableSettings: asking(updateGlobalTableSettings),
+  UpdateGlobalTable: withRegionErrors(updateGlobalTable),
+  UpdateGlobalTableSettings: withRegionErrors(updateGlobalTableSettings),
   UpdateTableReplicaAutoScaling: updateTableReplicaAutoScaling,
 };

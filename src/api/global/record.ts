@@ -3,37 +3,47 @@ import { GroupGone } from '../../services/requests/client.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import type { Table } from '../table/table.ts';
-import { hasRecord, isFenced, isStrong, selfOf, withReplication } from '../table/replication.ts';
+import {
+  hasReplication,
+  isFenced,
+  isStrong,
+  localMember,
+  withReplication,
+} from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
 /**
  * Whether the table now stored under the name is still the same member of the same global table.
  */
-const isSame = (now: Table | undefined, before: Replica): now is Replica =>
-  hasRecord(now) && now.status === 'ACTIVE' && now.replication.own === before.replication.own;
+const isSameReplica = (latest: Table | undefined, before: Replica): latest is Replica =>
+  hasReplication(latest) &&
+  latest.status === 'ACTIVE' &&
+  latest.replication.own === before.replication.own;
 
 /**
  * Rereads the replica's record; 'lately' allows a recently cached one. Throws `GroupGone` if the
  * replica no longer exists.
  */
-export async function current(
+export async function reloadReplica(
   { tables }: Context,
   table: Replica,
-  when: 'now' | 'lately' = 'now',
+  freshness: 'now' | 'lately' = 'now',
 ): Promise<Replica> {
-  const found = await tables.withId(table.name, table.id, when === 'now');
-  if (!isSame(found, table)) throw new GroupGone(`the replica of ${table.name} is gone`);
+  const found = await tables.findById(table.name, table.id, freshness === 'now');
+  if (!isSameReplica(found, table)) throw new GroupGone(`the replica of ${table.name} is gone`);
   return found;
 }
 
 /** Applies `change` to the stored record and returns the result. */
-export async function revise(
+export async function updateReplica(
   { tables }: Context,
   table: Replica,
-  change: (now: Replica) => Replica,
+  change: (latest: Replica) => Replica,
 ): Promise<Replica> {
   let after = table;
-  await tables.update(table.name, (now) => (isSame(now, table) ? (after = change(now)) : now));
+  await tables.update(table.name, (latest) =>
+    isSameReplica(latest, table) ? (after = change(latest)) : latest,
+  );
   return after;
 }
 
@@ -42,13 +52,13 @@ export async function revise(
  * the replica no longer accepts transactions, this also finishes the open ones, because a commit is
  * allowed through any fence.
  */
-export async function fence(context: Context, table: Replica): Promise<Replica> {
+export async function fenceReplica(context: Context, table: Replica): Promise<Replica> {
   if (isFenced(table)) return table;
   const { since } = table.replication;
   await raiseFence(context.items, table.id, since);
-  if (isStrong(table) || selfOf(table).state === 'leaving')
-    await context.transactions.sweep.endAllOf(table.id);
-  return revise(context, table, (now) =>
-    now.replication.fenced < since ? withReplication(now, { fenced: since }) : now,
+  if (isStrong(table) || localMember(table).state === 'leaving')
+    await context.transactions.sweep.finishAllOnTable(table.id);
+  return updateReplica(context, table, (latest) =>
+    latest.replication.fenced < since ? withReplication(latest, { fenced: since }) : latest,
   );
 }

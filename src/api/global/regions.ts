@@ -6,26 +6,26 @@
  * - Every call has a timeout.
  * - The number of pending calls to each region is bounded, even if the region is unreachable.
  */
-import { callMs } from '../../services/global/regionWire.ts';
+import { regionCallTimeoutMs } from '../../services/global/regionWire.ts';
 import type { RegionWire } from '../../services/global/regionWire.ts';
 import { Unavailable } from '../../services/requests/client.ts';
-import type { Clock } from '../../world/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import { ApiError } from '../errors.ts';
 import type { Member, Table } from '../table/table.ts';
 import type { Call, MemberCalls, Reply, TableCalls } from './calls.ts';
-import type { Link } from './link.ts';
-import { globalName, nameAt } from '../table/replication.ts';
+import type { ReplicationLink } from './link.ts';
+import { globalName, memberTableName } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-const callsMax = 1_024;
+const pendingCallsMax = 1_024;
 
 /** The region did not respond, so it is unknown whether the call had an effect. */
-export class RegionAway extends Unavailable {
+export class RegionUnreachable extends Unavailable {
   override readonly name = 'RegionUnreachable';
   readonly region: string;
 
-  constructor(region: string, why: string) {
-    super(`region ${region} does not answer: ${why}`);
+  constructor(region: string, reason: string) {
+    super(`region ${region} does not answer: ${reason}`);
     this.region = region;
   }
 }
@@ -34,79 +34,90 @@ export class MemberAbsent extends Unavailable {
   override readonly name = 'MemberAbsent';
 }
 
-function answerIn(region: string, reply: Reply): unknown {
+function unwrapReply(region: string, reply: Reply): unknown {
   if (reply.is === 'answer') return reply.answer;
   if (reply.is === 'absent') throw new MemberAbsent(`region ${region} has no such replica`);
   const { __type: type, message } = reply.body;
-  if (reply.status >= 500) throw new RegionAway(region, String(message));
+  if (reply.status >= 500) throw new RegionUnreachable(region, String(message));
   throw new ApiError(String(type), `In region ${region}: ${String(message)}`);
 }
 
 export class Regions {
   /** This endpoint's links to remote members, by member id. */
-  readonly links = new Map<string, Link>();
+  readonly links = new Map<string, ReplicationLink>();
   /**
    * The write queues of strongly consistent tables, by item key: the last write queued at this
    * endpoint, and the length of the queue.
    */
-  readonly turns = new Map<string, { readonly last: Promise<unknown>; readonly count: number }>();
-  readonly #wire: RegionWire | undefined;
+  readonly writeQueues = new Map<
+    string,
+    { readonly last: Promise<unknown>; readonly count: number }
+  >();
+  readonly #transport: RegionWire | undefined;
   readonly #clock: Clock;
-  readonly #waiting = new Map<string, number>();
+  readonly #pendingCalls = new Map<string, number>();
 
-  /** `wire` is the transport. It is undefined if there are no other regions. */
-  constructor(wire: RegionWire | undefined, clock: Clock) {
-    this.#wire = wire;
+  /** `transport` is the transport. It is undefined if there are no other regions. */
+  constructor(transport: RegionWire | undefined, clock: Clock) {
+    this.#transport = transport;
     this.#clock = clock;
   }
 
-  get own(): string {
-    return this.#wire?.own ?? 'local';
+  get localRegion(): string {
+    return this.#transport?.own ?? 'local';
   }
 
   get names(): readonly string[] {
-    return this.#wire?.names() ?? [];
+    return this.#transport?.names() ?? [];
   }
 
-  askMember<K extends keyof MemberCalls>(
+  callMember<K extends keyof MemberCalls>(
     { table, to }: { readonly table: Replica; readonly to: Member },
-    is: K,
-    asked: MemberCalls[K][0],
+    method: K,
+    request: MemberCalls[K][0],
   ): Promise<MemberCalls[K][1]> {
-    const name = nameAt(to, globalName(table));
-    const call = { is, table: name, from: table.replication.own, to: to.id, asked };
+    const name = memberTableName(to, globalName(table));
+    const call = {
+      is: method,
+      table: name,
+      from: table.replication.own,
+      to: to.id,
+      asked: request,
+    };
     return this.#call(to.region, call) as Promise<MemberCalls[K][1]>;
   }
 
-  askRegion<K extends keyof TableCalls>(
+  callRegion<K extends keyof TableCalls>(
     { region, table }: { readonly region: string; readonly table: string },
-    is: K,
-    asked: TableCalls[K][0],
+    method: K,
+    request: TableCalls[K][0],
   ): Promise<TableCalls[K][1]> {
-    return this.#call(region, { is, table, asked }) as Promise<TableCalls[K][1]>;
+    return this.#call(region, { is: method, table, asked: request }) as Promise<TableCalls[K][1]>;
   }
 
   async #call(region: string, call: Call): Promise<unknown> {
     if (!this.names.includes(region))
-      throw new RegionAway(region, "it is not in this endpoint's --regions file");
-    const waiting = this.#waiting.get(region) ?? 0;
-    if (waiting >= callsMax)
-      throw new RegionAway(region, `${callsMax} calls to it are already pending`);
-    this.#waiting.set(region, waiting + 1);
+      throw new RegionUnreachable(region, "it is not in this endpoint's --regions file");
+    const pending = this.#pendingCalls.get(region) ?? 0;
+    if (pending >= pendingCallsMax)
+      throw new RegionUnreachable(region, `${pendingCallsMax} calls to it are already pending`);
+    this.#pendingCalls.set(region, pending + 1);
     try {
-      return answerIn(region, await this.#inTime(region, JSON.stringify(call)));
+      return unwrapReply(region, await this.#callWithTimeout(region, JSON.stringify(call)));
     } finally {
-      this.#waiting.set(region, this.#waiting.get(region)! - 1);
+      this.#pendingCalls.set(region, this.#pendingCalls.get(region)! - 1);
     }
   }
 
-  #inTime(region: string, text: string): Promise<Reply> {
-    return new Promise((done, failed) => {
-      const away = (why: string): void => failed(new RegionAway(region, why));
-      const timer = this.#clock.after(callMs, () => away(`no answer in ${callMs} ms`));
-      this.#wire!.call(region, text)
-        .then((answer) => done(JSON.parse(answer) as Reply))
-        .catch((error: Error) => away(error.message))
+  #callWithTimeout(region: string, text: string): Promise<Reply> {
+    return new Promise((resolve, reject) => {
+      const fail = (reason: string): void => reject(new RegionUnreachable(region, reason));
+      const timer = this.#clock.after(regionCallTimeoutMs, () =>
+        fail(`no answer in ${regionCallTimeoutMs} ms`),
+      );
+      this.#transport!.call(region, text)
+        .then((response) => resolve(JSON.parse(response) as Reply))
+        .catch((error: Error) => fail(error.message))
         .finally(() => timer.cancel());
     });
   }

@@ -3,71 +3,85 @@
  * implemented: it is always reported as disabled, and a request to enable it is rejected.
  */
 import type { Context, Operation } from '../context.ts';
-import { invalidValues, noSuch, notThere, notYet, tableNotThere } from '../errors.ts';
+import {
+  invalidValues,
+  dynamoDbError,
+  resourceNotFound,
+  notSupported,
+  tableNotFound,
+} from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { writtenIndexes } from '../indexes/indexing.ts';
+import { liveGlobalIndexes } from '../indexes/indexing.ts';
 import type { Parameters } from '../input/parameters.ts';
-import type { Member, Table, UnitsASecond } from '../table/table.ts';
-import { statusOf } from './description.ts';
-import { findLegacy, membersOf } from './legacy.ts';
+import type { Member, Table, UnitsPerSecond } from '../table/table.ts';
+import { replicaStatusOf } from './description.ts';
+import { findLegacyGlobalTable, membersOf } from './legacy.ts';
 import { isGlobal } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
-const off = { AutoScalingDisabled: true, ScalingPolicies: [] };
+const autoScalingDisabled = { AutoScalingDisabled: true, ScalingPolicies: [] };
 
 /**
  * Throws if a request enables auto scaling. `name` is the parameter that may hold an
  * `AutoScalingSettingsUpdate`.
  */
-function refuseScaling(all: readonly Parameters[], name: string): void {
-  const updates = all.flatMap((given) => given.inner(name) ?? []);
+function rejectAutoScaling(structures: readonly Parameters[], name: string): void {
+  const updates = structures.flatMap((params) => params.nested(name) ?? []);
   if (updates.some((update) => update.flag('AutoScalingDisabled') !== true))
-    throw notYet('Auto scaling');
+    throw notSupported('Auto scaling');
 }
 
-interface Found {
+interface MemberTable {
   readonly member: Member;
   readonly table: Table;
 }
 
-function tablesOf({ regions }: Context, own: Replica): Promise<readonly Found[]> {
-  const find = async (member: Member): Promise<Found> => {
-    const found = await regions.askRegion({ region: member.region, table: own.name }, 'look', {});
+function fetchMemberTables(
+  { regions }: Context,
+  localReplica: Replica,
+): Promise<readonly MemberTable[]> {
+  const find = async (member: Member): Promise<MemberTable> => {
+    const found = await regions.callRegion(
+      { region: member.region, table: localReplica.name },
+      'look',
+      {},
+    );
     if (found === null)
-      throw noSuch('ReplicaNotFoundException', `Replica not found: ${member.region}`);
+      throw dynamoDbError('ReplicaNotFoundException', `Replica not found: ${member.region}`);
     return { member, table: found.table };
   };
-  return Promise.all(membersOf(own).map(find));
+  return Promise.all(membersOf(localReplica).map(find));
 }
 
-const unitsDescription = (of: string, units: UnitsASecond | undefined): Json => ({
-  [`${of}ProvisionedReadCapacityUnits`]: units?.read ?? 0,
-  [`${of}ProvisionedWriteCapacityUnits`]: units?.write ?? 0,
+const unitsDescription = (prefix: string, units: UnitsPerSecond | undefined): Json => ({
+  [`${prefix}ProvisionedReadCapacityUnits`]: units?.read ?? 0,
+  [`${prefix}ProvisionedWriteCapacityUnits`]: units?.write ?? 0,
 });
 
-const scalingDescription = (of: string): Json => ({
-  [`${of}ProvisionedReadCapacityAutoScalingSettings`]: off,
-  [`${of}ProvisionedWriteCapacityAutoScalingSettings`]: off,
+const scalingDescription = (prefix: string): Json => ({
+  [`${prefix}ProvisionedReadCapacityAutoScalingSettings`]: autoScalingDisabled,
+  [`${prefix}ProvisionedWriteCapacityAutoScalingSettings`]: autoScalingDisabled,
 });
 
 const indexesDescription = (table: Table, hasUnits: boolean): readonly Json[] =>
-  writtenIndexes(table).map(({ name, work, throughput }) => ({
+  liveGlobalIndexes(table).map(({ name, work, throughput }) => ({
     IndexName: name,
     IndexStatus: work === undefined ? 'ACTIVE' : 'CREATING',
     ...(hasUnits && unitsDescription('', throughput)),
     ...scalingDescription(''),
   }));
 
-const modeOf = ({ throughput }: Table): string => (throughput ? 'PROVISIONED' : 'PAY_PER_REQUEST');
+const billingModeOf = ({ throughput }: Table): string =>
+  throughput ? 'PROVISIONED' : 'PAY_PER_REQUEST';
 
-export const describeGlobalTableSettings: Operation = async (given, context) => {
-  const own = await findLegacy(context, given);
+export const describeGlobalTableSettings: Operation = async (params, context) => {
+  const localReplica = await findLegacyGlobalTable(context, params);
   return {
-    GlobalTableName: own.name,
-    ReplicaSettings: (await tablesOf(context, own)).map(({ member, table }) => ({
+    GlobalTableName: localReplica.name,
+    ReplicaSettings: (await fetchMemberTables(context, localReplica)).map(({ member, table }) => ({
       RegionName: member.region,
-      ReplicaStatus: statusOf(member),
-      ReplicaBillingModeSummary: { BillingMode: modeOf(table) },
+      ReplicaStatus: replicaStatusOf(member),
+      ReplicaBillingModeSummary: { BillingMode: billingModeOf(table) },
       ...unitsDescription('Replica', table.throughput),
       ...scalingDescription('Replica'),
       ...(table.global && { ReplicaGlobalSecondaryIndexSettings: indexesDescription(table, true) }),
@@ -82,12 +96,12 @@ type Units = Record<'read' | 'write', number | undefined>;
  * Returns the new ProvisionedThroughput parameter, or undefined if the throughput does not change.
  */
 function throughputAfter(
-  before: UnitsASecond | undefined,
-  asked: Units,
+  before: UnitsPerSecond | undefined,
+  requested: Units,
   isProvisioned: boolean,
 ): Json | undefined {
-  const { read = before?.read, write = before?.write } = asked;
-  if (!isProvisioned && (asked.read ?? asked.write) === undefined) return undefined;
+  const { read = before?.read, write = before?.write } = requested;
+  if (!isProvisioned && (requested.read ?? requested.write) === undefined) return undefined;
   if (!isProvisioned || read === undefined || write === undefined)
     throw invalidValues(
       'Read and write capacity units must both be specified if, and ' +
@@ -97,81 +111,88 @@ function throughputAfter(
   return { ReadCapacityUnits: read, WriteCapacityUnits: write };
 }
 
-const named = (all: readonly Parameters[], by: string, name: string): Parameters | undefined =>
-  all.find((each) => each.text(by) === name);
+const findByField = (
+  structures: readonly Parameters[],
+  field: string,
+  name: string,
+): Parameters | undefined => structures.find((each) => each.text(field) === name);
 
 /** Builds the UpdateTable request for one region. Returns undefined if nothing changes there. */
-function requestFor(given: Parameters, { member, table }: Found): Json | undefined {
-  const own = named(given.each('ReplicaSettingsUpdate'), 'RegionName', member.region);
-  const writes = given.each('GlobalTableGlobalSecondaryIndexSettingsUpdate');
-  const reads = own?.each('ReplicaGlobalSecondaryIndexSettingsUpdate') ?? [];
-  const indexes = writtenIndexes(table);
-  for (const name of [...writes, ...reads].map((each) => each.neededText('IndexName')))
+function buildUpdateRequest(params: Parameters, { member, table }: MemberTable): Json | undefined {
+  const regionUpdate = findByField(
+    params.nestedList('ReplicaSettingsUpdate'),
+    'RegionName',
+    member.region,
+  );
+  const writes = params.nestedList('GlobalTableGlobalSecondaryIndexSettingsUpdate');
+  const reads = regionUpdate?.nestedList('ReplicaGlobalSecondaryIndexSettingsUpdate') ?? [];
+  const indexes = liveGlobalIndexes(table);
+  for (const name of [...writes, ...reads].map((each) => each.requiredText('IndexName')))
     if (!indexes.some((index) => index.name === name))
-      throw noSuch('IndexNotFoundException', `Index not found: ${name}`);
-  const mode = given.text('GlobalTableBillingMode') ?? modeOf(table);
+      throw dynamoDbError('IndexNotFoundException', `Index not found: ${name}`);
+  const mode = params.text('GlobalTableBillingMode') ?? billingModeOf(table);
   const updates = indexes.flatMap(({ name, throughput }) => {
-    const read = named(reads, 'IndexName', name)?.whole('ProvisionedReadCapacityUnits');
-    const write = named(writes, 'IndexName', name)?.whole('ProvisionedWriteCapacityUnits');
+    const read = findByField(reads, 'IndexName', name)?.integer('ProvisionedReadCapacityUnits');
+    const write = findByField(writes, 'IndexName', name)?.integer('ProvisionedWriteCapacityUnits');
     const units = throughputAfter(throughput, { read, write }, mode === 'PROVISIONED');
     return units ? { Update: { IndexName: name, ProvisionedThroughput: units } } : [];
   });
-  const read = own?.whole('ReplicaProvisionedReadCapacityUnits');
-  const write = given.whole('GlobalTableProvisionedWriteCapacityUnits');
+  const read = regionUpdate?.integer('ReplicaProvisionedReadCapacityUnits');
+  const write = params.integer('GlobalTableProvisionedWriteCapacityUnits');
   const request = {
-    BillingMode: mode === modeOf(table) ? undefined : mode,
+    BillingMode: mode === billingModeOf(table) ? undefined : mode,
     ProvisionedThroughput: throughputAfter(
       table.throughput,
       { read, write },
       mode === 'PROVISIONED',
     ),
-    TableClass: own?.text('ReplicaTableClass'),
+    TableClass: regionUpdate?.text('ReplicaTableClass'),
     GlobalSecondaryIndexUpdates: updates.length === 0 ? undefined : updates,
   };
   return Object.values(request).some((each) => each !== undefined) ? request : undefined;
 }
 
-export const updateGlobalTableSettings: Operation = async (given, context, caller) => {
-  const own = await findLegacy(context, given);
-  const replicas = given.each('ReplicaSettingsUpdate');
-  const ofIndexes = replicas.flatMap((each) =>
-    each.each('ReplicaGlobalSecondaryIndexSettingsUpdate'),
+export const updateGlobalTableSettings: Operation = async (params, context, caller) => {
+  const localReplica = await findLegacyGlobalTable(context, params);
+  const replicas = params.nestedList('ReplicaSettingsUpdate');
+  const indexUpdates = replicas.flatMap((each) =>
+    each.nestedList('ReplicaGlobalSecondaryIndexSettingsUpdate'),
   );
-  refuseScaling([given], 'GlobalTableProvisionedWriteCapacityAutoScalingSettingsUpdate');
-  refuseScaling(
-    given.each('GlobalTableGlobalSecondaryIndexSettingsUpdate'),
+  rejectAutoScaling([params], 'GlobalTableProvisionedWriteCapacityAutoScalingSettingsUpdate');
+  rejectAutoScaling(
+    params.nestedList('GlobalTableGlobalSecondaryIndexSettingsUpdate'),
     'ProvisionedWriteCapacityAutoScalingSettingsUpdate',
   );
-  refuseScaling(replicas, 'ReplicaProvisionedReadCapacityAutoScalingSettingsUpdate');
-  refuseScaling(ofIndexes, 'ProvisionedReadCapacityAutoScalingSettingsUpdate');
-  for (const region of replicas.map((each) => each.neededText('RegionName')))
-    if (!membersOf(own).some((member) => member.region === region))
-      throw noSuch('ReplicaNotFoundException', `Replica not found: ${region}`);
-  const requests = (await tablesOf(context, own)).map(
-    (found) => [found.member.region, requestFor(given, found)] as const,
+  rejectAutoScaling(replicas, 'ReplicaProvisionedReadCapacityAutoScalingSettingsUpdate');
+  rejectAutoScaling(indexUpdates, 'ProvisionedReadCapacityAutoScalingSettingsUpdate');
+  for (const region of replicas.map((each) => each.requiredText('RegionName')))
+    if (!membersOf(localReplica).some((member) => member.region === region))
+      throw dynamoDbError('ReplicaNotFoundException', `Replica not found: ${region}`);
+  const requests = (await fetchMemberTables(context, localReplica)).map(
+    (found) => [found.member.region, buildUpdateRequest(params, found)] as const,
   );
   for (const [region, request] of requests)
     if (request !== undefined)
-      await context.regions.askRegion({ region, table: own.name }, 'update', { request });
-  return describeGlobalTableSettings(given, context, caller);
+      await context.regions.callRegion({ region, table: localReplica.name }, 'update', { request });
+  return describeGlobalTableSettings(params, context, caller);
 };
 
-async function findCurrent({ tables }: Context, given: Parameters): Promise<Replica> {
-  const name = given.neededText('TableName');
+async function findNonLegacyGlobalTable({ tables }: Context, params: Parameters): Promise<Replica> {
+  const name = params.requiredText('TableName');
   const table = await tables.find(name);
-  if (table === undefined) throw tableNotThere(name);
+  if (table === undefined) throw tableNotFound(name);
   if (isGlobal(table) && table.replication.kind !== 'legacy') return table;
-  throw notThere(`Global table with name: '${table.name}' does not exist.`);
+  throw resourceNotFound(`Global table with name: '${table.name}' does not exist.`);
 }
 
 const replicasOf = (table: Replica): readonly Member[] =>
   membersOf(table).filter(({ isWitness }) => isWitness !== true);
 
-export const describeTableReplicaAutoScaling: Operation = async (given, context) => {
-  const table = await findCurrent(context, given);
+export const describeTableReplicaAutoScaling: Operation = async (params, context) => {
+  const table = await findNonLegacyGlobalTable(context, params);
   const Replicas = replicasOf(table).map((member) => ({
     RegionName: member.region,
-    ReplicaStatus: statusOf(member),
+    ReplicaStatus: replicaStatusOf(member),
     GlobalSecondaryIndexes: indexesDescription(table, false),
     ...scalingDescription('Replica'),
   }));
@@ -180,20 +201,20 @@ export const describeTableReplicaAutoScaling: Operation = async (given, context)
   };
 };
 
-export const updateTableReplicaAutoScaling: Operation = async (given, context, caller) => {
-  const table = await findCurrent(context, given);
-  const replicas = given.each('ReplicaUpdates');
-  refuseScaling(
-    [given, ...given.each('GlobalSecondaryIndexUpdates')],
+export const updateTableReplicaAutoScaling: Operation = async (params, context, caller) => {
+  const table = await findNonLegacyGlobalTable(context, params);
+  const replicas = params.nestedList('ReplicaUpdates');
+  rejectAutoScaling(
+    [params, ...params.nestedList('GlobalSecondaryIndexUpdates')],
     'ProvisionedWriteCapacityAutoScalingUpdate',
   );
-  refuseScaling(replicas, 'ReplicaProvisionedReadCapacityAutoScalingUpdate');
-  refuseScaling(
-    replicas.flatMap((each) => each.each('ReplicaGlobalSecondaryIndexUpdates')),
+  rejectAutoScaling(replicas, 'ReplicaProvisionedReadCapacityAutoScalingUpdate');
+  rejectAutoScaling(
+    replicas.flatMap((each) => each.nestedList('ReplicaGlobalSecondaryIndexUpdates')),
     'ProvisionedReadCapacityAutoScalingUpdate',
   );
-  for (const region of replicas.map((each) => each.neededText('RegionName')))
+  for (const region of replicas.map((each) => each.requiredText('RegionName')))
     if (!replicasOf(table).some((member) => member.region === region))
-      throw notThere(`Replica not found: ${region}`);
-  return describeTableReplicaAutoScaling(given, context, caller);
+      throw resourceNotFound(`Replica not found: ${region}`);
+  return describeTableReplicaAutoScaling(params, context, caller);
 };

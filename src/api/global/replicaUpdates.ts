@@ -5,48 +5,48 @@
  */
 import type { Context } from '../context.ts';
 import {
-  inUse,
+  resourceInUse,
   invalidValues,
-  notOfStrong,
-  notYet,
-  regionAway,
-  tableNotThere,
+  unsupportedOnStrongTable,
+  notSupported,
+  regionUnavailable,
+  tableNotFound,
   validation,
 } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { liveStream } from '../stream/streams.ts';
 import type { Member, Replication, SettingValues, Table } from '../table/table.ts';
-import { refuseDeleted } from '../table/tables.ts';
-import type { Keys } from './calls.ts';
-import { hear } from './greeting.ts';
+import { requireActive } from '../table/tables.ts';
+import type { ReplicaSchema } from './calls.ts';
+import { applyGossip } from './heartbeat.ts';
 import {
-  allOrNone,
+  createMembersOrRollBack,
   checkJoinable,
   checkRegions,
-  firstReplication,
-  made,
-  planned,
+  initialReplication,
+  markCreated,
+  newPlannedMember,
 } from './joining.ts';
-import { protectedReplica, withoutLost } from './leaving.ts';
-import { fence, revise } from './record.ts';
-import { RegionAway } from './regions.ts';
+import { replicaProtectedError, withoutLostMembers } from './leaving.ts';
+import { fenceReplica, updateReplica } from './record.ts';
+import { RegionUnreachable } from './regions.ts';
 import {
   isGlobal,
   isStrong,
-  nameAt,
-  othersOf,
-  passingStatus,
-  selfOf,
-  withMembers,
+  memberTableName,
+  remoteMembers,
+  transitionalStatus,
+  localMember,
+  mergeMembers,
   withReplication,
-  withState,
+  withMemberState,
 } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 import {
-  given as givenValues,
-  ofIndex,
-  settled,
-  withOwnChanges,
+  definedValues,
+  indexSettingPrefix,
+  withAgreedSettings,
+  withLocalChanges,
   withSettings,
 } from './settings.ts';
 
@@ -56,7 +56,7 @@ interface Action {
   readonly kind: (typeof kinds)[number];
   readonly region: string;
   readonly isWitness: boolean;
-  readonly given: Parameters;
+  readonly params: Parameters;
 }
 
 export interface ReplicaUpdates {
@@ -66,32 +66,34 @@ export interface ReplicaUpdates {
   readonly isStrong: boolean | undefined;
 }
 
-function actionOf(update: Parameters, isWitness: boolean): Action {
-  const possible = kinds.filter((kind) => !isWitness || kind === 'Create' || kind === 'Delete');
-  const [kind, other] = possible.filter((each) => update.has(each));
-  if (kind === undefined || other !== undefined)
-    throw invalidValues(`Each update of a replica must have exactly one of ${possible.join(', ')}`);
-  const given = update.inner(kind)!;
-  if (given.has('KMSMasterKeyId')) throw notYet('KMSMasterKeyId');
+function parseAction(update: Parameters, isWitness: boolean): Action {
+  const allowedKinds = kinds.filter((kind) => !isWitness || kind === 'Create' || kind === 'Delete');
+  const [kind, secondKind] = allowedKinds.filter((each) => update.has(each));
+  if (kind === undefined || secondKind !== undefined)
+    throw invalidValues(
+      `Each update of a replica must have exactly one of ${allowedKinds.join(', ')}`,
+    );
+  const params = update.nested(kind)!;
+  if (params.has('KMSMasterKeyId')) throw notSupported('KMSMasterKeyId');
   return {
     kind,
-    region: given.neededText('RegionName'),
+    region: params.requiredText('RegionName'),
     isWitness,
-    given: isWitness ? given.only([]) : given,
+    params: isWitness ? params.pick([]) : params,
   };
 }
 
 /** Returns undefined if the request has no replica updates. */
-export function readReplicaUpdates(given: Parameters): ReplicaUpdates | undefined {
+export function readReplicaUpdates(params: Parameters): ReplicaUpdates | undefined {
   const actions = [
-    ...given.each('ReplicaUpdates').map((each) => actionOf(each, false)),
-    ...given.each('GlobalTableWitnessUpdates').map((each) => actionOf(each, true)),
+    ...params.nestedList('ReplicaUpdates').map((each) => parseAction(each, false)),
+    ...params.nestedList('GlobalTableWitnessUpdates').map((each) => parseAction(each, true)),
   ];
-  const consistency = given.text('MultiRegionConsistency');
+  const consistency = params.text('MultiRegionConsistency');
   const kind = actions[0]?.kind;
   if (consistency !== undefined && kind !== 'Create')
     throw invalidValues('MultiRegionConsistency can only be specified where replicas are created');
-  const isProtected = given.flag('DisassociationProtectionEnabled');
+  const isProtected = params.flag('DisassociationProtectionEnabled');
   if (isProtected !== undefined && kind !== undefined)
     throw invalidValues(
       'DisassociationProtectionEnabled cannot be changed together with anything else',
@@ -110,82 +112,90 @@ export function readReplicaUpdates(given: Parameters): ReplicaUpdates | undefine
   };
 }
 
-function readsOf(given: Parameters, paid: Pick<Table, 'throughput'>, of = ''): SettingValues {
-  const read = given.inner('ProvisionedThroughputOverride')?.whole('ReadCapacityUnits');
-  const maxRead = given.inner('OnDemandThroughputOverride')?.whole('MaxReadRequestUnits');
-  if ((paid.throughput === undefined ? read : maxRead) !== undefined)
+function parseReadOverrides(
+  params: Parameters,
+  billing: Pick<Table, 'throughput'>,
+  prefix = '',
+): SettingValues {
+  const read = params.nested('ProvisionedThroughputOverride')?.integer('ReadCapacityUnits');
+  const maxRead = params.nested('OnDemandThroughputOverride')?.integer('MaxReadRequestUnits');
+  if ((billing.throughput === undefined ? read : maxRead) !== undefined)
     throw invalidValues('A throughput override must match the billing mode of the table');
-  return givenValues({ [`${of}read`]: read, [`${of}maxRead`]: maxRead });
+  return definedValues({ [`${prefix}read`]: read, [`${prefix}maxRead`]: maxRead });
 }
 
-function overridesOf(table: Table, { given }: Action): SettingValues {
-  const indexes = given.each('GlobalSecondaryIndexes').flatMap((each) => {
-    const name = each.neededText('IndexName');
+function parseOverrides(table: Table, { params }: Action): SettingValues {
+  const indexes = params.nestedList('GlobalSecondaryIndexes').flatMap((each) => {
+    const name = each.requiredText('IndexName');
     if (table.global?.some((index) => index.name === name) !== true)
       throw invalidValues(`The table does not have the specified index: ${name}`);
-    return Object.entries(readsOf(each, table, ofIndex(name)));
+    return Object.entries(parseReadOverrides(each, table, indexSettingPrefix(name)));
   });
-  const tableClass = givenValues({ class: given.text('TableClassOverride') });
-  return { ...readsOf(given, table), ...tableClass, ...Object.fromEntries(indexes) };
+  const tableClass = definedValues({ class: params.text('TableClassOverride') });
+  return { ...parseReadOverrides(params, table), ...tableClass, ...Object.fromEntries(indexes) };
 }
 
 /** The overrides of a new replica replace those of any earlier replica in its region. */
 function withOverrides(context: Context, before: Replica, actions: readonly Action[]): Replica {
-  const table = withOwnChanges(before, context);
+  const table = withLocalChanges(before, context);
   const overrides = { ...table.replication.settings.overrides };
   for (const action of actions) {
-    const kept = action.kind === 'Update' ? overrides[action.region] : {};
-    overrides[action.region] = { ...kept, ...overridesOf(table, action) };
+    const existing = action.kind === 'Update' ? overrides[action.region] : {};
+    overrides[action.region] = { ...existing, ...parseOverrides(table, action) };
   }
-  return settled(withSettings(table, { overrides }, context.nowMs()), context);
+  return withAgreedSettings(withSettings(table, { overrides }, context.nowMs()), context);
 }
 
-function checkStrong(table: Table, { actions }: ReplicaUpdates): void {
-  const refuse = (why: string): Error =>
-    validation(`A global table with MultiRegionConsistency STRONG ${why}`);
-  if (isGlobal(table)) throw refuse('already has three regions and cannot have another');
+function checkStrongRequirements(table: Table, { actions }: ReplicaUpdates): void {
+  const invalid = (reason: string): Error =>
+    validation(`A global table with MultiRegionConsistency STRONG ${reason}`);
+  if (isGlobal(table)) throw invalid('already has three regions and cannot have another');
   if (actions.length !== 2 || actions.every(({ isWitness }) => isWitness))
-    throw refuse(
+    throw invalid(
       'must be created in one request, with two more replicas or with one replica and a witness',
     );
-  if (table.local !== undefined) throw refuse('cannot have local secondary indexes');
-  if (table.timeToLive !== undefined) throw refuse('cannot have a time to live');
+  if (table.local !== undefined) throw invalid('cannot have local secondary indexes');
+  if (table.timeToLive !== undefined) throw invalid('cannot have a time to live');
 }
 
 /** Returns the consistency mode that the table will have, or throws if it is not allowed. */
 function kindAfter(table: Table, updates: ReplicaUpdates): Replication['kind'] {
-  const isToBeStrong = updates.isStrong ?? isStrong(table);
-  if (isGlobal(table) && isToBeStrong !== isStrong(table))
+  const wantsStrong = updates.isStrong ?? isStrong(table);
+  if (isGlobal(table) && wantsStrong !== isStrong(table))
     throw validation('The MultiRegionConsistency of a global table cannot be changed');
-  if (isToBeStrong) checkStrong(table, updates);
+  if (wantsStrong) checkStrongRequirements(table, updates);
   else if (updates.actions.some(({ isWitness }) => isWitness))
     throw validation('Only a global table with MultiRegionConsistency STRONG can have a witness');
-  return isToBeStrong ? 'strong' : 'eventual';
+  return wantsStrong ? 'strong' : 'eventual';
 }
 
-async function checkFree(
+async function checkRegionHasNoTable(
   context: Context,
   table: Table,
   { region, isWitness }: Action,
 ): Promise<void> {
-  if (othersOf(table).some((other) => other.region === region))
+  if (remoteMembers(table).some((member) => member.region === region))
     throw validation(
       `Failed to create a replica in ${region}: the global table has one there already`,
     );
-  const there = { region, table: nameAt({ isWitness }, table.name) };
-  if ((await context.regions.askRegion(there, 'look', {})) !== null)
+  const remoteTable = { region, table: memberTableName({ isWitness }, table.name) };
+  if ((await context.regions.callRegion(remoteTable, 'look', {})) !== null)
     throw validation(
       `Failed to create a replica in ${region}: a table named ${table.name} exists there already`,
     );
 }
 
-function keysFor(table: Table, { isWitness }: Member): Keys {
+function schemaForMember(table: Table, { isWitness }: Member): ReplicaSchema {
   const { partition, sort, local } = table;
   const keys = { partition, ...(sort && { sort }) };
   return isWitness ? keys : { ...keys, ...(local && { local }), view: liveStream(table)?.view };
 }
 
-async function create(context: Context, table: Table, updates: ReplicaUpdates): Promise<Table> {
+async function createReplicas(
+  context: Context,
+  table: Table,
+  updates: ReplicaUpdates,
+): Promise<Table> {
   const { actions } = updates;
   const { name } = table;
   checkRegions(
@@ -193,55 +203,63 @@ async function create(context: Context, table: Table, updates: ReplicaUpdates): 
     actions.map(({ region }) => region),
   );
   const kind = kindAfter(table, updates);
-  const first = isGlobal(table) ? table.replication : firstReplication(context, table, kind);
+  const baseReplication = isGlobal(table)
+    ? table.replication
+    : initialReplication(context, table, kind);
   const { settings } = withOverrides(
     context,
-    { ...table, replication: first },
+    { ...table, replication: baseReplication },
     actions,
   ).replication;
   await checkJoinable(context, table);
-  for (const action of actions) await checkFree(context, table, action);
+  for (const action of actions) await checkRegionHasNoTable(context, table, action);
   const members = actions.map(({ region, isWitness }): Member => {
-    return { ...planned(context, region, 'filling'), ...(isWitness && { isWitness }) };
+    return { ...newPlannedMember(context, region, 'filling'), ...(isWitness && { isWitness }) };
   });
-  const make = (member: Member): Promise<null> => {
+  const createMember = (member: Member): Promise<null> => {
     const replication = {
-      ...first,
+      ...baseReplication,
       own: member.id,
-      sponsor: first.own,
-      members: [...first.members, ...members],
+      sponsor: baseReplication.own,
+      members: [...baseReplication.members, ...members],
       settings,
     };
-    const there = { region: member.region, table: nameAt(member, name) };
-    return context.regions.askRegion(there, 'create', {
-      keys: keysFor(table, member),
+    const remoteTable = { region: member.region, table: memberTableName(member, name) };
+    return context.regions.callRegion(remoteTable, 'create', {
+      keys: schemaForMember(table, member),
       replication,
     });
   };
-  const joined = (now: Table): Replica => {
-    refuseDeleted(now);
-    const isAsItWas = isGlobal(now) ? now.replication.own === first.own : !isGlobal(table);
-    if (now.id !== table.id || !isAsItWas)
-      throw inUse(
+  const addMembers = (latest: Table): Replica => {
+    requireActive(latest);
+    const isSameGlobalTable = isGlobal(latest)
+      ? latest.replication.own === baseReplication.own
+      : !isGlobal(table);
+    if (latest.id !== table.id || !isSameGlobalTable)
+      throw resourceInUse(
         `Attempt to change a resource which is still in use: Replicas are being changed: ${name}`,
       );
-    if (kind === 'strong') checkStrong(now, updates);
-    const replica = { ...now, replication: isGlobal(now) ? now.replication : first };
+    if (kind === 'strong') checkStrongRequirements(latest, updates);
+    const replica = {
+      ...latest,
+      replication: isGlobal(latest) ? latest.replication : baseReplication,
+    };
     return withOverrides(
       context,
-      withMembers(replica, [selfOf(replica), ...members].map(made)),
+      mergeMembers(replica, [localMember(replica), ...members].map(markCreated)),
       actions,
     );
   };
-  return allOrNone(context, { name, members, make }, async () => {
-    const after = await context.tables.update(name, joined);
-    if (after === undefined) throw tableNotThere(name);
+  return createMembersOrRollBack(context, { name, members, createMember }, async () => {
+    const after = await context.tables.update(name, addMembers);
+    if (after === undefined) throw tableNotFound(name);
     return after;
   });
 }
 
 function memberFor(table: Replica, { kind, region, isWitness }: Action): Member {
-  const members = kind === 'Delete' ? othersOf(table) : [selfOf(table), ...othersOf(table)];
+  const members =
+    kind === 'Delete' ? remoteMembers(table) : [localMember(table), ...remoteMembers(table)];
   const found = members.find(
     (each) => each.region === region && (each.isWitness ?? false) === isWitness,
   );
@@ -255,7 +273,7 @@ function memberFor(table: Replica, { kind, region, isWitness }: Action): Member 
  * Deletes members. A region that the operator has removed from the regions file is considered
  * permanently lost, and is not contacted.
  */
-async function remove(
+async function deleteReplicas(
   context: Context,
   before: Replica,
   members: readonly Member[],
@@ -263,23 +281,23 @@ async function remove(
   const { regions } = context;
   if (
     isStrong(before) &&
-    passingStatus(before) === undefined &&
-    members.length < othersOf(before).filter(({ state }) => state !== 'leaving').length
+    transitionalStatus(before) === undefined &&
+    members.length < remoteMembers(before).filter(({ state }) => state !== 'leaving').length
   )
     throw validation(
       'Both other regions of a global table with ' +
         'MultiRegionConsistency STRONG must be deleted together',
     );
-  const reached = members.filter(({ region }) => regions.names.includes(region));
-  for (const member of reached) {
-    const there = { region: member.region, table: nameAt(member, before.name) };
-    if ((await regions.askRegion(there, 'look', {}))?.table.isProtected === true)
-      throw protectedReplica();
+  const reachable = members.filter(({ region }) => regions.names.includes(region));
+  for (const member of reachable) {
+    const remoteTable = { region: member.region, table: memberTableName(member, before.name) };
+    if ((await regions.callRegion(remoteTable, 'look', {}))?.table.isProtected === true)
+      throw replicaProtectedError();
   }
-  const lost = members.filter((each) => !reached.includes(each));
-  let table = await revise(context, before, (now) => withoutLost(now, lost));
-  for (const to of reached)
-    table = await hear(context, table, await regions.askMember({ table, to }, 'leave', {}));
+  const lost = members.filter((each) => !reachable.includes(each));
+  let table = await updateReplica(context, before, (latest) => withoutLostMembers(latest, lost));
+  for (const to of reachable)
+    table = await applyGossip(context, table, await regions.callMember({ table, to }, 'leave', {}));
   return table;
 }
 
@@ -288,7 +306,7 @@ function disassociate(
   table: Replica,
   actions: readonly Action[],
 ): Promise<Table> {
-  if (isStrong(table) || actions.some(({ region }) => region !== selfOf(table).region))
+  if (isStrong(table) || actions.some(({ region }) => region !== localMember(table).region))
     throw validation(
       'Only the local replica of an eventually consistent global table can be disassociated',
     );
@@ -296,47 +314,49 @@ function disassociate(
     throw validation(
       'The replica is protected against disassociation. Set DisassociationProtectionEnabled to false first.',
     );
-  return revise(context, table, (now) =>
-    selfOf(now).state === 'active' ? withState(now, 'parting') : now,
+  return updateReplica(context, table, (latest) =>
+    localMember(latest).state === 'active' ? withMemberState(latest, 'parting') : latest,
   );
 }
 
-function changed(context: Context, table: Table, updates: ReplicaUpdates): Promise<Table> {
+function applyUpdates(context: Context, table: Table, updates: ReplicaUpdates): Promise<Table> {
   const { kind, actions } = updates;
   if (isGlobal(table) && table.replication.kind === 'legacy')
     throw validation(
       'The replicas of a global table of version 2017.11.29 are changed by UpdateGlobalTable',
     );
-  const isOwn = actions.some(({ region }) => region === context.regions.own);
-  if (isOwn && (kind === 'Create' || kind === 'Delete'))
+  const includesLocalRegion = actions.some(({ region }) => region === context.regions.localRegion);
+  if (includesLocalRegion && (kind === 'Create' || kind === 'Delete'))
     throw validation(
       'The local region cannot be added or deleted through ReplicaUpdates. Use CreateTable or DeleteTable.',
     );
-  if (kind === 'Create') return create(context, table, updates);
+  if (kind === 'Create') return createReplicas(context, table, updates);
   if (!isGlobal(table)) throw validation(`Table ${table.name} has no replicas`);
   if (kind === 'Protect' || kind === 'Unprotect') {
-    if (isStrong(table)) throw notOfStrong('Disassociation is');
-    return revise(context, table, (now) => withReplication(now, { mayPart: kind === 'Unprotect' }));
+    if (isStrong(table)) throw unsupportedOnStrongTable('Disassociation is');
+    return updateReplica(context, table, (latest) =>
+      withReplication(latest, { mayPart: kind === 'Unprotect' }),
+    );
   }
   const members = actions.map((action) => memberFor(table, action));
-  if (kind === 'Delete') return remove(context, table, members);
+  if (kind === 'Delete') return deleteReplicas(context, table, members);
   if (kind === 'Disassociate') return disassociate(context, table, actions);
-  return revise(context, table, (now) => withOverrides(context, now, actions));
+  return updateReplica(context, table, (latest) => withOverrides(context, latest, actions));
 }
 
 /**
  * Rethrows an error. An unreachable region becomes an API error that tells the client which region
  * it is.
  */
-export function tellAway(error: unknown): never {
-  throw error instanceof RegionAway ? regionAway(error.message) : error;
+export function rethrowRegionError(error: unknown): never {
+  throw error instanceof RegionUnreachable ? regionUnavailable(error.message) : error;
 }
 
 /**
  * Whether the request deletes only lost regions. That is allowed even during a backfill or a
  * handover, which may be waiting for exactly those regions.
  */
-const deletesLost = ({ regions }: Context, { kind, actions }: ReplicaUpdates): boolean =>
+const deletesOnlyLostRegions = ({ regions }: Context, { kind, actions }: ReplicaUpdates): boolean =>
   kind === 'Delete' && actions.every(({ region }) => !regions.names.includes(region));
 
 export async function updateReplicas(
@@ -344,11 +364,11 @@ export async function updateReplicas(
   name: string,
   updates: ReplicaUpdates,
 ): Promise<Table> {
-  const before = await context.tables.findMade(name);
-  if (before === undefined) throw tableNotThere(name);
-  if (before.status !== 'ACTIVE' || !isGlobal(before) || !deletesLost(context, updates))
-    refuseDeleted(before);
-  const table = await changed(context, before, updates).catch(tellAway);
+  const before = await context.tables.findWhenCreated(name);
+  if (before === undefined) throw tableNotFound(name);
+  if (before.status !== 'ACTIVE' || !isGlobal(before) || !deletesOnlyLostRegions(context, updates))
+    requireActive(before);
+  const table = await applyUpdates(context, before, updates).catch(rethrowRegionError);
   // If a group is unavailable, the background worker completes the fence.
-  return isGlobal(table) ? fence(context, table).catch(() => table) : table;
+  return isGlobal(table) ? fenceReplica(context, table).catch(() => table) : table;
 }

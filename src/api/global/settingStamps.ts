@@ -17,7 +17,7 @@ const settingOf = (name: string): string =>
     .replace(/(^|\/)(read|write|maxRead|maxWrite)$/, '$1capacity')
     .replace(/(^|\/)warm(Read|Write)$/, '$1warm');
 
-const overridesIn = (region: string): string => `overrides ${region}`;
+const overridesSetting = (region: string): string => `overrides ${region}`;
 
 const stampOf = ({ stamps, time, region }: Settings, setting: string): SettingStamp =>
   stamps?.[setting] ?? { time, region };
@@ -25,48 +25,53 @@ const stampOf = ({ stamps, time, region }: Settings, setting: string): SettingSt
 const isLater = (a: SettingStamp, b: SettingStamp): boolean =>
   a.time > b.time || (a.time === b.time && a.region > b.region);
 
-function differing<T>(a: Readonly<Record<string, T>>, b: typeof a): readonly string[] {
+function differingKeys<T>(a: Readonly<Record<string, T>>, b: typeof a): readonly string[] {
   return Object.keys({ ...a, ...b }).filter((name) => !isDeepStrictEqual(a[name], b[name]));
 }
 
-export type Changed = Partial<Pick<Settings, 'values' | 'overrides'>>;
+export type SettingsChange = Partial<Pick<Settings, 'values' | 'overrides'>>;
 
 /**
  * Applies and timestamps a local change. It is ordered after every change that this region has
  * seen, regardless of clock skew.
  */
-export function stamped(before: Settings, changed: Changed, now: SettingStamp): Settings {
-  const after = { ...before, ...changed };
+export function applyStampedChange(
+  before: Settings,
+  change: SettingsChange,
+  stamp: SettingStamp,
+): Settings {
+  const after = { ...before, ...change };
   const stamps = { ...before.stamps };
   const settings = [
-    ...differing(before.values, after.values).map(settingOf),
-    ...differing(before.overrides, after.overrides).map(overridesIn),
+    ...differingKeys(before.values, after.values).map(settingOf),
+    ...differingKeys(before.overrides, after.overrides).map(overridesSetting),
   ];
   for (const setting of settings)
-    stamps[setting] = { ...now, time: Math.max(now.time, stampOf(before, setting).time + 1) };
+    stamps[setting] = { ...stamp, time: Math.max(stamp.time, stampOf(before, setting).time + 1) };
   return { ...after, stamps };
 }
 
-/** Merges received settings into the local ones. Returns `own` itself if nothing is newer. */
-export function merged(own: Settings, told: Settings): Settings {
-  const isTold = (setting: string): boolean =>
-    isLater(stampOf(told, setting), stampOf(own, setting));
-  function later<T>(
+/** Merges received settings into the local ones. Returns `local` itself if nothing is newer. */
+export function mergeSettings(local: Settings, remote: Settings): Settings {
+  const isRemoteNewer = (setting: string): boolean =>
+    isLater(stampOf(remote, setting), stampOf(local, setting));
+  function pickNewer<T>(
     partOf: (settings: Settings) => Readonly<Record<string, T>>,
     settingFor: (name: string) => string,
   ): Record<string, T> {
     return Object.fromEntries([
-      ...Object.entries(partOf(own)).filter(([name]) => !isTold(settingFor(name))),
-      ...Object.entries(partOf(told)).filter(([name]) => isTold(settingFor(name))),
+      ...Object.entries(partOf(local)).filter(([name]) => !isRemoteNewer(settingFor(name))),
+      ...Object.entries(partOf(remote)).filter(([name]) => isRemoteNewer(settingFor(name))),
     ]);
   }
-  if (!isLater(told, own) && !Object.keys(told.stamps ?? {}).some(isTold)) return own;
-  const { time, region } = isLater(told, own) ? told : own;
+  if (!isLater(remote, local) && !Object.keys(remote.stamps ?? {}).some(isRemoteNewer))
+    return local;
+  const { time, region } = isLater(remote, local) ? remote : local;
   return {
     time,
     region,
-    stamps: later(({ stamps = {} }) => stamps, String),
-    values: later<SettingValues[string]>(({ values }) => values, settingOf),
-    overrides: later(({ overrides }) => overrides, overridesIn),
+    stamps: pickNewer(({ stamps = {} }) => stamps, String),
+    values: pickNewer<SettingValues[string]>(({ values }) => values, settingOf),
+    overrides: pickNewer(({ overrides }) => overrides, overridesSetting),
   };
 }

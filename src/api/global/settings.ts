@@ -5,34 +5,37 @@
  * src/api/global/settingStamps.ts.
  */
 import type { Context } from '../context.ts';
-import { writtenIndexes } from '../indexes/indexing.ts';
-import { beginning } from '../indexes/indexWork.ts';
+import { liveGlobalIndexes } from '../indexes/indexing.ts';
+import { newIndexWork } from '../indexes/indexWork.ts';
 import type { Index, Settings, SettingValues, Table } from '../table/table.ts';
-import { isGlobal, selfOf, withReplication } from '../table/replication.ts';
+import { isGlobal, localMember, withReplication } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
-import { merged, stamped } from './settingStamps.ts';
-import type { Changed } from './settingStamps.ts';
+import { mergeSettings, applyStampedChange } from './settingStamps.ts';
+import type { SettingsChange } from './settingStamps.ts';
 
-type Paid = Pick<Index, 'throughput' | 'onDemand' | 'warm'>;
-type Making = Pick<Context, 'newId' | 'nowMs'>;
+type CapacitySettings = Pick<Index, 'throughput' | 'onDemand' | 'warm'>;
+type Generators = Pick<Context, 'newId' | 'nowMs'>;
 
-const indexMark = 'index ';
+const indexDefinitionPrefix = 'index ';
 /** The prefix of the names of an index's settings. */
-export const ofIndex = (name: string): string => `${name}/`;
+export const indexSettingPrefix = (name: string): string => `${name}/`;
 
-export const given = (values: Record<string, string | number | undefined>): SettingValues =>
+export const definedValues = (values: Record<string, string | number | undefined>): SettingValues =>
   Object.fromEntries(
     Object.entries(values).filter(([, value]) => value !== undefined),
   ) as SettingValues;
 
-const paidValues = ({ throughput, onDemand, warm }: Paid, of = ''): SettingValues =>
-  given({
-    [`${of}read`]: throughput?.read,
-    [`${of}write`]: throughput?.write,
-    [`${of}maxRead`]: onDemand?.read,
-    [`${of}maxWrite`]: onDemand?.write,
-    [`${of}warmRead`]: warm?.read,
-    [`${of}warmWrite`]: warm?.write,
+const capacityValues = (
+  { throughput, onDemand, warm }: CapacitySettings,
+  prefix = '',
+): SettingValues =>
+  definedValues({
+    [`${prefix}read`]: throughput?.read,
+    [`${prefix}write`]: throughput?.write,
+    [`${prefix}maxRead`]: onDemand?.read,
+    [`${prefix}maxWrite`]: onDemand?.write,
+    [`${prefix}warmRead`]: warm?.read,
+    [`${prefix}warmWrite`]: warm?.write,
   });
 
 function definitionOf({
@@ -47,19 +50,23 @@ function definitionOf({
   return JSON.stringify({ name, partition, sort, more, projection, included, vector });
 }
 
-export function valuesOf(table: Table): SettingValues {
-  const indexes = writtenIndexes(table).flatMap((index): [string, string | number][] => [
-    [indexMark + index.name, definitionOf(index)],
-    ...Object.entries(paidValues(index, ofIndex(index.name))),
+export function settingValuesOf(table: Table): SettingValues {
+  const indexes = liveGlobalIndexes(table).flatMap((index): [string, string | number][] => [
+    [indexDefinitionPrefix + index.name, definitionOf(index)],
+    ...Object.entries(capacityValues(index, indexSettingPrefix(index.name))),
   ]);
   return {
-    ...paidValues(table),
-    ...given({ class: table.tableClass, timeToLive: table.timeToLive?.attribute }),
+    ...capacityValues(table),
+    ...definedValues({ class: table.tableClass, timeToLive: table.timeToLive?.attribute }),
     ...Object.fromEntries(indexes),
   };
 }
 
-function withPaid<T extends Paid>(before: T, values: SettingValues, of = ''): T {
+function withCapacity<T extends CapacitySettings>(
+  before: T,
+  values: SettingValues,
+  prefix = '',
+): T {
   const { throughput, onDemand: _, warm: __, ...rest } = before;
   const [read, write, maxRead, maxWrite, warmRead, warmWrite] = [
     'read',
@@ -68,7 +75,7 @@ function withPaid<T extends Paid>(before: T, values: SettingValues, of = ''): T 
     'maxWrite',
     'warmRead',
     'warmWrite',
-  ].map((name) => values[of + name] as number | undefined);
+  ].map((name) => values[prefix + name] as number | undefined);
   const isLimited = (maxRead ?? maxWrite) !== undefined;
   return {
     ...rest,
@@ -82,86 +89,107 @@ function withPaid<T extends Paid>(before: T, values: SettingValues, of = ''): T 
  * Gives an index the billing mode of its table. One region may have changed the mode while another
  * created the index.
  */
-function valuesFor({ name, vector }: Index, values: SettingValues): SettingValues {
-  const [read, write] = [`${ofIndex(name)}read`, `${ofIndex(name)}write`];
+function valuesForIndex({ name, vector }: Index, values: SettingValues): SettingValues {
+  const [read, write] = [`${indexSettingPrefix(name)}read`, `${indexSettingPrefix(name)}write`];
   if (values['write'] === undefined || vector !== undefined)
-    return given({ ...values, [write]: undefined });
-  return given({ [read]: values['read'], [write]: values['write'], ...values });
+    return definedValues({ ...values, [write]: undefined });
+  return definedValues({ [read]: values['read'], [write]: values['write'], ...values });
 }
 
 /**
  * Creates and deletes indexes to match the settings, as if a client had requested it here: see
  * src/api/indexes/indexWork.ts.
  */
-function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Making): Table {
+function withIndexes(table: Table, values: SettingValues, { newId, nowMs }: Generators): Table {
   const since = (table.version ?? 0) + 1;
-  const had = writtenIndexes(table).map(definitionOf);
-  const made = Object.entries(values)
-    .filter(([name, definition]) => name.startsWith(indexMark) && !had.includes(String(definition)))
+  const existing = liveGlobalIndexes(table).map(definitionOf);
+  const created = Object.entries(values)
+    .filter(
+      ([name, definition]) =>
+        name.startsWith(indexDefinitionPrefix) && !existing.includes(String(definition)),
+    )
     .map(([, definition]): Index => {
       const index = JSON.parse(String(definition)) as Index;
-      return { ...index, id: newId(), since, work: beginning('made', nowMs()) };
+      return { ...index, id: newId(), since, work: newIndexWork('made', nowMs()) };
     });
-  const global = [...made, ...(table.global ?? [])].map((index): Index => {
+  const global = [...created, ...(table.global ?? [])].map((index): Index => {
     if (index.work?.phase === 'gone') return index;
-    const isKept = values[indexMark + index.name] === definitionOf(index);
-    if (isKept) return withPaid(index, valuesFor(index, values), ofIndex(index.name));
-    return { ...index, work: beginning('gone', nowMs()) };
+    const isStillDefined = values[indexDefinitionPrefix + index.name] === definitionOf(index);
+    if (isStillDefined)
+      return withCapacity(index, valuesForIndex(index, values), indexSettingPrefix(index.name));
+    return { ...index, work: newIndexWork('gone', nowMs()) };
   });
   if (global.length === 0) return table;
-  return { ...table, global, ...(made.length > 0 && { version: since }) };
+  return { ...table, global, ...(created.length > 0 && { version: since }) };
 }
 
 /** Returns the table with the agreed settings of its replication record applied. */
-export function settled(table: Replica, making: Making): Replica {
+export function withAgreedSettings(table: Replica, generators: Generators): Replica {
   const { kind, settings } = table.replication;
-  const { region, isWitness } = selfOf(table);
+  const { region, isWitness } = localMember(table);
   if (kind === 'legacy' || isWitness === true) return table;
   const values = { ...settings.values, ...settings.overrides[region] };
-  const { tableClass: _, timeToLive, ...rest } = withPaid(table, values);
+  const { tableClass: _, timeToLive, ...rest } = withCapacity(table, values);
   const { class: tableClass, timeToLive: attribute } = values;
   const after: Table = {
     ...rest,
     ...(typeof tableClass === 'string' && { tableClass }),
     ...(typeof attribute === 'string' && { timeToLive: { lookedMs: 0, ...timeToLive, attribute } }),
   };
-  return { ...withIndexes(after, values, making), replication: table.replication };
+  return { ...withIndexes(after, values, generators), replication: table.replication };
 }
 
 /** Records a change to the settings as made in this region. */
-export function withSettings(table: Replica, changed: Changed, nowMs: number): Replica {
-  const now = { time: nowMs, region: selfOf(table).region };
-  return withReplication(table, { settings: stamped(table.replication.settings, changed, now) });
+export function withSettings(table: Replica, change: SettingsChange, nowMs: number): Replica {
+  const stamp = { time: nowMs, region: localMember(table).region };
+  return withReplication(table, {
+    settings: applyStampedChange(table.replication.settings, change, stamp),
+  });
 }
 
 /**
  * Records the changes that clients have made to the local table. They apply to all regions, and
  * clear this region's overrides of the same settings.
  */
-export function withOwnChanges(table: Replica, making: Making): Replica {
-  const [is, was] = [valuesOf(table), valuesOf(settled(table, making))];
-  const names = Object.keys({ ...is, ...was }).filter((name) => is[name] !== was[name]);
+export function withLocalChanges(table: Replica, generators: Generators): Replica {
+  const [actual, agreed] = [
+    settingValuesOf(table),
+    settingValuesOf(withAgreedSettings(table, generators)),
+  ];
+  const names = Object.keys({ ...actual, ...agreed }).filter(
+    (name) => actual[name] !== agreed[name],
+  );
   if (names.length === 0) return table;
   const { values, overrides } = table.replication.settings;
-  const { region } = selfOf(table);
-  const each = (of: SettingValues) => Object.fromEntries(names.map((name) => [name, of[name]]));
-  const changed = {
-    values: given({ ...values, ...each(is) }),
-    overrides: { ...overrides, [region]: given({ ...overrides[region], ...each({}) }) },
+  const { region } = localMember(table);
+  const pickChanged = (source: SettingValues) =>
+    Object.fromEntries(names.map((name) => [name, source[name]]));
+  const change = {
+    values: definedValues({ ...values, ...pickChanged(actual) }),
+    overrides: {
+      ...overrides,
+      [region]: definedValues({ ...overrides[region], ...pickChanged({}) }),
+    },
   };
-  return withSettings(table, changed, making.nowMs());
+  return withSettings(table, change, generators.nowMs());
 }
 
 /**
  * For operations that change settings. A heartbeat would also detect the change, but might
  * timestamp it days later.
  */
-export const withChangesStamped = (table: Table, making: Making): Table =>
-  isGlobal(table) ? withOwnChanges(table, making) : table;
+export const withChangesStamped = (table: Table, generators: Generators): Table =>
+  isGlobal(table) ? withLocalChanges(table, generators) : table;
 
-export function withToldSettings(before: Replica, told: Settings, making: Making): Replica {
-  const table = withOwnChanges(before, making);
-  const own = table.replication.settings;
-  const settings = merged(own, told);
-  return settings === own ? table : settled(withReplication(table, { settings }), making);
+export function withRemoteSettings(
+  before: Replica,
+  remote: Settings,
+  generators: Generators,
+): Replica {
+  const table = withLocalChanges(before, generators);
+  const local = table.replication.settings;
+  const settings = mergeSettings(local, remote);
+  return settings === local
+    ? table
+    : withAgreedSettings(withReplication(table, { settings }), generators);
 }

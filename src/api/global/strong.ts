@@ -5,48 +5,50 @@
  * Invariant: a consistent read is an ordinary local read, made after this region has learned every
  * value that was chosen before the read began.
  */
-import { outcomeOf } from '../../item/change.ts';
+import { evaluateChange } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
-import { readStored, storedText } from '../../item/storedText.ts';
-import { endOf, idsBeside } from '../../services/global/copies.ts';
+import { decodeStoredItem, encodeStoredItem } from '../../item/storedText.ts';
+import { keySuffix, companionTableIds } from '../../services/global/copies.ts';
 import { Contended, Proposer } from '../../services/global/proposer.ts';
-import type { Voted } from '../../services/global/copies.ts';
-import type { VoteAsked } from '../../services/global/proposer.ts';
-import { callMs } from '../../services/global/regionWire.ts';
+import type { VoteReply } from '../../services/global/copies.ts';
+import type { VoteRequest } from '../../services/global/proposer.ts';
+import { regionCallTimeoutMs } from '../../services/global/regionWire.ts';
 import { Unavailable } from '../../services/requests/client.ts';
-import type { Changed } from '../../services/requests/itemClient.ts';
-import { ageFromNow } from '../../world/age.ts';
+import type { ChangeResult } from '../../services/requests/itemClient.ts';
+import { ageFromNow } from '../../platform/age.ts';
 import type { Context } from '../context.ts';
-import { notThere, replicatedWriteConflict } from '../errors.ts';
-import type { MemberCalls, Stretch } from './calls.ts';
-import type { Way } from './carrying.ts';
-import { listedUnder, mergeCopy, takeStep } from './itemSteps.ts';
-import { current, fence } from './record.ts';
-import { othersOf, passingStatus, selfOf } from '../table/replication.ts';
+import { resourceNotFound, replicatedWriteConflict } from '../errors.ts';
+import type { MemberCalls, SuffixRange } from './calls.ts';
+import type { ReplicaPair } from './sender.ts';
+import { readMetadataPage, mergeCopy, runReplicaStep } from './itemSteps.ts';
+import { reloadReplica, fenceReplica } from './record.ts';
+import { remoteMembers, transitionalStatus, localMember } from '../table/replication.ts';
 import type { Replica } from '../table/replication.ts';
 
 /** The most writes that may be queued for one item at one endpoint. */
-const turnsMax = 256;
-const readsAtOnce = 50;
+const queuedWritesMax = 256;
+const readBatchSize = 50;
 
 export const vote = (
   context: Context,
   table: Replica,
-  { end, ballot, proposal }: VoteAsked & { readonly end: string },
-): Promise<Voted> => takeStep(context, table, { end, step: { is: 'vote', ballot, proposal } });
+  { end: keySuffix, ballot, proposal }: VoteRequest & { readonly end: string },
+): Promise<VoteReply> =>
+  runReplicaStep(context, table, { end: keySuffix, step: { is: 'vote', ballot, proposal } });
 
-function proposerOf(context: Context, table: Replica, end: string): Proposer {
+function proposerOf(context: Context, table: Replica, keySuffix: string): Proposer {
   const { regions, clock, nowMs } = context;
   return new Proposer({
-    region: selfOf(table).region,
+    region: localMember(table).region,
     clock,
     nowMs,
-    own: (asked) => vote(context, table, { ...asked, end }),
-    others: othersOf(table).map(
-      (to) => (asked) => regions.askMember({ table, to }, 'vote', { ...asked, end }),
+    own: (request) => vote(context, table, { ...request, end: keySuffix }),
+    others: remoteMembers(table).map(
+      (to) => (request) =>
+        regions.callMember({ table, to }, 'vote', { ...request, end: keySuffix }),
     ),
     learn: async (copy) => {
-      if (!(await mergeCopy(context, table, { end, copy })))
+      if (!(await mergeCopy(context, table, { end: keySuffix, copy })))
         throw new Unavailable(
           'the item is locked by a transaction that started before the table became global',
         );
@@ -58,23 +60,25 @@ function proposerOf(context: Context, table: Replica, end: string): Proposer {
  * Runs this endpoint's writes to one item one at a time. Concurrent proposers would only preempt
  * each other's ballots.
  */
-function inTurn<T>(context: Context, key: string, work: () => Promise<T>): Promise<T> {
-  const { turns } = context.regions;
-  const { last = Promise.resolve(), count = 0 } = turns.get(key) ?? {};
-  if (count >= turnsMax) throw new Unavailable(`${turnsMax} writes are already queued for one item`);
+function enqueueWrite<T>(context: Context, key: string, work: () => Promise<T>): Promise<T> {
+  const { writeQueues } = context.regions;
+  const { last = Promise.resolve(), count = 0 } = writeQueues.get(key) ?? {};
+  if (count >= queuedWritesMax)
+    throw new Unavailable(`${queuedWritesMax} writes are already queued for one item`);
   const ageMs = ageFromNow(context);
-  const unlessLate = (): Promise<T> => {
+  const runUnlessExpired = (): Promise<T> => {
     // The client may have timed out and written something else since.
-    if (ageMs() > callMs) throw new Unavailable(`a write was queued for its item for over ${callMs} ms`);
+    if (ageMs() > regionCallTimeoutMs)
+      throw new Unavailable(`a write was queued for its item for over ${regionCallTimeoutMs} ms`);
     return work();
   };
-  const turn = last.then(unlessLate).finally(() => {
-    const left = turns.get(key)!;
-    if (left.count === 1) turns.delete(key);
-    else turns.set(key, { ...left, count: left.count - 1 });
+  const result = last.then(runUnlessExpired).finally(() => {
+    const queue = writeQueues.get(key)!;
+    if (queue.count === 1) writeQueues.delete(key);
+    else writeQueues.set(key, { ...queue, count: queue.count - 1 });
   });
-  turns.set(key, { last: turn.catch(() => undefined), count: count + 1 });
-  return turn;
+  writeQueues.set(key, { last: result.catch(() => undefined), count: count + 1 });
+  return result;
 }
 
 interface StrongChange {
@@ -87,18 +91,27 @@ interface StrongChange {
  * Decides a write by Paxos across regions instead of at the local leader. The result has the same
  * form as the leader's.
  */
-export function changeStrongly(context: Context, o: StrongChange): Promise<Changed> {
-  const decide = (seen: string | null): string | null | undefined => {
-    const outcome = outcomeOf(o.change, seen === null ? undefined : readStored(seen));
+export function applyStrongChange(context: Context, options: StrongChange): Promise<ChangeResult> {
+  const decide = (storedItem: string | null): string | null | undefined => {
+    const outcome = evaluateChange(
+      options.change,
+      storedItem === null ? undefined : decodeStoredItem(storedItem),
+    );
     if (outcome.kind === 'conditionFailed') return undefined;
-    return outcome.item === undefined ? null : storedText(outcome.item);
+    return outcome.item === undefined ? null : encodeStoredItem(outcome.item);
   };
-  return inTurn(context, o.key, async () => {
+  return enqueueWrite(context, options.key, async () => {
     // Until the table is fenced, a leader may accept writes on which no other region has voted.
-    const table = await fence(context, await current(context, o.table, 'lately'));
-    if (passingStatus(table) !== undefined) throw notThere();
+    const table = await fenceReplica(
+      context,
+      await reloadReplica(context, options.table, 'lately'),
+    );
+    if (transitionalStatus(table) !== undefined) throw resourceNotFound();
     try {
-      return { isDone: true, seen: await proposerOf(context, table, endOf(o.key)).write(decide) };
+      return {
+        isDone: true,
+        seen: await proposerOf(context, table, keySuffix(options.key)).write(decide),
+      };
     } catch (error) {
       throw error instanceof Contended ? replicatedWriteConflict() : error;
     }
@@ -107,7 +120,7 @@ export function changeStrongly(context: Context, o: StrongChange): Promise<Chang
 
 /** Learns the latest chosen value of an item. Call before a consistent read of it. */
 export const learnItem = (context: Context, table: Replica, key: string): Promise<void> =>
-  proposerOf(context, table, endOf(key)).read();
+  proposerOf(context, table, keySuffix(key)).read();
 
 /**
  * Lists the items in a range of which the caller may lack the latest value. If the caller has not
@@ -115,39 +128,43 @@ export const learnItem = (context: Context, table: Replica, key: string): Promis
  * accepted, or learned and marked as unsent until it reaches the caller. It moves only from the
  * first state to the second, so they are scanned in that order.
  */
-export async function answerOpen(
+export async function handleListUnsettled(
   context: Context,
-  { table, to }: Way,
-  { from, until }: Stretch,
+  { table, to }: ReplicaPair,
+  { from, until }: SuffixRange,
 ): Promise<MemberCalls['open'][1]> {
-  const id = idsBeside(table.replication.own).accepted;
-  const accepted = await listedUnder(context, { from, until, id });
-  const marked = await listedUnder(context, { from, until: accepted.until, id: to.id });
-  const ends = [...accepted.found, ...marked.found].map(({ end }) => end);
-  return { until: marked.until, ends };
+  const id = companionTableIds(table.replication.own).accepted;
+  const accepted = await readMetadataPage(context, { from, until, id });
+  const marked = await readMetadataPage(context, { from, until: accepted.until, id: to.id });
+  const keySuffixes = [...accepted.found, ...marked.found].map(({ end: keySuffix }) => keySuffix);
+  return { until: marked.until, ends: keySuffixes };
 }
 
 /** After this returns, the local replica has every acknowledged write in the range. */
-export async function learnStretch(
+export async function learnSuffixRange(
   context: Context,
   table: Replica,
-  stretch: Stretch,
+  range: SuffixRange,
 ): Promise<void> {
-  const id = idsBeside(table.replication.own).accepted;
-  for (let { from } = stretch; from !== stretch.until;) {
-    const own = await listedUnder(context, { from, until: stretch.until, id });
-    const asked = { from, until: own.until };
-    const other = await Promise.any(
-      othersOf(table).map((to) => context.regions.askMember({ table, to }, 'open', asked)),
+  const id = companionTableIds(table.replication.own).accepted;
+  for (let { from } = range; from !== range.until;) {
+    const local = await readMetadataPage(context, { from, until: range.until, id });
+    const request = { from, until: local.until };
+    const remote = await Promise.any(
+      remoteMembers(table).map((to) => context.regions.callMember({ table, to }, 'open', request)),
     ).catch((cause: unknown) => {
       throw new Unavailable('no other region of the table answers', { cause });
     });
-    const ends = [...new Set([...own.found.map(({ end }) => end), ...other.ends])];
-    while (ends.length > 0)
+    const keySuffixes = [
+      ...new Set([...local.found.map(({ end: keySuffix }) => keySuffix), ...remote.ends]),
+    ];
+    while (keySuffixes.length > 0)
       await Promise.all(
-        ends.splice(0, readsAtOnce).map((end) => proposerOf(context, table, end).read()),
+        keySuffixes
+          .splice(0, readBatchSize)
+          .map((keySuffix) => proposerOf(context, table, keySuffix).read()),
       );
-    from = other.until;
+    from = remote.until;
   }
 }
 
@@ -155,5 +172,5 @@ export async function learnStretch(
  * Learns the latest chosen values between two storage keys. Call before a consistent read of that
  * range.
  */
-export const learnRange = (context: Context, table: Replica, keys: Stretch): Promise<void> =>
-  learnStretch(context, table, { from: endOf(keys.from), until: endOf(keys.until) });
+export const learnRange = (context: Context, table: Replica, keys: SuffixRange): Promise<void> =>
+  learnSuffixRange(context, table, { from: keySuffix(keys.from), until: keySuffix(keys.until) });

@@ -8,43 +8,43 @@ import type { IncomingMessage, RequestListener, Server, ServerResponse } from 'n
 import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo, Socket } from 'node:net';
 import type { SecureContextOptions } from 'node:tls';
-import { keysHealth } from '../../services/region/certificates.ts';
-import type { KeyRing } from '../../world/keys.ts';
+import { keysHealth } from '../../services/region/certificateHealth.ts';
+import type { KeyRing } from '../../platform/keys.ts';
 import { program } from '../../services/region/formats.ts';
 import { reportTarget } from '../../services/availability/report.ts';
 import type { Client } from '../../services/requests/client.ts';
 import { regionsPath } from '../../services/global/regionWire.ts';
 import type { HttpRegions } from '../../services/global/httpRegions.ts';
-import { realClock, sleep } from '../../world/clock.ts';
-import { operationIn } from '../answer.ts';
+import { realClock, sleep } from '../../platform/clock.ts';
+import { parseOperationName } from '../dispatch.ts';
 import { apiErrorOf } from '../apiErrorOf.ts';
 import { parseBody } from '../input/body.ts';
 import { isCostlyToParse, screenBody } from '../input/screenBody.ts';
-import { Bodies, smallBytesMax } from './bodies.ts';
+import { BodyReader, smallBytesMax } from './bodyReader.ts';
 import { EndpointMetrics } from './endpointMetrics.ts';
 import { ApiError, unavailable, unknownClient, unknownOperation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { replyTo } from '../global/answers.ts';
+import { handleRegionCall } from '../global/callHandlers.ts';
 import {
-  exposeTo,
-  sendAllowed,
+  setCorsHeaders,
+  sendCorsPreflight,
   sendHealthy,
   sendJson,
   sendMetrics,
-  sendUnknown,
+  sendUnknownOperation,
 } from './response.ts';
 import { parseTarget } from './requestTarget.ts';
-import { regionSignedFor, Signatures } from './signature.ts';
+import { regionSignedFor, SignatureVerifier } from './signature.ts';
 import type { Secrets, SignedRequest, Signer } from './signature.ts';
 import { TableService } from '../tableService.ts';
-import { UnreadAnswers } from './unreadAnswers.ts';
+import { PendingResponses } from './pendingResponses.ts';
 import type { TableServiceOptions } from '../tableService.ts';
 
 /** The role name of an endpoint among a region's processes. */
 export const endpointRole = 'endpoint';
 
 /** Limits on the resources that one client can take from the others. */
-const usual = {
+const defaultLimits = {
   connectionsMax: 4_096,
   /** The total size of large request bodies. */
   bodiesBytesMax: 256 << 20,
@@ -60,7 +60,7 @@ const usual = {
   headersMs: 10_000,
   requestMs: 60_000,
   /** A connection that makes no progress in sending a response for this long is closed. */
-  answerMs: 60_000,
+  stallTimeoutMs: 60_000,
   /** Longer than clients keep idle connections open. */
   idleMs: 75_000,
   /** How long requests in progress may continue during shutdown. */
@@ -97,7 +97,7 @@ export interface EndpointOptions {
   /** If set, the endpoint serves HTTPS. It is reread for each connection. */
   readonly certificate?: { readonly current: SecureContextOptions };
   readonly warn: TableServiceOptions['warn'];
-  readonly limits?: Partial<typeof usual>;
+  readonly limits?: Partial<typeof defaultLimits>;
 }
 
 export interface Endpoint {
@@ -105,15 +105,15 @@ export interface Endpoint {
 }
 
 /** How often shutdown checks whether the requests in progress have finished. */
-const drainedMs = 10;
+const drainPollMs = 10;
 
 /** DynamoDB serves the first two paths. The third is the one that other triad processes serve. */
 const probePaths = ['/', '/ping', '/ready'];
 
-const types = ['application/x-amz-json-1.0', 'application/json'];
+const apiContentTypes = ['application/x-amz-json-1.0', 'application/json'];
 
 const isApiContentType = (type: string | undefined): boolean =>
-  types.includes(type?.split(';')[0]!.trim() ?? '');
+  apiContentTypes.includes(type?.split(';')[0]!.trim() ?? '');
 
 const isGzipped = ({ 'content-encoding': encoding }: SignedRequest['headers']): boolean =>
   encoding !== undefined && /^(?:x-)?gzip$/i.test(String(encoding));
@@ -127,85 +127,101 @@ function headersOf(request: IncomingMessage): SignedRequest['headers'] {
 }
 
 class RequestHandler {
-  readonly #o: EndpointOptions;
-  readonly #signatures: Signatures | undefined;
-  readonly #bodies: Bodies;
+  readonly #options: EndpointOptions;
+  readonly #signatures: SignatureVerifier | undefined;
+  readonly #bodyReader: BodyReader;
   readonly #metrics: EndpointMetrics;
-  readonly unread: UnreadAnswers;
+  readonly pendingResponses: PendingResponses;
   readonly service: TableService;
-  #answering = 0;
-  #isEnding = false;
+  #activeRequests = 0;
+  #isDraining = false;
 
-  constructor(o: EndpointOptions) {
-    this.#o = o;
-    this.#signatures = o.secrets && new Signatures(o.secrets);
-    const { bodiesBytesMax: bytesMax, bodyMs: patienceMs } = { ...usual, ...o.limits };
-    this.#bodies = new Bodies({ bytesMax, patienceMs, nowMs: () => realClock.nowMs() });
-    const { answersBytesMax, answerMs, unreadMs } = { ...usual, ...o.limits };
-    this.unread = new UnreadAnswers({
+  constructor(options: EndpointOptions) {
+    this.#options = options;
+    this.#signatures = options.secrets && new SignatureVerifier(options.secrets);
+    const { bodiesBytesMax: bytesMax, bodyMs: gracePeriodMs } = {
+      ...defaultLimits,
+      ...options.limits,
+    };
+    this.#bodyReader = new BodyReader({ bytesMax, gracePeriodMs, nowMs: () => realClock.nowMs() });
+    const { answersBytesMax, stallTimeoutMs, unreadMs } = { ...defaultLimits, ...options.limits };
+    this.pendingResponses = new PendingResponses({
       clock: realClock,
       bytesMax: answersBytesMax,
-      answerMs,
-      patienceMs: unreadMs,
+      stallTimeoutMs,
+      gracePeriodMs: unreadMs,
     });
-    this.service = new TableService({ ...o, clock: realClock, host: `${o.host}:${o.port}` });
-    this.#metrics = new EndpointMetrics(this.service.context, o.regionKeys);
+    this.service = new TableService({
+      ...options,
+      clock: realClock,
+      host: `${options.host}:${options.port}`,
+    });
+    this.#metrics = new EndpointMetrics(this.service.context, options.regionKeys);
   }
 
-  #signerOf({ headers, body, path }: Omit<SignedRequest, 'nowMs'>): Signer | undefined {
+  #authenticate({ headers, body, path }: Omit<SignedRequest, 'nowMs'>): Signer | undefined {
     try {
-      return this.#signatures?.check({ path, headers, body, nowMs: this.#o.nowMs() });
+      return this.#signatures?.check({ path, headers, body, nowMs: this.#options.nowMs() });
     } catch (thrown) {
-      this.#o.authFailed?.(thrown);
-      return this.#refuse(headers, thrown);
+      this.#options.authFailed?.(thrown);
+      return this.#reject(headers, thrown);
     }
   }
 
-  #refuse(headers: SignedRequest['headers'], thrown: unknown): never {
-    this.#turnedAway(headers, thrown);
+  #reject(headers: SignedRequest['headers'], thrown: unknown): never {
+    this.#recordRejection(headers, thrown);
     throw thrown;
   }
 
-  #turnedAway(headers: SignedRequest['headers'], thrown: unknown): void {
-    this.service.served?.turnedAway(operationIn(headers['x-amz-target']) ?? '', thrown);
+  #recordRejection(headers: SignedRequest['headers'], thrown: unknown): void {
+    this.service.availability?.recordRejection(
+      parseOperationName(headers['x-amz-target']) ?? '',
+      thrown,
+    );
   }
 
-  #answer(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
+  #handleBody(request: Omit<SignedRequest, 'nowMs'>): Promise<Json> {
     const { headers, body } = request;
     const isCompressed = isGzipped(headers);
     // AWS reports malformed JSON first, but an unauthenticated body is not worth much work.
-    const early = isCompressed || body.length > smallBytesMax ? this.#signerOf(request) : undefined;
-    if (!isCompressed) return this.#dispatch(request, body, early);
-    return this.#bodies.takeGzipped(body, (content) => this.#dispatch(request, content, early));
+    const verifiedSigner =
+      isCompressed || body.length > smallBytesMax ? this.#authenticate(request) : undefined;
+    if (!isCompressed) return this.#dispatch(request, body, verifiedSigner);
+    return this.#bodyReader.withGzippedBody(body, (content) =>
+      this.#dispatch(request, content, verifiedSigner),
+    );
   }
 
-  /** `early` is the signer, if the signature has already been checked. */
+  /** `verifiedSigner` is the signer, if the signature has already been checked. */
   async #dispatch(
     request: Omit<SignedRequest, 'nowMs'>,
     content: Buffer,
-    early: Signer | undefined,
+    verifiedSigner: Signer | undefined,
   ): Promise<Json> {
     const target = request.headers['x-amz-target'];
-    const operation = operationIn(target);
+    const operation = parseOperationName(target);
     if (isCostlyToParse(content)) {
       if (operation === undefined && target !== reportTarget) throw unknownOperation();
       screenBody(operation ?? reportTarget, content);
     }
     const json = parseBody(content.toString());
-    const { served } = this.service;
-    if (target === reportTarget && served)
-      return served.pass(json, (early ?? this.#signerOf(request))?.rights);
+    const { availability } = this.service;
+    if (target === reportTarget && availability)
+      return availability.forwardClientReport(
+        json,
+        (verifiedSigner ?? this.#authenticate(request))?.rights,
+      );
     if (operation === undefined) throw unknownOperation();
-    const isSecure = this.#o.certificate !== undefined;
+    const isSecure = this.#options.certificate !== undefined;
     const region = regionSignedFor(request);
-    const signer = early ?? this.#signerOf(request);
-    if (this.#isEnding) this.#refuse(request.headers, unavailable());
-    this.#answering += 1;
+    const signer = verifiedSigner ?? this.#authenticate(request);
+    if (this.#isDraining) this.#reject(request.headers, unavailable());
+    this.#activeRequests += 1;
     try {
       const caller = { keyId: signer?.keyId, rights: signer?.rights, region, isSecure };
-      return await this.service.answer(operation, json, caller);
+      return await this.service.handleRequest(operation, json, caller);
     } finally {
-      this.#answering -= 1;
+      this.#activeRequests -= 1;
     }
   }
 
@@ -213,146 +229,161 @@ class RequestHandler {
    * Stops accepting requests and waits for those in progress, because an interrupted transaction
    * keeps its items locked for seconds.
    */
-  async drain(withinMs: number): Promise<void> {
-    this.#isEnding = true;
-    const untilMs = realClock.nowMs() + withinMs;
-    while ((this.#answering > 0 || this.unread.hasLarge) && realClock.nowMs() < untilMs)
-      await sleep(realClock, drainedMs);
+  async drain(timeoutMs: number): Promise<void> {
+    this.#isDraining = true;
+    const deadlineMs = realClock.nowMs() + timeoutMs;
+    while (
+      (this.#activeRequests > 0 || this.pendingResponses.hasLarge) &&
+      realClock.nowMs() < deadlineMs
+    )
+      await sleep(realClock, drainPollMs);
   }
 
-  #answerTo(request: IncomingMessage): Promise<Json> {
+  #handleApiRequest(request: IncomingMessage): Promise<Json> {
     const [headers, path] = [headersOf(request), request.url ?? '/'];
     let isRead = false;
-    const answered = this.#bodies.take(request, (body) => {
+    const result = this.#bodyReader.withBody(request, (body) => {
       isRead = true;
-      return this.#answer({ headers, path, body });
+      return this.#handleBody({ headers, path, body });
     });
-    answered.catch((thrown: unknown) => {
+    result.catch((thrown: unknown) => {
       // Any other error means that the client disconnected.
-      if (!isRead && thrown instanceof ApiError) this.#turnedAway(headers, thrown);
+      if (!isRead && thrown instanceof ApiError) this.#recordRejection(headers, thrown);
     });
-    return answered;
+    return result;
   }
 
-  #answerToRegion(request: IncomingMessage): Promise<Json> {
-    return this.#bodies.take(request, async (body) => {
-      if (this.#o.regions?.isSigned(request.headers, body) !== true) throw unknownClient();
-      return replyTo(this.service.context, body.toString());
+  #handleRegionRequest(request: IncomingMessage): Promise<Json> {
+    return this.#bodyReader.withBody(request, async (body) => {
+      if (this.#options.regions?.isSigned(request.headers, body) !== true) throw unknownClient();
+      return handleRegionCall(this.service.context, body.toString());
     });
   }
 
-  #health(response: ServerResponse): void {
+  #sendHealth(response: ServerResponse): void {
     const { feed, nowMs, regions, transactions } = this.service.context;
     const { coordinator, sweep } = transactions;
-    const page = {
+    const health = {
       node: endpointRole,
-      ...keysHealth(this.#o.regionKeys),
+      ...keysHealth(this.#options.regionKeys),
       indexLagMs: feed.lagMs(nowMs()),
-      replicas: [...regions.links.values()].map((link) => link.page(nowMs())),
+      replicas: [...regions.links.values()].map((link) => link.healthStatus(nowMs())),
       transactions: { ...coordinator.counts, recovered: sweep.recovered },
       program,
     };
     response.writeHead(200, { 'content-type': 'application/json' });
-    response.end(`${JSON.stringify(page)}\n`);
+    response.end(`${JSON.stringify(health)}\n`);
   }
 
   #send(response: ServerResponse, status: number, json: Json): void {
     // A pipelined response has no socket until the earlier ones finish, so use the request's.
-    const left = this.unread.hold(response.req.socket, sendJson(response, status, json));
-    if (left !== undefined) response.once('finish', left);
+    const onSent = this.pendingResponses.track(
+      response.req.socket,
+      sendJson(response, status, json),
+    );
+    if (onSent !== undefined) response.once('finish', onSent);
   }
 
-  #get(request: IncomingMessage, response: ServerResponse): void {
+  #handleGet(request: IncomingMessage, response: ServerResponse): void {
     const { path } = parseTarget(request.url ?? '/');
-    if (path === '/health') return this.#health(response);
+    if (path === '/health') return this.#sendHealth(response);
     if (path === '/metrics')
       return void this.#metrics.text().then(
         (text) => sendMetrics(response, text),
-        (thrown: unknown) => this.#sendError(response, apiErrorOf(thrown, this.#o.warn)),
+        (thrown: unknown) => this.#sendError(response, apiErrorOf(thrown, this.#options.warn)),
       );
-    exposeTo(request, response);
+    setCorsHeaders(request, response);
     if (probePaths.includes(path)) sendHealthy(response, this.service.context.host);
-    else sendUnknown(response);
+    else sendUnknownOperation(response);
   }
 
-  #sendError(response: ServerResponse, { status, body, isLast }: ApiError): void {
-    if (isLast || !response.req.complete) response.shouldKeepAlive = false;
+  #sendError(response: ServerResponse, { status, body, closesConnection }: ApiError): void {
+    if (closesConnection || !response.req.complete) response.shouldKeepAlive = false;
     this.#send(response, status, body);
   }
 
-  take(request: IncomingMessage, response: ServerResponse): void {
-    if (request.method === 'GET') return this.#get(request, response);
-    exposeTo(request, response);
-    if (request.method === 'OPTIONS') return sendAllowed(request, response);
+  handleRequest(request: IncomingMessage, response: ServerResponse): void {
+    if (request.method === 'GET') return this.#handleGet(request, response);
+    setCorsHeaders(request, response);
+    if (request.method === 'OPTIONS') return sendCorsPreflight(request, response);
     const isPost = request.method === 'POST';
-    const isOfRegion = request.url === regionsPath && request.headers['content-type'] === undefined;
-    if (!isPost || !(isOfRegion || isApiContentType(request.headers['content-type'])))
-      return sendUnknown(response);
-    const beganMs = realClock.nowMs();
-    const count = (result: string): void => {
-      if (isOfRegion) return;
-      const operation = operationIn(request.headers['x-amz-target']) ?? 'other';
-      this.#metrics.count(operation, result, realClock.nowMs() - beganMs);
+    const isRegionCall =
+      request.url === regionsPath && request.headers['content-type'] === undefined;
+    if (!isPost || !(isRegionCall || isApiContentType(request.headers['content-type'])))
+      return sendUnknownOperation(response);
+    const startedMs = realClock.nowMs();
+    const recordMetrics = (result: string): void => {
+      if (isRegionCall) return;
+      const operation = parseOperationName(request.headers['x-amz-target']) ?? 'other';
+      this.#metrics.count(operation, result, realClock.nowMs() - startedMs);
     };
-    (isOfRegion ? this.#answerToRegion(request) : this.#answerTo(request)).then(
+    (isRegionCall ? this.#handleRegionRequest(request) : this.#handleApiRequest(request)).then(
       (json) => {
         this.#send(response, 200, json);
-        count('ok');
+        recordMetrics('ok');
       },
       (thrown: unknown) => {
         // A client that has disconnected gets no response.
         if (request.destroyed && !request.complete && response.destroyed) return;
-        const error = apiErrorOf(thrown, this.#o.warn);
+        const error = apiErrorOf(thrown, this.#options.warn);
         this.#sendError(response, error);
-        count(error.code);
+        recordMetrics(error.code);
       },
     );
   }
 }
 
-function serverFor({ certificate, limits }: EndpointOptions, take: RequestListener): Server {
-  const { headersMs } = { ...usual, ...limits };
+function createHttpServer(
+  { certificate, limits }: EndpointOptions,
+  listener: RequestListener,
+): Server {
+  const { headersMs } = { ...defaultLimits, ...limits };
   // How often Node checks connections for timeouts.
-  const looking = { connectionsCheckingInterval: Math.ceil(headersMs / 2) };
-  if (certificate === undefined) return createServer(looking, take);
-  let secure = certificate.current;
-  const server = createSecureServer({ ...secure, ...looking, handshakeTimeout: headersMs }, take);
+  const serverOptions = { connectionsCheckingInterval: Math.ceil(headersMs / 2) };
+  if (certificate === undefined) return createServer(serverOptions, listener);
+  let tlsOptions = certificate.current;
+  const server = createSecureServer(
+    { ...tlsOptions, ...serverOptions, handshakeTimeout: headersMs },
+    listener,
+  );
   // Runs before the server's own listener, which starts the TLS handshake.
   server.prependListener('connection', () => {
     const { current } = certificate;
-    if (current !== secure) server.setSecureContext((secure = current));
+    if (current !== tlsOptions) server.setSecureContext((tlsOptions = current));
   });
   return server;
 }
 
 /** Rejects if the port is in use. */
 export async function startEndpoint(
-  o: EndpointOptions,
+  options: EndpointOptions,
 ): Promise<Endpoint & { readonly port: number }> {
-  const server = serverFor(o, (request, response) => handler.take(request, response));
-  const limits = { ...usual, ...o.limits };
+  const server = createHttpServer(options, (request, response) =>
+    handler.handleRequest(request, response),
+  );
+  const limits = { ...defaultLimits, ...options.limits };
   server.maxConnections = limits.connectionsMax;
   server.headersTimeout = limits.headersMs;
   server.requestTimeout = limits.requestMs;
   server.keepAliveTimeout = limits.idleMs;
-  await new Promise<void>((done, failed) =>
-    server.once('error', failed).listen(o.port, o.host, done),
+  await new Promise<void>((resolve, reject) =>
+    server.once('error', reject).listen(options.port, options.host, resolve),
   );
   const { port } = server.address() as AddressInfo;
-  const handler = new RequestHandler({ ...o, port });
-  const isPlain = o.certificate === undefined;
+  const handler = new RequestHandler({ ...options, port });
+  const isPlain = options.certificate === undefined;
   server.on(isPlain ? 'connection' : 'secureConnection', (socket: Socket) =>
-    handler.unread.watch(socket),
+    handler.pendingResponses.watch(socket),
   );
   const close = async (): Promise<void> => {
-    const closed = new Promise((done) => server.close(done));
+    const closed = new Promise((resolve) => server.close(resolve));
     await handler.drain(limits.drainMs);
     server.closeAllConnections();
-    handler.unread.close();
+    handler.pendingResponses.close();
     await closed;
     await handler.service.close();
   };
-  handler.unread.begin();
-  handler.service.begin();
+  handler.pendingResponses.start();
+  handler.service.start();
   return { port, close };
 }

@@ -3,9 +3,9 @@
  * authentication, so no label may contain a table name or anything else that a client chose.
  */
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
-import { certificateLeftMs } from '../../services/region/certificates.ts';
+import { certificateLeftMs } from '../../services/region/certificateHealth.ts';
 import { processRegistry } from '../../services/region/processMetrics.ts';
-import type { KeyRing } from '../../world/keys.ts';
+import type { KeyRing } from '../../platform/keys.ts';
 import type { Context } from '../context.ts';
 
 const latencyBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 10];
@@ -39,7 +39,7 @@ export class EndpointMetrics {
       'Largest lag of a global table replica that this endpoint feeds',
       () =>
         [...regions.links.values()].reduce(
-          (most, link) => Math.max(most, (nowMs() - link.carriedUntilMs) / 1_000),
+          (largest, link) => Math.max(largest, (nowMs() - link.replicatedUntilMs) / 1_000),
           0,
         ),
     );
@@ -66,9 +66,9 @@ export class EndpointMetrics {
     });
   }
 
-  count(operation: string, result: string, tookMs: number): void {
+  count(operation: string, result: string, durationMs: number): void {
     this.#requests.inc({ operation, result });
-    this.#seconds.observe({ operation }, tookMs / 1_000);
+    this.#seconds.observe({ operation }, durationMs / 1_000);
   }
 
   async text(): Promise<string> {

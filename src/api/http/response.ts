@@ -5,23 +5,23 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { crc32 } from 'node:zlib';
-import { randomName } from '../../world/random.ts';
+import { randomName } from '../../platform/random.ts';
 import { emptyResponse } from '../errors.ts';
 
 const jsonType = 'application/x-amz-json-1.0';
 /** DynamoDB's request ids have 52 letters and digits, and end with this suffix. */
-const idEnd = 'VV4KQNSO5AEMVJF66Q9A';
+const requestIdSuffix = 'VV4KQNSO5AEMVJF66Q9A';
 
 const textOf = (json: object): string => (json === emptyResponse ? '' : JSON.stringify(json));
 
-const newId = (): string => randomName().toUpperCase() + idEnd;
+const newRequestId = (): string => randomName().toUpperCase() + requestIdSuffix;
 
 type Headers = Record<string, string | number>;
 
 function headersOf(body: Buffer, type?: string): Headers {
   const headers: Headers = {
     server: 'Server',
-    'x-amzn-requestid': newId(),
+    'x-amzn-requestid': newRequestId(),
     'x-amz-crc32': crc32(body),
     'content-length': body.length,
   };
@@ -45,7 +45,7 @@ export const sendJson = (response: ServerResponse, status: number, json: object)
   send(response, status, { text: textOf(json), type: jsonType });
 
 /** Responds to a request that is not a DynamoDB API call. */
-export const sendUnknown = (response: ServerResponse): void =>
+export const sendUnknownOperation = (response: ServerResponse): void =>
   void send(response, 404, { text: '<UnknownOperationException/>\n' });
 
 export const sendHealthy = (response: ServerResponse, host: string): void =>
@@ -55,10 +55,10 @@ export const sendMetrics = (response: ServerResponse, text: string): void =>
   void send(response, 200, { text, type: 'text/plain; version=0.0.4' });
 
 /** Responds to a CORS preflight request. Every origin is allowed. */
-export function sendAllowed(request: IncomingMessage, response: ServerResponse): void {
+export function sendCorsPreflight(request: IncomingMessage, response: ServerResponse): void {
   const { headers } = request;
   response.writeHead(200, {
-    'x-amzn-requestid': newId(),
+    'x-amzn-requestid': newRequestId(),
     'content-length': 0,
     'access-control-allow-origin': '*',
     'access-control-max-age': '172800',
@@ -68,7 +68,7 @@ export function sendAllowed(request: IncomingMessage, response: ServerResponse):
   response.end();
 }
 
-const exposed = [
+const exposedHeaders = [
   'x-amzn-RequestId',
   'x-amzn-ErrorType',
   'x-amz-request-id',
@@ -80,8 +80,8 @@ const exposed = [
 /**
  * Adds CORS headers if the request came from a browser script. Call before sending the response.
  */
-export function exposeTo(request: IncomingMessage, response: ServerResponse): void {
+export function setCorsHeaders(request: IncomingMessage, response: ServerResponse): void {
   if (request.headers.origin === undefined) return;
   response.setHeader('access-control-allow-origin', '*');
-  response.setHeader('access-control-expose-headers', exposed);
+  response.setHeader('access-control-expose-headers', exposedHeaders);
 }

@@ -3,20 +3,20 @@
  * leader with each write.
  */
 import {
-  definedOf,
-  ended,
+  typedAttributesOf,
+  terminateKeyPart,
   indexedValues,
   keysOf,
   partitionKeysOf,
-  partitionText,
+  encodeIndexPartitionKey,
 } from '../../item/indexes.ts';
 import type { GlobalIndex, Indexing, Mark } from '../../item/indexes.ts';
-import { keyText } from '../../item/keyText.ts';
-import { storedText } from '../../item/storedText.ts';
+import { encodeKeyValue } from '../../item/keyText.ts';
+import { encodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import {
   indexMarksPrefix as marks,
-  inTable,
+  keyInTable,
   itemMark,
   partitionOfKey,
   partitionPrefix,
@@ -27,7 +27,7 @@ import type { Index, Table } from '../table/table.ts';
 /** The key range in which each group stores the marks (pending index updates) of its own items. */
 export const marksRange = { from: marks, until: `${marks}\u007f` };
 
-const endOf = (key: string): string => key.slice(itemMark.length + tableIdLength);
+const keySuffixOf = (key: string): string => key.slice(itemMark.length + tableIdLength);
 
 type Keys = Pick<Index, 'partition' | 'sort' | 'more'>;
 const onlyKeys = ({ partition, sort, more }: Keys): Keys => ({
@@ -48,29 +48,29 @@ export function entryKey(
   const values = indexedValues(index, item);
   if (values === undefined) return undefined;
   const count = partitionKeysOf(index).length;
-  const beginning = partitionPrefix(index.id, partitionText(values.slice(0, count)));
-  const sorts = values.slice(count).map((sort) => ended(keyText(sort)));
-  return beginning + sorts.join('') + endOf(key);
+  const prefix = partitionPrefix(index.id, encodeIndexPartitionKey(values.slice(0, count)));
+  const sorts = values.slice(count).map((sort) => terminateKeyPart(encodeKeyValue(sort)));
+  return prefix + sorts.join('') + keySuffixOf(key);
 }
 
 const namesOf = (keys: Keys): readonly string[] => keysOf(keys).map(({ name }) => name);
 
 /** The names of the attributes that an index projects, or undefined if it projects all. */
-export function heldNames(table: Table, index: Index): readonly string[] | undefined {
+export function projectedNames(table: Table, index: Index): readonly string[] | undefined {
   if (index.projection === 'ALL') return undefined;
   const { included = [], vector } = index;
-  const defined = [table, index].flatMap(definedOf).map(({ name }) => name);
+  const defined = [table, index].flatMap(typedAttributesOf).map(({ name }) => name);
   return [...new Set([...defined, ...included, ...(vector ? [vector.attribute] : [])])];
 }
 
-function globalOf(table: Table, index: Index): GlobalIndex {
-  const held = heldNames(table, index);
+function describeGlobalIndex(table: Table, index: Index): GlobalIndex {
+  const projected = projectedNames(table, index);
   const { name, id, since, work, vector } = index;
   return {
     name,
     id,
     ...onlyKeys(index),
-    ...(held && { held }),
+    ...(projected && { held: projected }),
     ...(vector && { vector }),
     ...(since !== undefined && { since }),
     ...(work !== undefined && { isFilling: true }),
@@ -78,17 +78,17 @@ function globalOf(table: Table, index: Index): GlobalIndex {
 }
 
 /** The global indexes that writes must update: all except those being deleted. */
-export const writtenIndexes = ({ global = [] }: Table): readonly Index[] =>
+export const liveGlobalIndexes = ({ global = [] }: Table): readonly Index[] =>
   global.filter(({ work }) => work?.phase !== 'gone');
 
 /**
  * Builds the mark that a write of the item would have left. Used to backfill items that predate the
  * index.
  */
-export function foundMark(table: Table, index: Index, item: Attributes, key: string): Mark {
+export function backfillMark(table: Table, index: Index, item: Attributes, key: string): Mark {
   const keys = new Map([...item].filter(([name]) => namesOf(index).includes(name)));
-  const global = [globalOf(table, index)];
-  return { mark: '', key, global, items: [storedText(keys)], atMs: 0 };
+  const global = [describeGlobalIndex(table, index)];
+  return { mark: '', key, global, items: [encodeStoredItem(keys)], atMs: 0 };
 }
 
 /** `key` is the key of the item. */
@@ -97,15 +97,15 @@ export function indexesOf(table: Table, key: string, atMs: number): Indexing {
   const partition = partitionOfKey(key);
   return {
     key,
-    end: endOf(key),
+    end: keySuffixOf(key),
     marks,
     atMs,
     local: local.map((index) => ({
       name: index.name,
       ...onlyKeys(index),
-      from: inTable(partition, index.id),
-      held: heldNames(table, index) ?? 'all',
+      from: keyInTable(partition, index.id),
+      held: projectedNames(table, index) ?? 'all',
     })),
-    global: writtenIndexes(table).map((index) => globalOf(table, index)),
+    global: liveGlobalIndexes(table).map((index) => describeGlobalIndex(table, index)),
   };
 }

@@ -14,129 +14,140 @@
  *   while its item has moved to another.
  * - Marks that wait for an unavailable group do not block other marks.
  */
-import { severalText } from '../../item/change.ts';
-import type { Several } from '../../item/change.ts';
-import { entryOf, hasEntry } from '../../item/indexes.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
+import type { MultiWrite } from '../../item/change.ts';
+import { buildIndexEntry, hasEntry } from '../../item/indexes.ts';
 import type { Mark } from '../../item/indexes.ts';
-import { readStored, storedText } from '../../item/storedText.ts';
+import { decodeStoredItem, encodeStoredItem } from '../../item/storedText.ts';
 import { isUnanswered } from '../../services/requests/requestErrors.ts';
 import {
   keyInGroup,
   partitionPrefix,
-  placedAfter,
+  configuredGroupsMax,
   tableIdLength,
 } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
-import type { Clock } from '../../world/clock.ts';
-import { AwayGroups } from './awayGroups.ts';
-import type { Absence } from './awayGroups.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { UnavailableGroups } from './unavailableGroups.ts';
+import type { GroupOutage } from './unavailableGroups.ts';
 import { entryKey, marksRange } from './entries.ts';
 
-const marksAtOnce = 50;
+const markBatchSize = 50;
 /** A write to an index ends with the entry that brings it to this length. */
 const writeLengthMax = 1 << 18;
 /** How often to poll for marks left by writes through other endpoints. */
-const restMs = 1_000;
+const pollIntervalMs = 1_000;
 /**
  * The pseudo table id under which shared groups store index versions. No real table has this id.
  */
-const places = 'places'.padEnd(tableIdLength, '-');
+const versionsTableId = 'places'.padEnd(tableIdLength, '-');
 
-type Write = Several['also'][number];
+type Write = MultiWrite['also'][number];
 
 /**
  * Returns the writes that make the index entries named by one item's marks match the stored item.
  */
-function writesOf(marks: readonly Mark[], stored: string | null): readonly Write[] {
-  const item = stored === null ? undefined : readStored(stored);
+function entryWritesFor(marks: readonly Mark[], stored: string | null): readonly Write[] {
+  const item = stored === null ? undefined : decodeStoredItem(stored);
   const values = new Map<string, string | null>();
   for (const { key, global, items } of marks) {
     for (const index of global) {
-      const now = hasEntry(index, item) ? entryKey(index, item, key) : undefined;
-      for (const touched of items.map((text) => entryKey(index, readStored(text), key))) {
-        if (touched === undefined) continue;
-        values.set(touched, touched === now ? storedText(entryOf(index, index.held, item!)) : null);
+      const currentKey = hasEntry(index, item) ? entryKey(index, item, key) : undefined;
+      for (const affected of items.map((text) => entryKey(index, decodeStoredItem(text), key))) {
+        if (affected === undefined) continue;
+        values.set(
+          affected,
+          affected === currentKey
+            ? encodeStoredItem(buildIndexEntry(index, index.held, item!))
+            : null,
+        );
       }
     }
   }
   return [...values].map(([key, value]) => ({ key, value }));
 }
 
-function grouped<K, T>(all: readonly T[], keyOf: (one: T) => K): ReadonlyMap<K, readonly T[]> {
+function groupBy<K, T>(
+  elements: readonly T[],
+  keyOf: (element: T) => K,
+): ReadonlyMap<K, readonly T[]> {
   const groups = new Map<K, T[]>();
-  for (const one of all) {
-    const group = groups.get(keyOf(one));
-    if (group === undefined) groups.set(keyOf(one), [one]);
-    else group.push(one);
+  for (const element of elements) {
+    const group = groups.get(keyOf(element));
+    if (group === undefined) groups.set(keyOf(element), [element]);
+    else group.push(element);
   }
   return groups;
 }
 
-function inParts(writes: readonly Write[]): readonly (readonly Write[])[] {
-  const parts: Write[][] = [];
+function splitIntoBatches(writes: readonly Write[]): readonly (readonly Write[])[] {
+  const batches: Write[][] = [];
   let length = Infinity;
   for (const write of writes) {
     if (length >= writeLengthMax) {
-      parts.push([]);
+      batches.push([]);
       length = 0;
     }
-    parts.at(-1)!.push(write);
+    batches.at(-1)!.push(write);
     length += write.key.length + (write.value?.length ?? 0);
   }
-  return parts;
+  return batches;
 }
 
 type Items = Pick<ItemClient, 'groupOf' | 'rootOf' | 'get' | 'change' | 'range' | 'placeWith'>;
 
 /** How far a feeder has skipped past marks that wait for unavailable groups. */
-interface Passed {
+interface SkipCursor {
   /** The key of the last mark that the feeder has examined. */
   readonly mark: string;
   /** The outages that the skipped marks are waiting for. */
-  readonly absences: ReadonlySet<Absence>;
+  readonly outages: ReadonlySet<GroupOutage>;
 }
 
-export class Feed {
+export class IndexFeed {
   /** Called with the group of each write, so that a missing feeder can be started. */
   onWrite: ((group: number) => void) | undefined;
   readonly #items: Items;
   readonly #clock: Clock;
-  readonly #newName: () => string;
-  readonly #away: AwayGroups;
+  readonly #newVersion: () => string;
+  readonly #unavailable: UnavailableGroups;
   /**
    * By group. Marks accumulate during an outage, and this cursor avoids rereading them on every
    * step.
    */
-  readonly #passed = new Map<number, Passed>();
-  readonly #places = new Map<string, string>();
+  readonly #skipCursors = new Map<number, SkipCursor>();
+  readonly #keyCache = new Map<string, string>();
   /** The time of the oldest write that still has a mark, by group. */
-  readonly #oldest = new Map<number, number>();
-  readonly #resting = new Map<number, () => void>();
+  readonly #oldestMarkMs = new Map<number, number>();
+  readonly #wakeUps = new Map<number, () => void>();
   readonly #woken = new Set<number>();
   /**
    * Serializes the writes from each source, because one of two concurrent writes would have to
    * start again.
    */
-  readonly #turns = new Map<number, Promise<unknown>>();
+  readonly #writeQueues = new Map<number, Promise<unknown>>();
 
-  /** `newName` must return a version string that no feeder has written before. */
-  constructor(items: Items, clock: Clock, newName: () => string) {
-    this.#newName = newName;
+  /** `newVersion` must return a version string that no feeder has written before. */
+  constructor(items: Items, clock: Clock, newVersion: () => string) {
+    this.#newVersion = newVersion;
     this.#items = items;
     this.#clock = clock;
-    this.#away = new AwayGroups(items);
+    this.#unavailable = new UnavailableGroups(items);
   }
 
   /** How far the indexes lag behind their tables. */
   lagMs(nowMs: number): number {
-    return [...this.#oldest.values()].reduce((most, atMs) => Math.max(most, nowMs - atMs), 0);
+    return [...this.#oldestMarkMs.values()].reduce(
+      (largest, atMs) => Math.max(largest, nowMs - atMs),
+      0,
+    );
   }
 
   /** Call after writing an item that has entries in global indexes. */
   wake(key: string): void {
     const group = this.#items.groupOf(key);
     this.#woken.add(group);
-    this.#resting.get(group)?.();
+    this.#wakeUps.get(group)?.();
     this.onWrite?.(group);
   }
 
@@ -157,31 +168,32 @@ export class Feed {
   async run(group: number, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#woken.delete(group);
-      let isMore = false;
+      let hasMore = false;
       try {
-        isMore = await this.step(group);
+        hasMore = await this.step(group);
       } catch (error) {
         // The marks remain, so the next step retries them.
         if (!isUnanswered(error)) throw error;
       }
-      if (!isMore && !this.#woken.has(group) && !signal.aborted) await this.#rest(group, signal);
+      if (!hasMore && !this.#woken.has(group) && !signal.aborted)
+        await this.#waitForWrites(group, signal);
     }
-    this.#oldest.delete(group);
-    this.#passed.delete(group);
-    this.#away.delete(group);
+    this.#oldestMarkMs.delete(group);
+    this.#skipCursors.delete(group);
+    this.#unavailable.markAvailable(group);
   }
 
-  #rest(group: number, signal: AbortSignal): Promise<void> {
-    return new Promise((done) => {
-      const end = (): void => {
+  #waitForWrites(group: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const finish = (): void => {
         timer.cancel();
-        signal.removeEventListener('abort', end);
-        this.#resting.delete(group);
-        done();
+        signal.removeEventListener('abort', finish);
+        this.#wakeUps.delete(group);
+        resolve();
       };
-      const timer = this.#clock.after(restMs, end);
-      signal.addEventListener('abort', end);
-      this.#resting.set(group, end);
+      const timer = this.#clock.after(pollIntervalMs, finish);
+      signal.addEventListener('abort', finish);
+      this.#wakeUps.set(group, finish);
     });
   }
 
@@ -189,115 +201,129 @@ export class Feed {
    * Processes the group's oldest marks that have not been skipped. Returns false if there are none.
    */
   async step(group: number): Promise<boolean> {
-    if (this.#away.has(group)) {
+    if (this.#unavailable.has(group)) {
       // Probe with a write. A group that serves only reads would block the other feeders again.
       await this.#clear(group, []);
-      this.#away.delete(group);
+      this.#unavailable.markAvailable(group);
     }
-    const causes = this.#passed.get(group)?.absences ?? [];
-    if ([...causes].some(({ isOver }) => isOver)) this.#passed.delete(group);
-    const absences = new Set(this.#passed.get(group)?.absences);
+    const blockingOutages = this.#skipCursors.get(group)?.outages ?? [];
+    if ([...blockingOutages].some(({ isOver }) => isOver)) this.#skipCursors.delete(group);
+    const outages = new Set(this.#skipCursors.get(group)?.outages);
     const marks = await this.#nextMarks(group);
     if (marks.length === 0) return false;
-    const parts = marks.map((mark) => this.#partThere(mark, absences));
-    const due = parts.filter(({ global }) => global.length > 0);
-    if (!(await this.#follow(this.#items.rootOf(group), due))) return true;
-    const done = marks.filter((mark, i) => parts[i] === mark);
+    const availableParts = marks.map((mark) => this.#availablePart(mark, outages));
+    const due = availableParts.filter(({ global }) => global.length > 0);
+    if (!(await this.#enqueueWrite(this.#items.rootOf(group), due))) return true;
+    const done = marks.filter((mark, i) => availableParts[i] === mark);
     if (done.length > 0) await this.#clear(group, done);
-    if (done.length < marks.length || this.#passed.has(group))
-      this.#passed.set(group, { mark: marks.at(-1)!.mark, absences });
+    if (done.length < marks.length || this.#skipCursors.has(group))
+      this.#skipCursors.set(group, { mark: marks.at(-1)!.mark, outages });
     return true;
   }
 
   async #nextMarks(group: number): Promise<readonly Mark[]> {
-    const passed = this.#passed.get(group);
-    const from = passed === undefined ? marksRange.from : `${passed.mark}\0`;
-    const range = { ...marksRange, from, group, isEventual: false, itemsMax: marksAtOnce };
+    const cursor = this.#skipCursors.get(group);
+    const from = cursor === undefined ? marksRange.from : `${cursor.mark}\0`;
+    const range = { ...marksRange, from, group, isEventual: false, itemsMax: markBatchSize };
     const marks = (await this.#items.range(range)).items.map((text) => JSON.parse(text) as Mark);
     // The oldest mark is among those that were skipped, so the lag is unchanged.
-    if (passed !== undefined) return marks;
-    if (marks.length === 0) this.#oldest.delete(group);
-    else this.#oldest.set(group, marks[0]!.atMs);
+    if (cursor !== undefined) return marks;
+    if (marks.length === 0) this.#oldestMarkMs.delete(group);
+    else this.#oldestMarkMs.set(group, marks[0]!.atMs);
     return marks;
   }
 
   /**
    * Restricts a mark to the indexes whose groups are available, and returns the mark itself if all
-   * are. Adds the outages that block the other indexes to `absences`.
+   * are. Adds the outages that block the other indexes to `outages`.
    */
-  #partThere(mark: Mark, absences: Set<Absence>): Mark {
-    if (this.#away.isEmpty) return mark;
+  #availablePart(mark: Mark, outages: Set<GroupOutage>): Mark {
+    if (this.#unavailable.isEmpty) return mark;
     const global = mark.global.filter((index) => {
       this.#items.placeWith(index.id, mark.key);
-      const needed = [mark, ...writesOf([{ ...mark, global: [index] }], null)];
-      const missed = needed.flatMap(({ key }) => this.#away.absenceAt(key) ?? []);
-      for (const each of missed) absences.add(each);
-      return missed.length === 0;
+      const needed = [mark, ...entryWritesFor([{ ...mark, global: [index] }], null)];
+      const blocking = needed.flatMap(({ key }) => this.#unavailable.outageFor(key) ?? []);
+      for (const outage of blocking) outages.add(outage);
+      return blocking.length === 0;
     });
     return global.length === mark.global.length ? mark : { ...mark, global };
   }
 
   async #clear(group: number, marks: readonly Mark[]): Promise<void> {
     const also = marks.map(({ mark }) => ({ key: mark, value: null }));
-    await this.#items.change(this.#place(group, 'marks'), severalText({ value: null, also }));
+    await this.#items.change(
+      this.#bookkeepingKey(group, 'marks'),
+      encodeMultiWrite({ value: null, also }),
+    );
   }
 
   /** Backfills index entries from synthetic marks, for items that no write has marked. */
-  async fill(marks: readonly Mark[]): Promise<void> {
+  async backfill(marks: readonly Mark[]): Promise<void> {
     const items = this.#items;
-    const sources = grouped(marks, ({ key }) => items.rootOf(items.groupOf(key)));
-    for (const [source, own] of sources) while (!(await this.#follow(source, own)));
+    const sources = groupBy(marks, ({ key }) => items.rootOf(items.groupOf(key)));
+    for (const [source, sourceMarks] of sources)
+      while (!(await this.#enqueueWrite(source, sourceMarks)));
   }
 
   /**
    * Writes the index updates of the marks. Returns false if another feeder or a split interfered,
    * in which case the caller must retry.
    */
-  #follow(from: number, marks: readonly Mark[]): Promise<boolean> {
-    const before = this.#turns.get(from) ?? Promise.resolve();
-    const turn = before.then(() => this.#write(from, marks));
-    this.#turns.set(
-      from,
-      turn.catch(() => undefined),
+  #enqueueWrite(source: number, marks: readonly Mark[]): Promise<boolean> {
+    const previous = this.#writeQueues.get(source) ?? Promise.resolve();
+    const result = previous.then(() => this.#write(source, marks));
+    this.#writeQueues.set(
+      source,
+      result.catch(() => undefined),
     );
-    return turn;
+    return result;
   }
 
-  async #write(from: number, marks: readonly Mark[]): Promise<boolean> {
+  async #write(source: number, marks: readonly Mark[]): Promise<boolean> {
     const items = this.#items;
     for (const { key, global } of marks) for (const { id } of global) items.placeWith(id, key);
-    const touched = marks.flatMap((mark) => writesOf([mark], null));
-    const groups = [...new Set(touched.map(({ key }) => items.groupOf(key)))];
+    const affected = marks.flatMap((mark) => entryWritesFor([mark], null));
+    const groups = [...new Set(affected.map(({ key }) => items.groupOf(key)))];
     // The versions must be read before the items, or a newer entry could be overwritten.
-    const stands = await Promise.all(
-      groups.map((group) => this.#read(this.#place(group, `from ${from}`))),
+    const versions = await Promise.all(
+      groups.map((group) => this.#read(this.#bookkeepingKey(group, `from ${source}`))),
     );
-    const byItem = grouped(marks, ({ key }) => key);
+    const byItem = groupBy(marks, ({ key }) => key);
     const writes = await Promise.all(
-      [...byItem].map(async ([key, own]) => writesOf(own, await this.#read(key))),
+      [...byItem].map(async ([key, itemMarks]) => entryWritesFor(itemMarks, await this.#read(key))),
     );
-    const byGroup = grouped(writes.flat(), ({ key }) => items.groupOf(key));
+    const byGroup = groupBy(writes.flat(), ({ key }) => items.groupOf(key));
     // An index group has split meanwhile, and the new group's version was not read before the
     // items.
     if ([...byGroup.keys()].some((group) => !groups.includes(group))) return false;
     const done = await Promise.all(
       groups.map((group, i) =>
-        this.#writeIn(this.#place(group, `from ${from}`), stands[i]!, byGroup.get(group) ?? []),
+        this.#writeIfVersionMatches(
+          this.#bookkeepingKey(group, `from ${source}`),
+          versions[i]!,
+          byGroup.get(group) ?? [],
+        ),
       ),
     );
     return done.every((isDone) => isDone);
   }
 
   #read(key: string): Promise<string | null> {
-    return this.#away.ask(key, () => this.#items.get(key, false));
+    return this.#unavailable.callIfAvailable(key, () => this.#items.get(key, false));
   }
 
-  async #writeIn(place: string, stands: string | null, writes: readonly Write[]): Promise<boolean> {
-    let expected = stands;
-    for (const also of inParts(writes)) {
-      const value = this.#newName();
-      const change = severalText({ expected, value, also });
-      const { isDone } = await this.#away.ask(place, () => this.#items.change(place, change));
+  async #writeIfVersionMatches(
+    versionKey: string,
+    version: string | null,
+    writes: readonly Write[],
+  ): Promise<boolean> {
+    let expected = version;
+    for (const also of splitIntoBatches(writes)) {
+      const value = this.#newVersion();
+      const change = encodeMultiWrite({ expected, value, also });
+      const { isDone } = await this.#unavailable.callIfAvailable(versionKey, () =>
+        this.#items.change(versionKey, change),
+      );
       if (!isDone) return false;
       expected = value;
     }
@@ -305,15 +331,15 @@ export class Feed {
   }
 
   /** Returns a key that belongs to `group`, for bookkeeping such as its version for one source. */
-  #place(group: number, name: string): string {
-    const called = `${group} ${name}`;
-    if (group > placedAfter) return keyInGroup(group, name);
-    let place = this.#places.get(called);
-    for (let i = 0; place === undefined; i += 1) {
-      const key = partitionPrefix(places, `${called} ${i}`);
-      if (this.#items.groupOf(key) === group) place = key;
+  #bookkeepingKey(group: number, name: string): string {
+    const cacheKey = `${group} ${name}`;
+    if (group > configuredGroupsMax) return keyInGroup(group, name);
+    let found = this.#keyCache.get(cacheKey);
+    for (let i = 0; found === undefined; i += 1) {
+      const key = partitionPrefix(versionsTableId, `${cacheKey} ${i}`);
+      if (this.#items.groupOf(key) === group) found = key;
     }
-    this.#places.set(called, place);
-    return place;
+    this.#keyCache.set(cacheKey, found);
+    return found;
   }
 }

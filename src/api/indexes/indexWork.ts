@@ -11,20 +11,20 @@
  * takes over after five seconds without a checkpoint.
  */
 import type { Context } from '../context.ts';
-import { deletePage, gone, raiseFence } from '../jobs/fence.ts';
-import { foundMark } from './entries.ts';
+import { deletePage, deletedFence, raiseFence } from '../jobs/fence.ts';
+import { backfillMark } from './entries.ts';
 import { itemPages } from './itemPages.ts';
 import type { ItemPage } from './itemPages.ts';
 import type { Index, IndexWork, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
 
-const restMs = 2;
+const pagePauseMs = 2;
 /** How often an endpoint checkpoints its progress. */
-const toldMs = 1_000;
+const checkpointIntervalMs = 1_000;
 /** An endpoint that has not checkpointed for this long is presumed to have failed. */
-const silentMs = 5_000;
+const takeoverTimeoutMs = 5_000;
 /** How often the tables are checked for abandoned work. */
-const tablesMs = 1_000;
+const pollIntervalMs = 1_000;
 
 interface Job {
   readonly context: Context;
@@ -34,7 +34,7 @@ interface Job {
   readonly signal: AbortSignal;
 }
 
-export const beginning = (phase: IndexWork['phase'], atMs: number): IndexWork => ({
+export const newIndexWork = (phase: IndexWork['phase'], atMs: number): IndexWork => ({
   phase,
   group: 1,
   after: '',
@@ -48,76 +48,86 @@ function jobOf(context: Context, table: Table | undefined, signal: AbortSignal):
 }
 
 /**
- * Updates the index in the table's record, or removes it if `become` returns undefined. Does
+ * Updates the index in the table's record, or removes it if `transform` returns undefined. Does
  * nothing and returns false if the index has left the job's phase.
  */
-async function change(
+async function updateIndex(
   { context, table, index, work }: Job,
-  become: (index: Index) => Index | undefined,
+  transform: (index: Index) => Index | undefined,
 ): Promise<boolean> {
-  let isSame = false;
-  await context.tables.update(table.name, (now) => {
-    const at = now.global?.findIndex(({ id }) => id === index.id) ?? -1;
-    const found = now.global?.[at];
-    isSame = found?.work?.phase === work.phase && now.status === 'ACTIVE';
-    if (!isSame) return now;
-    const { global = [], ...rest } = now;
-    const next = become(found!);
-    const left = global.toSpliced(at, 1, ...(next === undefined ? [] : [next]));
-    return left.length === 0 ? rest : { ...rest, global: left };
+  let isSamePhase = false;
+  await context.tables.update(table.name, (latest) => {
+    const position = latest.global?.findIndex(({ id }) => id === index.id) ?? -1;
+    const found = latest.global?.[position];
+    isSamePhase = found?.work?.phase === work.phase && latest.status === 'ACTIVE';
+    if (!isSamePhase) return latest;
+    const { global = [], ...rest } = latest;
+    const next = transform(found!);
+    const indexes = global.toSpliced(position, 1, ...(next === undefined ? [] : [next]));
+    return indexes.length === 0 ? rest : { ...rest, global: indexes };
   });
-  return isSame;
+  return isSamePhase;
 }
 
 /**
  * Processes every page from the last checkpoint on. Returns false if the job was aborted or the
  * index has changed phase.
  */
-async function goThrough(
+async function processPages(
   job: Job,
   index: Index | undefined,
-  each: (page: ItemPage) => Promise<void>,
+  processPage: (page: ItemPage) => Promise<void>,
 ): Promise<boolean> {
   const { context, table, work, signal } = job;
-  const asked = { table, ...(index && { index }), from: work, isEventual: false, restMs, signal };
-  let toldAtMs = context.nowMs();
-  for await (const page of itemPages(context, asked)) {
-    await each(page);
+  const scan = {
+    table,
+    ...(index && { index }),
+    from: work,
+    isEventual: false,
+    restMs: pagePauseMs,
+    signal,
+  };
+  let checkpointedAtMs = context.nowMs();
+  for await (const page of itemPages(context, scan)) {
+    await processPage(page);
     const atMs = context.nowMs();
-    if (atMs - toldAtMs < toldMs) continue;
-    toldAtMs = atMs;
+    if (atMs - checkpointedAtMs < checkpointIntervalMs) continue;
+    checkpointedAtMs = atMs;
     const { group, after } = page;
-    const isSame = await change(job, (now) => ({ ...now, work: { ...work, group, after, atMs } }));
-    if (!isSame) return false;
+    const isSamePhase = await updateIndex(job, (latest) => ({
+      ...latest,
+      work: { ...work, group, after, atMs },
+    }));
+    if (!isSamePhase) return false;
   }
   return !signal.aborted;
 }
 
-async function make(job: Job): Promise<void> {
+async function fenceForNewIndex(job: Job): Promise<void> {
   const { context, table } = job;
   await raiseFence(context.items, table.id, table.version ?? 0);
-  const work = beginning('filling', context.nowMs());
-  await change(job, (index) => ({ ...index, work }));
+  const work = newIndexWork('filling', context.nowMs());
+  await updateIndex(job, (index) => ({ ...index, work }));
 }
 
-async function fill(job: Job): Promise<void> {
+async function backfillIndex(job: Job): Promise<void> {
   const { context, table, index } = job;
-  const isFilled = await goThrough(job, undefined, ({ items, keys }) => {
-    const marks = items.map((item, i) => foundMark(table, index, item, keys[i]!));
-    return context.feed.fill(marks);
+  const isFilled = await processPages(job, undefined, ({ items, keys }) => {
+    const marks = items.map((item, i) => backfillMark(table, index, item, keys[i]!));
+    return context.feed.backfill(marks);
   });
-  if (isFilled) await change(job, ({ work: _, ...filled }) => filled);
+  if (isFilled) await updateIndex(job, ({ work: _, ...filled }) => filled);
 }
 
 /** Deletes the entries of an index, and then the index itself. */
-async function empty(job: Job): Promise<void> {
+async function deleteIndex(job: Job): Promise<void> {
   const { context, index } = job;
-  await raiseFence(context.items, index.id, gone);
-  const isEmpty = await goThrough(job, index, (page) => deletePage(context.items, page));
-  if (isEmpty) await change(job, () => undefined);
+  await raiseFence(context.items, index.id, deletedFence);
+  const isEmpty = await processPages(job, index, (page) => deletePage(context.items, page));
+  if (isEmpty) await updateIndex(job, () => undefined);
 }
 
-const steps = { made: make, filling: fill, gone: empty };
+const phaseHandlers = { made: fenceForNewIndex, filling: backfillIndex, gone: deleteIndex };
 
 /** Runs until no index of the table is being built or deleted. */
 export async function workOnIndexes(
@@ -128,15 +138,15 @@ export async function workOnIndexes(
   for (;;) {
     const job = jobOf(context, await context.tables.find(name), signal);
     if (job === undefined) return;
-    await steps[job.work.phase](job);
+    await phaseHandlers[job.work.phase](job);
   }
 }
 
 /** Takes over index builds and deletions whose endpoint has stopped making progress. */
 export function runIndexBuilds(context: Context, signal: AbortSignal): Promise<void> {
-  return forEachTable(context, { pauseMs: tablesMs, signal }, async (table) => {
+  return forEachTable(context, { pauseMs: pollIntervalMs, signal }, async (table) => {
     const work = jobOf(context, table, signal)?.work;
-    if (work !== undefined && Math.abs(context.nowMs() - work.atMs) > silentMs)
+    if (work !== undefined && Math.abs(context.nowMs() - work.atMs) > takeoverTimeoutMs)
       await workOnIndexes(context, table.name, signal);
   });
 }

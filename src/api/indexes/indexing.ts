@@ -3,7 +3,11 @@
  * replication data.
  */
 import type { Change } from '../../item/change.ts';
-import { bytesWithEntries, checkIndexedItem, checkIndexedUpdate } from '../../item/indexChecks.ts';
+import {
+  bytesWithLocalEntries,
+  checkIndexedItem,
+  checkIndexedUpdate,
+} from '../../item/indexChecks.ts';
 import type { Indexing } from '../../item/indexes.ts';
 import { itemBytesMax } from '../../item/size.ts';
 import { itemTooLarge } from '../errors.ts';
@@ -11,9 +15,9 @@ import { replicatingOf } from '../table/replication.ts';
 import { destinationStreaming } from '../kinesis/destinations.ts';
 import type { Table } from '../table/table.ts';
 import { streamingOf } from '../stream/streams.ts';
-import { indexesOf, writtenIndexes } from './entries.ts';
+import { indexesOf, liveGlobalIndexes } from './entries.ts';
 
-export { entryKey, heldNames, marksRange, writtenIndexes } from './entries.ts';
+export { entryKey, projectedNames, marksRange, liveGlobalIndexes } from './entries.ts';
 
 /**
  * Returns undefined if the table has no indexes, stream, Kinesis destination or replicas. `key` is
@@ -26,7 +30,7 @@ export function indexingOf(
   isExpiry?: boolean,
 ): Indexing | undefined {
   const { local = [] } = table;
-  const global = writtenIndexes(table);
+  const global = liveGlobalIndexes(table);
   const stream = streamingOf(table);
   const destination = destinationStreaming(table);
   const replicas = replicatingOf(table);
@@ -50,12 +54,12 @@ export function indexingOf(
  * Attaches `indexing` to a change. Throws if the change's values are invalid for the indexes,
  * whether or not its condition holds.
  */
-export function indexed(change: Change, indexing: Indexing | undefined): Change {
+export function withIndexing(change: Change, indexing: Indexing | undefined): Change {
   if (indexing === undefined) return change;
   if (change.kind === 'update') checkIndexedUpdate(indexing, change.update, change.values);
   if (change.kind === 'put') {
     checkIndexedItem(indexing, change.item);
-    if (indexing.local.length > 0 && bytesWithEntries(indexing, change.item) > itemBytesMax)
+    if (indexing.local.length > 0 && bytesWithLocalEntries(indexing, change.item) > itemBytesMax)
       throw itemTooLarge();
   }
   return { ...change, indexing };

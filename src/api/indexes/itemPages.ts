@@ -4,25 +4,25 @@
  *
  * Invariant: iteration can resume from any page, even if items have since moved to other groups.
  */
-import { readStored } from '../../item/storedText.ts';
+import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { itemMark } from '../../services/requests/keyLayout.ts';
-import { sleep } from '../../world/sleep.ts';
+import { sleep } from '../../platform/sleep.ts';
 import type { Context } from '../context.ts';
 import { entryKey } from './entries.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
 import type { Index, Table } from '../table/table.ts';
 
-const itemsAtOnce = 100;
+const pageSize = 100;
 
-export interface Place {
+export interface ScanPosition {
   /** The group of the last item read. */
   readonly group: number;
   /** The key of the last item read, or '' at the start. */
   readonly after: string;
 }
 
-export interface ItemPage extends Place {
+export interface ItemPage extends ScanPosition {
   readonly items: readonly Attributes[];
   readonly keys: readonly string[];
 }
@@ -37,23 +37,23 @@ export interface Partition {
   readonly until: string;
 }
 
-const allPlaces: Partition = { from: '', until: '\u007f' };
+const allKeyHashes: Partition = { from: '', until: '\u007f' };
 
 /**
  * Returns the table's partitions as currently known. They cover all of its items even if groups
  * split later.
  */
 export function partitionsOf(items: Context['items'], id: string): readonly Partition[] {
-  if (!items.isPlaced(id)) return items.groupsOf(id).map((group) => ({ ...allPlaces, group }));
-  const bounds = [allPlaces.from, ...items.boundsOf(id)];
-  return bounds.map((from, i) => ({ from, until: bounds[i + 1] ?? allPlaces.until }));
+  if (!items.isPlaced(id)) return items.groupsOf(id).map((group) => ({ ...allKeyHashes, group }));
+  const bounds = [allKeyHashes.from, ...items.boundsOf(id)];
+  return bounds.map((from, i) => ({ from, until: bounds[i + 1] ?? allKeyHashes.until }));
 }
 
-export interface PagesAsked {
+export interface ItemPagesOptions {
   readonly table: Table;
   /** If undefined, the table's own items are read. */
   readonly index?: Index;
-  readonly from?: Place;
+  readonly from?: ScanPosition;
   /** If undefined, all partitions are read. */
   readonly within?: Partition;
   readonly isEventual: boolean;
@@ -65,30 +65,32 @@ export interface PagesAsked {
 /** Stops early if the signal aborts. */
 export async function* itemPages(
   { items, clock, isTestMode = false }: Pick<Context, 'items' | 'clock' | 'isTestMode'>,
-  asked: PagesAsked,
+  options: ItemPagesOptions,
 ): AsyncGenerator<ItemPage> {
-  const { table, index, isEventual, restMs, signal } = asked;
-  const { from = { group: 1, after: '' }, within = allPlaces } = asked;
+  const { table, index, isEventual, restMs: pauseMs, signal } = options;
+  const { from = { group: 1, after: '' }, within = allKeyHashes } = options;
   const prefix = `${itemMark}${(index ?? table).id}`;
-  const range = { until: prefix + within.until, isEventual, itemsMax: itemsAtOnce };
+  const range = { until: prefix + within.until, isEventual, itemsMax: pageSize };
   const keyOf = (item: Attributes): string => {
     const key = keyOfItem(table, item);
     return index === undefined ? key : entryKey(index, item, key)!;
   };
-  const isOne = asked.within !== undefined || items.isPlaced(table.id);
-  const groups: readonly (number | undefined)[] = isOne ? [within.group] : items.groupsOf(table.id);
-  const begun = groups.indexOf(from.group);
-  for (const group of groups.slice(Math.max(0, begun))) {
+  const isSingleRange = options.within !== undefined || items.isPlaced(table.id);
+  const groups: readonly (number | undefined)[] = isSingleRange
+    ? [within.group]
+    : items.groupsOf(table.id);
+  const startIndex = groups.indexOf(from.group);
+  for (const group of groups.slice(Math.max(0, startIndex))) {
     let after = group === undefined || group === from.group ? from.after : '';
-    for (let isCut = true; isCut;) {
+    for (let hasMore = true; hasMore;) {
       const start = after === '' ? prefix + within.from : `${after}\0`;
       const page = await items.range({ ...range, from: start, group });
-      const found = page.items.map(readStored);
+      const found = page.items.map(decodeStoredItem);
       const keys = found.map(keyOf);
       after = keys.at(-1) ?? after;
-      isCut = page.isCut;
+      hasMore = page.isCut;
       yield { group: group ?? items.groupOf(start), after, items: found, keys };
-      if (!isTestMode) await sleep(clock, restMs, signal);
+      if (!isTestMode) await sleep(clock, pauseMs, signal);
       if (signal.aborted) return;
     }
   }

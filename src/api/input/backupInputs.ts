@@ -1,5 +1,13 @@
 /** The input schemas of the backup and restore operations. */
-import { globalIndex, index, longArn, name, settings, tableName, throughputs } from './members.ts';
+import {
+  globalIndex,
+  index,
+  longArn,
+  nameConstraints,
+  settings,
+  tableName,
+  throughputs,
+} from './members.ts';
 import { flag, integer, listOf, long, oneOf, structure, text } from './shape.ts';
 import type { Inputs } from './shape.ts';
 import { vectorIndexes } from './vectorInputs.ts';
@@ -17,7 +25,7 @@ const overrides = {
 };
 
 export const backupInputs: Inputs = {
-  CreateBackup: { 'TableName!': tableName, 'BackupName!': text(name) },
+  CreateBackup: { 'TableName!': tableName, 'BackupName!': text(nameConstraints) },
   DeleteBackup: { 'BackupArn!': longArn },
   DescribeBackup: { 'BackupArn!': longArn },
   ListBackups: {
@@ -28,11 +36,15 @@ export const backupInputs: Inputs = {
     ExclusiveStartBackupArn: longArn,
     BackupType: oneOf('USER', 'SYSTEM', 'AWS_BACKUP', 'ALL'),
   },
-  RestoreTableFromBackup: { 'TargetTableName!': text(name), 'BackupArn!': longArn, ...overrides },
+  RestoreTableFromBackup: {
+    'TargetTableName!': text(nameConstraints),
+    'BackupArn!': longArn,
+    ...overrides,
+  },
   RestoreTableToPointInTime: {
     SourceTableArn: text({ min: 1, max: 1_024 }),
-    SourceTableName: text(name),
-    'TargetTableName!': text(name),
+    SourceTableName: text(nameConstraints),
+    'TargetTableName!': text(nameConstraints),
     UseLatestRestorableTime: flag,
     RestoreDateTime: long(),
     ...overrides,

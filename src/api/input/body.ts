@@ -6,16 +6,16 @@ import type { Json } from '../errors.ts';
 /** A lone surrogate has no UTF-8 encoding, so it cannot be stored. */
 const escapedSurrogate = /\\u[dD][89a-fA-F]/;
 
-function checkText(key: string, value: unknown): unknown {
-  const isWhole = key.isWellFormed() && (typeof value !== 'string' || value.isWellFormed());
-  if (!isWhole) throw serialization('a string contains an unpaired surrogate');
+function rejectLoneSurrogates(key: string, value: unknown): unknown {
+  const isWellFormed = key.isWellFormed() && (typeof value !== 'string' || value.isWellFormed());
+  if (!isWellFormed) throw serialization('a string contains an unpaired surrogate');
   return value;
 }
 
 export function parseBody(body: string): Json {
   let json: unknown;
   try {
-    json = JSON.parse(body, escapedSurrogate.test(body) ? checkText : undefined);
+    json = JSON.parse(body, escapedSurrogate.test(body) ? rejectLoneSurrogates : undefined);
   } catch (error) {
     throw error instanceof ApiError ? error : serialization();
   }

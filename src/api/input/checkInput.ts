@@ -6,7 +6,7 @@
  */
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { faultsOf } from './faults.ts';
+import { findViolations } from './violations.ts';
 import { inputs } from './inputs.ts';
 import type { Structure } from './shape.ts';
 import { checkTypes } from './types.ts';
@@ -15,7 +15,7 @@ import { checkTypes } from './types.ts';
  * For these operations, DynamoDB reports a missing table name with a message of its own instead of
  * in the list of violations.
  */
-const ofTables = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'];
+const tableOperations = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'];
 
 function checkTableName(name: string | null | undefined): void {
   if (name === undefined || name === null)
@@ -23,22 +23,23 @@ function checkTableName(name: string | null | undefined): void {
 }
 
 /** Enough for the largest batch to report one violation per item. */
-const faultsMax = 100;
+const violationsMax = 100;
 
-function firstFaults(input: Structure, json: Json): readonly string[] {
-  const faults: string[] = [];
-  for (const fault of faultsOf(input, json)) if (faults.push(fault) === faultsMax) break;
-  return faults;
+function firstViolations(input: Structure, json: Json): readonly string[] {
+  const violations: string[] = [];
+  for (const violation of findViolations(input, json))
+    if (violations.push(violation) === violationsMax) break;
+  return violations;
 }
 
-/** Throws `WrongShape` for a wrong type, or a validation error that lists the first violations. */
+/** Throws `JsonShapeError` for a wrong type, or a validation error that lists the first violations. */
 export function checkInput(operation: string, json: Json): void {
   const input = inputs.get(operation);
   if (input === undefined) return;
   checkTypes(input, json);
-  if (ofTables.includes(operation)) checkTableName(json['TableName'] as string | undefined);
-  const faults = firstFaults(input, json);
-  if (faults.length === 0) return;
-  const errors = faults.length === 1 ? 'error' : 'errors';
-  throw validation(`${faults.length} validation ${errors} detected: ${faults.join('; ')}`);
+  if (tableOperations.includes(operation)) checkTableName(json['TableName'] as string | undefined);
+  const violations = firstViolations(input, json);
+  if (violations.length === 0) return;
+  const errors = violations.length === 1 ? 'error' : 'errors';
+  throw validation(`${violations.length} validation ${errors} detected: ${violations.join('; ')}`);
 }

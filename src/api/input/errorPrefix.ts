@@ -3,8 +3,8 @@
  * DeleteItem prefix the errors that they find before looking up the table. Reads, batches,
  * transactions and PartiQL report the same errors without the prefix.
  */
-import { UntypedValue } from '../../item/json.ts';
-import { Refused } from '../../item/refused.ts';
+import { UntypedValueError } from '../../item/json.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import { ApiError, validation } from '../errors.ts';
 
 export const prefixingOperations: readonly string[] = ['PutItem', 'UpdateItem', 'DeleteItem'];
@@ -15,10 +15,10 @@ export const prefixedError = (message: string): ApiError =>
 /** Returns other errors unchanged. An invalid expression value is reported without its placeholder. */
 export function addErrorPrefix(error: unknown): unknown {
   const isValidation =
-    error instanceof Refused || (error instanceof ApiError && error.code === 'Validation');
+    error instanceof ValidationError || (error instanceof ApiError && error.code === 'Validation');
   if (!isValidation) return error;
-  const fault = error.cause instanceof Refused ? error.cause : error;
-  return fault instanceof UntypedValue ? error : prefixedError(fault.message);
+  const fault = error.cause instanceof ValidationError ? error.cause : error;
+  return fault instanceof UntypedValueError ? error : prefixedError(fault.message);
 }
 
 export function withErrorPrefix<T>(validate: () => T): T {

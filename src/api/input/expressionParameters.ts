@@ -8,52 +8,55 @@
  */
 import { Expressions } from '../../item/expressions/expressions.ts';
 import type { Condition, Path } from '../../item/expressions/tree.ts';
-import { valueOf } from '../../item/json.ts';
-import { Refused } from '../../item/refused.ts';
+import { parseAttributeValue } from '../../item/json.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import { attributesBytes, textBytes } from '../../item/size.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { validation } from '../errors.ts';
 import { variablesBytesMax, variablesTooLarge } from './limits.ts';
-import { OlderParameters, refuseBoth } from './olderParameters.ts';
+import { LegacyParameters, rejectMixedParameters } from './legacyParameters.ts';
 import type { Parameters } from './parameters.ts';
 
-const placeholders = { ExpressionAttributeNames: /^#\w+$/, ExpressionAttributeValues: /^:\w+$/ };
+const placeholderPatterns = {
+  ExpressionAttributeNames: /^#\w+$/,
+  ExpressionAttributeValues: /^:\w+$/,
+};
 /** In bytes, which equal characters because placeholders are ASCII. */
-const placeholderMax = 255;
+const placeholderLengthMax = 255;
 
-function entriesOf<T>(
-  given: Parameters,
-  name: keyof typeof placeholders,
+function readPlaceholders<T>(
+  params: Parameters,
+  name: keyof typeof placeholderPatterns,
   read: (json: unknown, key: string) => T,
 ): ReadonlyMap<string, T> {
-  const json = given.object(name);
+  const json = params.object(name);
   if (json === undefined) return new Map();
   const entries = Object.entries(json);
   if (entries.length === 0) throw validation(`${name} must not be empty`);
   for (const [key] of entries) {
-    if (!placeholders[name].test(key))
+    if (!placeholderPatterns[name].test(key))
       throw validation(`${name} contains invalid key: Syntax error; key: "${key}"`);
-    if (key.length > placeholderMax)
+    if (key.length > placeholderLengthMax)
       throw validation(
-        `${name} contains invalid key: The key is longer than ${placeholderMax} bytes; key: "${key}"`,
+        `${name} contains invalid key: The key is longer than ${placeholderLengthMax} bytes; key: "${key}"`,
       );
   }
   return new Map(entries.map(([key, value]) => [key, read(value, key)]));
 }
 
-function nameIn(name: unknown, key: string): string {
+function parseAttributeName(name: unknown, key: string): string {
   if (name !== '') return name as string;
   throw validation(
     `ExpressionAttributeNames contains invalid value: Empty attribute name for key ${key}`,
   );
 }
 
-function valueIn(json: unknown, key: string): Value {
+function parseExpressionValue(json: unknown, key: string): Value {
   try {
-    return valueOf(json);
+    return parseAttributeValue(json);
   } catch (error) {
-    if (!(error instanceof Refused)) throw error;
-    throw new Refused(
+    if (!(error instanceof ValidationError)) throw error;
+    throw new ValidationError(
       `ExpressionAttributeValues contains invalid value: ${error.message} for key ${key}`,
       { cause: error },
     );
@@ -64,29 +67,29 @@ function valueIn(json: unknown, key: string): Value {
  * Checks that the expression parameters are combined legally. `names` are the parameters that may
  * hold an expression. Call before parsing any of them.
  */
-export function checkExpressions(given: Parameters, names: readonly string[]): void {
-  refuseBoth([given], names);
-  const isThere = names.some((name) => given.has(name));
-  if (!isThere && given.has('ExpressionAttributeNames'))
+export function checkExpressions(params: Parameters, names: readonly string[]): void {
+  rejectMixedParameters([params], names);
+  const hasExpression = names.some((name) => params.has(name));
+  if (!hasExpression && params.has('ExpressionAttributeNames'))
     throw validation('ExpressionAttributeNames can only be specified when using expressions');
   const withValues = names.filter((name) => name !== 'ProjectionExpression');
-  if (withValues.length === 0 || withValues.some((name) => given.has(name))) return;
-  if (given.has('ExpressionAttributeValues'))
+  if (withValues.length === 0 || withValues.some((name) => params.has(name))) return;
+  if (params.has('ExpressionAttributeValues'))
     throw validation(
       'ExpressionAttributeValues can only be specified when using expressions: ' +
         `${withValues.join(' and ')} ${withValues.length === 1 ? 'is' : 'are'} null`,
     );
 }
 
-function checkVariables(names: ReadonlyMap<string, string>, values: Attributes): void {
+function checkPlaceholderSize(names: ReadonlyMap<string, string>, values: Attributes): void {
   let bytes = attributesBytes(values);
   for (const [key, name] of names) bytes += key.length + textBytes(name);
   if (bytes > variablesBytesMax) throw validation(`${variablesTooLarge}; size: ${bytes}`);
 }
 
-export interface GivenExpressions {
+export interface RequestExpressions {
   readonly expressions: Expressions;
-  readonly older: OlderParameters;
+  readonly legacy: LegacyParameters;
   /**
    * The values of both expressions and legacy parameters, by the names that parsed conditions and
    * updates use.
@@ -94,37 +97,41 @@ export interface GivenExpressions {
   readonly values: Attributes;
 }
 
-export function expressionsOf(given: Parameters): GivenExpressions {
-  const attributeNames = entriesOf(given, 'ExpressionAttributeNames', nameIn);
-  const attributeValues = entriesOf(given, 'ExpressionAttributeValues', valueIn);
-  checkVariables(attributeNames, attributeValues);
+export function readExpressions(params: Parameters): RequestExpressions {
+  const attributeNames = readPlaceholders(params, 'ExpressionAttributeNames', parseAttributeName);
+  const attributeValues = readPlaceholders(
+    params,
+    'ExpressionAttributeValues',
+    parseExpressionValue,
+  );
+  checkPlaceholderSize(attributeNames, attributeValues);
   const values = new Map(attributeValues);
-  const keep = (value: Value): string => {
+  const registerValue = (value: Value): string => {
     // Cannot collide with a placeholder, which starts with a colon.
     const name = String(values.size);
     values.set(name, value);
     return name;
   };
   const expressions = new Expressions(attributeNames, attributeValues);
-  return { expressions, older: new OlderParameters(given, keep), values };
+  return { expressions, legacy: new LegacyParameters(params, registerValue), values };
 }
 
 /** Reads a condition from `parameter`, or else from the legacy parameter that it replaced. */
-export function conditionIn(
-  given: Parameters,
-  { expressions, older }: GivenExpressions,
-  [parameter, olderParameter]: readonly [string, string],
+export function readCondition(
+  params: Parameters,
+  { expressions, legacy }: RequestExpressions,
+  [parameter, legacyParameter]: readonly [string, string],
 ): Condition | undefined {
-  const text = given.text(parameter);
+  const text = params.text(parameter);
   return text === undefined
-    ? older.condition(olderParameter)
+    ? legacy.condition(legacyParameter)
     : expressions.condition(parameter, text);
 }
 
-export function pathsIn(
-  given: Parameters,
-  { expressions, older }: GivenExpressions,
+export function readProjection(
+  params: Parameters,
+  { expressions, legacy }: RequestExpressions,
 ): readonly Path[] | undefined {
-  const text = given.text('ProjectionExpression');
-  return text === undefined ? older.paths() : expressions.projection(text);
+  const text = params.text('ProjectionExpression');
+  return text === undefined ? legacy.paths() : expressions.projection(text);
 }

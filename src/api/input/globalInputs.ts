@@ -1,14 +1,14 @@
 /** The input schemas of the global table operations. */
-import { name, settings, tableName } from './members.ts';
+import { nameConstraints, settings, tableName } from './members.ts';
 import { flag, integer, listOf, long, oneOf, structure, text } from './shape.ts';
 import type { Inputs, Shape } from './shape.ts';
 
 const region = { 'RegionName!': text() };
-const index = { 'IndexName!': text(name) };
-const globalTable = { 'GlobalTableName!': text(name) };
+const index = { 'IndexName!': text(nameConstraints) };
+const globalTable = { 'GlobalTableName!': text(nameConstraints) };
 const units = long({ min: 1 });
 
-const reads = {
+const readOverrides = {
   ProvisionedThroughputOverride: structure('ProvisionedThroughputOverride', {
     ReadCapacityUnits: units,
   }),
@@ -20,10 +20,13 @@ const reads = {
 const replica = {
   ...region,
   KMSMasterKeyId: text(),
-  ...reads,
-  GlobalSecondaryIndexes: listOf(structure('ReplicaGlobalSecondaryIndex', { ...index, ...reads }), {
-    min: 1,
-  }),
+  ...readOverrides,
+  GlobalSecondaryIndexes: listOf(
+    structure('ReplicaGlobalSecondaryIndex', { ...index, ...readOverrides }),
+    {
+      min: 1,
+    },
+  ),
   TableClassOverride: settings.TableClass,
 };
 
@@ -67,7 +70,7 @@ export const globalInputs: Inputs = {
   DescribeGlobalTableSettings: globalTable,
   DescribeTableReplicaAutoScaling: { 'TableName!': tableName },
   ListGlobalTables: {
-    ExclusiveStartGlobalTableName: text(name),
+    ExclusiveStartGlobalTableName: text(nameConstraints),
     Limit: integer({ min: 1 }),
     RegionName: text(),
   },
@@ -111,7 +114,7 @@ export const globalInputs: Inputs = {
   UpdateTableReplicaAutoScaling: {
     GlobalSecondaryIndexUpdates: listOf(
       structure('GlobalSecondaryIndexAutoScalingUpdate', {
-        IndexName: text(name),
+        IndexName: text(nameConstraints),
         ProvisionedWriteCapacityAutoScalingUpdate: scaling,
       }),
     ),
@@ -122,7 +125,7 @@ export const globalInputs: Inputs = {
         ...region,
         ReplicaGlobalSecondaryIndexUpdates: listOf(
           structure('ReplicaGlobalSecondaryIndexAutoScalingUpdate', {
-            IndexName: text(name),
+            IndexName: text(nameConstraints),
             ProvisionedReadCapacityAutoScalingUpdate: scaling,
           }),
         ),

@@ -5,21 +5,21 @@ import { backupInputs } from './backupInputs.ts';
 import { kinesisInputs } from './kinesisInputs.ts';
 import { globalInputs, replicaMembers } from './globalInputs.ts';
 import {
-  name,
+  nameConstraints,
   tableName,
   attributeName,
   attributeNames,
-  capacity,
-  metrics,
-  ofFailure,
+  returnConsumedCapacity,
+  returnCollectionMetrics,
+  returnValuesOnFailure,
   attributes,
   attributesToGet,
   conditions,
   updates,
-  write,
-  read,
+  writeParameters,
+  readParameters,
   keySchema,
-  definitions,
+  attributeDefinitions,
   index,
   globalIndex,
   throughputs,
@@ -38,23 +38,23 @@ import { transactionInputs } from './transactionInputs.ts';
 import { transferInputs } from './transferInputs.ts';
 import { vectorIndexes, vectorIndexUpdates, vectorInputs } from './vectorInputs.ts';
 
-const insights = { 'TableName!': tableName, IndexName: text(name) };
+const insights = { 'TableName!': tableName, IndexName: text(nameConstraints) };
 const revision = text({ min: 1, max: 255 });
 
-const all: Inputs = {
+const coreInputs: Inputs = {
   BatchExecuteStatement: {
     'Statements!': listOf(
       structure('BatchStatementRequest', {
         ...statement,
-        ReturnValuesOnConditionCheckFailure: ofFailure,
+        ReturnValuesOnConditionCheckFailure: returnValuesOnFailure,
       }),
       { min: 1, max: 25 },
     ),
-    ReturnConsumedCapacity: capacity,
+    ReturnConsumedCapacity: returnConsumedCapacity,
   },
   BatchGetItem: {
     'RequestItems!': mapOf(readRequest, { keys: tableName, min: 1, max: 100 }),
-    ReturnConsumedCapacity: capacity,
+    ReturnConsumedCapacity: returnConsumedCapacity,
   },
   BatchWriteItem: {
     'RequestItems!': mapOf(listOf(writeRequest, { min: 1, max: 25 }), {
@@ -62,11 +62,11 @@ const all: Inputs = {
       min: 1,
       max: 25,
     }),
-    ReturnConsumedCapacity: capacity,
-    ReturnItemCollectionMetrics: metrics,
+    ReturnConsumedCapacity: returnConsumedCapacity,
+    ReturnItemCollectionMetrics: returnCollectionMetrics,
   },
   CreateTable: {
-    'AttributeDefinitions!': definitions,
+    'AttributeDefinitions!': attributeDefinitions,
     'TableName!': tableName,
     'KeySchema!': keySchema,
     LocalSecondaryIndexes: listOf(structure('LocalSecondaryIndex', index)),
@@ -78,7 +78,7 @@ const all: Inputs = {
     ResourcePolicy: text(),
     VectorIndexes: vectorIndexes,
   },
-  DeleteItem: { 'TableName!': tableName, 'Key!': attributes, ...write },
+  DeleteItem: { 'TableName!': tableName, 'Key!': attributes, ...writeParameters },
   DeleteResourcePolicy: { 'ResourceArn!': arn, ExpectedRevisionId: revision },
   DescribeContinuousBackups: { 'TableName!': tableName },
   DescribeContributorInsights: insights,
@@ -88,16 +88,16 @@ const all: Inputs = {
   ExecuteStatement: {
     ...statement,
     NextToken: text({ min: 1, max: 32_768 }),
-    ReturnConsumedCapacity: capacity,
+    ReturnConsumedCapacity: returnConsumedCapacity,
     Limit: integer({ min: 1 }),
-    ReturnValuesOnConditionCheckFailure: ofFailure,
+    ReturnValuesOnConditionCheckFailure: returnValuesOnFailure,
   },
   GetItem: {
     'TableName!': tableName,
     'Key!': attributes,
     AttributesToGet: attributesToGet,
     ConsistentRead: flag,
-    ReturnConsumedCapacity: capacity,
+    ReturnConsumedCapacity: returnConsumedCapacity,
     ProjectionExpression: text(),
     ExpressionAttributeNames: attributeNames,
   },
@@ -107,9 +107,12 @@ const all: Inputs = {
     NextToken: text(),
     MaxResults: integer({ max: 100 }),
   },
-  ListTables: { ExclusiveStartTableName: text(name), Limit: integer({ min: 1, max: 100 }) },
+  ListTables: {
+    ExclusiveStartTableName: text(nameConstraints),
+    Limit: integer({ min: 1, max: 100 }),
+  },
   ListTagsOfResource: { 'ResourceArn!': arn, NextToken: text() },
-  PutItem: { 'TableName!': tableName, 'Item!': attributes, ...write },
+  PutItem: { 'TableName!': tableName, 'Item!': attributes, ...writeParameters },
   PutResourcePolicy: {
     'ResourceArn!': arn,
     'Policy!': text(),
@@ -118,7 +121,7 @@ const all: Inputs = {
   },
   Query: {
     'TableName!': tableName,
-    ...read,
+    ...readParameters,
     KeyConditions: conditions,
     QueryFilter: conditions,
     ScanIndexForward: flag,
@@ -126,7 +129,7 @@ const all: Inputs = {
   },
   Scan: {
     'TableName!': tableName,
-    ...read,
+    ...readParameters,
     ScanFilter: conditions,
     TotalSegments: integer({ min: 1, max: 1_000_000 }),
     Segment: integer({ min: 0, max: 999_999 }),
@@ -142,11 +145,11 @@ const all: Inputs = {
     'TableName!': tableName,
     'Key!': attributes,
     AttributeUpdates: updates,
-    ...write,
+    ...writeParameters,
     UpdateExpression: text(),
   },
   UpdateTable: {
-    AttributeDefinitions: definitions,
+    AttributeDefinitions: attributeDefinitions,
     'TableName!': tableName,
     ...settings,
     GlobalSecondaryIndexUpdates: listOf(indexUpdate),
@@ -171,6 +174,6 @@ export const inputs: ReadonlyMap<string, Structure> = new Map(
     ...transactionInputs,
     ...vectorInputs,
     ...transferInputs,
-    ...all,
+    ...coreInputs,
   }).map(([operation, members]) => [operation, structure(operation, members)]),
 );

@@ -8,4 +8,4 @@ export const variablesBytesMax = 2 << 20;
 
 export const variablesTooLarge =
   'ExpressionAttributeNames and ExpressionAttributeValues have exceeded the maximum allowed size';
-export const notOfSchema = 'The provided key element does not match the schema';
+export const keySchemaMismatch = 'The provided key element does not match the schema';

@@ -5,13 +5,13 @@
  */
 import { flag, integer, listOf, long, mapOf, oneOf, structure, text, value } from './shape.ts';
 
-export const name = { min: 3, max: 255, pattern: '[a-zA-Z0-9_.-]+' };
-export const tableName = text({ ...name, orArn: true });
+export const nameConstraints = { min: 3, max: 255, pattern: '[a-zA-Z0-9_.-]+' };
+export const tableName = text({ ...nameConstraints, orArn: true });
 export const attributeName = text({ min: 1, max: 255 });
 
-export const capacity = oneOf('INDEXES', 'TOTAL', 'NONE');
-export const metrics = oneOf('SIZE', 'NONE');
-export const ofFailure = oneOf('ALL_OLD', 'NONE');
+export const returnConsumedCapacity = oneOf('INDEXES', 'TOTAL', 'NONE');
+export const returnCollectionMetrics = oneOf('SIZE', 'NONE');
+export const returnValuesOnFailure = oneOf('ALL_OLD', 'NONE');
 const operator = oneOf('OR', 'AND');
 const comparison = oneOf(
   'IN',
@@ -28,7 +28,7 @@ const comparison = oneOf(
   'GE',
   'CONTAINS',
 );
-const returned = oneOf('ALL_NEW', 'UPDATED_OLD', 'ALL_OLD', 'NONE', 'UPDATED_NEW');
+const returnValues = oneOf('ALL_NEW', 'UPDATED_OLD', 'ALL_OLD', 'NONE', 'UPDATED_NEW');
 const select = oneOf('SPECIFIC_ATTRIBUTES', 'COUNT', 'ALL_ATTRIBUTES', 'ALL_PROJECTED_ATTRIBUTES');
 
 export const attributes = mapOf(value);
@@ -58,26 +58,26 @@ export const updates = mapOf(
 );
 
 /** The parameters common to single-item writes. An operation's own parameters come before these. */
-export const write = {
+export const writeParameters = {
   Expected: expected,
   ConditionalOperator: operator,
-  ReturnValues: returned,
-  ReturnConsumedCapacity: capacity,
-  ReturnItemCollectionMetrics: metrics,
+  ReturnValues: returnValues,
+  ReturnConsumedCapacity: returnConsumedCapacity,
+  ReturnItemCollectionMetrics: returnCollectionMetrics,
   ConditionExpression: text(),
   ...placeholders,
-  ReturnValuesOnConditionCheckFailure: ofFailure,
+  ReturnValuesOnConditionCheckFailure: returnValuesOnFailure,
 };
 /** The parameters common to Query and Scan. */
-export const read = {
-  IndexName: text(name),
+export const readParameters = {
+  IndexName: text(nameConstraints),
   Select: select,
   AttributesToGet: attributesToGet,
   Limit: integer({ min: 1 }),
   ConsistentRead: flag,
   ConditionalOperator: operator,
   ExclusiveStartKey: attributes,
-  ReturnConsumedCapacity: capacity,
+  ReturnConsumedCapacity: returnConsumedCapacity,
   ProjectionExpression: text(),
   FilterExpression: text(),
   ...placeholders,
@@ -100,14 +100,14 @@ const keyElement = structure('KeySchemaElement', {
   'KeyType!': oneOf('HASH', 'RANGE'),
 });
 export const keySchema = listOf(keyElement, { min: 1, max: 2 });
-export const definitions = listOf(
+export const attributeDefinitions = listOf(
   structure('AttributeDefinition', {
     'AttributeName!': attributeName,
     'AttributeType!': oneOf('B', 'N', 'S'),
   }),
 );
 export const index = {
-  'IndexName!': text(name),
+  'IndexName!': text(nameConstraints),
   'KeySchema!': keySchema,
   'Projection!': structure('Projection', {
     ProjectionType: oneOf('ALL', 'INCLUDE', 'KEYS_ONLY'),
@@ -139,11 +139,11 @@ export const settings = {
 };
 export const indexUpdate = structure('GlobalSecondaryIndexUpdate', {
   Update: structure('UpdateGlobalSecondaryIndexAction', {
-    'IndexName!': text(name),
+    'IndexName!': text(nameConstraints),
     ...throughputs,
   }),
   Create: structure('CreateGlobalSecondaryIndexAction', { ...globalIndex, ...throughputs }),
-  Delete: structure('DeleteGlobalSecondaryIndexAction', { 'IndexName!': text(name) }),
+  Delete: structure('DeleteGlobalSecondaryIndexAction', { 'IndexName!': text(nameConstraints) }),
 });
 export const tag = structure('Tag', {
   'Key!': text({ min: 1, max: 128 }),

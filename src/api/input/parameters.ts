@@ -5,7 +5,7 @@
 import { isObject } from '../../item/jsonTypes.ts';
 import type { Json } from '../errors.ts';
 
-const isGiven = (json: unknown): boolean => json !== undefined && json !== null;
+const isPresent = (json: unknown): boolean => json !== undefined && json !== null;
 
 export class Parameters {
   readonly #json: Json;
@@ -23,19 +23,19 @@ export class Parameters {
    * Keeps only the named parameters. Use it to drop those that the operation does not define, which
    * have not been validated.
    */
-  only(names: readonly string[]): Parameters {
+  pick(names: readonly string[]): Parameters {
     return new Parameters(Object.fromEntries(names.map((name) => [name, this.#json[name]])));
   }
 
   has(name: string): boolean {
-    return isGiven(this.#get(name));
+    return isPresent(this.#get(name));
   }
 
   text(name: string): string | undefined {
     return this.#get(name) as string | undefined;
   }
 
-  neededText(name: string): string {
+  requiredText(name: string): string {
     return this.#get(name) as string;
   }
 
@@ -47,7 +47,7 @@ export class Parameters {
     return this.#get(name) as boolean | undefined;
   }
 
-  whole(name: string): number | undefined {
+  integer(name: string): number | undefined {
     const number = this.#get(name) as number | undefined;
     return number === undefined ? undefined : Math.trunc(number);
   }
@@ -62,23 +62,23 @@ export class Parameters {
     return this.#get(name) as Json | undefined;
   }
 
-  neededObject(name: string): Json {
+  requiredObject(name: string): Json {
     return this.#get(name) as Json;
   }
 
-  inner(name: string): Parameters | undefined {
+  nested(name: string): Parameters | undefined {
     const json = this.object(name);
     return json && new Parameters(json);
   }
 
   /** Returns the structures in a map parameter, by key. */
-  members(name: string): ReadonlyMap<string, Parameters> | undefined {
+  nestedMap(name: string): ReadonlyMap<string, Parameters> | undefined {
     const json = this.object(name);
     if (json === undefined) return undefined;
-    const members = Object.entries(json).map(
+    const entries = Object.entries(json).map(
       ([key, member]) => [key, new Parameters(member as Json)] as const,
     );
-    return new Map(members);
+    return new Map(entries);
   }
 
   list(name: string): readonly unknown[] | undefined {
@@ -86,15 +86,15 @@ export class Parameters {
   }
 
   /** Returns the structures in a list parameter, or none if it is absent. */
-  each(name: string): readonly Parameters[] {
+  nestedList(name: string): readonly Parameters[] {
     return (this.list(name) ?? []).map((element) => new Parameters(element as Json));
   }
 
   /** Whether a parameter requests anything. An empty list and a disabled setting do not. */
-  asksFor(name: string): boolean {
-    const given = this.#get(name);
-    if (Array.isArray(given)) return given.length > 0;
-    if (!isObject(given)) return isGiven(given) && given !== false;
-    return given['Enabled'] !== false;
+  isRequested(name: string): boolean {
+    const value = this.#get(name);
+    if (Array.isArray(value)) return value.length > 0;
+    if (!isObject(value)) return isPresent(value) && value !== false;
+    return value['Enabled'] !== false;
   }
 }

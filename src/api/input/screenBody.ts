@@ -5,12 +5,12 @@
  * are those of the full checks, without the values and sizes that only parsing would reveal.
  */
 import { updateTooLarge } from '../../item/expressions/applyUpdate.ts';
-import { Refused } from '../../item/refused.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import { itemBytesMax } from '../../item/size.ts';
-import { tooDeep } from '../../item/value.ts';
+import { nestingTooDeepMessage } from '../../item/value.ts';
 import { itemTooLarge, serialization, transactionTooLarge, validation } from '../errors.ts';
 import { addErrorPrefix, prefixedError, prefixingOperations } from './errorPrefix.ts';
-import { isTerse } from './faults.ts';
+import { isTerse } from './violations.ts';
 import { inputs } from './inputs.ts';
 import {
   closeBrace,
@@ -24,7 +24,7 @@ import {
 import {
   batchKeysMax,
   batchWritesMax,
-  notOfSchema,
+  keySchemaMismatch,
   transactionBytesMax,
   variablesBytesMax,
   variablesTooLarge,
@@ -32,7 +32,7 @@ import {
 import { ValueScreen } from './screenValues.ts';
 import type { OtherJson, ValueBudget } from './screenValues.ts';
 import type { ListOf, MapOf, Shape, Structure } from './shape.ts';
-import { lowered } from './shownAs.ts';
+import { lowerFirst } from './formatParameter.ts';
 import { checkTypes } from './types.ts';
 
 export const screenedBytesMin = 1 << 20;
@@ -47,7 +47,7 @@ export const isCostlyToParse = (body: Buffer): boolean =>
   body.length >= screenedBytesMin && hasMoreNodes(body, screenedNodesMin);
 
 /** Limits on everything but attribute values: names, expressions, settings and unknown members. */
-const other = {
+const structureLimits = {
   nodesMax: 1 << 16,
   /** Each of 100 actions can have its own placeholders. */
   transactionNodesMax: 1 << 19,
@@ -57,8 +57,8 @@ const other = {
   tokenLengthMax: 1_024,
 };
 
-const keyNames = ['Key', 'Keys', 'ExclusiveStartKey'];
-const transactions = ['TransactWriteItems', 'ExecuteTransaction'];
+const keyParameterNames = ['Key', 'Keys', 'ExclusiveStartKey'];
+const writeTransactionOperations = ['TransactWriteItems', 'ExecuteTransaction'];
 /** Batches limit their items across all tables. */
 const batchItemsMax = new Map([
   ['BatchWriteItem', batchWritesMax],
@@ -79,8 +79,8 @@ const keyBudget = (name: string): ValueBudget => ({
   exceeded: () =>
     validation(
       name === 'ExclusiveStartKey'
-        ? `The provided starting key is invalid: ${notOfSchema}`
-        : notOfSchema,
+        ? `The provided starting key is invalid: ${keySchemaMismatch}`
+        : keySchemaMismatch,
     ),
   isStrict: true,
 });
@@ -89,7 +89,7 @@ const keyBudget = (name: string): ValueBudget => ({
 const variablesBudget = (): ValueBudget => ({
   bytes: variablesBytesMax,
   elements: Number.MAX_SAFE_INTEGER,
-  exceeded: () => new Refused(variablesTooLarge),
+  exceeded: () => new ValidationError(variablesTooLarge),
   isStrict: false,
 });
 
@@ -99,7 +99,7 @@ class BodyScreen implements OtherJson {
   /** Shared by the operands of one action. */
   #operands: ValueBudget | undefined;
   #nodesLeft: number;
-  #textBytesLeft = other.textBytesMax;
+  #textBytesLeft = structureLimits.textBytesMax;
   #valueBytesLeft: number;
   #itemsLeft: number;
 
@@ -107,8 +107,12 @@ class BodyScreen implements OtherJson {
     this.#operation = operation;
     this.#cursor = cursor;
     const isTransaction = operation.includes('Transact');
-    this.#nodesLeft = isTransaction ? other.transactionNodesMax : other.nodesMax;
-    this.#valueBytesLeft = transactions.includes(operation) ? transactionBytesMax : Infinity;
+    this.#nodesLeft = isTransaction
+      ? structureLimits.transactionNodesMax
+      : structureLimits.nodesMax;
+    this.#valueBytesLeft = writeTransactionOperations.includes(operation)
+      ? transactionBytesMax
+      : Infinity;
     this.#itemsLeft = batchItemsMax.get(operation) ?? Infinity;
   }
 
@@ -122,13 +126,14 @@ class BodyScreen implements OtherJson {
 
   skip(depth = 0): unknown {
     const cursor = this.#cursor;
-    if (depth > other.depthMax) throw new Refused(tooDeep);
+    if (depth > structureLimits.depthMax) throw new ValidationError(nestingTooDeepMessage);
     const first = cursor.peek();
     this.spend(first === quote ? cursor.string() : 0);
     if (first === quote) return '';
-    if (first !== openBrace && first !== openBracket) return cursor.literal(other.tokenLengthMax);
+    if (first !== openBrace && first !== openBracket)
+      return cursor.literal(structureLimits.tokenLengthMax);
     const close = first === openBrace ? closeBrace : closeBracket;
-    for (let more = cursor.enter(close); more; more = cursor.next(close)) {
+    for (let hasNext = cursor.enter(close); hasNext; hasNext = cursor.next(close)) {
       if (first === openBrace) this.spend(cursor.name());
       this.skip(depth + 1);
     }
@@ -137,64 +142,64 @@ class BodyScreen implements OtherJson {
 
   /** Screens the next value against `shape`. `name` is the innermost enclosing parameter. */
   read(shape: Shape, name: string): void {
-    if (shape.is === 'value') return this.#operand();
+    if (shape.is === 'value') return this.#screenOperand();
     const first = this.#cursor.peek();
     const isEntered = first === (shape.is === 'list' ? openBracket : openBrace);
-    if (isEntered && shape.is === 'structure') return this.#structure(shape);
-    if (isEntered && shape.is === 'list') return this.#list(shape, name);
-    if (isEntered && shape.is === 'map') return this.#map(shape, name);
+    if (isEntered && shape.is === 'structure') return this.#screenStructure(shape);
+    if (isEntered && shape.is === 'list') return this.#screenList(shape, name);
+    if (isEntered && shape.is === 'map') return this.#screenMap(shape, name);
     // A container of the wrong kind is rejected before it is read.
     checkTypes(shape, first === openBracket ? [] : first === openBrace ? {} : this.skip());
   }
 
-  #structure({ members }: Structure): void {
+  #screenStructure({ members }: Structure): void {
     const cursor = this.#cursor;
     this.spend(0);
-    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+    for (let hasNext = cursor.enter(closeBrace); hasNext; hasNext = cursor.next(closeBrace)) {
       const size = cursor.name();
       this.spend(size);
-      const member = size > other.tokenLengthMax ? undefined : members.get(cursor.text());
+      const member = size > structureLimits.tokenLengthMax ? undefined : members.get(cursor.text());
       if (member === undefined) this.skip();
       else this.read(member.shape, member.name);
     }
   }
 
-  #list(shape: ListOf, name: string): void {
+  #screenList(shape: ListOf, name: string): void {
     const cursor = this.#cursor;
     this.spend(0);
     let length = 0;
-    for (let more = cursor.enter(closeBracket); more; more = cursor.next(closeBracket)) {
+    for (let hasNext = cursor.enter(closeBracket); hasNext; hasNext = cursor.next(closeBracket)) {
       this.#checkLength(shape, (length += 1), name);
       if (shape.of.is === 'structure') this.#operands = undefined;
       this.read(shape.of, name);
     }
   }
 
-  #map(shape: MapOf, name: string): void {
+  #screenMap(shape: MapOf, name: string): void {
     const cursor = this.#cursor;
     this.spend(0);
-    if (name === 'Item' || keyNames.includes(name)) {
+    if (name === 'Item' || keyParameterNames.includes(name)) {
       if ((this.#itemsLeft -= 1) < 0)
         throw validation(`Too many items requested for the ${this.#operation} call`);
-      return this.#values(name === 'Item' ? itemBudget() : keyBudget(name), 'attributes');
+      return this.#screenValues(name === 'Item' ? itemBudget() : keyBudget(name), 'attributes');
     }
-    if (name === 'ExpressionAttributeValues') return this.#variables();
+    if (name === 'ExpressionAttributeValues') return this.#screenExpressionValues();
     let length = 0;
-    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+    for (let hasNext = cursor.enter(closeBrace); hasNext; hasNext = cursor.next(closeBrace)) {
       this.#checkLength(shape, (length += 1), name);
       this.spend(cursor.name());
       this.read(shape.of, name);
     }
   }
 
-  #variables(): void {
+  #screenExpressionValues(): void {
     const cursor = this.#cursor;
     const budget = variablesBudget();
     let elementsMax = 0;
-    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+    for (let hasNext = cursor.enter(closeBrace); hasNext; hasNext = cursor.next(closeBrace)) {
       this.spend(cursor.name());
       const before = budget.elements;
-      this.#values(budget, 'value');
+      this.#screenValues(budget, 'value');
       elementsMax = Math.max(elementsMax, before - budget.elements);
     }
     // Last, because the full checks report the total size first.
@@ -202,13 +207,13 @@ class BodyScreen implements OtherJson {
   }
 
   /** Screens a statement parameter, or a value in a legacy parameter such as Expected. */
-  #operand(): void {
+  #screenOperand(): void {
     this.spend(0);
     const exceeded = (): Error => this.#operandTooLarge();
     const bytes = variablesBytesMax;
     this.#operands ??= { bytes, elements: 0, exceeded, isStrict: false };
     this.#operands.elements = itemBytesMax;
-    this.#values(this.#operands, 'value');
+    this.#screenValues(this.#operands, 'value');
   }
 
   /** No item can store, or be equal to, a value with more elements than an item has bytes. */
@@ -216,16 +221,16 @@ class BodyScreen implements OtherJson {
     return this.#operation === 'UpdateItem' ? validation(updateTooLarge) : itemTooLarge();
   }
 
-  #values(budget: ValueBudget, what: 'attributes' | 'value'): void {
+  #screenValues(budget: ValueBudget, method: 'attributes' | 'value'): void {
     const before = budget.bytes;
-    new ValueScreen(this.#cursor, this, budget)[what]();
+    new ValueScreen(this.#cursor, this, budget)[method]();
     if ((this.#valueBytesLeft -= before - budget.bytes) < 0) throw transactionTooLarge();
   }
 
   #checkLength({ max = Infinity }: ListOf | MapOf, length: number, name: string): void {
     if (length <= max) return;
     throw prefixedError(
-      `Value at '${isTerse(this.#operation, name) ? name : lowered(name)}' failed to satisfy constraint: ` +
+      `Value at '${isTerse(this.#operation, name) ? name : lowerFirst(name)}' failed to satisfy constraint: ` +
         `Member must have length less than or equal to ${max}`,
     );
   }
@@ -243,7 +248,7 @@ export function screenBody(operation: string, body: Buffer): void {
     if (input === undefined) screen.skip();
     else screen.read(input, '');
   } catch (error) {
-    const isPrefixed = error instanceof Refused && prefixingOperations.includes(operation);
+    const isPrefixed = error instanceof ValidationError && prefixingOperations.includes(operation);
     throw isPrefixed ? addErrorPrefix(error) : error;
   }
   cursor.end();

@@ -4,10 +4,10 @@
  * Invariant: the measured size of a valid value never exceeds what `valueBytes` returns, so an item
  * that is rejected here really is too large.
  */
-import { valueOf } from '../../item/json.ts';
+import { parseAttributeValue } from '../../item/json.ts';
 import { checkValueTypes } from '../../item/jsonTypes.ts';
-import { Refused } from '../../item/refused.ts';
-import { nestingMax, tooDeep } from '../../item/value.ts';
+import { ValidationError } from '../../item/validationError.ts';
+import { nestingMax, nestingTooDeepMessage } from '../../item/value.ts';
 import { closeBrace, closeBracket, openBrace, openBracket, quote } from './jsonCursor.ts';
 import type { JsonCursor } from './jsonCursor.ts';
 
@@ -17,7 +17,7 @@ export interface ValueBudget {
   /** The remaining number of values and set members. */
   elements: number;
   readonly exceeded: () => Error;
-  /** If true, an invalid value fails the whole request with the error of `valueOf`. */
+  /** If true, an invalid value fails the whole request with the error of `parseAttributeValue`. */
   readonly isStrict: boolean;
 }
 
@@ -34,13 +34,15 @@ type Type = (typeof types)[number];
 const typeLengthMax = 4;
 
 /** Packs a short name into an integer, so that looking it up allocates nothing. */
-function packed(bytes: Uint8Array, start: number, end: number): number {
+function packName(bytes: Uint8Array, start: number, end: number): number {
   let code = 0;
   for (let at = start; at < end; at += 1) code = (code << 8) | bytes[at]!;
   return code;
 }
 
-const typeByCode = new Map(types.map((type) => [packed(Buffer.from(type), 0, type.length), type]));
+const typeByCode = new Map(
+  types.map((type) => [packName(Buffer.from(type), 0, type.length), type]),
+);
 
 const containerBytes = 3;
 /** A valid number can be longer than this only if it is padded. */
@@ -52,19 +54,19 @@ const numberMarks = new Set(Buffer.from('.+-'));
 
 export class ValueScreen {
   readonly #cursor: JsonCursor;
-  readonly #other: OtherJson;
+  readonly #otherJson: OtherJson;
   readonly #budget: ValueBudget;
 
-  constructor(cursor: JsonCursor, other: OtherJson, budget: ValueBudget) {
+  constructor(cursor: JsonCursor, otherJson: OtherJson, budget: ValueBudget) {
     this.#cursor = cursor;
-    this.#other = other;
+    this.#otherJson = otherJson;
     this.#budget = budget;
   }
 
   /** Reads the object of an item, key or map, at its opening brace. */
   attributes(depth = 0): void {
     const cursor = this.#cursor;
-    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
+    for (let hasNext = cursor.enter(closeBrace); hasNext; hasNext = cursor.next(closeBrace)) {
       this.#spend(cursor.name() + (depth > 0 ? 1 : 0), 0);
       this.value(depth);
     }
@@ -73,21 +75,22 @@ export class ValueScreen {
   value(depth = 0): void {
     const cursor = this.#cursor;
     if (depth >= nestingMax) {
-      if (this.#budget.isStrict) throw new Refused(tooDeep);
-      return void this.#other.skip();
+      if (this.#budget.isStrict) throw new ValidationError(nestingTooDeepMessage);
+      return void this.#otherJson.skip();
     }
-    if (cursor.peek() !== openBrace) return this.#invalid(this.#other.skip());
+    if (cursor.peek() !== openBrace) return this.#handleInvalid(this.#otherJson.skip());
     let found: Type | undefined;
-    for (let more = cursor.enter(closeBrace); more; more = cursor.next(closeBrace)) {
-      const type = this.#type();
-      if (type === undefined) this.#other.skip();
+    for (let hasNext = cursor.enter(closeBrace); hasNext; hasNext = cursor.next(closeBrace)) {
+      const type = this.#readType();
+      if (type === undefined) this.#otherJson.skip();
       else if (!cursor.skipWord('null')) {
-        if (found !== undefined) this.#invalid(found === type ? { S: '' } : { S: '', N: '0' });
+        if (found !== undefined)
+          this.#handleInvalid(found === type ? { S: '' } : { S: '', N: '0' });
         found = type;
         this.#member(type, depth);
       }
     }
-    if (found === undefined) this.#invalid({});
+    if (found === undefined) this.#handleInvalid({});
   }
 
   #spend(bytes: number, elements = 1): void {
@@ -98,21 +101,21 @@ export class ValueScreen {
   }
 
   /** `example` has the same fault as the value that was read, so it raises the same error. */
-  #invalid(example: unknown): void {
+  #handleInvalid(example: unknown): void {
     checkValueTypes(example);
-    if (this.#budget.isStrict) valueOf(example);
-    this.#other.spend(0);
+    if (this.#budget.isStrict) parseAttributeValue(example);
+    this.#otherJson.spend(0);
   }
 
-  #type(): Type | undefined {
+  #readType(): Type | undefined {
     const cursor = this.#cursor;
     const size = cursor.name();
     const { bytes, stringStart: start, stringEnd: end } = cursor;
     const isPlain = size === end - start;
     const isShort = size <= typeLengthMax;
-    const type = isPlain && isShort ? typeByCode.get(packed(bytes, start, end)) : undefined;
+    const type = isPlain && isShort ? typeByCode.get(packName(bytes, start, end)) : undefined;
     if (type !== undefined) return type;
-    this.#other.spend(end - start);
+    this.#otherJson.spend(end - start);
     return isShort ? types.find((each) => each === cursor.text()) : undefined;
   }
 
@@ -128,13 +131,13 @@ export class ValueScreen {
       this.#spend(containerBytes);
       if (first === openBrace) return this.attributes(depth + 1);
     } else if (first === openBracket) return type === 'L' ? this.#list(depth) : this.#set(type);
-    this.#invalid({ [type]: this.#other.skip() });
+    this.#handleInvalid({ [type]: this.#otherJson.skip() });
   }
 
   #list(depth: number): void {
     const cursor = this.#cursor;
     this.#spend(containerBytes);
-    for (let more = cursor.enter(closeBracket); more; more = cursor.next(closeBracket)) {
+    for (let hasNext = cursor.enter(closeBracket); hasNext; hasNext = cursor.next(closeBracket)) {
       this.#spend(1, 0);
       this.value(depth + 1);
     }
@@ -142,11 +145,11 @@ export class ValueScreen {
 
   #set(type: 'SS' | 'NS' | 'BS'): void {
     const cursor = this.#cursor;
-    const of = type.charAt(0) as 'S' | 'N' | 'B';
-    if (!cursor.enter(closeBracket)) return this.#invalid({ [type]: [] });
+    const elementType = type.charAt(0) as 'S' | 'N' | 'B';
+    if (!cursor.enter(closeBracket)) return this.#handleInvalid({ [type]: [] });
     do {
-      if (cursor.peek() === quote) this.#scalar(of);
-      else this.#invalid({ [type]: [this.#other.skip()] });
+      if (cursor.peek() === quote) this.#scalar(elementType);
+      else this.#handleInvalid({ [type]: [this.#otherJson.skip()] });
     } while (cursor.next(closeBracket));
   }
 
@@ -156,13 +159,13 @@ export class ValueScreen {
     if (type === 'N') return this.#number();
     // Base64 has at most two padding characters.
     this.#spend(Math.max(0, 3 * (size >> 2) - 2));
-    if (size % 4 !== 0) this.#invalid({ B: this.#cursor.text() });
+    if (size % 4 !== 0) this.#handleInvalid({ B: this.#cursor.text() });
   }
 
   /** A number takes one byte, plus one for every two significant digits. */
   #number(): void {
     const { bytes, stringStart: start, stringEnd: end } = this.#cursor;
-    if (end - start > numberLengthMax) this.#other.spend(end - start);
+    if (end - start > numberLengthMax) this.#otherJson.spend(end - start);
     let [digits, significant, isPlain] = [0, 0, end > start];
     for (let at = start; at < end && isPlain; at += 1) {
       const byte = bytes[at]!;
@@ -172,6 +175,6 @@ export class ValueScreen {
       else isPlain = numberMarks.has(byte);
     }
     this.#spend(1 + (isPlain ? (significant + 1) >> 1 : 0));
-    if (!isPlain) this.#invalid({ N: this.#cursor.text() });
+    if (!isPlain) this.#handleInvalid({ N: this.#cursor.text() });
   }
 }

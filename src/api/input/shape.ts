@@ -20,7 +20,7 @@ export interface Text extends Bounds {
 export interface Member {
   readonly name: string;
   readonly shape: Shape;
-  readonly isNeeded: boolean;
+  readonly isRequired: boolean;
 }
 
 export interface Structure {
@@ -53,22 +53,34 @@ export type Shape =
 /** Maps each operation to the members of its request, in the form that `structure` accepts. */
 export type Inputs = Readonly<Record<string, Readonly<Record<string, Shape>>>>;
 
-export const text = (o: Omit<Text, 'is'> = {}): Text => ({ is: 'text', ...o });
+export const text = (constraints: Omit<Text, 'is'> = {}): Text => ({ is: 'text', ...constraints });
 export const oneOf = (...names: readonly string[]): Text => ({ is: 'text', oneOf: names });
-export const integer = (o: Bounds = {}): Shape => ({ is: 'number', type: 'Integer', ...o });
-export const long = (o: Bounds = {}): Shape => ({ is: 'number', type: 'Long', ...o });
+export const integer = (constraints: Bounds = {}): Shape => ({
+  is: 'number',
+  type: 'Integer',
+  ...constraints,
+});
+export const long = (constraints: Bounds = {}): Shape => ({
+  is: 'number',
+  type: 'Long',
+  ...constraints,
+});
 export const flag: Shape = { is: 'flag' };
 export const value: Shape = { is: 'value' };
-export const listOf = (of: Shape, o: Bounds = {}): ListOf => ({ is: 'list', of, ...o });
-export const mapOf = (of: Shape, o: Omit<MapOf, 'is' | 'of'> = {}): MapOf => {
-  return { is: 'map', of, ...o };
+export const listOf = (element: Shape, constraints: Bounds = {}): ListOf => ({
+  is: 'list',
+  of: element,
+  ...constraints,
+});
+export const mapOf = (element: Shape, constraints: Omit<MapOf, 'is' | 'of'> = {}): MapOf => {
+  return { is: 'map', of: element, ...constraints };
 };
 
 /** A member whose name ends with `!` is required. */
-export function structure(name: string, given: Readonly<Record<string, Shape>>): Structure {
-  const members = Object.entries(given).map(([key, shape]): readonly [string, Member] => {
+export function structure(name: string, shapes: Readonly<Record<string, Shape>>): Structure {
+  const members = Object.entries(shapes).map(([key, shape]): readonly [string, Member] => {
     const member = key.replace('!', '');
-    return [member, { name: member, shape, isNeeded: member !== key }];
+    return [member, { name: member, shape, isRequired: member !== key }];
   });
   return { is: 'structure', name, members: new Map(members) };
 }

@@ -1,9 +1,9 @@
 /** The input schemas of the transaction operations. */
 import {
   tableName,
-  capacity,
-  metrics,
-  ofFailure,
+  returnConsumedCapacity,
+  returnCollectionMetrics,
+  returnValuesOnFailure,
   attributes,
   attributeNames,
   placeholders,
@@ -13,24 +13,31 @@ import { listOf, structure, text } from './shape.ts';
 import type { Inputs, Shape } from './shape.ts';
 
 const requestToken = text({ min: 1, max: 36 });
-const itemsOf = (of: Shape): Shape => listOf(of, { min: 1, max: 100 });
-const ofAction = { ...placeholders, ReturnValuesOnConditionCheckFailure: ofFailure };
-const conditional = { 'TableName!': tableName, ConditionExpression: text(), ...ofAction };
+const actionList = (action: Shape): Shape => listOf(action, { min: 1, max: 100 });
+const actionParameters = {
+  ...placeholders,
+  ReturnValuesOnConditionCheckFailure: returnValuesOnFailure,
+};
+const conditionalParameters = {
+  'TableName!': tableName,
+  ConditionExpression: text(),
+  ...actionParameters,
+};
 
 export const transactionInputs: Inputs = {
   ExecuteTransaction: {
-    'TransactStatements!': itemsOf(
+    'TransactStatements!': actionList(
       structure('ParameterizedStatement', {
         'Statement!': statement['Statement!'],
         Parameters: statement.Parameters,
-        ReturnValuesOnConditionCheckFailure: ofFailure,
+        ReturnValuesOnConditionCheckFailure: returnValuesOnFailure,
       }),
     ),
     ClientRequestToken: requestToken,
-    ReturnConsumedCapacity: capacity,
+    ReturnConsumedCapacity: returnConsumedCapacity,
   },
   TransactGetItems: {
-    'TransactItems!': itemsOf(
+    'TransactItems!': actionList(
       structure('TransactGetItem', {
         'Get!': structure('Get', {
           'Key!': attributes,
@@ -40,28 +47,28 @@ export const transactionInputs: Inputs = {
         }),
       }),
     ),
-    ReturnConsumedCapacity: capacity,
+    ReturnConsumedCapacity: returnConsumedCapacity,
   },
   TransactWriteItems: {
-    'TransactItems!': itemsOf(
+    'TransactItems!': actionList(
       structure('TransactWriteItem', {
         ConditionCheck: structure('ConditionCheck', {
           'Key!': attributes,
           'TableName!': tableName,
           'ConditionExpression!': text(),
-          ...ofAction,
+          ...actionParameters,
         }),
-        Put: structure('Put', { 'Item!': attributes, ...conditional }),
-        Delete: structure('Delete', { 'Key!': attributes, ...conditional }),
+        Put: structure('Put', { 'Item!': attributes, ...conditionalParameters }),
+        Delete: structure('Delete', { 'Key!': attributes, ...conditionalParameters }),
         Update: structure('Update', {
           'Key!': attributes,
           'UpdateExpression!': text(),
-          ...conditional,
+          ...conditionalParameters,
         }),
       }),
     ),
-    ReturnConsumedCapacity: capacity,
-    ReturnItemCollectionMetrics: metrics,
+    ReturnConsumedCapacity: returnConsumedCapacity,
+    ReturnItemCollectionMetrics: returnCollectionMetrics,
     ClientRequestToken: requestToken,
   },
 };

@@ -1,10 +1,10 @@
 /** The input schemas of exports, imports and bulk operations. */
 import {
-  definitions,
+  attributeDefinitions,
   globalIndex,
   keySchema,
   longArn,
-  name,
+  nameConstraints,
   placeholders,
   settings,
   tableName,
@@ -16,7 +16,7 @@ import { vectorIndexes } from './vectorInputs.ts';
 
 const tableArn = text({ min: 1, max: 1_024 });
 const ClientToken = text({ pattern: '[^\\$]+' });
-const page = integer({ min: 1, max: 25 });
+const pageSize = integer({ min: 1, max: 25 });
 const NextToken = text({ min: 1, max: 1_024 });
 const prefix = text({ max: 1_024 });
 const bucket = { 'S3Bucket!': text({ max: 255 }), S3BucketOwner: text({ pattern: '[0-9]{12}' }) };
@@ -27,8 +27,8 @@ const encryption = {
 const InputCompressionType = oneOf('GZIP', 'ZSTD', 'NONE');
 
 const creation = structure('TableCreationParameters', {
-  'TableName!': text(name),
-  'AttributeDefinitions!': definitions,
+  'TableName!': text(nameConstraints),
+  'AttributeDefinitions!': attributeDefinitions,
   'KeySchema!': keySchema,
   BillingMode: settings.BillingMode,
   ProvisionedThroughput: settings.ProvisionedThroughput,
@@ -82,9 +82,9 @@ export const transferInputs: Inputs = {
     InputCompressionType,
     'TableCreationParameters!': creation,
   },
-  ListBulkOperations: { MaxResults: page, NextToken },
-  ListExports: { TableArn: tableArn, MaxResults: page, NextToken },
-  ListImports: { TableArn: tableArn, PageSize: page, NextToken },
+  ListBulkOperations: { MaxResults: pageSize, NextToken },
+  ListExports: { TableArn: tableArn, MaxResults: pageSize, NextToken },
+  ListImports: { TableArn: tableArn, PageSize: pageSize, NextToken },
   StartBulkPutItems: {
     ClientToken,
     'InputS3Configuration!': structure('InputS3Configuration', {

@@ -7,7 +7,7 @@
 import { checkList, checkObject, checkScalar, checkValueTypes } from '../../item/jsonTypes.ts';
 import type { Shape } from './shape.ts';
 
-/** Throws `WrongShape`. Null counts as absent, and unknown members are ignored, as in DynamoDB. */
+/** Throws `JsonShapeError`. Null counts as absent, and unknown members are ignored, as in DynamoDB. */
 export function checkTypes(shape: Shape, json: unknown): void {
   if (json === undefined || json === null) return;
   switch (shape.is) {
@@ -21,7 +21,7 @@ export function checkTypes(shape: Shape, json: unknown): void {
       return checkValueTypes(json);
     case 'list':
       checkList(json);
-      for (const each of json) checkTypes(shape.of, each);
+      for (const element of json) checkTypes(shape.of, element);
       return;
     case 'map':
       checkObject(json);

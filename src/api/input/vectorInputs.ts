@@ -1,5 +1,12 @@
 /** The input schemas of vector indexes and vector searches. */
-import { attributeName, capacity, index, name, placeholders, tableName } from './members.ts';
+import {
+  attributeName,
+  returnConsumedCapacity,
+  index,
+  nameConstraints,
+  placeholders,
+  tableName,
+} from './members.ts';
 import { integer, listOf, long, oneOf, structure, text, value } from './shape.ts';
 import type { Inputs } from './shape.ts';
 
@@ -9,7 +16,7 @@ const element = structure('SearchSchemaElement', {
 });
 
 const vectorIndex = {
-  'IndexName!': text(name),
+  'IndexName!': text(nameConstraints),
   'VectorAttribute!': structure('VectorAttributeDefinition', { 'AttributeName!': attributeName }),
   SearchSchema: listOf(element, { min: 1 }),
   'Projection!': index['Projection!'],
@@ -22,15 +29,15 @@ export const vectorIndexes = listOf(structure('VectorIndex', vectorIndex));
 export const vectorIndexUpdates = listOf(
   structure('VectorIndexUpdate', {
     Create: structure('CreateVectorIndexAction', vectorIndex),
-    Delete: structure('DeleteVectorIndexAction', { 'IndexName!': text(name) }),
+    Delete: structure('DeleteVectorIndexAction', { 'IndexName!': text(nameConstraints) }),
   }),
 );
 
 export const vectorInputs: Inputs = {
   SearchVectors: {
     'TableName!': tableName,
-    'IndexName!': text(name),
-    ReturnConsumedCapacity: capacity,
+    'IndexName!': text(nameConstraints),
+    ReturnConsumedCapacity: returnConsumedCapacity,
     ...placeholders,
     ProjectionExpression: text(),
     'SearchVector!': listOf(value, { min: 1, max: 4_096 }),

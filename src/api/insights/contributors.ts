@@ -6,10 +6,10 @@
  * - A count covers the current minute and the previous one.
  */
 import { partitionKeysOf, sortKeysOf } from '../../item/indexes.ts';
-import { jsonOf } from '../../item/json.ts';
+import { valueToJson } from '../../item/json.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Index, KeyAttribute, Table } from '../table/table.ts';
-import { highest, TopKeys } from './topKeys.ts';
+import { topContributors, TopKeys } from './topKeys.ts';
 import type { Contributor } from './topKeys.ts';
 
 export const windowMs = 60_000;
@@ -17,7 +17,7 @@ export const contributorsMax = 25;
 /**
  * Each key attribute is truncated to this length, so keys with a longer common prefix count as one.
  */
-const shownLengthMax = 128;
+const attributeLengthMax = 128;
 
 /**
  * AWS's rule names. `PK` counts by partition key, and `SK` by partition and sort key. `C` counts
@@ -28,8 +28,8 @@ export type Rule = (typeof rules)[number];
 
 export function rulesOf({ insights, sort }: Table | Index): readonly Rule[] {
   if (insights?.mode === undefined) return [];
-  const isOfAll = insights.mode === 'ACCESSED_AND_THROTTLED_KEYS';
-  return rules.filter((rule) => (sort || rule[0] === 'P') && (isOfAll || rule[2] === 'T'));
+  const includesAccessed = insights.mode === 'ACCESSED_AND_THROTTLED_KEYS';
+  return rules.filter((rule) => (sort || rule[0] === 'P') && (includesAccessed || rule[2] === 'T'));
 }
 
 export interface Ranking {
@@ -39,7 +39,7 @@ export interface Ranking {
   readonly top: readonly Contributor[];
 }
 
-export interface Touched {
+export interface KeyAccess {
   readonly table: Table;
   readonly index?: Index | undefined;
   /** An item or its key. For a query, only the partition key. */
@@ -47,75 +47,75 @@ export interface Touched {
 }
 
 /** Returns undefined if `key` lacks one of the attributes. */
-function shown(key: Attributes, attributes: readonly KeyAttribute[]): string | undefined {
+function formatKey(key: Attributes, attributes: readonly KeyAttribute[]): string | undefined {
   if (!attributes.every(({ name }) => key.has(name))) return undefined;
   const texts = attributes.map(({ name, type }) => {
-    const text = String(jsonOf(key.get(name)!)[type])
-      .slice(0, shownLengthMax)
+    const text = String(valueToJson(key.get(name)!)[type])
+      .slice(0, attributeLengthMax)
       .toWellFormed();
     return `${name}=${type === 'N' ? text : JSON.stringify(text)}`;
   });
   return texts.join(' ');
 }
 
-interface Counting extends Omit<Ranking, 'top'> {
+interface RuleCounts extends Omit<Ranking, 'top'> {
   /** By minute since the Unix epoch. */
   readonly minutes: Map<number, TopKeys>;
 }
 
 export class Contributors {
   readonly #nowMs: () => number;
-  readonly #countings = new Map<string, Counting>();
+  readonly #countsByRule = new Map<string, RuleCounts>();
 
   constructor(nowMs: () => number) {
     this.#nowMs = nowMs;
   }
 
   /** As in AWS, one write unit weighs as much as three read units. */
-  consumed(touched: Touched, kind: 'read' | 'write', units: number): void {
-    if (units > 0) this.#count(touched, 'C', kind === 'write' ? 3 * units : units);
+  recordConsumed(access: KeyAccess, kind: 'read' | 'write', units: number): void {
+    if (units > 0) this.#count(access, 'C', kind === 'write' ? 3 * units : units);
   }
 
-  throttled(touched: Touched): void {
-    this.#count(touched, 'T', 1);
+  recordThrottled(access: KeyAccess): void {
+    this.#count(access, 'T', 1);
   }
 
-  #minute(): number {
+  #currentMinute(): number {
     return Math.floor(this.#nowMs() / windowMs);
   }
 
-  #count(touched: Touched, what: 'C' | 'T', amount: number): void {
-    const { table, index = table, key } = touched;
+  #count(access: KeyAccess, metric: 'C' | 'T', amount: number): void {
+    const { table, index = table, key } = access;
     if (key === undefined) return;
-    for (const rule of rulesOf(index).filter((each) => each[2] === what)) {
-      const sorts = rule[0] === 'S' ? sortKeysOf(index) : [];
-      const text = shown(key, [...partitionKeysOf(index), ...sorts]);
-      if (text !== undefined) this.#topOf(touched, rule).add(text, amount);
+    for (const rule of rulesOf(index).filter((each) => each[2] === metric)) {
+      const sortKeys = rule[0] === 'S' ? sortKeysOf(index) : [];
+      const text = formatKey(key, [...partitionKeysOf(index), ...sortKeys]);
+      if (text !== undefined) this.#topKeysFor(access, rule).add(text, amount);
     }
   }
 
-  #topOf({ table, index }: Touched, rule: Rule): TopKeys {
-    const [name, minute] = [`${(index ?? table).id} ${rule}`, this.#minute()];
-    if (!this.#countings.has(name)) {
-      const of = { table: table.name, ...(index && { index: index.name }), rule };
-      this.#countings.set(name, { ...of, minutes: new Map() });
+  #topKeysFor({ table, index }: KeyAccess, rule: Rule): TopKeys {
+    const [name, minute] = [`${(index ?? table).id} ${rule}`, this.#currentMinute()];
+    if (!this.#countsByRule.has(name)) {
+      const identity = { table: table.name, ...(index && { index: index.name }), rule };
+      this.#countsByRule.set(name, { ...identity, minutes: new Map() });
     }
-    const { minutes } = this.#countings.get(name)!;
+    const { minutes } = this.#countsByRule.get(name)!;
     if (!minutes.has(minute)) minutes.set(minute, new TopKeys());
     return minutes.get(minute)!;
   }
 
   /** Returns the current rankings, and discards counts older than the previous minute. */
   rankings(): readonly Ranking[] {
-    const now = this.#minute();
-    for (const [name, { minutes }] of this.#countings) {
+    const now = this.#currentMinute();
+    for (const [name, { minutes }] of this.#countsByRule) {
       for (const minute of minutes.keys())
         if (minute !== now && minute !== now - 1) minutes.delete(minute);
-      if (minutes.size === 0) this.#countings.delete(name);
+      if (minutes.size === 0) this.#countsByRule.delete(name);
     }
-    return [...this.#countings.values()].map(({ minutes, ...of }) => {
+    return [...this.#countsByRule.values()].map(({ minutes, ...identity }) => {
       const counts = [...minutes.values()].flatMap((top) => top.counts());
-      return { ...of, top: highest(counts, contributorsMax) };
+      return { ...identity, top: topContributors(counts, contributorsMax) };
     });
   }
 }

@@ -7,20 +7,20 @@
  * - An endpoint that has counted nothing writes nothing.
  * - The report of a stopped endpoint is ignored after one minute.
  */
-import { severalText } from '../../item/change.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
 import { textBytes } from '../../item/size.ts';
 import { partitionPrefix, tableIdLength } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
-import { sleep } from '../../world/clock.ts';
+import { sleep } from '../../platform/clock.ts';
 import type { Context } from '../context.ts';
 import { contributorsMax, rules, windowMs } from './contributors.ts';
 import type { Ranking } from './contributors.ts';
-import { highest } from './topKeys.ts';
+import { topContributors } from './topKeys.ts';
 
-const reportMs = 2_000;
+const reportIntervalMs = 2_000;
 /** A report must fit in one item. */
 const reportBytesMax = 256 << 10;
-const reportsAtOnce = 100;
+const reportsPerPage = 100;
 
 /** Uses a reserved ID that no table can have. */
 const prefix = partitionPrefix('insights'.padEnd(tableIdLength, '-'), '');
@@ -34,9 +34,9 @@ interface Report {
 
 type Items = Pick<ItemClient, 'range' | 'change'>;
 
-async function reportsIn(items: Items): Promise<readonly Report[]> {
+async function readReports(items: Items): Promise<readonly Report[]> {
   const found: Report[] = [];
-  const range = { until: `${prefix}\u007f`, isEventual: false, itemsMax: reportsAtOnce };
+  const range = { until: `${prefix}\u007f`, isEventual: false, itemsMax: reportsPerPage };
   for (let isCut = true; isCut;) {
     const page = await items.range({ ...range, from: `${found.at(-1)?.key ?? prefix}\u0000` });
     found.push(...page.items.map((text) => JSON.parse(text) as Report));
@@ -51,12 +51,12 @@ const isStale = ({ atMs }: Report, nowMs: number): boolean => Math.abs(nowMs - a
  * Shrinks the rankings to the size limit, first by listing fewer keys and then by dropping
  * rankings.
  */
-function fitted(rankings: readonly Ranking[]): readonly Ranking[] {
+function truncateToFit(rankings: readonly Ranking[]): readonly Ranking[] {
   for (let max = contributorsMax; max > 0; max = Math.floor(max / 2)) {
-    const fewer = rankings.map((each) => ({ ...each, top: each.top.slice(0, max) }));
-    if (textBytes(JSON.stringify(fewer)) <= reportBytesMax) return fewer;
+    const truncated = rankings.map((each) => ({ ...each, top: each.top.slice(0, max) }));
+    if (textBytes(JSON.stringify(truncated)) <= reportBytesMax) return truncated;
   }
-  return fitted(rankings.slice(0, rankings.length / 2));
+  return truncateToFit(rankings.slice(0, rankings.length / 2));
 }
 
 /**
@@ -67,27 +67,27 @@ export async function runInsightsReporting(context: Context, signal: AbortSignal
   const { items, contributors, clock, nowMs } = context;
   let key: string | undefined;
   /** Also true after a failed write, which may have been applied. */
-  let isThere = false;
-  const report = async (): Promise<void> => {
-    const rankings = fitted(contributors.rankings());
-    if (rankings.length === 0 && !isThere) return;
+  let mayBeStored = false;
+  const publish = async (): Promise<void> => {
+    const rankings = truncateToFit(contributors.rankings());
+    if (rankings.length === 0 && !mayBeStored) return;
     key ??= prefix + context.newId();
-    const others = isThere ? [] : await reportsIn(items);
+    const others = mayBeStored ? [] : await readReports(items);
     const stale = others.filter((each) => each.key !== key && isStale(each, nowMs()));
-    const also = stale.map((each) => ({ key: each.key, value: null }));
-    const own: Report = { key, atMs: nowMs(), rankings };
-    const value = rankings.length > 0 ? JSON.stringify(own) : null;
-    isThere = true;
-    await items.change(key, severalText({ value, also }));
-    isThere = value !== null;
+    const deletions = stale.map((each) => ({ key: each.key, value: null }));
+    const ownReport: Report = { key, atMs: nowMs(), rankings };
+    const value = rankings.length > 0 ? JSON.stringify(ownReport) : null;
+    mayBeStored = true;
+    await items.change(key, encodeMultiWrite({ value, also: deletions }));
+    mayBeStored = value !== null;
   };
-  for (; !signal.aborted; await sleep(clock, reportMs, signal))
-    await report().catch(context.failed);
+  for (; !signal.aborted; await sleep(clock, reportIntervalMs, signal))
+    await publish().catch(context.reportError);
 }
 
 /** Merges the reports of all endpoints, by table, index and rule. */
 export async function readRankings(items: Items, nowMs: number): Promise<readonly Ranking[]> {
-  const reports = (await reportsIn(items)).filter((each) => !isStale(each, nowMs));
+  const reports = (await readReports(items)).filter((each) => !isStale(each, nowMs));
   const sums = new Map<string, Ranking>();
   for (const ranking of reports.flatMap(({ rankings }) => rankings)) {
     const name = `${ranking.table} ${ranking.index ?? ''} ${rules.indexOf(ranking.rule)}`;
@@ -95,5 +95,5 @@ export async function readRankings(items: Items, nowMs: number): Promise<readonl
   }
   return [...sums]
     .sort(([a], [b]) => (a < b ? -1 : 1))
-    .map(([, each]) => ({ ...each, top: highest(each.top, contributorsMax) }));
+    .map(([, each]) => ({ ...each, top: topContributors(each.top, contributorsMax) }));
 }

@@ -3,10 +3,10 @@
  * and El Abbadi, 2005).
  *
  * Invariants:
- * - A key with more than 1/`placesMax` of the total has a counter.
+ * - A key with more than 1/`countersMax` of the total has a counter.
  * - A reported count never exceeds the true count.
  */
-const placesMax = 100;
+const countersMax = 100;
 
 interface Counter {
   count: number;
@@ -25,11 +25,11 @@ export class TopKeys {
       counter.count += amount;
       return;
     }
-    const overestimate = this.#counters.size < placesMax ? 0 : this.#dropLeast();
+    const overestimate = this.#counters.size < countersMax ? 0 : this.#evictSmallest();
     this.#counters.set(key, { count: overestimate + amount, overestimate });
   }
 
-  #dropLeast(): number {
+  #evictSmallest(): number {
     let [leastKey, least] = ['', Infinity];
     for (const [key, { count }] of this.#counters)
       if (count < least) [leastKey, least] = [key, count];
@@ -46,7 +46,7 @@ export class TopKeys {
 export type Contributor = readonly [key: string, count: number];
 
 /** Sums the counts of each key, and returns the `max` highest in descending order. */
-export function highest(all: readonly Contributor[], max: number): readonly Contributor[] {
+export function topContributors(all: readonly Contributor[], max: number): readonly Contributor[] {
   const sums = new Map<string, number>();
   for (const [key, count] of all) sums.set(key, (sums.get(key) ?? 0) + count);
   return [...sums].sort(([a, x], [b, y]) => y - x || (a < b ? -1 : 1)).slice(0, max);

@@ -1,22 +1,22 @@
 /** Translates key conditions into ranges of stored keys, for Query and PartiQL. */
 import type { KeyCondition, SortRange } from '../../item/expressions/keyCondition.ts';
-import { endOfBeginning, keyText } from '../../item/keyText.ts';
+import { prefixUpperBound, encodeKeyValue } from '../../item/keyText.ts';
 import { compareTexts } from '../../item/value.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { invalidValues } from '../errors.ts';
 import { checkKeyValue } from '../table/itemKeys.ts';
-import type { Part } from './itemsRead.ts';
-import type { Place, Source, Texts } from './readSource.ts';
+import type { StoredKeyRange } from './itemsRead.ts';
+import type { KeyLocation, ReadSource, SortKeyEncoding } from './readSource.ts';
 
 /**
  * Returns the start and end of a range of sort keys. Undefined means the bound of the partition.
  */
 function bounds(
-  { op, values: [one, two] }: SortRange,
-  { begin, after, open }: Texts,
+  { op, values: [first, second] }: SortRange,
+  { begin, after, open }: SortKeyEncoding,
 ): readonly (string | undefined)[] {
-  const text = keyText(one!);
+  const text = encodeKeyValue(first!);
   switch (op) {
     case '=':
       return [begin(text), after(text)];
@@ -29,69 +29,78 @@ function bounds(
     case '>=':
       return [begin(text), undefined];
     case 'between':
-      return [begin(text), after(keyText(two!))];
+      return [begin(text), after(encodeKeyValue(second!))];
     case 'beginsWith':
-      return [open(text), opened(endOfBeginning(one!), open)];
+      return [open(text), encodeOptionalPrefix(prefixUpperBound(first!), open)];
   }
 }
 
-const opened = (text: string | undefined, open: Texts['open']): string | undefined =>
-  text === undefined ? undefined : open(text);
+const encodeOptionalPrefix = (
+  text: string | undefined,
+  open: SortKeyEncoding['open'],
+): string | undefined => (text === undefined ? undefined : open(text));
 
 /**
  * The exclusive upper bound of the keys with this prefix. It always exists, because no prefix ends
  * with the last ASCII character.
  */
-const endOf = (prefix: string): string => endOfBeginning({ type: 'S', value: prefix })!;
+const prefixEnd = (prefix: string): string => prefixUpperBound({ type: 'S', value: prefix })!;
 
-export const intersection = (a: Part, b: Part): Part => ({
+export const intersection = (a: StoredKeyRange, b: StoredKeyRange): StoredKeyRange => ({
   group: a.group,
   from: compareTexts(a.from, b.from) < 0 ? b.from : a.from,
   until: compareTexts(a.until, b.until) < 0 ? a.until : b.until,
 });
 
-export const isEmptyRange = ({ from, until }: Part): boolean => compareTexts(from, until) >= 0;
+export const isEmptyRange = ({ from, until }: StoredKeyRange): boolean =>
+  compareTexts(from, until) >= 0;
 
 /** The part of a range that a read has yet to cover after the stored key `last`. */
-export const rangeAfter = (range: Part, last: string, isReverse: boolean): Part =>
+export const rangeAfter = (
+  range: StoredKeyRange,
+  last: string,
+  isReverse: boolean,
+): StoredKeyRange =>
   intersection(range, isReverse ? { ...range, until: last } : { ...range, from: `${last}\u0000` });
 
 export function keyRange(
-  source: Source,
+  source: ReadSource,
   items: ItemClient,
   { partition, sort }: KeyCondition,
-): Part {
-  if (sort.length === 0) return source.whole(items, partition);
+): StoredKeyRange {
+  if (sort.length === 0) return source.partitionRange(items, partition);
   return sortKeyRange(source, source.partition(items, partition), sort);
 }
 
 /** A range within one partition. `sort` must not be empty. */
 export function sortKeyRange(
-  source: Source,
-  { text, group }: Place,
+  source: ReadSource,
+  { text, group }: KeyLocation,
   sort: readonly SortRange[],
-): Part {
+): StoredKeyRange {
   // All sort key attributes but the last have an equality condition.
-  const pinned = sort.slice(0, -1).map(({ values }) => source.texts.begin(keyText(values[0]!)));
+  const pinned = sort
+    .slice(0, -1)
+    .map(({ values }) => source.encoding.begin(encodeKeyValue(values[0]!)));
   const prefix = text + pinned.join('');
-  const [from = '', until] = bounds(sort.at(-1)!, source.texts);
+  const [from = '', until] = bounds(sort.at(-1)!, source.encoding);
   return {
     group,
     from: prefix + from,
-    until: until === undefined ? endOf(prefix) : prefix + until,
+    until: until === undefined ? prefixEnd(prefix) : prefix + until,
   };
 }
 
-export const partitionKeyOf = (source: Source, { partition }: KeyCondition): Attributes =>
+export const partitionKeyOf = (source: ReadSource, { partition }: KeyCondition): Attributes =>
   new Map(partition.map((value, i) => [source.keys[i]!.name, value]));
 
-export function checkKeyValues(source: Source, { partition, sort }: KeyCondition): void {
-  const given = [...partition.map((value) => [value]), ...sort.map(({ values }) => values)];
+export function checkKeyValues(source: ReadSource, { partition, sort }: KeyCondition): void {
+  const keyValues = [...partition.map((value) => [value]), ...sort.map(({ values }) => values)];
   for (const [i, key] of source.keys.entries())
-    for (const value of given[i] ?? []) {
+    for (const value of keyValues[i] ?? []) {
       if (value.type !== key.type)
         throw invalidValues('Condition parameter type does not match schema type');
-      source.refuseEmpty(key, value);
+      source.rejectEmptyIndexKey(key, value);
       checkKeyValue(key, value, i >= partition.length);
     }
 }

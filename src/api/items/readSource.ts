@@ -5,32 +5,33 @@
  * resume after any item.
  */
 import { attributesIn } from '../../item/expressions/attributesIn.ts';
-import { emptyKey } from '../../item/indexChecks.ts';
+import { emptyKeyError } from '../../item/indexChecks.ts';
 import {
-  afterEnded,
-  ended,
-  escaped,
+  keyPartUpperBound,
+  terminateKeyPart,
+  escapeKeyPart,
   indexedValues,
   keysOf,
   partitionKeysOf,
-  partitionText,
+  encodeIndexPartitionKey,
   sortKeysOf,
 } from '../../item/indexes.ts';
 import type { KeyNames } from '../../item/expressions/keyCondition.ts';
-import { endOfBeginning } from '../../item/keyText.ts';
+import { prefixUpperBound } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import { itemMark, partitionPrefix } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { Units } from '../capacity/capacity.ts';
 import { invalidValues, validation } from '../errors.ts';
-import { entryKey, heldNames } from '../indexes/indexing.ts';
-import { keyAttributes, keyOfItem, notOfSchema, partitionOf } from '../table/itemKeys.ts';
-import type { Part, ReadParameters, Sight } from './itemsRead.ts';
+import { entryKey, projectedNames } from '../indexes/indexing.ts';
+import { keySchemaMismatch } from '../input/limits.ts';
+import { keyAttributes, keyOfItem, partitionOf } from '../table/itemKeys.ts';
+import type { StoredKeyRange, ReadParameters, ItemSelection } from './itemsRead.ts';
 import type { Index, KeyAttribute, Table } from '../table/table.ts';
 
 /** How a source encodes a sort key value within its stored keys. */
-export interface Texts {
+export interface SortKeyEncoding {
   /** The inclusive lower bound of the keys with this value. */
   readonly begin: (text: string) => string;
   /** The exclusive upper bound of the keys with this value. */
@@ -39,32 +40,40 @@ export interface Texts {
   readonly open: (text: string) => string;
 }
 
-const same = (text: string): string => text;
-const ofTable: Texts = { begin: same, after: (text) => `${text}\u0000`, open: same };
-const ofIndex: Texts = { begin: ended, after: afterEnded, open: escaped };
+const identity = (text: string): string => text;
+const tableEncoding: SortKeyEncoding = {
+  begin: identity,
+  after: (text) => `${text}\u0000`,
+  open: identity,
+};
+const indexEncoding: SortKeyEncoding = {
+  begin: terminateKeyPart,
+  after: keyPartUpperBound,
+  open: escapeKeyPart,
+};
 
 /** A stored key or key prefix, and the group that stores it. */
-export interface Place {
+export interface KeyLocation {
   readonly text: string;
   /** Undefined means whichever group currently owns the key hash. */
   readonly group: number | undefined;
 }
 
-const afterPlaces = '\u007f';
-const notToStart = 'The provided starting key is invalid';
-const wrongStart = `${notToStart}: ${notOfSchema}`;
+const afterAllHashes = '\u007f';
+const invalidStartKey = 'The provided starting key is invalid';
+const startKeySchemaMismatch = `${invalidStartKey}: ${keySchemaMismatch}`;
 
-type Asked = Pick<ReadParameters, 'isConsistent' | 'select'>;
+type ReadMode = Pick<ReadParameters, 'isConsistent' | 'select'>;
 
-type Reader = 'Query' | 'Scan' | 'SearchVectors' | 'Select';
+type ReadOperation = 'Query' | 'Scan' | 'SearchVectors' | 'Select';
 
-export class Source {
+export class ReadSource {
   readonly #table: Table;
   readonly #index: Index | undefined;
   readonly #isGlobal: boolean;
-  readonly #operation: Reader;
+  readonly #operation: ReadOperation;
 
-  constructor(table: Table, name: string | undefined, operation: Reader) {
+  constructor(table: Table, name: string | undefined, operation: ReadOperation) {
     const { local = [], global = [] } = table;
     this.#table = table;
     this.#operation = operation;
@@ -83,28 +92,28 @@ export class Source {
   }
 
   /** Returns the attributes among `names` that the index does not project. */
-  #missing(names: readonly unknown[]): readonly string[] {
-    const held = this.#index && heldNames(this.#table, this.#index);
-    if (held === undefined) return [];
-    return [...new Set(names.map(String))].filter((name) => !held.includes(name));
+  #unprojected(names: readonly unknown[]): readonly string[] {
+    const indexAttributeNames = this.#index && projectedNames(this.#table, this.#index);
+    if (indexAttributeNames === undefined) return [];
+    return [...new Set(names.map(String))].filter((name) => !indexAttributeNames.includes(name));
   }
 
   /** Throws if the index cannot serve the request. */
-  check(asked: Asked, selection: Sight): void {
-    if (this.#isGlobal) this.#checkGlobal(asked, selection);
+  check(mode: ReadMode, selection: ItemSelection): void {
+    if (this.#isGlobal) this.#checkGlobal(mode, selection);
   }
 
   /** Only reads by key reject such a filter. A scan treats unprojected attributes as missing. */
-  checkFilter(asked: Asked, selection: Sight): void {
+  checkFilter(mode: ReadMode, selection: ItemSelection): void {
     const { filter } = selection;
-    const missing = filter === undefined ? [] : this.#missing(attributesIn(filter));
-    if (missing.length > 0 && !this.needsItems(asked, selection))
+    const missing = filter === undefined ? [] : this.#unprojected(attributesIn(filter));
+    if (missing.length > 0 && !this.needsTableFetch(mode, selection))
       throw invalidValues(
         `Secondary index ${this.#index!.name} does not project one or more filter attributes: [${missing.join(', ')}]`,
       );
   }
 
-  #checkGlobal({ isConsistent, select }: Asked, { paths = [] }: Sight): void {
+  #checkGlobal({ isConsistent, select }: ReadMode, { paths = [] }: ItemSelection): void {
     const { name, projection } = this.#index!;
     if (isConsistent)
       throw validation(
@@ -116,7 +125,7 @@ export class Source {
       throw invalidValues(
         `Select type ALL_ATTRIBUTES is not supported for global secondary index ${name} because its projection type is not ALL`,
       );
-    const missing = this.#missing(paths.map(([first]) => first));
+    const missing = this.#unprojected(paths.map(([first]) => first));
     if (missing.length > 0)
       throw invalidValues(
         `Global secondary index ${name} does not project [${missing.join(', ')}]`,
@@ -124,8 +133,8 @@ export class Source {
   }
 
   /** Rejects an empty index key. DynamoDB uses a different message than for a table key. */
-  refuseEmpty(key: KeyAttribute, { value }: KeyValue): void {
-    if (this.#index !== undefined && value === '') throw emptyKey(this.#index, key);
+  rejectEmptyIndexKey(key: KeyAttribute, { value }: KeyValue): void {
+    if (this.#index !== undefined && value === '') throw emptyKeyError(this.#index, key);
   }
 
   get keys(): readonly KeyAttribute[] {
@@ -138,8 +147,8 @@ export class Source {
     return { partition: namesOf(partitionKeysOf(keys)), sort: namesOf(sortKeysOf(keys)) };
   }
 
-  get texts(): Texts {
-    return this.#index === undefined ? ofTable : ofIndex;
+  get encoding(): SortKeyEncoding {
+    return this.#index === undefined ? tableEncoding : indexEncoding;
   }
 
   /**
@@ -159,8 +168,12 @@ export class Source {
    * The ranges between two key hashes. A table without dedicated groups has one range per shared
    * group.
    */
-  between(items: ItemClient, from: string, until: string | undefined): readonly Part[] {
-    const range = { from: this.prefix + from, until: this.prefix + (until ?? afterPlaces) };
+  hashRanges(
+    items: ItemClient,
+    from: string,
+    until: string | undefined,
+  ): readonly StoredKeyRange[] {
+    const range = { from: this.prefix + from, until: this.prefix + (until ?? afterAllHashes) };
     const { id } = this.#table;
     return items.isPlaced(id) ? [range] : items.groupsOf(id).map((group) => ({ group, ...range }));
   }
@@ -168,8 +181,8 @@ export class Source {
   /**
    * Returns the key prefix and the group of one partition. `key` holds the partition key values.
    */
-  partition(items: ItemClient, key: readonly KeyValue[]): Place {
-    const text = partitionPrefix((this.#index ?? this.#table).id, partitionText(key));
+  partition(items: ItemClient, key: readonly KeyValue[]): KeyLocation {
+    const text = partitionPrefix((this.#index ?? this.#table).id, encodeIndexPartitionKey(key));
     return {
       text,
       group: items.fixedGroupOf(this.#isGlobal ? text : partitionOf(this.#table, key[0]!)),
@@ -177,37 +190,42 @@ export class Source {
   }
 
   /** The range that covers one whole partition. */
-  whole(items: ItemClient, key: readonly KeyValue[]): Part {
+  partitionRange(items: ItemClient, key: readonly KeyValue[]): StoredKeyRange {
     const { text, group } = this.partition(items, key);
     const hasOneItem = this.#index === undefined && this.#table.sort === undefined;
-    const until = hasOneItem ? ofTable.after(text) : endOfBeginning({ type: 'S', value: text })!;
+    const until = hasOneItem
+      ? tableEncoding.after(text)
+      : prefixUpperBound({ type: 'S', value: text })!;
     return { group, from: text, until };
   }
 
-  #textOf(item: Attributes): string {
-    const own = keyOfItem(this.#table, item);
-    return this.#index === undefined ? own : entryKey(this.#index, item, own)!;
+  #storedKeyOf(item: Attributes): string {
+    const tableKey = keyOfItem(this.#table, item);
+    return this.#index === undefined ? tableKey : entryKey(this.#index, item, tableKey)!;
   }
 
-  place(items: ItemClient, item: Attributes): Place {
-    const text = this.#textOf(item);
-    const isOwn = this.#index === undefined || this.#isGlobal;
-    return { text, group: items.fixedGroupOf(isOwn ? text : keyOfItem(this.#table, item)) };
+  locate(items: ItemClient, item: Attributes): KeyLocation {
+    const text = this.#storedKeyOf(item);
+    const isRoutedByOwnKey = this.#index === undefined || this.#isGlobal;
+    return {
+      text,
+      group: items.fixedGroupOf(isRoutedByOwnKey ? text : keyOfItem(this.#table, item)),
+    };
   }
 
   /** Validates and locates an `ExclusiveStartKey`. */
-  start(items: ItemClient, key: Attributes): Place {
+  locateStartKey(items: ItemClient, key: Attributes): KeyLocation {
     const isQuery = this.#operation === 'Query';
     const names = this.#keyNames();
     if (key.size !== names.size || [...names].some((name) => !key.has(name)))
-      throw validation(isQuery ? notToStart : wrongStart);
+      throw validation(isQuery ? invalidStartKey : startKeySchemaMismatch);
     if (this.keys.some(({ name, type }) => key.get(name)!.type !== type))
-      throw validation(isQuery ? notOfSchema : wrongStart);
+      throw validation(isQuery ? keySchemaMismatch : startKeySchemaMismatch);
     if (this.#index !== undefined && indexedValues(this.#index, key) === undefined)
-      throw validation(isQuery ? notToStart : wrongStart);
+      throw validation(isQuery ? invalidStartKey : startKeySchemaMismatch);
     if (keyAttributes(this.#table).some(({ name, type }) => key.get(name)!.type !== type))
-      throw validation(wrongStart);
-    return this.place(items, key);
+      throw validation(startKeySchemaMismatch);
+    return this.locate(items, key);
   }
 
   #keyNames(): ReadonlySet<string> {
@@ -221,10 +239,10 @@ export class Source {
   }
 
   /** Whether the request needs attributes that the local index does not project. */
-  needsItems({ select }: Pick<Asked, 'select'>, { paths = [] }: Sight): boolean {
+  needsTableFetch({ select }: Pick<ReadMode, 'select'>, { paths = [] }: ItemSelection): boolean {
     if (this.#index === undefined || this.#isGlobal) return false;
-    const isWhole = select === 'ALL_ATTRIBUTES' && this.#index.projection !== 'ALL';
-    return isWhole || this.#missing(paths.map(([first]) => first)).length > 0;
+    const needsWholeItem = select === 'ALL_ATTRIBUTES' && this.#index.projection !== 'ALL';
+    return needsWholeItem || this.#unprojected(paths.map(([first]) => first)).length > 0;
   }
 
   /**
@@ -233,16 +251,18 @@ export class Source {
    */
   units(read: number, fetched: number): Units {
     if (this.#index === undefined) return read;
-    const [own, none] = [new Map([[this.#index.name, read]]), new Map<string, number>()];
+    const [indexUnits, none] = [new Map([[this.#index.name, read]]), new Map<string, number>()];
     return {
       table: fetched,
-      ...(this.#isGlobal ? { local: none, global: own } : { local: own, global: none }),
+      ...(this.#isGlobal
+        ? { local: none, global: indexUnits }
+        : { local: indexUnits, global: none }),
     };
   }
 
   /** Returns the attributes of an item that this source projects. */
-  held(item: Attributes): Attributes {
-    const names = this.#index && heldNames(this.#table, this.#index);
+  project(item: Attributes): Attributes {
+    const names = this.#index && projectedNames(this.#table, this.#index);
     return names === undefined ? item : new Map([...item].filter(([name]) => names.includes(name)));
   }
 }

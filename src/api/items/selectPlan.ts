@@ -4,17 +4,17 @@
  */
 import type { KeyTest } from '../../item/expressions/keyCondition.ts';
 import type { Condition } from '../../item/expressions/tree.ts';
-import { isKeySize, isKeyValue } from '../../item/keyText.ts';
+import { isWithinKeySizeLimit, isKeyValue } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
-import { keyBranches, keyTreeOf } from '../../item/partiql/keyBranches.ts';
+import { keyBranches, buildKeyTree } from '../../item/partiql/keyBranches.ts';
 import type { KeyBranch, KeyTree } from '../../item/partiql/keyBranches.ts';
-import { keyTestIn, partitionKeysIn } from '../../item/partiql/keysIn.ts';
+import { toKeyTestOn, extractPartitionKeys } from '../../item/partiql/keyExtraction.ts';
 import { compareTexts, compareValues } from '../../item/value.ts';
 import type { Attributes, Value } from '../../item/value.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { validation } from '../errors.ts';
 import type { KeyAttribute } from '../table/table.ts';
-import type { Part } from './itemsRead.ts';
+import type { StoredKeyRange } from './itemsRead.ts';
 import {
   checkKeyValues,
   intersection,
@@ -22,14 +22,14 @@ import {
   partitionKeyOf,
   sortKeyRange,
 } from './keyRanges.ts';
-import type { Source } from './readSource.ts';
+import type { ReadSource } from './readSource.ts';
 
 export interface PartitionRead {
   readonly key: Attributes;
   /** The common prefix of the partition's stored keys. */
   readonly prefix: string;
   /** Non-empty ranges, in ascending order. */
-  readonly ranges: readonly Part[];
+  readonly ranges: readonly StoredKeyRange[];
 }
 
 interface Clause {
@@ -55,12 +55,12 @@ function checkKeyType({ name, type }: KeyAttribute, value: Value): void {
  * attribute. A clause that tests one of them twice is not a valid Query, and in it a key of the
  * wrong type matches nothing instead of being an error. Returns the partitions that can match.
  */
-function checkedPartitions(
-  source: Source,
+function validatePartitions(
+  source: ReadSource,
   { where, values }: Clause,
   partitions: readonly (readonly KeyValue[])[],
 ): readonly (readonly KeyValue[])[] {
-  const tests = where.flatMap((each) => keyTestIn(each, values, source.names.sort) ?? []);
+  const tests = where.flatMap((each) => toKeyTestOn(each, values, source.names.sort) ?? []);
   const isQuery = new Set(tests.map(({ name }) => name)).size === tests.length;
   const sort: KeyTest[] = [];
   for (const name of source.names.sort) {
@@ -80,40 +80,46 @@ function checkedPartitions(
 }
 
 /** A bound that no key can equal has no stored form, and is left to the filter. */
-function hasKeyBounds({ keys }: Source, { name, values }: KeyTest): boolean {
+function hasKeyBounds({ keys }: ReadSource, { name, values }: KeyTest): boolean {
   const { type } = keys.find((key) => key.name === name)!;
-  return values.every((each) => each.type === type && each.value !== '' && isKeySize(each, true));
+  return values.every(
+    (each) => each.type === type && each.value !== '' && isWithinKeySizeLimit(each, true),
+  );
 }
 
-function treeOf(source: Source, { where, values }: Clause): KeyTree {
+function treeOf(source: ReadSource, { where, values }: Clause): KeyTree {
   const { partition, sort } = source.names;
   const testIn = (condition: Condition): KeyTest | undefined => {
-    const test = keyTestIn(condition, values, sort);
+    const test = toKeyTestOn(condition, values, sort);
     if (test !== undefined) return hasKeyBounds(source, test) ? test : undefined;
-    return condition.op === '=' ? keyTestIn(condition, values, partition) : undefined;
+    return condition.op === '=' ? toKeyTestOn(condition, values, partition) : undefined;
   };
   // A filter at this level applies to all branches alike.
   return {
     op: 'and',
-    of: where.flatMap((each) => keyTreeOf(each, testIn) ?? []),
+    of: where.flatMap((each) => buildKeyTree(each, testIn) ?? []),
     hasFilter: false,
   };
 }
 
 interface BranchRange {
-  readonly range: Part;
+  readonly range: StoredKeyRange;
   readonly isWidened: boolean;
 }
 
 /** A sort key attribute narrows the range only if all those before it have one value. */
-function rangeOf(source: Source, partition: Part, { tests, isWidened }: KeyBranch): BranchRange {
-  const place = { text: partition.from, group: partition.group };
+function rangeOf(
+  source: ReadSource,
+  partition: StoredKeyRange,
+  { tests, isWidened }: KeyBranch,
+): BranchRange {
+  const location = { text: partition.from, group: partition.group };
   const pinned: KeyTest[] = [];
-  const ranges: Part[] = [];
+  const ranges: StoredKeyRange[] = [];
   for (const name of source.names.sort) {
-    const own = tests.filter((test) => test.name === name);
-    ranges.push(...own.map((test) => sortKeyRange(source, place, [...pinned, test])));
-    const equality = own.find(({ op }) => op === '=');
+    const attributeTests = tests.filter((test) => test.name === name);
+    ranges.push(...attributeTests.map((test) => sortKeyRange(source, location, [...pinned, test])));
+    const equality = attributeTests.find(({ op }) => op === '=');
     if (equality === undefined) break;
     pinned.push(equality);
   }
@@ -124,9 +130,9 @@ function rangeOf(source: Source, partition: Part, { tests, isWidened }: KeyBranc
 }
 
 /** Merges ranges that overlap, but not adjacent ones, which are charged separately. */
-function union(branches: readonly BranchRange[]): readonly Part[] {
+function union(branches: readonly BranchRange[]): readonly StoredKeyRange[] {
   const sorted = branches.map(({ range }) => range).sort((a, b) => compareTexts(a.from, b.from));
-  const merged: Part[] = [];
+  const merged: StoredKeyRange[] = [];
   for (const range of sorted) {
     const last = merged.at(-1);
     if (last === undefined || compareTexts(last.until, range.from) <= 0) merged.push(range);
@@ -137,15 +143,15 @@ function union(branches: readonly BranchRange[]): readonly Part[] {
 }
 
 function rangesOf(
-  source: Source,
-  partition: Part,
+  source: ReadSource,
+  partition: StoredKeyRange,
   branches: readonly KeyBranch[],
-): readonly Part[] {
+): readonly StoredKeyRange[] {
   const all = branches
     .map((branch) => rangeOf(source, partition, branch))
     .filter(({ range }) => !isEmptyRange(range));
-  const named = all.filter(({ isWidened }) => !isWidened);
-  if (union(named).length < named.length)
+  const explicit = all.filter(({ isWidened }) => !isWidened);
+  if (union(explicit).length < explicit.length)
     throw validation('Overlapping conditions with range keys are not supported in where clause');
   return union(all);
 }
@@ -155,13 +161,13 @@ const compareKeys = (a: readonly KeyValue[], b: readonly KeyValue[]): number =>
 
 /** Returns the partitions in ascending order of their keys, or undefined if a scan is needed. */
 export function planSelect(
-  source: Source,
+  source: ReadSource,
   items: ItemClient,
   clause: Clause,
 ): readonly PartitionRead[] | undefined {
-  const named = partitionKeysIn(clause.where, clause.values, source.names.partition);
-  if (named === undefined) return undefined;
-  const partitions = checkedPartitions(source, clause, named)
+  const partitionKeys = extractPartitionKeys(clause.where, clause.values, source.names.partition);
+  if (partitionKeys === undefined) return undefined;
+  const partitions = validatePartitions(source, clause, partitionKeys)
     .toSorted(compareKeys)
     .filter((key, i, all) => i === 0 || compareKeys(key, all[i - 1]!) !== 0);
   if (partitions.length > partitionsMax)
@@ -169,8 +175,8 @@ export function planSelect(
   const tree = treeOf(source, clause);
   return partitions.map((partition) => {
     const key = partitionKeyOf(source, { partition, sort: [] });
-    const whole = source.whole(items, partition);
+    const partitionRange = source.partitionRange(items, partition);
     const branches = keyBranches(tree, key, rangesMax / partitions.length);
-    return { key, prefix: whole.from, ranges: rangesOf(source, whole, branches) };
+    return { key, prefix: partitionRange.from, ranges: rangesOf(source, partitionRange, branches) };
   });
 }

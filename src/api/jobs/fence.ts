@@ -7,37 +7,45 @@
  * log order. A rejected writer refreshes its definition and retries. Adding an index raises the
  * fence before backfill, and deleting one fences it permanently.
  */
-import { severalText } from '../../item/change.ts';
-import { fenceOf, guardOf, inTable, tableOfKey } from '../../services/requests/keyLayout.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
+import { fenceOf, guardOf, keyInTable, tableOfKey } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import type { ItemPage } from '../indexes/itemPages.ts';
 
-type Items = Pick<ItemClient, 'groupsOf' | 'groupOf' | 'isPlaced' | 'look' | 'get' | 'change'>;
+type Items = Pick<
+  ItemClient,
+  'groupsOf' | 'groupOf' | 'isPlaced' | 'fetchRange' | 'get' | 'change'
+>;
 
-async function raiseIn(items: Items, key: string, version: number, group: number): Promise<void> {
+async function raiseGroupFence(
+  items: Items,
+  key: string,
+  version: number,
+  group: number,
+): Promise<void> {
   for (;;) {
-    const stands = await items.get(key, false, group);
-    if (Number(stands) >= version) return;
-    const raised = severalText({ expected: stands, value: String(version), also: [] });
+    const current = await items.get(key, false, group);
+    if (Number(current) >= version) return;
+    const raised = encodeMultiWrite({ expected: current, value: String(version), also: [] });
     await items.change(key, raised, group);
   }
 }
 
 /** The fence of a deleted table or index. It rejects every version. */
-export const gone = Infinity;
+export const deletedFence = Infinity;
 
 /** Raises the fence in every group. `id` identifies a table or a deleted index. */
 export async function raiseFence(items: Items, id: string, version: number): Promise<void> {
-  const key = fenceOf(inTable('', id));
+  const key = fenceOf(keyInTable('', id));
   const raised = new Set<number>();
   // A group that splits after this passes the fence to its child. A group that has already split
   // reports its child, which the next iteration fences.
-  for (let left = items.groupsOf(id); left.length > 0;) {
-    await Promise.all(left.map((group) => raiseIn(items, key, version, group)));
-    for (const group of left) raised.add(group);
+  for (let remaining = items.groupsOf(id); remaining.length > 0;) {
+    await Promise.all(remaining.map((group) => raiseGroupFence(items, key, version, group)));
+    for (const group of remaining) raised.add(group);
     if (!items.isPlaced(id)) return;
-    await Promise.all(left.map((group) => items.look(group)));
-    left = items.groupsOf(id).filter((group) => !raised.has(group));
+    await Promise.all(remaining.map((group) => items.fetchRange(group)));
+    remaining = items.groupsOf(id).filter((group) => !raised.has(group));
   }
 }
 
@@ -47,7 +55,7 @@ export async function raiseFence(items: Items, id: string, version: number): Pro
  */
 const keysLengthMax = 1 << 18;
 
-function firstOf(keys: readonly string[]): readonly string[] {
+function takeWithinLimit(keys: readonly string[]): readonly string[] {
   let length = 0;
   return keys.filter((key) => (length += key.length) <= keysLengthMax);
 }
@@ -63,11 +71,13 @@ export async function deletePage(items: Items, { group, keys }: ItemPage): Promi
   const groupOf = (key: string): number => (isPlaced ? items.groupOf(key) : group);
   // A group that has split in the meantime rejects the change. The client then knows the new
   // owners, and the loop retries.
-  for (let left = keys; left.length > 0;) {
-    const own = firstOf(left.filter((key) => groupOf(key) === groupOf(left[0]!)));
-    const also = [...own, ...own.map(guardOf)].map((key) => ({ key, value: null }));
-    const change = severalText({ value: String(gone), also });
-    const { isDone } = await items.change(fenceOf(first), change, groupOf(own[0]!));
-    if (isDone) left = left.filter((key) => !own.includes(key));
+  for (let remaining = keys; remaining.length > 0;) {
+    const batch = takeWithinLimit(
+      remaining.filter((key) => groupOf(key) === groupOf(remaining[0]!)),
+    );
+    const deletions = [...batch, ...batch.map(guardOf)].map((key) => ({ key, value: null }));
+    const change = encodeMultiWrite({ value: String(deletedFence), also: deletions });
+    const { isDone } = await items.change(fenceOf(first), change, groupOf(batch[0]!));
+    if (isDone) remaining = remaining.filter((key) => !batch.includes(key));
   }
 }

@@ -25,19 +25,19 @@ export class JobQueue {
   add(name: string, work: () => Promise<void>): void {
     if (this.has(name)) return;
     this.#waiting.set(name, work);
-    this.#next();
+    this.#startWaiting();
   }
 
-  #next(): void {
+  #startWaiting(): void {
     for (const [name, work] of this.#waiting) {
       if (this.#running.size >= runningMax) return;
       this.#waiting.delete(name);
       this.#running.add(name);
-      const end = (): void => {
+      const onSettled = (): void => {
         this.#running.delete(name);
-        this.#next();
+        this.#startWaiting();
       };
-      work().then(end, end);
+      work().then(onSettled, onSettled);
     }
   }
 }

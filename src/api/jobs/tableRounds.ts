@@ -4,22 +4,22 @@
  * Invariant: every table is eventually visited, however many other tables have unavailable groups
  * or tasks that never finish.
  */
-import { sleep } from '../../world/sleep.ts';
+import { sleep } from '../../platform/sleep.ts';
 import type { Context } from '../context.ts';
 import type { Table } from '../table/table.ts';
 
-interface Rounds {
+interface RoundOptions {
   /** The pause between two rounds. */
   readonly pauseMs: number;
   readonly signal: AbortSignal;
 }
 
-const tablesAtOnce = 4;
+const concurrencyMax = 4;
 /**
  * After a table has waited this long for a slot, the running tasks give up their slots but
  * continue.
  */
-const waitMsMax = 1_000;
+const slotWaitMsMax = 1_000;
 
 /**
  * Runs rounds until the signal is aborted. Skips a table whose task from an earlier round is still
@@ -27,43 +27,43 @@ const waitMsMax = 1_000;
  */
 export async function forEachTable(
   context: Context,
-  { pauseMs, signal }: Rounds,
+  { pauseMs, signal }: RoundOptions,
   work: (table: Table) => Promise<void>,
 ): Promise<void> {
-  const underWay = new Set<string>();
-  const placed = new Set<string>();
-  let freed = (): void => undefined;
-  const untilFree = (): Promise<void> =>
+  const running = new Set<string>();
+  const slotHolders = new Set<string>();
+  let onSlotFreed = (): void => undefined;
+  const waitForSlot = (): Promise<void> =>
     new Promise((done) => {
-      const timer = context.clock.after(waitMsMax, () => {
-        placed.clear();
+      const timer = context.clock.after(slotWaitMsMax, () => {
+        slotHolders.clear();
         done();
       });
-      freed = () => {
+      onSlotFreed = () => {
         timer.cancel();
         done();
       };
     });
-  const begin = (table: Table): void => {
-    underWay.add(table.id);
-    placed.add(table.id);
+  const startTask = (table: Table): void => {
+    running.add(table.id);
+    slotHolders.add(table.id);
     work(table)
-      .catch(context.failed)
+      .catch(context.reportError)
       .finally(() => {
-        underWay.delete(table.id);
-        if (placed.delete(table.id)) freed();
+        running.delete(table.id);
+        if (slotHolders.delete(table.id)) onSlotFreed();
       });
   };
-  const round = async (): Promise<void> => {
+  const runRound = async (): Promise<void> => {
     for (const table of await context.tables.all()) {
-      if (underWay.has(table.id)) continue;
-      if (placed.size >= tablesAtOnce) await untilFree();
+      if (running.has(table.id)) continue;
+      if (slotHolders.size >= concurrencyMax) await waitForSlot();
       if (signal.aborted) return;
-      begin(table);
+      startTask(table);
     }
   };
   while (!signal.aborted) {
-    await round().catch(context.failed);
+    await runRound().catch(context.reportError);
     await sleep(context.clock, pauseMs, signal);
   }
 }

@@ -6,22 +6,22 @@
  * - Like a stream, a destination starts and ends at a table version. It has its own records, which
  *   contain both the old and the new image.
  */
-import { changeText } from '../../item/change.ts';
-import type { Streaming } from '../../item/streamRecord.ts';
-import { ownId } from '../../services/metadata/placements.ts';
+import { encodeChange } from '../../item/change.ts';
+import type { StreamConfig } from '../../item/streamRecord.ts';
+import { internalTableId } from '../../services/metadata/placements.ts';
 import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import { recordsPrefix } from '../../services/requests/shardReader.ts';
 import type { Context } from '../context.ts';
-import { tableNotThere, validation } from '../errors.ts';
+import { tableNotFound, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { raiseFence } from '../jobs/fence.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
 import type { Parameters } from '../input/parameters.ts';
 import type { Destination, Table } from '../table/table.ts';
-import { refuseDeleted } from '../table/tables.ts';
+import { requireActive } from '../table/tables.ts';
 
 /** Extracts the name from the ARN of a data stream, ignoring the region and account. */
-export const dataStreamIn = (arn: string): string | undefined =>
+export const parseDataStreamName = (arn: string): string | undefined =>
   /^arn:aws[a-z-]*:kinesis:[a-z0-9-]+:\d{12}:stream\/([a-zA-Z0-9_.-]{1,128})$/.exec(arn)?.[1];
 
 /** The destination that may still have records, if any. */
@@ -30,7 +30,7 @@ export function liveDestination({ destinations }: Table): Destination | undefine
   return latest?.status === 'DISABLED' || latest?.status === 'ENABLE_FAILED' ? undefined : latest;
 }
 
-export function destinationStreaming(table: Table): Streaming | undefined {
+export function destinationStreaming(table: Table): StreamConfig | undefined {
   const destination = liveDestination(table);
   if (destination === undefined) return undefined;
   const { id, since, until } = destination;
@@ -42,15 +42,15 @@ export function destinationStreaming(table: Table): Streaming | undefined {
  * Throws `Unavailable` if a node runs a version without Kinesis support, because the table would
  * then reject every write. The probe deletes an item that never exists.
  */
-export async function checkNodes({ items }: Context): Promise<void> {
-  const key = partitionPrefix(ownId('nothing'), '');
-  const destination: Streaming = { records: key, view: 'KEYS_ONLY', keys: [], since: 0 };
+export async function checkNodesSupportKinesis({ items }: Context): Promise<void> {
+  const key = partitionPrefix(internalTableId('nothing'), '');
+  const destination: StreamConfig = { records: key, view: 'KEYS_ONLY', keys: [], since: 0 };
   const indexing = { destination, key, end: '', local: [], global: [], marks: key, atMs: 0 };
-  await items.change(key, changeText({ kind: 'delete', values: new Map(), indexing }));
+  await items.change(key, encodeChange({ kind: 'delete', values: new Map(), indexing }));
 }
 
 /** Applies `change` unless the destination's status has changed concurrently. */
-export async function changeDestination(
+export async function updateDestination(
   { tables }: Context,
   { name }: Table,
   { before, change }: { readonly before: Destination; readonly change: Partial<Destination> },
@@ -63,40 +63,45 @@ export async function changeDestination(
 }
 
 /** Marks the destination `ACTIVE` once all groups enforce the table version at which it starts. */
-export async function activate(context: Context, table: Table): Promise<void> {
+export async function activateDestination(context: Context, table: Table): Promise<void> {
   const before = liveDestination(table);
   if (before?.status !== 'ENABLING') return;
   await raiseFence(context.items, table.id, before.since);
-  await changeDestination(context, table, { before, change: { status: 'ACTIVE' } });
+  await updateDestination(context, table, { before, change: { status: 'ACTIVE' } });
 }
 
 /**
  * Marks the destination `DISABLING`. forwarding.ts then fences the groups and sends the remaining
  * records.
  */
-export function disabling(table: Table, nowMs: number): Table {
+export function markDisabling(table: Table, nowMs: number): Table {
   const live = liveDestination(table);
   if (live === undefined || live.status === 'DISABLING') return table;
   const version = (table.version ?? 0) + 1;
-  const ending: Destination = { ...live, status: 'DISABLING', until: version, endedMs: nowMs };
-  return { ...table, version, destinations: table.destinations!.with(-1, ending) };
+  const endingDestination: Destination = {
+    ...live,
+    status: 'DISABLING',
+    until: version,
+    endedMs: nowMs,
+  };
+  return { ...table, version, destinations: table.destinations!.with(-1, endingDestination) };
 }
 
 /**
  * Serves a request that needs an active destination. `operation` is the name that AWS uses in its
  * error message.
  */
-export async function changeActive(
+export async function updateActiveDestination(
   { tables }: Context,
-  given: Parameters,
+  input: Parameters,
   {
     operation,
     change,
   }: { readonly operation: string; readonly change: (table: Table, live: Destination) => Table },
 ): Promise<Json> {
-  const [name, StreamArn] = [given.neededText('TableName'), given.neededText('StreamArn')];
+  const [name, StreamArn] = [input.requiredText('TableName'), input.requiredText('StreamArn')];
   const table = await tables.update(name, (before) => {
-    refuseDeleted(before);
+    requireActive(before);
     const live = liveDestination(before);
     if (live?.status === 'ACTIVE' && live.arn === StreamArn) return change(before, live);
     throw validation(
@@ -104,6 +109,6 @@ export async function changeActive(
         `KinesisStreamingDestination must be ACTIVE to perform ${operation} operation.`,
     );
   });
-  if (table === undefined) throw tableNotThere(name);
+  if (table === undefined) throw tableNotFound(name);
   return { TableName: table.name, StreamArn };
 }

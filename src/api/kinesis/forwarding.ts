@@ -13,49 +13,49 @@ import { GroupGone, Unavailable } from '../../services/requests/client.ts';
 import { lineageOf, parentOf } from '../../services/requests/lineage.ts';
 import type { LineageGroup } from '../../services/requests/lineage.ts';
 import { endOfSlot, ShardReader } from '../../services/requests/shardReader.ts';
-import { sleep } from '../../world/clock.ts';
-import { hasPassed } from '../jobs/agreedTime.ts';
-import { claimed } from '../jobs/claimed.ts';
+import { sleep } from '../../platform/clock.ts';
+import { hasPassed } from '../jobs/deletionTime.ts';
+import { withClaim } from '../jobs/workClaim.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
-import { trimAll, trimOld } from '../stream/trimming.ts';
+import { trimAll, trimExpired } from '../stream/trimming.ts';
 import type { Destination, Table } from '../table/table.ts';
 import {
-  activate,
-  changeDestination,
-  dataStreamIn,
-  disabling,
+  activateDestination,
+  updateDestination,
+  parseDataStreamName,
+  markDisabling,
   liveDestination,
 } from './destinations.ts';
-import { kinesisRecord } from './kinesisRecord.ts';
+import { toKinesisRecord } from './kinesisRecord.ts';
 
 /** Kinesis accepts up to 500 records and 5 MiB per request. */
 const putRecordsMax = 500;
 const putBytesMax = 4 << 20;
-const putsMax = 10;
-const restMs = 500;
-const againMs = 2_000;
+const putAttemptsMax = 10;
+const pollMs = 500;
+const retryMs = 2_000;
 /**
  * The claim is released after this time, which ends any period in which two endpoints both believe
  * that they hold it.
  */
-const turnMs = 60_000;
+const claimHoldMs = 60_000;
 /**
  * While Kinesis fails, records are retained for `retentionMs`, as in AWS. A destination that is
- * being disabled waits only for `endingMs`.
+ * being disabled waits only for `disablingTimeoutMs`.
  */
 const retentionMs = 168 * 3_600_000;
-const endingMs = 60_000;
+const disablingTimeoutMs = 60_000;
 /**
  * A request to an unavailable group takes seconds to fail, so the other groups may send for this
  * long before it is retried.
  */
-const awayMs = 10_000;
+const unavailableRetryMs = 10_000;
 /** Sorts before all sequence numbers, because any record of an unavailable group may be unsent. */
-const anyLeft = '';
-const givenUp = 'the last records were given up';
+const minSequence = '';
+const abandonedMessage = 'the last records were given up';
 
-interface Forwarding {
+interface ForwardingContext {
   readonly context: Context;
   readonly table: Table;
   readonly destination: Destination;
@@ -63,13 +63,13 @@ interface Forwarding {
   readonly signal: AbortSignal;
 }
 
-interface Groups {
+interface GroupStatus {
   /** Omits groups that can only be discovered through an unavailable group. */
   readonly groups: readonly LineageGroup[];
   readonly unavailable: Set<number>;
 }
 
-interface Round extends Groups {
+interface Round extends GroupStatus {
   /** Some records remain unsent. */
   hasMore: boolean;
   /** Kinesis accepted at least one record. */
@@ -83,23 +83,23 @@ interface Round extends Groups {
  * Retries only the rejected records.
  */
 async function putAll(
-  { context, destination, signal }: Forwarding,
+  { context, destination, signal }: ForwardingContext,
   records: readonly KinesisRecord[],
 ): Promise<number> {
   const { kinesis, clock } = context;
   if (kinesis === undefined) throw new KinesisFailed('`kinesis` is not configured in region.json');
-  let left = records;
-  for (let tries = 0; left.length > 0 && tries < putsMax; tries += 1) {
-    if (tries > 0) await sleep(clock, restMs, signal);
-    left = await kinesis.put(dataStreamIn(destination.arn)!, left);
+  let remaining = records;
+  for (let tries = 0; remaining.length > 0 && tries < putAttemptsMax; tries += 1) {
+    if (tries > 0) await sleep(clock, pollMs, signal);
+    remaining = await kinesis.put(parseDataStreamName(destination.arn)!, remaining);
   }
-  if (left[0] === records[0]) throw new KinesisFailed('Kinesis repeatedly rejects a record');
-  return left[0] === undefined ? records.length : records.indexOf(left[0]);
+  if (remaining[0] === records[0]) throw new KinesisFailed('Kinesis repeatedly rejects a record');
+  return remaining[0] === undefined ? records.length : records.indexOf(remaining[0]);
 }
 
 /** Returns the sequence number of the oldest record that may remain, or undefined if none does. */
 async function sendOldest(
-  forwarding: Forwarding,
+  forwarding: ForwardingContext,
   group: number,
   round: Round,
 ): Promise<string | undefined> {
@@ -108,55 +108,61 @@ async function sendOldest(
   const { records, isCut } = oldest;
   if (records.length === 0) return undefined;
   let bytes = 0;
-  const fitting = records
-    .map((record) => kinesisRecord(record, { tableName: table.name, destination, group }))
+  const batch = records
+    .map((record) => toKinesisRecord(record, { tableName: table.name, destination, group }))
     .filter(({ Data }) => (bytes += Data.length) <= putBytesMax);
-  const taken = await putAll(forwarding, fitting).catch((error: unknown) => {
+  const acceptedCount = await putAll(forwarding, batch).catch((error: unknown) => {
     if (!(error instanceof KinesisFailed)) throw error;
     round.failures.set(group, error);
     return 0;
   });
-  if (taken > 0) round.hasSent = true;
-  if (taken === 0 || !(await reader.drop(oldest, taken))) return records[0]!.sequence;
-  return records[taken]?.sequence ?? (isCut ? records.at(-1)!.sequence : undefined);
+  if (acceptedCount > 0) round.hasSent = true;
+  if (acceptedCount === 0 || !(await reader.drop(oldest, acceptedCount)))
+    return records[0]!.sequence;
+  return records[acceptedCount]?.sequence ?? (isCut ? records.at(-1)!.sequence : undefined);
 }
 
-function noteAway(unavailable: Set<number>, group: number, error: unknown): string {
+function recordUnavailable(unavailable: Set<number>, group: number, error: unknown): string {
   if (!(error instanceof Unavailable) || error instanceof GroupGone) throw error;
   unavailable.add(group);
-  return anyLeft;
+  return minSequence;
 }
 
 /** Sends one page from each group. A failed or unavailable group blocks only its descendants. */
-async function sendRound(forwarding: Forwarding, { groups, unavailable }: Groups): Promise<Round> {
+async function sendRound(
+  forwarding: ForwardingContext,
+  { groups, unavailable }: GroupStatus,
+): Promise<Round> {
   const round: Round = { groups, unavailable, hasMore: false, hasSent: false, failures: new Map() };
-  const left = new Map<number, Promise<string | undefined>>();
+  const oldestUnsent = new Map<number, Promise<string | undefined>>();
   for (const each of groups) {
     const { group, base } = each;
     const parent = parentOf(groups, each);
     const send = async (): Promise<string | undefined> => {
-      const ofParent = parent && (await left.get(parent.group));
-      if (ofParent !== undefined && ofParent <= endOfSlot(base)) return ofParent;
-      if (unavailable.has(group)) return anyLeft;
+      const parentUnsent = parent && (await oldestUnsent.get(parent.group));
+      if (parentUnsent !== undefined && parentUnsent <= endOfSlot(base)) return parentUnsent;
+      if (unavailable.has(group)) return minSequence;
       return sendOldest(forwarding, group, round).catch((error: unknown) =>
-        noteAway(unavailable, group, error),
+        recordUnavailable(unavailable, group, error),
       );
     };
-    left.set(group, send());
+    oldestUnsent.set(group, send());
   }
-  await Promise.allSettled(left.values());
-  round.hasMore = (await Promise.all(left.values())).some((sequence) => sequence !== undefined);
+  await Promise.allSettled(oldestUnsent.values());
+  round.hasMore = (await Promise.all(oldestUnsent.values())).some(
+    (sequence) => sequence !== undefined,
+  );
   return round;
 }
 
 /** Sends one round, or several if a group is unavailable. Returns the last round. */
-async function sendRounds(forwarding: Forwarding): Promise<Round> {
+async function sendRounds(forwarding: ForwardingContext): Promise<Round> {
   const { context, table, signal } = forwarding;
   const unavailable = new Set<number>();
   const groups = await lineageOf(context.items, table.id, (group, error) =>
-    noteAway(unavailable, group, error),
+    recordUnavailable(unavailable, group, error),
   );
-  for (const untilMs = context.clock.nowMs() + awayMs; ;) {
+  for (const untilMs = context.clock.nowMs() + unavailableRetryMs; ;) {
     const round = await sendRound(forwarding, { groups, unavailable });
     if (unavailable.size === 0 || !round.hasSent || round.failures.size > 0) return round;
     if (signal.aborted || context.clock.nowMs() >= untilMs) return round;
@@ -167,64 +173,72 @@ async function sendRounds(forwarding: Forwarding): Promise<Round> {
  * Records a failure and trims old records. A destination that is being disabled abandons the
  * records of the failing groups once Kinesis has accepted nothing for a minute.
  */
-async function afterFailure(forwarding: Forwarding, round: Round): Promise<void> {
+async function handleFailure(forwarding: ForwardingContext, round: Round): Promise<void> {
   const { groups, unavailable, failures, hasSent } = round;
   const { context, table, destination: before, reader } = forwarding;
   const nowMs = context.nowMs();
   const { endedMs = Infinity } = before;
   const failedMs = hasSent && endedMs !== Infinity ? nowMs : (before.failedMs ?? nowMs);
-  const isOver = await hasPassed(context, Math.max(endedMs, failedMs) + endingMs).catch(
-    context.failed,
-  );
+  const hasTimedOut = await hasPassed(
+    context,
+    Math.max(endedMs, failedMs) + disablingTimeoutMs,
+  ).catch(context.reportError);
   // Reread the table: this endpoint may have been paused while another saw Kinesis recover.
-  const now = isOver === true ? await context.tables.find(table.name) : undefined;
-  const isGivenUp = now?.id === table.id && liveDestination(now)?.failedMs === failedMs;
+  const current = hasTimedOut === true ? await context.tables.find(table.name) : undefined;
+  const shouldAbandon = current?.id === table.id && liveDestination(current)?.failedMs === failedMs;
   const error = failures.get(Math.min(...failures.keys()))!;
-  const hasLost = isGivenUp || before.failure?.endsWith(givenUp) === true;
-  const failure = `${error.message}; ${hasLost ? givenUp : 'records wait for 7 days'}`;
+  const hasLostRecords = shouldAbandon || before.failure?.endsWith(abandonedMessage) === true;
+  const failure = `${error.message}; ${hasLostRecords ? abandonedMessage : 'records wait for 7 days'}`;
   if (before.failure !== failure)
-    context.failed(new Error(`the destination of ${table.name}: ${failure}`, { cause: error }));
+    context.reportError(
+      new Error(`the destination of ${table.name}: ${failure}`, { cause: error }),
+    );
   if (before.failure !== failure || before.failedMs !== failedMs)
-    await changeDestination(context, table, { before, change: { failure, failedMs } });
+    await updateDestination(context, table, { before, change: { failure, failedMs } });
   for (const { group } of groups) {
-    if (isGivenUp && failures.has(group)) await trimAll(reader, group);
+    if (shouldAbandon && failures.has(group)) await trimAll(reader, group);
     else if (!unavailable.has(group))
-      await trimOld(context, reader, { group, retentionMs }).catch(context.failed);
+      await trimExpired(context, reader, { group, retentionMs }).catch(context.reportError);
   }
 }
 
 /** Returns the delay before the next step, in milliseconds. */
-async function step(forwarding: Forwarding): Promise<number> {
+async function step(forwarding: ForwardingContext): Promise<number> {
   const { context, table, destination: before } = forwarding;
   if (table.status === 'DELETING' && before.status !== 'DISABLING') {
-    await context.tables.update(table.name, (now) =>
-      now.id === table.id ? disabling(now, context.nowMs()) : now,
+    await context.tables.update(table.name, (current) =>
+      current.id === table.id ? markDisabling(current, context.nowMs()) : current,
     );
     return 0;
   }
-  await activate(context, table);
+  await activateDestination(context, table);
   // Once this fence is raised, no more records are written.
   if (before.until !== undefined) await raiseFence(context.items, table.id, before.until);
   const round = await sendRounds(forwarding);
   if (round.failures.size > 0) {
-    await afterFailure(forwarding, round);
-    return round.hasSent ? restMs : againMs;
+    await handleFailure(forwarding, round);
+    return round.hasSent ? pollMs : retryMs;
   }
-  if (round.unavailable.size > 0) return restMs;
+  if (round.unavailable.size > 0) return pollMs;
   if (before.failure !== undefined) {
     // Keep reporting that records were abandoned.
-    const failure = before.failure?.endsWith(givenUp) === true ? before.failure : undefined;
-    await changeDestination(context, table, { before, change: { failure, failedMs: undefined } });
+    const failure =
+      before.failure?.endsWith(abandonedMessage) === true ? before.failure : undefined;
+    await updateDestination(context, table, { before, change: { failure, failedMs: undefined } });
   }
   if (round.hasMore) return 0;
   if (before.until !== undefined)
-    await changeDestination(context, table, { before, change: { status: 'DISABLED' } });
-  return restMs;
+    await updateDestination(context, table, { before, change: { status: 'DISABLED' } });
+  return pollMs;
 }
 
-async function takeTurn(context: Context, { name, id }: Table, signal: AbortSignal): Promise<void> {
+async function forwardWhileClaimed(
+  context: Context,
+  { name, id }: Table,
+  signal: AbortSignal,
+): Promise<void> {
   const { clock, tables } = context;
-  for (const untilMs = clock.nowMs() + turnMs; !signal.aborted && clock.nowMs() < untilMs;) {
+  for (const untilMs = clock.nowMs() + claimHoldMs; !signal.aborted && clock.nowMs() < untilMs;) {
     const table = await tables.find(name);
     const destination = table?.id === id ? liveDestination(table) : undefined;
     if (table === undefined || destination === undefined) return;
@@ -238,11 +252,11 @@ async function takeTurn(context: Context, { name, id }: Table, signal: AbortSign
  * Starts forwarding in the background, unless the table has no destination or an endpoint is
  * already forwarding it.
  */
-export function forward(context: Context, table: Table, signal: AbortSignal): void {
+export function startForwarding(context: Context, table: Table, signal: AbortSignal): void {
   const id = liveDestination(table)?.id;
-  if (id === undefined || context.forwarding.has(id)) return;
-  context.forwarding.add(id);
-  claimed(context, id, () => takeTurn(context, table, signal))
-    .catch((error: unknown) => error instanceof GroupGone || context.failed(error))
-    .finally(() => context.forwarding.delete(id));
+  if (id === undefined || context.activeDestinations.has(id)) return;
+  context.activeDestinations.add(id);
+  withClaim(context, id, () => forwardWhileClaimed(context, table, signal))
+    .catch((error: unknown) => error instanceof GroupGone || context.reportError(error))
+    .finally(() => context.activeDestinations.delete(id));
 }

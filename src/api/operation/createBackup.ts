@@ -1,23 +1,23 @@
-import { archiveOf, backupDetails, backupNow, checkSource } from '../backup/backups.ts';
+import { archiveOf, backupDetails, newBackup, checkSource } from '../backup/backups.ts';
 import type { Operation } from '../context.ts';
-import { backupsNotThere, limitExceeded } from '../errors.ts';
+import { tableNotFoundException, limitExceeded } from '../errors.ts';
 
 /** The limit per table, because pending backups are stored in the table's metadata. */
-const makingMax = 10;
+const pendingBackupsMax = 10;
 
-export const createBackup: Operation = async (given, context) => {
-  const name = given.neededText('TableName');
-  const found = await context.tables.findMade(name);
+export const createBackup: Operation = async (input, context) => {
+  const name = input.requiredText('TableName');
+  const found = await context.tables.findWhenCreated(name);
   checkSource(found, name);
   archiveOf(context);
-  const backup = await backupNow(context, found, given.neededText('BackupName'));
-  const after = await context.tables.update(name, (now) => {
-    checkSource(now.id === found.id ? now : undefined, name);
-    const { backingUp = [] } = now;
-    if (backingUp.length >= makingMax)
-      throw limitExceeded(`${makingMax} backups of the table are being created`);
-    return { ...now, backingUp: [...backingUp, backup] };
+  const backup = await newBackup(context, found, input.requiredText('BackupName'));
+  const after = await context.tables.update(name, (current) => {
+    checkSource(current.id === found.id ? current : undefined, name);
+    const { backingUp = [] } = current;
+    if (backingUp.length >= pendingBackupsMax)
+      throw limitExceeded(`${pendingBackupsMax} backups of the table are being created`);
+    return { ...current, backingUp: [...backingUp, backup] };
   });
-  if (after === undefined) throw backupsNotThere(name);
+  if (after === undefined) throw tableNotFoundException(name);
   return { BackupDetails: backupDetails(backup) };
 };

@@ -1,51 +1,51 @@
-import { billingAsked, throughputOf } from '../table/billing.ts';
+import { parseBilling, throughputOf } from '../table/billing.ts';
 import type { Context, Operation } from '../context.ts';
-import { kmsKeyAsked } from '../table/encryption.ts';
-import { inUse, invalidValues, notYet, validation } from '../errors.ts';
+import { parseKmsKey } from '../table/encryption.ts';
+import { resourceInUse, invalidValues, notSupported, validation } from '../errors.ts';
 import {
   checkIndexes,
   checkSchema,
-  checkUnits,
-  indexOf,
+  checkIndexThroughput,
+  buildIndex,
   readIndexes,
   readSchema,
 } from '../table/indexDefinitions.ts';
 import type { Parameters } from '../input/parameters.ts';
-import { checkedPolicy, revised } from '../policy/policies.ts';
+import { validatePolicy, revisePolicy } from '../policy/policies.ts';
 import { tableDescription } from '../tableDescription.ts';
 import { isTableName, nameOfTable } from '../table/tableArn.ts';
-import { limitsIn, withLimits } from '../table/throughputLimits.ts';
-import { tagsIn, withTags } from '../table/tags.ts';
+import { parseThroughputLimits, withLimits } from '../table/throughputLimits.ts';
+import { parseTags, withTags } from '../table/tags.ts';
 import type { KeyType, Table } from '../table/table.ts';
-import { firstStream, viewAsked } from '../stream/streams.ts';
+import { firstStream, parseStreamSpecification } from '../stream/streams.ts';
 import {
   checkVectorIndex,
   checkVectorIndexes,
   readVectorIndex,
-  vectorIndexOf,
+  createVectorIndex,
 } from '../vector/vectorDefinitions.ts';
-import { checkNodesKnowVectors } from '../vector/vectorNodes.ts';
-import { checkNodes } from '../stream/streamWork.ts';
+import { checkNodesSupportVectors } from '../vector/vectorNodes.ts';
+import { checkNodesSupportStreams } from '../stream/streamWork.ts';
 
-const notThereYet = ['GlobalTableSourceArn', 'GlobalTableSettingsReplicationMode'];
+const unsupportedParameters = ['GlobalTableSourceArn', 'GlobalTableSettingsReplicationMode'];
 
 type Keys = Pick<Table, 'partition' | 'sort' | 'local' | 'global'>;
 
-function keysOf(given: Parameters, newId: () => string): Keys {
-  const definitions = given.each('AttributeDefinitions').map((each) => {
-    const type = each.neededText('AttributeType') as KeyType;
-    return { name: each.neededText('AttributeName'), type };
+function parseKeysAndIndexes(input: Parameters, newId: () => string): Keys {
+  const definitions = input.nestedList('AttributeDefinitions').map((each) => {
+    const type = each.requiredText('AttributeType') as KeyType;
+    return { name: each.requiredText('AttributeName'), type };
   });
-  const schema = readSchema(given);
-  const local = readIndexes(given, 'LocalSecondaryIndexes');
-  const global = readIndexes(given, 'GlobalSecondaryIndexes');
+  const schema = readSchema(input);
+  const local = readIndexes(input, 'LocalSecondaryIndexes');
+  const global = readIndexes(input, 'GlobalSecondaryIndexes');
   if (definitions.length < schema.length)
     throw validation('Invalid KeySchema: Some index key attribute have no definition');
   checkSchema(schema);
   const types = new Map(definitions.map(({ name, type }) => [name, type]));
   if (types.size < definitions.length)
     throw validation('Cannot have two attributes with the same name');
-  const vectors = given.each('VectorIndexes').map(readVectorIndex);
+  const vectors = input.nestedList('VectorIndexes').map(readVectorIndex);
   for (const index of vectors) checkVectorIndex(index, types);
   const all = [{ schema }, ...(local ?? []), ...(global ?? []), ...vectors];
   checkDefinitions(
@@ -55,14 +55,14 @@ function keysOf(given: Parameters, newId: () => string): Keys {
   checkIndexes({ local, global }, schema);
   const [partition, sort] = schema.map(({ name }) => ({ name, type: types.get(name)! }));
   const table = { partition: partition!, ...(sort && { sort }) };
-  const fed = [
-    ...(global ?? []).map((index) => indexOf(index, newId(), types)),
-    ...vectors.map((index) => vectorIndexOf(index, { id: newId(), types, table })),
+  const globalIndexes = [
+    ...(global ?? []).map((index) => buildIndex(index, newId(), types)),
+    ...vectors.map((index) => createVectorIndex(index, { id: newId(), types, table })),
   ];
   const keys = {
     ...table,
-    ...(local && { local: local.map((index) => indexOf(index, newId(), types)) }),
-    ...(fed.length > 0 && { global: fed }),
+    ...(local && { local: local.map((index) => buildIndex(index, newId(), types)) }),
+    ...(globalIndexes.length > 0 && { global: globalIndexes }),
   };
   checkVectorIndexes(keys);
   return keys;
@@ -92,49 +92,58 @@ function checkDefinitions(
 }
 
 /** AWS uses a different message here than for an index that is added later. */
-function refuseUnpaid({ global = [], throughput }: Pick<Table, 'global' | 'throughput'>): void {
-  const unpaid = global.find((index) => (index.throughput ?? index.vector) === undefined);
-  if (throughput !== undefined && unpaid !== undefined)
-    throw invalidValues(`ProvisionedThroughput is not specified for index: ${unpaid.name}`);
+function requireIndexThroughput({
+  global = [],
+  throughput,
+}: Pick<Table, 'global' | 'throughput'>): void {
+  const withoutThroughput = global.find(
+    (index) => (index.throughput ?? index.vector) === undefined,
+  );
+  if (throughput !== undefined && withoutThroughput !== undefined)
+    throw invalidValues(
+      `ProvisionedThroughput is not specified for index: ${withoutThroughput.name}`,
+    );
 }
 
 /** Validates a request and builds the table's definition, without storing it. */
-export async function tableAsked(given: Parameters, context: Context): Promise<Table> {
-  const name = nameOfTable(given.neededText('TableName'));
+export async function parseTableDefinition(input: Parameters, context: Context): Promise<Table> {
+  const name = nameOfTable(input.requiredText('TableName'));
   if (!isTableName(name)) throw validation(`Invalid TableArn: ${name}`);
-  const isProtected = given.flag('DeletionProtectionEnabled') ?? false;
-  const tableClass = given.text('TableClass');
-  const throughput = throughputOf(billingAsked(given));
-  const keys = keysOf(given, context.newId);
-  const tags = given.has('Tags') ? tagsIn(given) : [];
-  refuseUnpaid({ ...keys, ...throughput });
-  checkUnits({ ...keys, ...throughput });
-  for (const parameter of notThereYet) if (given.asksFor(parameter)) throw notYet(parameter);
-  const policy = given.text('ResourcePolicy');
-  const document = policy === undefined ? undefined : checkedPolicy(policy, { table: name });
-  const paid = withLimits(throughput, limitsIn(given));
-  const kmsKey = kmsKeyAsked(given.inner('SSESpecification'), context);
-  const view = viewAsked(given);
-  if (view) await checkNodes(context);
-  if (given.asksFor('VectorIndexes')) await checkNodesKnowVectors(context);
+  const isProtected = input.flag('DeletionProtectionEnabled') ?? false;
+  const tableClass = input.text('TableClass');
+  const throughput = throughputOf(parseBilling(input));
+  const keys = parseKeysAndIndexes(input, context.newId);
+  const tags = input.has('Tags') ? parseTags(input) : [];
+  requireIndexThroughput({ ...keys, ...throughput });
+  checkIndexThroughput({ ...keys, ...throughput });
+  for (const parameter of unsupportedParameters)
+    if (input.isRequested(parameter)) throw notSupported(parameter);
+  const policy = input.text('ResourcePolicy');
+  const document = policy === undefined ? undefined : validatePolicy(policy, { table: name });
+  const capacitySettings = withLimits(throughput, parseThroughputLimits(input));
+  const kmsKey = parseKmsKey(input.nested('SSESpecification'), context);
+  const view = parseStreamSpecification(input);
+  if (view) await checkNodesSupportStreams(context);
+  if (input.isRequested('VectorIndexes')) await checkNodesSupportVectors(context);
   return {
     name,
     id: context.newId(),
     status: 'ACTIVE',
     createdMs: context.nowMs(),
     ...keys,
-    ...paid,
+    ...capacitySettings,
     isProtected,
     ...(kmsKey && { kmsKey }),
     ...(tableClass !== undefined && { tableClass }),
     ...(view && { streams: [firstStream(view, context)] }),
-    ...(document && { policy: revised(undefined, document, context.nowMs()) }),
+    ...(document && { policy: revisePolicy(undefined, document, context.nowMs()) }),
     ...(tags.length > 0 && { tags: withTags([], tags) }),
   };
 }
 
-export const createTable: Operation = async (given, context) => {
-  const table = await tableAsked(given, context);
-  if (!(await context.tables.create(table))) throw inUse(`Table already exists: ${table.name}`);
+export const createTable: Operation = async (input, context) => {
+  const table = await parseTableDefinition(input, context);
+  if (!(await context.tables.create(table)))
+    throw resourceInUse(`Table already exists: ${table.name}`);
   return { TableDescription: tableDescription(table, { isNew: true }) };
 };

@@ -1,21 +1,21 @@
 import type { Operation } from '../context.ts';
 import { keyOf } from '../table/itemKeys.ts';
 import {
-  replacementCondition,
-  replacementParameters,
-  writeAnswer,
+  parseReplacementCondition,
+  parseReplacementParameters,
+  writeResponse,
   writeItem,
 } from '../items/itemWrite.ts';
 
-export const deleteItem: Operation = async (given, context) => {
-  const parameters = replacementParameters(given, 'Key');
-  const { condition, values } = replacementCondition(given);
+export const deleteItem: Operation = async (input, context) => {
+  const parameters = parseReplacementParameters(input, 'Key');
+  const { condition, values } = parseReplacementCondition(input);
   const { name, attributes, returnValues, returnsOldOnFailure, capacityLevel } = parameters;
   const table = await context.tables.get(name);
   const needsOldItem = returnValues === 'ALL_OLD';
   const change = { kind: 'delete', condition, values } as const;
   const key = keyOf(table, attributes).text;
-  const written = await writeItem(context, {
+  const result = await writeItem(context, {
     table,
     key,
     change,
@@ -24,5 +24,5 @@ export const deleteItem: Operation = async (given, context) => {
     returnsOldOnFailure,
     capacityLevel,
   });
-  return writeAnswer(parameters, written, needsOldItem ? written.before : undefined);
+  return writeResponse(parameters, result, needsOldItem ? result.before : undefined);
 };

@@ -1,14 +1,14 @@
 import type { Operation } from '../context.ts';
-import { changePolicy, holderIn, noPolicy } from '../policy/policies.ts';
+import { changePolicy, parsePolicyTarget, policyNotFound } from '../policy/policies.ts';
 
 /** Idempotent, unless the request has an `ExpectedRevisionId`. */
-export const deleteResourcePolicy: Operation = async (given, context) => {
-  const arn = given.neededText('ResourceArn');
-  const expected = given.text('ExpectedRevisionId');
+export const deleteResourcePolicy: Operation = async (input, context) => {
+  const arn = input.requiredText('ResourceArn');
+  const expected = input.text('ExpectedRevisionId');
   let revision: string | undefined;
-  await changePolicy(context, holderIn(arn), (before) => {
+  await changePolicy(context, parsePolicyTarget(arn), (before) => {
     revision = before?.revision;
-    if (expected !== undefined && expected !== revision) throw noPolicy(arn);
+    if (expected !== undefined && expected !== revision) throw policyNotFound(arn);
     return undefined;
   });
   return revision === undefined ? {} : { RevisionId: revision };

@@ -1,41 +1,43 @@
 import type { Operation } from '../context.ts';
-import { inUse, notOfStrong, tableNotThere, validation } from '../errors.ts';
+import { resourceInUse, unsupportedOnStrongTable, tableNotFound, validation } from '../errors.ts';
 import { isStrong } from '../table/replication.ts';
-import { removeItems } from '../maintenance/removal.ts';
+import { removeTableData } from '../maintenance/tableDeletion.ts';
 import { deletionDescription } from '../tableDescription.ts';
 import type { Table } from '../table/table.ts';
 
 /** An index build that has made no progress for this long no longer blocks deleting the table. */
-const silentMs = 60_000;
+const stalledAfterMs = 60_000;
 
-function refuseGrowing({ name, global = [] }: Table, nowMs: number): void {
+function rejectIfBuildingIndex({ name, global = [] }: Table, nowMs: number): void {
   // Another endpoint's clock may have been ahead.
-  const isSilent = (atMs: number): boolean => Math.abs(nowMs - atMs) >= silentMs;
-  const growing = global.find(
-    ({ work }) => work !== undefined && work.phase !== 'gone' && !isSilent(work.atMs),
+  const isStalled = (atMs: number): boolean => Math.abs(nowMs - atMs) >= stalledAfterMs;
+  const building = global.find(
+    ({ work }) => work !== undefined && work.phase !== 'gone' && !isStalled(work.atMs),
   );
-  if (growing === undefined) return;
-  throw inUse(
-    `Attempt to change a resource which is still in use: Index is being created.  Table: ${name} Index: ${growing.name}`,
+  if (building === undefined) return;
+  throw resourceInUse(
+    `Attempt to change a resource which is still in use: Index is being created.  Table: ${name} Index: ${building.name}`,
   );
 }
 
-export const deleteTable: Operation = async (given, context) => {
-  const name = given.neededText('TableName');
-  let isBegun = false;
+export const deleteTable: Operation = async (input, context) => {
+  const name = input.requiredText('TableName');
+  let startsDeletion = false;
   const table = await context.tables.update(name, (before) => {
-    isBegun = before.status !== 'DELETING';
-    if (!isBegun) return before;
+    startsDeletion = before.status !== 'DELETING';
+    if (!startsDeletion) return before;
     if (before.isProtected)
       throw validation(
         'Resource cannot be deleted as it is currently protected against deletion. Disable deletion protection first.',
       );
     if (isStrong(before))
-      throw notOfStrong('Remove both other regions with UpdateTable first: deleting a single replica is');
-    refuseGrowing(before, context.nowMs());
+      throw unsupportedOnStrongTable(
+        'Remove both other regions with UpdateTable first: deleting a single replica is',
+      );
+    rejectIfBuildingIndex(before, context.nowMs());
     return { ...before, status: 'DELETING' };
   });
-  if (table === undefined) throw tableNotThere(name);
-  if (isBegun) context.later((signal) => removeItems(context, table, signal));
+  if (table === undefined) throw tableNotFound(name);
+  if (startsDeletion) context.runInBackground((signal) => removeTableData(context, table, signal));
   return { TableDescription: deletionDescription(table) };
 };

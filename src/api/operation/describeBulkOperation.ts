@@ -1,12 +1,12 @@
 import type { Operation } from '../context.ts';
-import { noSuch } from '../errors.ts';
+import { dynamoDbError } from '../errors.ts';
 import { bulkDescription } from '../transfer/jobDescriptions.ts';
 import { JobRecords } from '../transfer/jobRecords.ts';
 
-export const describeBulkOperation: Operation = async (given, context) => {
-  const arn = given.neededText('BulkOperationArn');
-  const job = await new JobRecords(context).withArn('bulk', arn);
+export const describeBulkOperation: Operation = async (input, context) => {
+  const arn = input.requiredText('BulkOperationArn');
+  const job = await new JobRecords(context).findByArn('bulk', arn);
   if (job === undefined)
-    throw noSuch('ResourceNotFoundException', `Bulk operation not found: ${arn}`);
+    throw dynamoDbError('ResourceNotFoundException', `Bulk operation not found: ${arn}`);
   return { BulkOperationDescription: bulkDescription(job) };
 };

@@ -1,10 +1,10 @@
 import { recoveryDescription } from '../backup/recovery.ts';
 import type { Operation } from '../context.ts';
-import { backupsNotThere } from '../errors.ts';
+import { tableNotFoundException } from '../errors.ts';
 
-export const describeContinuousBackups: Operation = async (given, context) => {
-  const name = given.neededText('TableName');
+export const describeContinuousBackups: Operation = async (input, context) => {
+  const name = input.requiredText('TableName');
   const table = await context.tables.find(name);
-  if (table === undefined) throw backupsNotThere(name);
+  if (table === undefined) throw tableNotFoundException(name);
   return recoveryDescription(context, table);
 };

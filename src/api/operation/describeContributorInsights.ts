@@ -1,13 +1,13 @@
 import type { Operation } from '../context.ts';
-import { tableNotThere } from '../errors.ts';
+import { tableNotFound } from '../errors.ts';
 import { rulesOf } from '../insights/contributors.ts';
-import { indexNamed, insightsSummary } from '../insights/settings.ts';
+import { findInsightsIndex, insightsSummary } from '../insights/settings.ts';
 
-export const describeContributorInsights: Operation = async (given, { tables }) => {
-  const name = given.neededText('TableName');
+export const describeContributorInsights: Operation = async (input, { tables }) => {
+  const name = input.requiredText('TableName');
   const table = await tables.find(name);
-  if (table === undefined) throw tableNotThere(name);
-  const index = indexNamed(table, given.text('IndexName'));
+  if (table === undefined) throw tableNotFound(name);
+  const index = findInsightsIndex(table, input.text('IndexName'));
   const { insights } = index ?? table;
   const owner = index ? `${table.name}-${index.name}` : table.name;
   const names = rulesOf(index ?? table).map(

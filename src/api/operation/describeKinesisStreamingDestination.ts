@@ -1,10 +1,10 @@
 import type { Operation } from '../context.ts';
-import { tableNotThere } from '../errors.ts';
+import { tableNotFound } from '../errors.ts';
 
-export const describeKinesisStreamingDestination: Operation = async (given, { tables }) => {
-  const name = given.neededText('TableName');
+export const describeKinesisStreamingDestination: Operation = async (input, { tables }) => {
+  const name = input.requiredText('TableName');
   const table = await tables.find(name);
-  if (table === undefined) throw tableNotThere(name);
+  if (table === undefined) throw tableNotFound(name);
   return {
     TableName: table.name,
     KinesisDataStreamDestinations: (table.destinations ?? []).map((each) => ({

@@ -1,10 +1,10 @@
 import type { Operation } from '../context.ts';
-import { changeActive, disabling } from '../kinesis/destinations.ts';
+import { updateActiveDestination, markDisabling } from '../kinesis/destinations.ts';
 
-export const disableKinesisStreamingDestination: Operation = async (given, context) => ({
-  ...(await changeActive(context, given, {
+export const disableKinesisStreamingDestination: Operation = async (input, context) => ({
+  ...(await updateActiveDestination(context, input, {
     operation: 'DISABLE',
-    change: (table) => disabling(table, context.nowMs()),
+    change: (table) => markDisabling(table, context.nowMs()),
   })),
   DestinationStatus: 'DISABLING',
 });

@@ -1,15 +1,20 @@
 import { KinesisFailed } from '../../services/kinesis/kinesis.ts';
 import type { Context, Operation } from '../context.ts';
-import { tableNotThere, validation } from '../errors.ts';
-import { activate, checkNodes, dataStreamIn, liveDestination } from '../kinesis/destinations.ts';
+import { tableNotFound, validation } from '../errors.ts';
+import {
+  activateDestination,
+  checkNodesSupportKinesis,
+  parseDataStreamName,
+  liveDestination,
+} from '../kinesis/destinations.ts';
 import type { Destination, Table } from '../table/table.ts';
-import { refuseDeleted } from '../table/tables.ts';
+import { requireActive } from '../table/tables.ts';
 
 /** The most ended destinations to retain, because they are stored in the table's metadata. */
 const endedMax = 10;
 
-function checkFree(table: Table): void {
-  refuseDeleted(table);
+function checkCanEnable(table: Table): void {
+  requireActive(table);
   if (liveDestination(table) !== undefined)
     throw validation(
       'Table is not in a valid state to enable Kinesis Streaming Destination: ' +
@@ -18,7 +23,7 @@ function checkFree(table: Table): void {
 }
 
 /** Returns the reason why the data stream is unusable, or undefined if it exists. */
-async function failureOf({ kinesis }: Context, stream: string): Promise<string | undefined> {
+async function probeDataStream({ kinesis }: Context, stream: string): Promise<string | undefined> {
   if (kinesis === undefined)
     throw validation('Kinesis is not configured for this region. Set `kinesis` in its region.json');
   try {
@@ -30,37 +35,44 @@ async function failureOf({ kinesis }: Context, stream: string): Promise<string |
   }
 }
 
-function withDestination(table: Table, asked: Omit<Destination, 'since' | 'status'>): Table {
-  checkFree(table);
-  const ended = (table.destinations ?? []).filter(({ arn }) => arn !== asked.arn).slice(-endedMax);
+function withDestination(table: Table, destination: Omit<Destination, 'since' | 'status'>): Table {
+  checkCanEnable(table);
+  const ended = (table.destinations ?? [])
+    .filter(({ arn }) => arn !== destination.arn)
+    .slice(-endedMax);
   const since = (table.version ?? 0) + 1;
-  return asked.failure === undefined
+  return destination.failure === undefined
     ? {
         ...table,
         version: since,
-        destinations: [...ended, { ...asked, since, status: 'ENABLING' }],
+        destinations: [...ended, { ...destination, since, status: 'ENABLING' }],
       }
-    : { ...table, destinations: [...ended, { ...asked, since, status: 'ENABLE_FAILED' }] };
+    : { ...table, destinations: [...ended, { ...destination, since, status: 'ENABLE_FAILED' }] };
 }
 
-export const enableKinesisStreamingDestination: Operation = async (given, context) => {
-  const [name, arn] = [given.neededText('TableName'), given.neededText('StreamArn')];
-  const precision = given
-    .inner('EnableKinesisStreamingConfiguration')
+export const enableKinesisStreamingDestination: Operation = async (input, context) => {
+  const [name, arn] = [input.requiredText('TableName'), input.requiredText('StreamArn')];
+  const precision = input
+    .nested('EnableKinesisStreamingConfiguration')
     ?.text('ApproximateCreationDateTimePrecision');
-  const stream = dataStreamIn(arn);
+  const stream = parseDataStreamName(arn);
   if (stream === undefined)
     throw validation(`Invalid StreamArn: ${arn} is not a Kinesis data stream`);
-  const found = await context.tables.findMade(name);
-  if (found === undefined) throw tableNotThere(name);
-  checkFree(found);
-  const asked = { id: context.newId(), arn, precision, failure: await failureOf(context, stream) };
-  await checkNodes(context);
-  const table = await context.tables.update(name, (before) => withDestination(before, asked));
-  if (table === undefined) throw tableNotThere(name);
+  const found = await context.tables.findWhenCreated(name);
+  if (found === undefined) throw tableNotFound(name);
+  checkCanEnable(found);
+  const destination = {
+    id: context.newId(),
+    arn,
+    precision,
+    failure: await probeDataStream(context, stream),
+  };
+  await checkNodesSupportKinesis(context);
+  const table = await context.tables.update(name, (before) => withDestination(before, destination));
+  if (table === undefined) throw tableNotFound(name);
   // Activate before responding, so that every later write is forwarded. If a group is unavailable,
   // a background worker finishes the activation.
-  await activate(context, table).catch(() => undefined);
+  await activateDestination(context, table).catch(() => undefined);
   return {
     TableName: table.name,
     StreamArn: arn,

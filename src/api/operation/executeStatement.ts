@@ -1,19 +1,25 @@
-import { statementOf } from '../../item/partiql/statement.ts';
-import { wantedCapacity } from '../capacity/capacity.ts';
+import { parseStatement } from '../../item/partiql/statement.ts';
+import { requestedCapacityDetail } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
-import { execute } from './statements.ts';
-import { parametersIn, tellsFailedIn } from './statementParameters.ts';
-import { beginning, positionIn } from './statementToken.ts';
+import { executeParsedStatement } from './statements.ts';
+import { placeholderValues, wantsOldOnFailure } from './statementParameters.ts';
+import { initialPosition, decodeSelectToken } from './statementToken.ts';
 
-export const executeStatement: Operation = async (given, context) => {
-  const text = given.neededText('Statement');
-  const parameters = parametersIn(given);
-  const isConsistent = given.flag('ConsistentRead') ?? false;
-  const token = given.text('NextToken');
-  const capacityLevel = wantedCapacity(given);
-  const limit = given.whole('Limit') ?? Infinity;
-  const returnsOldOnFailure = tellsFailedIn(given);
-  const statement = statementOf(text, parameters);
-  const position = token === undefined ? beginning : positionIn(token);
-  return execute(context, statement, { isConsistent, limit, capacityLevel, returnsOldOnFailure, ...position });
+export const executeStatement: Operation = async (input, context) => {
+  const text = input.requiredText('Statement');
+  const parameters = placeholderValues(input);
+  const isConsistent = input.flag('ConsistentRead') ?? false;
+  const token = input.text('NextToken');
+  const capacityLevel = requestedCapacityDetail(input);
+  const limit = input.integer('Limit') ?? Infinity;
+  const returnsOldOnFailure = wantsOldOnFailure(input);
+  const statement = parseStatement(text, parameters);
+  const position = token === undefined ? initialPosition : decodeSelectToken(token);
+  return executeParsedStatement(context, statement, {
+    isConsistent,
+    limit,
+    capacityLevel,
+    returnsOldOnFailure,
+    ...position,
+  });
 };

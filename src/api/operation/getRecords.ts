@@ -1,23 +1,23 @@
 import { hash } from 'node:crypto';
-import { attributesJson } from '../../item/json.ts';
-import { recordBytes, secondsOf } from '../../item/streamRecord.ts';
+import { attributesToJson } from '../../item/json.ts';
+import { recordBytes, recordTimeSeconds } from '../../item/streamRecord.ts';
 import type { StreamRecord } from '../../item/streamRecord.ts';
 import type { Operation } from '../context.ts';
 import type { Json } from '../errors.ts';
 import {
-  checkAge,
+  checkIteratorAge,
   invalidIterator,
-  iteratorText,
-  readIterator,
-  trimmed,
+  encodeIterator,
+  decodeIterator,
+  trimmedDataError,
 } from '../stream/shardIterator.ts';
 import { readStream } from '../stream/streams.ts';
 import type { Stream } from '../table/table.ts';
-import { describedRegion } from '../table/tableArn.ts';
+import { internalRegion } from '../table/tableArn.ts';
 
 const pageMax = 1_000;
 const idDigits = 32;
-const service = { PrincipalId: 'dynamodb.amazonaws.com', Type: 'Service' };
+const ttlIdentity = { PrincipalId: 'dynamodb.amazonaws.com', Type: 'Service' };
 
 function recordJson(record: StreamRecord, stream: Stream, group: number, region: string): Json {
   const { sequence, event, images } = record;
@@ -28,21 +28,21 @@ function recordJson(record: StreamRecord, stream: Stream, group: number, region:
     eventSource: 'aws:dynamodb',
     awsRegion: region,
     dynamodb: {
-      ApproximateCreationDateTime: secondsOf(record),
-      ...Object.fromEntries([...images].map(([name, image]) => [name, attributesJson(image)])),
+      ApproximateCreationDateTime: recordTimeSeconds(record),
+      ...Object.fromEntries([...images].map(([name, image]) => [name, attributesToJson(image)])),
       SequenceNumber: sequence,
       SizeBytes: recordBytes(record),
       StreamViewType: stream.view,
     },
-    ...(event === 'EXPIRE' && { userIdentity: service }),
+    ...(event === 'EXPIRE' && { userIdentity: ttlIdentity }),
   };
 }
 
-export const getRecords: Operation = async (given, context, { region = describedRegion }) => {
-  const limit = given.whole('Limit') ?? pageMax;
-  const iterator = readIterator(given.neededText('ShardIterator'));
+export const getRecords: Operation = async (input, context, { region = internalRegion }) => {
+  const limit = input.integer('Limit') ?? pageMax;
+  const iterator = decodeIterator(input.requiredText('ShardIterator'));
   if (iterator === undefined) throw invalidIterator();
-  checkAge(iterator, context.nowMs());
+  checkIteratorAge(iterator, context.nowMs());
   // The stream's status is read before its records, so a stream that is seen as ended cannot have
   // gained more.
   const { stream, page } = await readStream(context, iterator.arn, async (found) => ({
@@ -50,13 +50,13 @@ export const getRecords: Operation = async (given, context, { region = described
     page: await found.reader.read(iterator.cursor, limit),
   }));
   if (page === 'unknown') throw invalidIterator();
-  if (page === 'trimmed') throw trimmed();
+  if (page === 'trimmed') throw trimmedDataError();
   const { records, next: cursor, isCut } = page;
-  const goesOn = isCut || (cursor.last === undefined && stream.status !== 'DISABLED');
+  const hasNextIterator = isCut || (cursor.last === undefined && stream.status !== 'DISABLED');
   return {
     Records: records.map((record) => recordJson(record, stream, cursor.group, region)),
-    ...(goesOn && {
-      NextShardIterator: iteratorText({ ...iterator, madeMs: context.nowMs(), cursor }),
+    ...(hasNextIterator && {
+      NextShardIterator: encodeIterator({ ...iterator, madeMs: context.nowMs(), cursor }),
     }),
   };
 };

@@ -1,9 +1,9 @@
 import type { Operation } from '../context.ts';
-import { findPolicy, holderIn, noPolicy } from '../policy/policies.ts';
+import { findPolicy, parsePolicyTarget, policyNotFound } from '../policy/policies.ts';
 
-export const getResourcePolicy: Operation = async (given, context) => {
-  const arn = given.neededText('ResourceArn');
-  const policy = await findPolicy(context, holderIn(arn));
-  if (policy === undefined) throw noPolicy(arn);
+export const getResourcePolicy: Operation = async (input, context) => {
+  const arn = input.requiredText('ResourceArn');
+  const policy = await findPolicy(context, parsePolicyTarget(arn));
+  if (policy === undefined) throw policyNotFound(arn);
   return { Policy: policy.document, RevisionId: policy.revision };
 };

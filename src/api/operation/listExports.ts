@@ -2,10 +2,10 @@ import type { Operation } from '../context.ts';
 import { exportSummary } from '../transfer/jobDescriptions.ts';
 import { listJobs } from '../transfer/listJobs.ts';
 
-const usualPage = 25;
+const defaultPageSize = 25;
 
-export const listExports: Operation = async (given, context) => {
-  const max = given.whole('MaxResults') ?? usualPage;
-  const { jobs, NextToken } = await listJobs(context, given, { kind: 'export', max });
+export const listExports: Operation = async (input, context) => {
+  const max = input.integer('MaxResults') ?? defaultPageSize;
+  const { jobs, NextToken } = await listJobs(context, input, { kind: 'export', max });
   return { ExportSummaries: jobs.map(exportSummary), ...(NextToken && { NextToken }) };
 };

@@ -2,10 +2,10 @@ import type { Operation } from '../context.ts';
 import { importSummary } from '../transfer/jobDescriptions.ts';
 import { listJobs } from '../transfer/listJobs.ts';
 
-const usualPage = 25;
+const defaultPageSize = 25;
 
-export const listImports: Operation = async (given, context) => {
-  const max = given.whole('PageSize') ?? usualPage;
-  const { jobs, NextToken } = await listJobs(context, given, { kind: 'import', max });
+export const listImports: Operation = async (input, context) => {
+  const max = input.integer('PageSize') ?? defaultPageSize;
+  const { jobs, NextToken } = await listJobs(context, input, { kind: 'import', max });
   return { ImportSummaryList: jobs.map(importSummary), ...(NextToken && { NextToken }) };
 };

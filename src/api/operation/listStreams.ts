@@ -1,9 +1,9 @@
 import type { Context, Operation } from '../context.ts';
-import { tableNotThere, validation } from '../errors.ts';
-import { listKept } from '../stream/keptStreams.ts';
-import type { KeptStream } from '../stream/keptStreams.ts';
-import { labelOf, readableStreams, streamArn } from '../stream/streams.ts';
-import { describedRegion, nameOfTable, partInArn, withRegion } from '../table/tableArn.ts';
+import { tableNotFound, validation } from '../errors.ts';
+import { listRetainedStreams } from '../stream/retainedStreams.ts';
+import type { RetainedStream } from '../stream/retainedStreams.ts';
+import { streamLabel, readableStreams, streamArn } from '../stream/streams.ts';
+import { internalRegion, nameOfTable, parseSubresourceArn, withRegion } from '../table/tableArn.ts';
 
 const pageMax = 100;
 
@@ -11,10 +11,10 @@ const pageMax = 100;
  * Reads the streams of deleted tables last, so that a stream is not missed while its table is being
  * deleted.
  */
-async function streamsOf(
+async function findStreams(
   context: Context,
   name: string | undefined,
-): Promise<readonly Omit<KeptStream, 'shards'>[]> {
+): Promise<readonly Omit<RetainedStream, 'shards'>[]> {
   const { tables, archive } = context;
   const found =
     name === undefined
@@ -23,25 +23,26 @@ async function streamsOf(
   const live = found.flatMap((table) =>
     readableStreams(context, table).map((stream) => ({ table, stream })),
   );
-  const kept = archive === undefined ? [] : await listKept(context, name && nameOfTable(name));
-  if (name !== undefined && found.length + kept.length === 0) throw tableNotThere(name);
-  return [...new Map([...live, ...kept].map((each) => [each.stream.id, each])).values()];
+  const retained =
+    archive === undefined ? [] : await listRetainedStreams(context, name && nameOfTable(name));
+  if (name !== undefined && found.length + retained.length === 0) throw tableNotFound(name);
+  return [...new Map([...live, ...retained].map((each) => [each.stream.id, each])).values()];
 }
 
-export const listStreams: Operation = async (given, context) => {
-  const start = given.text('ExclusiveStartStreamArn');
-  if (start !== undefined && partInArn(start, 'stream') === undefined)
+export const listStreams: Operation = async (input, context) => {
+  const start = input.text('ExclusiveStartStreamArn');
+  if (start !== undefined && parseSubresourceArn(start, 'stream') === undefined)
     throw validation('Invalid ExclusiveStartStreamArn');
-  const after = withRegion(start ?? '', describedRegion);
-  const all = (await streamsOf(context, given.text('TableName')))
+  const after = withRegion(start ?? '', internalRegion);
+  const all = (await findStreams(context, input.text('TableName')))
     .map(({ table, stream }) => ({
       StreamArn: streamArn(table, stream),
       TableName: table.name,
-      StreamLabel: labelOf(stream),
+      StreamLabel: streamLabel(stream),
     }))
     .filter(({ StreamArn }) => StreamArn > after)
     .sort((a, b) => (a.StreamArn < b.StreamArn ? -1 : 1));
-  const page = all.slice(0, given.whole('Limit') ?? pageMax);
+  const page = all.slice(0, input.integer('Limit') ?? pageMax);
   return {
     Streams: page,
     ...(page.length < all.length && { LastEvaluatedStreamArn: page.at(-1)!.StreamArn }),

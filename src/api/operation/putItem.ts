@@ -2,22 +2,22 @@ import type { Operation } from '../context.ts';
 import { keyOfItem } from '../table/itemKeys.ts';
 import {
   checkItem,
-  replacementCondition,
-  replacementParameters,
-  writeAnswer,
+  parseReplacementCondition,
+  parseReplacementParameters,
+  writeResponse,
   writeItem,
 } from '../items/itemWrite.ts';
 
-export const putItem: Operation = async (given, context) => {
-  const parameters = replacementParameters(given, 'Item');
+export const putItem: Operation = async (input, context) => {
+  const parameters = parseReplacementParameters(input, 'Item');
   const { name, attributes: item, returnValues, returnsOldOnFailure, capacityLevel } = parameters;
   checkItem(item);
-  const { condition, values } = replacementCondition(given);
+  const { condition, values } = parseReplacementCondition(input);
   const table = await context.tables.get(name);
   const needsOldItem = returnValues === 'ALL_OLD';
   const change = { kind: 'put', item, condition, values } as const;
   const key = keyOfItem(table, item);
-  const written = await writeItem(context, {
+  const result = await writeItem(context, {
     table,
     key,
     change,
@@ -26,5 +26,5 @@ export const putItem: Operation = async (given, context) => {
     returnsOldOnFailure,
     capacityLevel,
   });
-  return writeAnswer(parameters, written, needsOldItem ? written.before : undefined);
+  return writeResponse(parameters, result, needsOldItem ? result.before : undefined);
 };

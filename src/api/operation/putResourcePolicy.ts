@@ -1,32 +1,33 @@
 import type { Operation } from '../context.ts';
-import { lockedOut } from '../errors.ts';
-import { statementsIn } from '../policy/document.ts';
+import { policyLocksOutCaller } from '../errors.ts';
+import { parsePolicy } from '../policy/document.ts';
 import {
   changePolicy,
-  checkedPolicy,
+  validatePolicy,
   findPolicy,
-  holderIn,
-  noPolicy,
-  resourceOf,
-  revised,
+  parsePolicyTarget,
+  policyNotFound,
+  policyResource,
+  revisePolicy,
 } from '../policy/policies.ts';
-import { verdictOf } from '../policy/verdict.ts';
+import { evaluatePolicy } from '../policy/verdict.ts';
 
-export const putResourcePolicy: Operation = async (given, context, caller) => {
-  const arn = given.neededText('ResourceArn');
-  const expected = given.text('ExpectedRevisionId');
-  const holder = holderIn(arn);
+export const putResourcePolicy: Operation = async (input, context, caller) => {
+  const arn = input.requiredText('ResourceArn');
+  const expected = input.text('ExpectedRevisionId');
+  const target = parsePolicyTarget(arn);
   // A missing resource is reported before an invalid policy.
-  await findPolicy(context, holder);
-  const document = checkedPolicy(given.neededText('Policy'), holder);
-  const again = { caller, actions: ['PutResourcePolicy'], resource: resourceOf(holder) };
-  const isLocking = verdictOf(statementsIn(document), again) === 'Deny';
-  if (isLocking && given.flag('ConfirmRemoveSelfResourceAccess') !== true) throw lockedOut();
+  await findPolicy(context, target);
+  const document = validatePolicy(input.requiredText('Policy'), target);
+  const nextPut = { caller, actions: ['PutResourcePolicy'], resource: policyResource(target) };
+  const locksOutCaller = evaluatePolicy(parsePolicy(document), nextPut) === 'Deny';
+  if (locksOutCaller && input.flag('ConfirmRemoveSelfResourceAccess') !== true)
+    throw policyLocksOutCaller();
   let revision = '';
-  await changePolicy(context, holder, (before) => {
+  await changePolicy(context, target, (before) => {
     if (expected !== undefined && expected !== (before?.revision ?? 'NO_POLICY'))
-      throw noPolicy(arn);
-    const after = revised(before, document, context.nowMs());
+      throw policyNotFound(arn);
+    const after = revisePolicy(before, document, context.nowMs());
     ({ revision } = after);
     return after;
   });

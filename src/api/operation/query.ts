@@ -1,10 +1,10 @@
 import { attributesIn } from '../../item/expressions/attributesIn.ts';
-import { keyCondition, keyTests } from '../../item/expressions/keyCondition.ts';
+import { buildKeyCondition, parseKeyTests } from '../../item/expressions/keyCondition.ts';
 import type { KeyTest } from '../../item/expressions/keyCondition.ts';
 import { compareTexts } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
-import { expressionsOf } from '../input/expressionParameters.ts';
+import { readExpressions } from '../input/expressionParameters.ts';
 import {
   checkKeyValues,
   isEmptyRange,
@@ -12,19 +12,29 @@ import {
   partitionKeyOf,
   rangeAfter,
 } from '../items/keyRanges.ts';
-import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
-import type { Part, Shown } from '../items/itemsRead.ts';
+import {
+  checkSelectionParameters,
+  readItems,
+  parseReadParameters,
+  parseSelection,
+  parseStartKey,
+} from '../items/itemsRead.ts';
+import type { StoredKeyRange, ParsedSelection } from '../items/itemsRead.ts';
 import type { Parameters } from '../input/parameters.ts';
-import { Source } from '../items/readSource.ts';
-import type { Place } from '../items/readSource.ts';
+import { ReadSource } from '../items/readSource.ts';
+import type { KeyLocation } from '../items/readSource.ts';
 import type { Table } from '../table/table.ts';
 
 /** Key attributes belong in the key condition, so a filter must not refer to them. */
-function refuseKeys(given: Parameters, source: Source, { filter }: Shown): void {
+function rejectKeysInFilter(
+  input: Parameters,
+  source: ReadSource,
+  { filter }: ParsedSelection,
+): void {
   const names = filter === undefined ? [] : attributesIn(filter);
   const key = source.keys.find(({ name }) => names.includes(name));
   if (key === undefined) return;
-  const parameter = given.has('QueryFilter') ? 'QueryFilter' : 'Filter Expression';
+  const parameter = input.has('QueryFilter') ? 'QueryFilter' : 'Filter Expression';
   throw validation(
     `${parameter} can only contain non-primary key attributes: Primary key attribute: ${key.name}`,
   );
@@ -35,16 +45,20 @@ function refuseKeys(given: Parameters, source: Source, { filter }: Shown): void 
  * elsewhere.
  */
 export function checkKeyCondition(
-  given: Parameters,
+  input: Parameters,
   table: Table,
-  { tests, selection }: { readonly tests: readonly KeyTest[]; readonly selection: Shown },
+  { tests, selection }: { readonly tests: readonly KeyTest[]; readonly selection: ParsedSelection },
 ): void {
-  const source = new Source(table, undefined, 'Query');
-  checkKeyValues(source, keyCondition(tests, source.names));
-  refuseKeys(given, source, selection);
+  const source = new ReadSource(table, undefined, 'Query');
+  checkKeyValues(source, buildKeyCondition(tests, source.names));
+  rejectKeysInFilter(input, source, selection);
 }
 
-function checkStart({ text }: Place, partition: Place, { from, until }: Part): void {
+function checkStartKey(
+  { text }: KeyLocation,
+  partition: KeyLocation,
+  { from, until }: StoredKeyRange,
+): void {
   if (compareTexts(`${text}\u0000`, from) >= 0 && compareTexts(text, until) < 0) return;
   throw validation(
     text.startsWith(partition.text)
@@ -53,35 +67,39 @@ function checkStart({ text }: Place, partition: Place, { from, until }: Part): v
   );
 }
 
-export const query: Operation = async (given, context) => {
-  const parameters = readParameters(given);
-  const isReverse = !(given.flag('ScanIndexForward') ?? true);
-  checkShown(given, parameters, 'QueryFilter');
-  const startKey = startKeyIn(given);
-  const all = expressionsOf(given);
-  const text = given.text('KeyConditionExpression');
-  const read =
+export const query: Operation = async (input, context) => {
+  const parameters = parseReadParameters(input);
+  const isReverse = !(input.flag('ScanIndexForward') ?? true);
+  checkSelectionParameters(input, parameters, 'QueryFilter');
+  const startKey = parseStartKey(input);
+  const parsed = readExpressions(input);
+  const text = input.text('KeyConditionExpression');
+  const keyExpression =
     text === undefined
-      ? all.older.keyCondition()
-      : all.expressions.condition('KeyConditionExpression', text);
-  const selection = shownIn(given, all, 'QueryFilter');
-  if (read === undefined)
+      ? parsed.legacy.keyCondition()
+      : parsed.expressions.condition('KeyConditionExpression', text);
+  const selection = parseSelection(input, parsed, 'QueryFilter');
+  if (keyExpression === undefined)
     throw validation(
       'Either the KeyConditions or KeyConditionExpression parameter must be specified in the request.',
     );
   selection.expressions.finish();
-  const tests = keyTests(read, selection.values);
-  const source = new Source(await context.tables.get(parameters.name), parameters.index, 'Query');
+  const tests = parseKeyTests(keyExpression, selection.values);
+  const source = new ReadSource(
+    await context.tables.get(parameters.name),
+    parameters.index,
+    'Query',
+  );
   source.check(parameters, selection);
   source.checkFilter(parameters, selection);
-  const condition = keyCondition(tests, source.names);
+  const condition = buildKeyCondition(tests, source.names);
   checkKeyValues(source, condition);
-  refuseKeys(given, source, selection);
+  rejectKeysInFilter(input, source, selection);
   let range = keyRange(source, context.items, condition);
   const isSingleItem = parameters.index === undefined && source.names.sort.length === 0;
   if (startKey !== undefined) {
-    const start = source.start(context.items, startKey);
-    checkStart(start, source.partition(context.items, condition.partition), range);
+    const start = source.locateStartKey(context.items, startKey);
+    checkStartKey(start, source.partition(context.items, condition.partition), range);
     if (isSingleItem)
       throw validation('The query can return at most one row and cannot be restarted');
     range = rangeAfter(range, start.text, isReverse);

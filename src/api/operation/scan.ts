@@ -1,21 +1,27 @@
-import { placeAfter } from '../../services/requests/keyLayout.ts';
+import { keyHashAtFraction } from '../../services/requests/keyLayout.ts';
 import type { Context, Operation } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { expressionsOf } from '../input/expressionParameters.ts';
-import { checkShown, readItems, readParameters, shownIn, startKeyIn } from '../items/itemsRead.ts';
-import type { Part, ReadParameters, Sight } from '../items/itemsRead.ts';
+import { readExpressions } from '../input/expressionParameters.ts';
+import {
+  checkSelectionParameters,
+  readItems,
+  parseReadParameters,
+  parseSelection,
+  parseStartKey,
+} from '../items/itemsRead.ts';
+import type { StoredKeyRange, ReadParameters, ItemSelection } from '../items/itemsRead.ts';
 import type { Parameters } from '../input/parameters.ts';
-import { Source } from '../items/readSource.ts';
+import { ReadSource } from '../items/readSource.ts';
 
 interface Segment {
   readonly number: number;
   readonly total: number;
 }
 
-function segmentOf(given: Parameters): Segment {
-  const number = given.whole('Segment');
-  const total = given.whole('TotalSegments');
+function parseSegment(input: Parameters): Segment {
+  const number = input.integer('Segment');
+  const total = input.integer('TotalSegments');
   if (total !== undefined && number === undefined)
     throw validation(
       'The Segment parameter is required but was not present in the request when parameter TotalSegments is present',
@@ -36,17 +42,17 @@ function segmentOf(given: Parameters): Segment {
  * Returns the key ranges that remain in a segment. Segments are equal slices of the hash space,
  * over which items are spread evenly.
  */
-function partsOf(
+function segmentRanges(
   { items }: Context,
-  source: Source,
+  source: ReadSource,
   { startKey }: ReadParameters,
   { number, total }: Segment,
-): readonly Part[] {
-  const from = number === 0 ? '' : placeAfter(number, total);
-  const until = number + 1 === total ? undefined : placeAfter(number + 1, total);
-  const all = source.between(items, from, until);
+): readonly StoredKeyRange[] {
+  const from = number === 0 ? '' : keyHashAtFraction(number, total);
+  const until = number + 1 === total ? undefined : keyHashAtFraction(number + 1, total);
+  const all = source.hashRanges(items, from, until);
   if (startKey === undefined) return all;
-  const { text, group } = source.start(items, startKey);
+  const { text, group } = source.locateStartKey(items, startKey);
   const at = all.findIndex((part) => part.group === group);
   const part = all[at];
   if (part === undefined || text < part.from || text >= part.until)
@@ -57,29 +63,33 @@ function partsOf(
   return [{ ...part, from: `${text}\u0000` }, ...all.slice(at + 1)];
 }
 
-export const scan: Operation = async (given, context) => {
-  const parameters = readParameters(given);
-  const segment = segmentOf(given);
-  checkShown(given, parameters, 'ScanFilter');
-  const startKey = startKeyIn(given);
-  const selection = shownIn(given, expressionsOf(given), 'ScanFilter');
+export const scan: Operation = async (input, context) => {
+  const parameters = parseReadParameters(input);
+  const segment = parseSegment(input);
+  checkSelectionParameters(input, parameters, 'ScanFilter');
+  const startKey = parseStartKey(input);
+  const selection = parseSelection(input, readExpressions(input), 'ScanFilter');
   selection.expressions.finish();
-  const source = new Source(await context.tables.get(parameters.name), parameters.index, 'Scan');
+  const source = new ReadSource(
+    await context.tables.get(parameters.name),
+    parameters.index,
+    'Scan',
+  );
   return scanItems(context, { ...parameters, startKey }, { source, selection, segment });
 };
 
-interface Scan {
-  readonly source: Source;
-  readonly selection: Sight;
+interface ScanOptions {
+  readonly source: ReadSource;
+  readonly selection: ItemSelection;
   readonly segment?: Segment;
 }
 
 export function scanItems(
   context: Context,
   parameters: ReadParameters,
-  { source, selection, segment = { number: 0, total: 1 } }: Scan,
+  { source, selection, segment = { number: 0, total: 1 } }: ScanOptions,
 ): Promise<Json> {
   source.check(parameters, selection);
-  const parts = partsOf(context, source, parameters, segment);
+  const parts = segmentRanges(context, source, parameters, segment);
   return readItems(context, parameters, { source, parts, isReverse: false, selection });
 }

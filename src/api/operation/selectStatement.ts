@@ -2,25 +2,26 @@
 import type { KeyNames } from '../../item/expressions/keyCondition.ts';
 import { valueAt } from '../../item/expressions/paths.ts';
 import type { Path } from '../../item/expressions/tree.ts';
-import { jsonOf } from '../../item/json.ts';
-import { nameOf } from '../../item/partiql/selectList.ts';
+import { valueToJson } from '../../item/json.ts';
+import { resultNameOf } from '../../item/partiql/selectList.ts';
 import type { Statement } from '../../item/partiql/statement.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Context } from '../context.ts';
 import { validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { readItems } from '../items/itemsRead.ts';
-import type { Part, ReadParameters, Sight } from '../items/itemsRead.ts';
+import type { StoredKeyRange, ReadParameters, ItemSelection } from '../items/itemsRead.ts';
 import { isEmptyRange, rangeAfter } from '../items/keyRanges.ts';
-import { Source } from '../items/readSource.ts';
+import { ReadSource } from '../items/readSource.ts';
 import { planSelect } from '../items/selectPlan.ts';
 import type { PartitionRead } from '../items/selectPlan.ts';
 import { scanItems } from './scan.ts';
-import { tokenOf } from './statementToken.ts';
-import type { Position } from './statementToken.ts';
+import { encodeSelectToken } from './statementToken.ts';
+import type { SelectPosition } from './statementToken.ts';
 
 export type Select = Extract<Statement, { is: 'select' }>;
-export type SelectOptions = Position & Pick<ReadParameters, 'isConsistent' | 'limit' | 'capacityLevel'>;
+export type SelectOptions = SelectPosition &
+  Pick<ReadParameters, 'isConsistent' | 'limit' | 'capacityLevel'>;
 
 const partitionsPerPage = 10;
 
@@ -49,9 +50,9 @@ function checkOrder(
 }
 
 export function selectedJson(item: Attributes, paths: readonly Path[]): Json {
-  const found = paths.map((path) => [nameOf(path), valueAt(item, path)] as const);
+  const found = paths.map((path) => [resultNameOf(path), valueAt(item, path)] as const);
   return Object.fromEntries(
-    found.flatMap(([name, value]) => (value === undefined ? [] : [[name, jsonOf(value)]])),
+    found.flatMap(([name, value]) => (value === undefined ? [] : [[name, valueToJson(value)]])),
   );
 }
 
@@ -63,7 +64,7 @@ function remainingRanges(
   partitions: readonly PartitionRead[],
   last: string | undefined,
   isReverse: boolean,
-): readonly Part[] {
+): readonly StoredKeyRange[] {
   const all = partitions.map(({ ranges }) => (isReverse ? ranges.toReversed() : ranges));
   if (last === undefined) return all.flat();
   const at = partitions.findIndex(({ prefix }) => last.startsWith(prefix));
@@ -72,26 +73,41 @@ function remainingRanges(
   return [...resumed.filter((range) => !isEmptyRange(range)), ...all.slice(at + 1).flat()];
 }
 
-function pageWithToken(page: Json, { partitionsRead }: Position, partitions: number): Json {
+function pageWithToken(page: Json, { partitionsRead }: SelectPosition, partitions: number): Json {
   const { Items, LastEvaluatedKey, ConsumedCapacity } = page;
   const response = { Items, ...(ConsumedCapacity !== undefined && { ConsumedCapacity }) };
   if (LastEvaluatedKey !== undefined)
-    return { ...response, LastEvaluatedKey, NextToken: tokenOf(partitionsRead, LastEvaluatedKey) };
+    return {
+      ...response,
+      LastEvaluatedKey,
+      NextToken: encodeSelectToken(partitionsRead, LastEvaluatedKey),
+    };
   const next = partitionsRead + partitionsPerPage;
-  return next < partitions ? { ...response, NextToken: tokenOf(next, undefined) } : response;
+  return next < partitions
+    ? { ...response, NextToken: encodeSelectToken(next, undefined) }
+    : response;
 }
 
-export async function select(context: Context, statement: Select, o: SelectOptions): Promise<Json> {
+export async function executeSelect(
+  context: Context,
+  statement: Select,
+  options: SelectOptions,
+): Promise<Json> {
   const { table, index, where, values, paths, order, isCheck } = statement;
   if (isCheck) throw validation('EXISTS can only be used in ExecuteTransaction write requests.');
-  const source = new Source(await context.tables.get(table), index, 'Select');
+  const source = new ReadSource(await context.tables.get(table), index, 'Select');
   const { names } = source;
   const plan = planSelect(source, context.items, statement);
   checkOrder(statement, names, plan?.length);
-  const selection: Sight = { values, filter: { op: 'and', of: where }, paths, project: selectedJson };
-  const parameters = { ...o, name: table, index, select: undefined };
+  const selection: ItemSelection = {
+    values,
+    filter: { op: 'and', of: where },
+    paths,
+    project: selectedJson,
+  };
+  const parameters = { ...options, name: table, index, select: undefined };
   if (plan === undefined)
-    return pageWithToken(await scanItems(context, parameters, { source, selection }), o, 0);
+    return pageWithToken(await scanItems(context, parameters, { source, selection }), options, 0);
 
   source.check(parameters, selection);
   source.checkFilter(parameters, selection);
@@ -99,13 +115,13 @@ export async function select(context: Context, statement: Select, o: SelectOptio
     order.some((each) => each.path[0] === name && each.isReverse);
   const ordered = names.partition.some(isDescending) ? plan.toReversed() : plan;
   const isReverse = names.sort.some(isDescending);
-  const last = o.startKey && source.start(context.items, o.startKey).text;
+  const last = options.startKey && source.locateStartKey(context.items, options.startKey).text;
   const parts = remainingRanges(
-    ordered.slice(o.partitionsRead, o.partitionsRead + partitionsPerPage),
+    ordered.slice(options.partitionsRead, options.partitionsRead + partitionsPerPage),
     last,
     isReverse,
   );
   const key = plan.length === 1 ? plan[0]!.key : undefined;
-  const reading = { source, parts, isReverse, selection, key, isStatement: true };
-  return pageWithToken(await readItems(context, parameters, reading), o, plan.length);
+  const readPlan = { source, parts, isReverse, selection, key, isStatement: true };
+  return pageWithToken(await readItems(context, parameters, readPlan), options, plan.length);
 }

@@ -2,8 +2,8 @@
 import type { Parameters } from '../input/parameters.ts';
 
 /** The values for a statement's `?` placeholders, in DynamoDB JSON. */
-export const parametersIn = (given: Parameters): readonly unknown[] =>
-  given.list('Parameters') ?? [];
+export const placeholderValues = (input: Parameters): readonly unknown[] =>
+  input.list('Parameters') ?? [];
 
-export const tellsFailedIn = (given: Parameters): boolean =>
-  given.text('ReturnValuesOnConditionCheckFailure') === 'ALL_OLD';
+export const wantsOldOnFailure = (input: Parameters): boolean =>
+  input.text('ReturnValuesOnConditionCheckFailure') === 'ALL_OLD';

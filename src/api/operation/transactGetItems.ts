@@ -1,32 +1,40 @@
-import { projected } from '../../item/expressions/project.ts';
-import { attributesJson, attributesOf } from '../../item/json.ts';
-import { wantedCapacity } from '../capacity/capacity.ts';
+import { projectItem } from '../../item/expressions/project.ts';
+import { attributesToJson, parseAttributeMap } from '../../item/json.ts';
+import { requestedCapacityDetail } from '../capacity/capacity.ts';
 import type { Operation } from '../context.ts';
-import { checkExpressions, expressionsOf, pathsIn } from '../input/expressionParameters.ts';
+import {
+  checkExpressions,
+  readExpressions,
+  readProjection,
+} from '../input/expressionParameters.ts';
 import { keyOf } from '../table/itemKeys.ts';
 import type { Parameters } from '../input/parameters.ts';
-import type { Asked } from '../transaction/members.ts';
-import { readAll } from '../transaction/readAll.ts';
-import type { Read } from '../transaction/readAll.ts';
+import type { MemberRequest } from '../transaction/members.ts';
+import { runReadTransaction } from '../transaction/readAll.ts';
+import type { TransactionRead } from '../transaction/readAll.ts';
 
-function askedIn(item: Parameters): Asked<Read> {
-  const given = item
-    .inner('Get')!
-    .only(['TableName', 'Key', 'ProjectionExpression', 'ExpressionAttributeNames']);
-  checkExpressions(given, ['ProjectionExpression']);
-  const key = attributesOf(given.neededObject('Key'));
-  const all = expressionsOf(given);
-  const paths = pathsIn(given, all);
-  all.expressions.finish();
-  const show: Read['show'] = (found) => {
-    const shown = paths === undefined ? found : projected(found, paths);
-    return shown.size === 0 ? undefined : attributesJson(shown);
+function parseGet(item: Parameters): MemberRequest<TransactionRead> {
+  const input = item
+    .nested('Get')!
+    .pick(['TableName', 'Key', 'ProjectionExpression', 'ExpressionAttributeNames']);
+  checkExpressions(input, ['ProjectionExpression']);
+  const key = parseAttributeMap(input.requiredObject('Key'));
+  const parsed = readExpressions(input);
+  const paths = readProjection(input, parsed);
+  parsed.expressions.finish();
+  const project: TransactionRead['project'] = (found) => {
+    const returnedItem = paths === undefined ? found : projectItem(found, paths);
+    return returnedItem.size === 0 ? undefined : attributesToJson(returnedItem);
   };
   return {
-    name: given.neededText('TableName'),
-    in: (table) => ({ key: keyOf(table, key).text, attributes: key, show }),
+    name: input.requiredText('TableName'),
+    resolve: (table) => ({ key: keyOf(table, key).text, attributes: key, project }),
   };
 }
 
-export const transactGetItems: Operation = (given, context) =>
-  readAll(context, given.each('TransactItems').map(askedIn), wantedCapacity(given));
+export const transactGetItems: Operation = (input, context) =>
+  runReadTransaction(
+    context,
+    input.nestedList('TransactItems').map(parseGet),
+    requestedCapacityDetail(input),
+  );

@@ -1,31 +1,34 @@
 import { archiveOf } from '../backup/backups.ts';
-import { earliestMs, recoveryDescription } from '../backup/recovery.ts';
+import { earliestRestorableMs, recoveryDescription } from '../backup/recovery.ts';
 import type { Operation } from '../context.ts';
-import { backupsNotThere, noSuch } from '../errors.ts';
+import { tableNotFoundException, dynamoDbError } from '../errors.ts';
 import { isServed } from '../table/tables.ts';
 
-const usualDays = 35;
+const defaultRecoveryDays = 35;
 
-export const updateContinuousBackups: Operation = async (given, context) => {
-  const name = given.neededText('TableName');
-  const asked = given.inner('PointInTimeRecoverySpecification')!;
+export const updateContinuousBackups: Operation = async (input, context) => {
+  const name = input.requiredText('TableName');
+  const specification = input.nested('PointInTimeRecoverySpecification')!;
   const table = await context.tables.update(name, (before) => {
-    if (before.status === 'DELETING') throw backupsNotThere(name);
-    const { recovery: _, ...without } = before;
-    if (asked.flag('PointInTimeRecoveryEnabled') !== true) return without;
+    if (before.status === 'DELETING') throw tableNotFoundException(name);
+    const { recovery: _, ...withoutRecovery } = before;
+    if (specification.flag('PointInTimeRecoveryEnabled') !== true) return withoutRecovery;
     archiveOf(context);
     // The table is still being loaded, so its history would start with only some of its items.
     if (!isServed(before))
-      throw noSuch(
+      throw dynamoDbError(
         'ContinuousBackupsUnavailableException',
         `Backups are being enabled for the table: ${before.name}. Please retry later`,
       );
-    const sinceMs = earliestMs(context, before) ?? context.nowMs();
+    const sinceMs = earliestRestorableMs(context, before) ?? context.nowMs();
     return {
-      ...without,
-      recovery: { sinceMs, days: asked.whole('RecoveryPeriodInDays') ?? usualDays },
+      ...withoutRecovery,
+      recovery: {
+        sinceMs,
+        days: specification.integer('RecoveryPeriodInDays') ?? defaultRecoveryDays,
+      },
     };
   });
-  if (table === undefined) throw backupsNotThere(name);
+  if (table === undefined) throw tableNotFoundException(name);
   return recoveryDescription(context, table);
 };

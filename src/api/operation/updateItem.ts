@@ -1,47 +1,47 @@
-import { projected } from '../../item/expressions/project.ts';
-import { checkOperandSize, wrongType } from '../../item/expressions/applyUpdate.ts';
+import { projectItem } from '../../item/expressions/project.ts';
+import { checkOperandSize, incorrectTypeMessage } from '../../item/expressions/applyUpdate.ts';
 import type { Condition, Update } from '../../item/expressions/tree.ts';
-import { Refused } from '../../item/refused.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import type { Attributes } from '../../item/value.ts';
 import type { Operation } from '../context.ts';
 import { invalidValues, validation } from '../errors.ts';
 import { withErrorPrefix } from '../input/errorPrefix.ts';
-import { conditionIn, expressionsOf } from '../input/expressionParameters.ts';
+import { readCondition, readExpressions } from '../input/expressionParameters.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { keyAttributes, keyOf } from '../table/itemKeys.ts';
 import {
-  checkName,
+  checkAttributeName,
   conditionNames,
-  writeAnswer,
+  writeResponse,
   writeItem,
-  writeParameters,
+  parseWriteParameters,
 } from '../items/itemWrite.ts';
-import type { Written } from '../items/itemWrite.ts';
+import type { WriteResult } from '../items/itemWrite.ts';
 import type { Table } from '../table/table.ts';
 
-const nothing: Update = { set: [], remove: [], add: [], delete: [] };
+const emptyUpdate: Update = { set: [], remove: [], add: [], delete: [] };
 
-const pathsOf = ({ set, remove, add, delete: taken }: Update) =>
-  [...set, ...add, ...taken].map(({ path }) => path).concat(remove);
+const updatedPaths = ({ set, remove, add, delete: deletions }: Update) =>
+  [...set, ...add, ...deletions].map(({ path }) => path).concat(remove);
 
 /** The checks of an update that do not depend on the stored item. */
 export function checkUpdate(table: Table, update: Update, values: Attributes): void {
   for (const { name } of keyAttributes(table)) {
-    if (!pathsOf(update).some(([first]) => first === name)) continue;
+    if (!updatedPaths(update).some(([first]) => first === name)) continue;
     throw invalidValues(`Cannot update attribute ${name}. This attribute is part of the key`);
   }
   checkOperandSize(update, values);
 }
 
-export function returnedOf(
+export function returnedAttributes(
   returnValues: string | undefined,
-  { before, after }: Written,
-  update = nothing,
+  { before, after }: WriteResult,
+  update = emptyUpdate,
 ): Attributes | undefined {
   const item = returnValues?.endsWith('_OLD') === true ? before : after;
   if (returnValues === undefined || returnValues === 'NONE' || item === undefined) return undefined;
   if (returnValues.startsWith('ALL_')) return item;
-  const changed = projected(item, pathsOf(update));
+  const changed = projectItem(item, updatedPaths(update));
   return changed.size === 0 ? undefined : changed;
 }
 
@@ -51,41 +51,41 @@ interface UpdateExpressions {
   readonly values: Attributes;
 }
 
-function updateExpressions(given: Parameters): UpdateExpressions {
-  for (const each of given.members('AttributeUpdates')?.keys() ?? []) checkName(each);
-  const all = expressionsOf(given);
-  const text = given.text('UpdateExpression');
+function parseUpdateExpressions(input: Parameters): UpdateExpressions {
+  for (const each of input.nestedMap('AttributeUpdates')?.keys() ?? []) checkAttributeName(each);
+  const parsed = readExpressions(input);
+  const text = input.text('UpdateExpression');
   const update =
-    text === undefined ? (all.older.update() ?? nothing) : all.expressions.update(text);
-  const condition = conditionIn(given, all, conditionNames);
-  all.expressions.finish();
-  return { update, condition, values: all.values };
+    text === undefined ? (parsed.legacy.update() ?? emptyUpdate) : parsed.expressions.update(text);
+  const condition = readCondition(input, parsed, conditionNames);
+  parsed.expressions.finish();
+  return { update, condition, values: parsed.values };
 }
 
-export const updateItem: Operation = async (given, context) => {
+export const updateItem: Operation = async (input, context) => {
   const parameters = withErrorPrefix(() =>
-    writeParameters(given, 'Key', ['UpdateExpression', 'ConditionExpression']),
+    parseWriteParameters(input, 'Key', ['UpdateExpression', 'ConditionExpression']),
   );
   const { name, attributes, returnValues, returnsOldOnFailure, capacityLevel } = parameters;
-  const { update, condition, values } = withErrorPrefix(() => updateExpressions(given));
+  const { update, condition, values } = withErrorPrefix(() => parseUpdateExpressions(input));
   const table = await context.tables.get(name);
-  const { text: place, key } = keyOf(table, attributes);
+  const { text: storedKey, key } = keyOf(table, attributes);
   checkUpdate(table, update, values);
-  const writing = writeItem(context, {
+  const pendingWrite = writeItem(context, {
     table,
-    key: place,
+    key: storedKey,
     attributes,
     change: { kind: 'update', key, update, condition, values },
     needsOldItem: returnValues !== undefined && returnValues !== 'NONE',
     returnsOldOnFailure,
     capacityLevel,
   });
-  const written = await writing.catch((error: unknown): never => {
+  const result = await pendingWrite.catch((error: unknown): never => {
     // The legacy `AttributeUpdates` parameter has a different message for this error.
-    const isOlder = given.has('AttributeUpdates') && error instanceof Refused;
-    throw isOlder && error.message === wrongType
+    const isLegacyError = input.has('AttributeUpdates') && error instanceof ValidationError;
+    throw isLegacyError && error.message === incorrectTypeMessage
       ? validation('Type mismatch for attribute to update')
       : error;
   });
-  return writeAnswer(parameters, written, returnedOf(returnValues, written, update));
+  return writeResponse(parameters, result, returnedAttributes(returnValues, result, update));
 };

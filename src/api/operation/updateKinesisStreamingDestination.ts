@@ -1,12 +1,12 @@
 import type { Operation } from '../context.ts';
 import { validation } from '../errors.ts';
-import { changeActive } from '../kinesis/destinations.ts';
+import { updateActiveDestination } from '../kinesis/destinations.ts';
 
-export const updateKinesisStreamingDestination: Operation = async (given, context) => {
-  const precision = given
-    .inner('UpdateKinesisStreamingConfiguration')
+export const updateKinesisStreamingDestination: Operation = async (input, context) => {
+  const precision = input
+    .nested('UpdateKinesisStreamingConfiguration')
     ?.text('ApproximateCreationDateTimePrecision');
-  const named = await changeActive(context, given, {
+  const identifiers = await updateActiveDestination(context, input, {
     operation: 'UPDATE',
     change(table, live) {
       if (precision === undefined || precision === (live.precision ?? 'MILLISECOND'))
@@ -17,7 +17,7 @@ export const updateKinesisStreamingDestination: Operation = async (given, contex
     },
   });
   return {
-    ...named,
+    ...identifiers,
     DestinationStatus: 'UPDATING',
     UpdateKinesisStreamingConfiguration: { ApproximateCreationDateTimePrecision: precision },
   };

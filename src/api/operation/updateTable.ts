@@ -1,28 +1,33 @@
-import { billingAsked, throughputOf } from '../table/billing.ts';
-import type { BillingAsked } from '../table/billing.ts';
+import { parseBilling, throughputOf } from '../table/billing.ts';
+import type { BillingRequest } from '../table/billing.ts';
 import type { Operation } from '../context.ts';
-import { kmsKeyAsked, withKmsKey } from '../table/encryption.ts';
-import { invalidValues, notYet, tableNotThere, validation } from '../errors.ts';
+import { parseKmsKey, withKmsKey } from '../table/encryption.ts';
+import { invalidValues, notSupported, tableNotFound, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { readReplicaUpdates, updateReplicas } from '../global/replicaUpdates.ts';
 import { withChangesStamped } from '../global/settings.ts';
-import { checkUnits } from '../table/indexDefinitions.ts';
+import { checkIndexThroughput } from '../table/indexDefinitions.ts';
 import { isVectorIndex } from '../vector/vectorDefinitions.ts';
 import { readIndexUpdates, withIndexUpdates } from '../indexUpdates.ts';
 import type { IndexUpdates } from '../indexUpdates.ts';
 import { workOnIndexes } from '../indexes/indexWork.ts';
-import { changedThroughput, withChange } from '../table/quotas.ts';
-import { limitsIn, toOnDemand, toProvisioned, withLimits } from '../table/throughputLimits.ts';
+import { changedThroughput, recordSettingChange } from '../table/quotas.ts';
+import {
+  parseThroughputLimits,
+  toOnDemand,
+  toProvisioned,
+  withLimits,
+} from '../table/throughputLimits.ts';
 import { tableDescription } from '../tableDescription.ts';
-import { refuseDeleted } from '../table/tables.ts';
+import { requireActive } from '../table/tables.ts';
 import type { Table, Throughput } from '../table/table.ts';
-import { viewAsked, withStream } from '../stream/streams.ts';
-import { checkNodesKnowVectors } from '../vector/vectorNodes.ts';
-import { checkNodes, tellGroups } from '../stream/streamWork.ts';
+import { parseStreamSpecification, withStream } from '../stream/streams.ts';
+import { checkNodesSupportVectors } from '../vector/vectorNodes.ts';
+import { checkNodesSupportStreams, completeStreamChange } from '../stream/streamWork.ts';
 
-const notThereYet = ['GlobalTableSettingsReplicationMode'];
+const unsupportedParameters = ['GlobalTableSettingsReplicationMode'];
 
-function refuseSame(before: Throughput, { read, write }: Throughput): void {
+function rejectUnchangedThroughput(before: Throughput, { read, write }: Throughput): void {
   if (before.read !== read || before.write !== write) return;
   throw validation(
     'The provisioned throughput for the table will not change. The requested value equals the current value. ' +
@@ -32,20 +37,20 @@ function refuseSame(before: Throughput, { read, write }: Throughput): void {
   );
 }
 
-function withBilling(table: Table, asked: BillingAsked, nowMs: number): Table {
-  if (asked.mode === undefined && asked.units === undefined) return table;
+function withBilling(table: Table, request: BillingRequest, nowMs: number): Table {
+  if (request.mode === undefined && request.units === undefined) return table;
   const before = table.throughput;
-  const mode = asked.mode ?? (before === undefined ? 'PAY_PER_REQUEST' : 'PROVISIONED');
+  const mode = request.mode ?? (before === undefined ? 'PAY_PER_REQUEST' : 'PROVISIONED');
   // A provisioned table keeps its throughput if the request only repeats the billing mode.
-  if (mode === 'PROVISIONED' && asked.units === undefined && before !== undefined) return table;
-  const { throughput } = throughputOf({ ...asked, mode });
+  if (mode === 'PROVISIONED' && request.units === undefined && before !== undefined) return table;
+  const { throughput } = throughputOf({ ...request, mode });
   if (throughput === undefined)
     return before === undefined
       ? table
-      : withChange({ ...toOnDemand(table), onDemandMs: nowMs }, 'onDemand', nowMs);
+      : recordSettingChange({ ...toOnDemand(table), onDemandMs: nowMs }, 'onDemand', nowMs);
   if (before === undefined)
     return { ...toProvisioned(table, throughput), onDemandMs: table.onDemandMs ?? table.createdMs };
-  refuseSame(before, throughput);
+  rejectUnchangedThroughput(before, throughput);
   return toProvisioned(table, changedThroughput(before, throughput, nowMs));
 }
 
@@ -53,7 +58,11 @@ function withBilling(table: Table, asked: BillingAsked, nowMs: number): Table {
  * A throughput change may be combined with index throughput changes, but not with creating or
  * deleting an index. A switch of billing mode may be combined with anything.
  */
-function refuseUnitsWithWork(table: Table, { units }: BillingAsked, updates?: IndexUpdates): void {
+function rejectThroughputWithIndexChange(
+  table: Table,
+  { units }: BillingRequest,
+  updates?: IndexUpdates,
+): void {
   if (table.throughput === undefined || units === undefined) return;
   if (updates?.all.some(({ kind }) => kind !== 'change'))
     throw invalidValues('You cannot create or delete index while updating table IOPS');
@@ -62,7 +71,7 @@ function refuseUnitsWithWork(table: Table, { units }: BillingAsked, updates?: In
 function withClass(table: Table, tableClass: string | undefined, nowMs: number): Table {
   if (tableClass === undefined) return table;
   if (tableClass === (table.tableClass ?? 'STANDARD')) return { ...table, tableClass };
-  return withChange({ ...table, tableClass, tableClassMs: nowMs }, 'tableClass', nowMs);
+  return recordSettingChange({ ...table, tableClass, tableClassMs: nowMs }, 'tableClass', nowMs);
 }
 
 /**
@@ -76,38 +85,44 @@ function withIndexBilling(table: Table, before: Table, updates: IndexUpdates | u
   // Another region may have created a vector index while this region switched the table to
   // provisioned mode.
   if (before.throughput === undefined)
-    checkUnits({ throughput, global: global.filter(isVectorIndex) });
+    checkIndexThroughput({ throughput, global: global.filter(isVectorIndex) });
   const isChanged = (name: string): boolean =>
     updates?.all.some((each) => each.kind === 'change' && each.name === name) === true;
-  const without = global.find(
+  const lackingThroughput = global.find(
     (index) => index.throughput === undefined && !isVectorIndex(index) && !isChanged(index.name),
   );
-  if (without === undefined) return table;
-  throw invalidValues(`ProvisionedThroughput must be specified for index: ${without.name}`);
+  if (lackingThroughput === undefined) return table;
+  throw invalidValues(
+    `ProvisionedThroughput must be specified for index: ${lackingThroughput.name}`,
+  );
 }
 
-function updating(table: Table, nowMs: number, updates?: IndexUpdates): Json {
+function updatingDescription(table: Table, nowMs: number, updates?: IndexUpdates): Json {
   const changed = updates?.all.filter(({ kind }) => kind === 'change').map(({ name }) => name);
-  return { ...tableDescription(table, { nowMs, changed }), TableStatus: 'UPDATING' };
+  return {
+    ...tableDescription(table, { nowMs, updatedIndexes: changed }),
+    TableStatus: 'UPDATING',
+  };
 }
 
 /** The table's own status does not change while its encryption key is updated. */
-const rekeying = (table: Table, nowMs: number): Json => ({
+const keyChangeDescription = (table: Table, nowMs: number): Json => ({
   ...tableDescription(table, { nowMs }),
   SSEDescription: { Status: 'UPDATING' },
 });
 
-export const updateTable: Operation = async (given, context) => {
+export const updateTable: Operation = async (input, context) => {
   const { tables, nowMs } = context;
-  const name = given.neededText('TableName');
-  const billing = billingAsked(given);
-  const isProtected = given.flag('DeletionProtectionEnabled');
-  const tableClass = given.text('TableClass');
-  for (const parameter of notThereYet) if (given.asksFor(parameter)) throw notYet(parameter);
-  const limits = limitsIn(given);
-  const indexes = readIndexUpdates(given);
-  const stream = viewAsked(given);
-  const kmsKey = kmsKeyAsked(given.inner('SSESpecification'), context);
+  const name = input.requiredText('TableName');
+  const billing = parseBilling(input);
+  const isProtected = input.flag('DeletionProtectionEnabled');
+  const tableClass = input.text('TableClass');
+  for (const parameter of unsupportedParameters)
+    if (input.isRequested(parameter)) throw notSupported(parameter);
+  const limits = parseThroughputLimits(input);
+  const indexes = readIndexUpdates(input);
+  const stream = parseStreamSpecification(input);
+  const kmsKey = parseKmsKey(input.nested('SSESpecification'), context);
   const changes = [
     billing.mode,
     billing.units,
@@ -119,43 +134,52 @@ export const updateTable: Operation = async (given, context) => {
     limits.onDemand,
     limits.warm,
   ].filter((each) => each !== undefined);
-  const replicas = readReplicaUpdates(given);
+  const replicas = readReplicaUpdates(input);
   if (replicas !== undefined) {
     if (changes.length > 0)
       throw invalidValues('Replicas cannot be changed together with anything else');
-    return { TableDescription: updating(await updateReplicas(context, name, replicas), nowMs()) };
+    return {
+      TableDescription: updatingDescription(await updateReplicas(context, name, replicas), nowMs()),
+    };
   }
   if (changes.length === 0)
     throw validation(
       'At least one of ProvisionedThroughput, BillingMode, UpdateStreamEnabled, GlobalSecondaryIndexUpdates or SSESpecification or ReplicaUpdates is required',
     );
-  if (stream) await checkNodes(context);
-  if (given.asksFor('VectorIndexUpdates')) await checkNodesKnowVectors(context);
+  if (stream) await checkNodesSupportStreams(context);
+  if (input.isRequested('VectorIndexUpdates')) await checkNodesSupportVectors(context);
   let throughput: Throughput | undefined;
   const table = await tables.update(name, (before) => {
-    refuseDeleted(before);
-    const streamed = stream === undefined ? before : withStream(before, stream, context);
+    requireActive(before);
+    const afterStream = stream === undefined ? before : withStream(before, stream, context);
     ({ throughput } = before);
-    const keyed = kmsKey === undefined ? streamed : withKmsKey(streamed, kmsKey);
-    const billed = withLimits(withBilling(keyed, billing, nowMs()), limits);
-    refuseUnitsWithWork(before, billing, indexes);
-    const paid = withIndexBilling(withClass(billed, tableClass, nowMs()), before, indexes);
-    const indexed = indexes === undefined ? paid : withIndexUpdates(paid, indexes, context);
+    const afterKey = kmsKey === undefined ? afterStream : withKmsKey(afterStream, kmsKey);
+    const afterBilling = withLimits(withBilling(afterKey, billing, nowMs()), limits);
+    rejectThroughputWithIndexChange(before, billing, indexes);
+    const afterIndexBilling = withIndexBilling(
+      withClass(afterBilling, tableClass, nowMs()),
+      before,
+      indexes,
+    );
+    const afterIndexes =
+      indexes === undefined
+        ? afterIndexBilling
+        : withIndexUpdates(afterIndexBilling, indexes, context);
     return {
-      ...withChangesStamped(indexed, context),
+      ...withChangesStamped(afterIndexes, context),
       ...(isProtected !== undefined && { isProtected }),
     };
   });
-  if (table === undefined) throw tableNotThere(name);
+  if (table === undefined) throw tableNotFound(name);
   if (table.global?.some(({ work }) => work !== undefined))
-    context.later((signal) => workOnIndexes(context, name, signal));
+    context.runInBackground((signal) => workOnIndexes(context, name, signal));
   // Fence the groups before responding, so that every later write is in the stream. If a group is
   // unavailable, a background worker finishes the change.
-  if (stream !== undefined) await tellGroups(context, table).catch(() => undefined);
+  if (stream !== undefined) await completeStreamChange(context, table).catch(() => undefined);
   // The change is already complete, but clients expect AWS's response: a transitional status, with
   // the old throughput.
-  const told = table.throughput && throughput ? { ...table, throughput } : table;
-  const isKeyAlone = kmsKey !== undefined && changes.length === 1;
-  if (isKeyAlone) return { TableDescription: rekeying(told, nowMs()) };
-  return { TableDescription: updating(told, nowMs(), indexes) };
+  const reported = table.throughput && throughput ? { ...table, throughput } : table;
+  const changesOnlyKey = kmsKey !== undefined && changes.length === 1;
+  if (changesOnlyKey) return { TableDescription: keyChangeDescription(reported, nowMs()) };
+  return { TableDescription: updatingDescription(reported, nowMs(), indexes) };
 };

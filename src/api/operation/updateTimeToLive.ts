@@ -1,14 +1,18 @@
 import type { Operation } from '../context.ts';
-import { notOfStrong, tableNotThere, validation } from '../errors.ts';
+import { unsupportedOnStrongTable, tableNotFound, validation } from '../errors.ts';
 import { isStrong } from '../table/replication.ts';
 import { withChangesStamped } from '../global/settings.ts';
-import { withChange } from '../table/quotas.ts';
-import { refuseDeleted } from '../table/tables.ts';
+import { recordSettingChange } from '../table/quotas.ts';
+import { requireActive } from '../table/tables.ts';
 import type { Table } from '../table/table.ts';
 
-function withTimeToLive({ timeToLive, ...table }: Table, attribute: string, is: boolean): Table {
-  if (is && timeToLive !== undefined) throw validation('TimeToLive is already enabled');
-  if (is) return { ...table, timeToLive: { attribute, lookedMs: 0 } };
+function withTimeToLive(
+  { timeToLive, ...table }: Table,
+  attribute: string,
+  isEnabled: boolean,
+): Table {
+  if (isEnabled && timeToLive !== undefined) throw validation('TimeToLive is already enabled');
+  if (isEnabled) return { ...table, timeToLive: { attribute, lookedMs: 0 } };
   if (timeToLive === undefined) throw validation('TimeToLive is already disabled');
   if (timeToLive.attribute !== attribute)
     throw validation(
@@ -17,18 +21,22 @@ function withTimeToLive({ timeToLive, ...table }: Table, attribute: string, is: 
   return table;
 }
 
-export const updateTimeToLive: Operation = async (given, context) => {
+export const updateTimeToLive: Operation = async (input, context) => {
   const { tables, nowMs } = context;
-  const name = given.neededText('TableName');
-  const specification = given.inner('TimeToLiveSpecification')!;
+  const name = input.requiredText('TableName');
+  const specification = input.nested('TimeToLiveSpecification')!;
   const isEnabled = specification.flag('Enabled')!;
-  const attribute = specification.neededText('AttributeName');
+  const attribute = specification.requiredText('AttributeName');
   const table = await tables.update(name, (before) => {
-    refuseDeleted(before);
-    if (isStrong(before)) throw notOfStrong('Time to live is');
-    const after = withChange(withTimeToLive(before, attribute, isEnabled), 'timeToLive', nowMs());
+    requireActive(before);
+    if (isStrong(before)) throw unsupportedOnStrongTable('Time to live is');
+    const after = recordSettingChange(
+      withTimeToLive(before, attribute, isEnabled),
+      'timeToLive',
+      nowMs(),
+    );
     return withChangesStamped(after, context);
   });
-  if (table === undefined) throw tableNotThere(name);
+  if (table === undefined) throw tableNotFound(name);
   return { TimeToLiveSpecification: { Enabled: isEnabled, AttributeName: attribute } };
 };

@@ -1,15 +1,15 @@
 /** The IAM actions that table policies and stream policies can refer to. */
 import { inputs } from '../input/inputs.ts';
 
-const ofPolicies = ['DeleteResourcePolicy', 'GetResourcePolicy', 'PutResourcePolicy'];
-const readingStreams = ['DescribeStream', 'GetRecords', 'GetShardIterator'];
+const policyActions = ['DeleteResourcePolicy', 'GetResourcePolicy', 'PutResourcePolicy'];
+const streamReadActions = ['DescribeStream', 'GetRecords', 'GetShardIterator'];
 
 /** Operations on the account, backups and jobs. Every other operation applies to a table. */
-const ofOthers =
+const nonTableOperations =
   /^(CreateTable|ImportTable|RestoreTableFromBackup|DescribeLimits|DescribeEndpoints|(Describe|Delete)(Backup|Export|Import)|List(?!Tags).*|.*GlobalTable.*)$/;
 
 /** Actions that name one part of a transaction or a PartiQL request. */
-const ofParts = [
+const subrequestActions = [
   'ConditionCheckItem',
   'PartiQLDelete',
   'PartiQLInsert',
@@ -32,10 +32,10 @@ export const serviceActions = [
   'WriteDataForReplication',
 ];
 
-export const streamActions: ReadonlySet<string> = new Set([...readingStreams, ...ofPolicies]);
+export const streamActions: ReadonlySet<string> = new Set([...streamReadActions, ...policyActions]);
 
 export const tableActions: ReadonlySet<string> = new Set(
-  [...inputs.keys(), ...ofParts, ...serviceActions].filter(
-    (name) => !ofOthers.test(name) && !readingStreams.includes(name),
+  [...inputs.keys(), ...subrequestActions, ...serviceActions].filter(
+    (name) => !nonTableOperations.test(name) && !streamReadActions.includes(name),
   ),
 );

@@ -6,9 +6,9 @@
 import { parse } from '../../item/partiql/syntax.ts';
 import { accessDenied } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { nameOfTable, partInArn } from '../table/tableArn.ts';
+import { nameOfTable, parseSubresourceArn } from '../table/tableArn.ts';
 import { inputs } from '../input/inputs.ts';
-import { readIterator } from '../stream/shardIterator.ts';
+import { decodeIterator } from '../stream/shardIterator.ts';
 import { transferRights } from '../transfer/transferRights.ts';
 
 /** The table name patterns that a key may read and write. See src/services/region/clientKeys.ts. */
@@ -17,8 +17,8 @@ export interface Rights {
   readonly write: readonly string[];
 }
 
-const free: readonly string[] = ['DescribeLimits', 'DescribeEndpoints'];
-const reading: readonly string[] = [
+const unrestrictedOperations: readonly string[] = ['DescribeLimits', 'DescribeEndpoints'];
+const readOperations: readonly string[] = [
   'BatchGetItem',
   'DescribeContinuousBackups',
   'DescribeTable',
@@ -39,11 +39,11 @@ const reading: readonly string[] = [
   'ListGlobalTables',
   'SearchVectors',
 ];
-const naming = ['TableName', 'ResourceArn', 'RequestItems', 'IndexName'];
+const resourceParameters = ['TableName', 'ResourceArn', 'RequestItems', 'IndexName'];
 const anyTable = '*';
 
 /** One resource that a request reads or writes. */
-export interface Asked {
+export interface TableAccess {
   readonly table: string;
   readonly writes: boolean;
   /** The action name in policies. Defaults to the name of the operation. */
@@ -64,30 +64,30 @@ const statementActions = {
  * A statement that cannot be parsed accesses nothing, and is rejected later with its own syntax
  * error.
  */
-function inStatement(text: unknown): readonly Asked[] {
+function statementAccesses(text: unknown): readonly TableAccess[] {
   if (typeof text !== 'string') return [];
   try {
     const { raw } = parse(text);
-    const asked = { table: nameOfTable(raw.table), action: statementActions[raw.is] };
+    const access = { table: nameOfTable(raw.table), action: statementActions[raw.is] };
     return [
       raw.is === 'select'
-        ? { ...asked, writes: false, index: raw.index }
-        : { ...asked, writes: true },
+        ? { ...access, writes: false, index: raw.index }
+        : { ...access, writes: true },
     ];
   } catch {
     return [];
   }
 }
 
-const objectsIn = (value: unknown): readonly Json[] =>
+const asObjects = (value: unknown): readonly Json[] =>
   Array.isArray(value)
     ? value.filter((each): each is Json => typeof each === 'object' && each !== null)
     : [];
 
 /** The accesses of one item of a transaction. */
-function inActions(actions: Json): readonly Asked[] {
+function transactItemAccesses(actions: Json): readonly TableAccess[] {
   return ['ConditionCheck', 'Delete', 'Get', 'Put', 'Update'].flatMap((kind) => {
-    const name = objectsIn([actions[kind]])[0]?.['TableName'];
+    const name = asObjects([actions[kind]])[0]?.['TableName'];
     const writes = kind !== 'Get' && kind !== 'ConditionCheck';
     return typeof name === 'string'
       ? { table: nameOfTable(name), writes, action: `${kind}Item` }
@@ -95,55 +95,59 @@ function inActions(actions: Json): readonly Asked[] {
   });
 }
 
-const textIn = (value: unknown): string => (typeof value === 'string' ? value : '');
+const asString = (value: unknown): string => (typeof value === 'string' ? value : '');
 
-const inPart = (arn: unknown, kind: string, writes = false): Asked => ({
-  table: partInArn(textIn(arn), kind)?.table ?? anyTable,
+const subresourceAccess = (arn: unknown, kind: string, writes = false): TableAccess => ({
+  table: parseSubresourceArn(asString(arn), kind)?.table ?? anyTable,
   writes,
 });
 
-function inStream(arn: unknown, writes = false): readonly Asked[] {
-  const { table = anyTable, label = '' } = partInArn(textIn(arn), 'stream') ?? {};
+function streamAccesses(arn: unknown, writes = false): readonly TableAccess[] {
+  const { table = anyTable, label = '' } = parseSubresourceArn(asString(arn), 'stream') ?? {};
   return [{ table, writes, stream: label }];
 }
 
 /** A restore reads one table and writes another. */
-function inRestore({
+function restoreAccesses({
   BackupArn,
   SourceTableName,
   SourceTableArn,
   TargetTableName,
-}: Json): readonly Asked[] {
+}: Json): readonly TableAccess[] {
   const sources = [SourceTableName, SourceTableArn].filter((name) => typeof name === 'string');
   return [
-    ...(typeof BackupArn === 'string' ? [inPart(BackupArn, 'backup')] : []),
+    ...(typeof BackupArn === 'string' ? [subresourceAccess(BackupArn, 'backup')] : []),
     ...sources.map((name) => ({ table: nameOfTable(name), writes: false })),
-    { table: textIn(TargetTableName), writes: true },
+    { table: asString(TargetTableName), writes: true },
   ];
 }
 
-export function askedIn(operation: string, json: Json): readonly Asked[] {
-  if (operation === 'ExecuteStatement') return inStatement(json['Statement']);
+export function requestedAccesses(operation: string, json: Json): readonly TableAccess[] {
+  if (operation === 'ExecuteStatement') return statementAccesses(json['Statement']);
   if (operation === 'BatchExecuteStatement')
-    return objectsIn(json['Statements']).flatMap((each) => inStatement(each['Statement']));
+    return asObjects(json['Statements']).flatMap((each) => statementAccesses(each['Statement']));
   if (operation === 'ExecuteTransaction')
-    return objectsIn(json['TransactStatements']).flatMap((each) => inStatement(each['Statement']));
-  if (operation.startsWith('Transact')) return objectsIn(json['TransactItems']).flatMap(inActions);
-  if (operation === 'GetRecords') return inStream(readIterator(textIn(json['ShardIterator']))?.arn);
+    return asObjects(json['TransactStatements']).flatMap((each) =>
+      statementAccesses(each['Statement']),
+    );
+  if (operation.startsWith('Transact'))
+    return asObjects(json['TransactItems']).flatMap(transactItemAccesses);
+  if (operation === 'GetRecords')
+    return streamAccesses(decodeIterator(asString(json['ShardIterator']))?.arn);
   if (operation === 'DescribeStream' || operation === 'GetShardIterator')
-    return inStream(json['StreamArn']);
+    return streamAccesses(json['StreamArn']);
   if (transferRights.has(operation)) return transferRights.get(operation)!(json);
-  if (operation.startsWith('RestoreTable')) return inRestore(json);
+  if (operation.startsWith('RestoreTable')) return restoreAccesses(json);
   if (operation === 'DescribeBackup' || operation === 'DeleteBackup')
-    return [inPart(json['BackupArn'], 'backup', operation === 'DeleteBackup')];
+    return [subresourceAccess(json['BackupArn'], 'backup', operation === 'DeleteBackup')];
   // Ignore parameters that the operation does not define, because they do not affect what it
   // accesses.
   const members = inputs.get(operation)?.members;
-  const [TableName, ResourceArn, RequestItems, IndexName] = naming.map((name) =>
+  const [TableName, ResourceArn, RequestItems, IndexName] = resourceParameters.map((name) =>
     members?.has(name) === true ? json[name] : undefined,
   );
-  const writes = !reading.includes(operation);
-  if (textIn(ResourceArn).includes('/stream/')) return inStream(ResourceArn, writes);
+  const writes = !readOperations.includes(operation);
+  if (asString(ResourceArn).includes('/stream/')) return streamAccesses(ResourceArn, writes);
   const names = [TableName, ResourceArn].filter((name) => typeof name === 'string');
   if (typeof RequestItems === 'object' && RequestItems !== null)
     for (const name of Object.keys(RequestItems)) names.push(name);
@@ -156,7 +160,7 @@ export function askedIn(operation: string, json: Json): readonly Asked[] {
  * Matches a `*` pattern. A regular expression could take minutes on an overlong name, and names are
  * not yet validated here.
  */
-function isLike(table: string, pattern: string): boolean {
+function matchesTablePattern(table: string, pattern: string): boolean {
   // A table pattern such as `s*` must not match a bucket.
   if (pattern !== anyTable && table.includes('://') !== pattern.includes('://')) return false;
   const [first = '', ...parts] = pattern.split('*');
@@ -172,7 +176,7 @@ function isLike(table: string, pattern: string): boolean {
 }
 
 export const mayRead = (table: string, { read, write }: Rights): boolean =>
-  [...read, ...write].some((pattern) => isLike(table, pattern));
+  [...read, ...write].some((pattern) => matchesTablePattern(table, pattern));
 
 /**
  * Throws `AccessDeniedException`. `isGranted` reports whether a policy allows an access that the
@@ -182,14 +186,15 @@ export function authorize(
   operation: string,
   json: Json,
   { read, write }: Rights,
-  isGranted?: (asked: Asked) => boolean,
+  isGranted?: (access: TableAccess) => boolean,
 ): void {
-  if (free.includes(operation)) return;
-  for (const asked of askedIn(operation, json)) {
-    const { table, writes } = asked;
+  if (unrestrictedOperations.includes(operation)) return;
+  for (const access of requestedAccesses(operation, json)) {
+    const { table, writes } = access;
     const patterns = writes ? write : [...read, ...write];
-    const isFor = (pattern: string): boolean =>
-      table === anyTable ? pattern === anyTable : isLike(table, pattern);
-    if (!patterns.some(isFor) && isGranted?.(asked) !== true) throw accessDenied(operation, table);
+    const coversTable = (pattern: string): boolean =>
+      table === anyTable ? pattern === anyTable : matchesTablePattern(table, pattern);
+    if (!patterns.some(coversTable) && isGranted?.(access) !== true)
+      throw accessDenied(operation, table);
   }
 }

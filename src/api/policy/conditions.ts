@@ -5,7 +5,7 @@
  */
 import type { Caller } from '../context.ts';
 import { account } from '../table/tableArn.ts';
-import { fits } from './wildcards.ts';
+import { matchesWildcard } from './wildcards.ts';
 
 export const callerArn = ({ keyId }: Pick<Caller, 'keyId'>): string | undefined =>
   keyId && `arn:aws:iam::${account}:user/${keyId}`;
@@ -14,68 +14,68 @@ export const callerArn = ({ keyId }: Pick<Caller, 'keyId'>): string | undefined 
 export type Conditions = Readonly<Record<string, Readonly<Record<string, readonly string[]>>>>;
 
 /** The supported condition keys, in lowercase because AWS compares them case-insensitively. */
-const keys = new Map<string, (caller: Caller) => string | undefined>([
+const conditionKeys = new Map<string, (caller: Caller) => string | undefined>([
   ['aws:principalaccount', () => account],
   ['aws:principalarn', callerArn],
   ['aws:securetransport', ({ isSecure }) => String(isSecure)],
   ['aws:username', ({ keyId }) => keyId],
 ]);
 
-type Test = (value: string | undefined, among: readonly string[]) => boolean;
+type Test = (value: string | undefined, candidates: readonly string[]) => boolean;
 
 const anyOf =
   (test: (value: string, other: string) => boolean): Test =>
-  (value, among) =>
-    value !== undefined && among.some((other) => test(value, other));
+  (value, candidates) =>
+    value !== undefined && candidates.some((other) => test(value, other));
 const not =
   (test: Test): Test =>
-  (value, among) =>
-    !test(value, among);
+  (value, candidates) =>
+    !test(value, candidates);
 
 const equals = anyOf((value, other) => value === other);
-const equalsInAnyCase = anyOf((value, other) => value.toLowerCase() === other.toLowerCase());
-const like = anyOf(fits);
+const equalsIgnoringCase = anyOf((value, other) => value.toLowerCase() === other.toLowerCase());
+const like = anyOf(matchesWildcard);
 
-const plain: Readonly<Record<string, Test>> = {
+const baseOperators: Readonly<Record<string, Test>> = {
   ArnEquals: like,
   ArnLike: like,
   ArnNotEquals: not(like),
   ArnNotLike: not(like),
-  Bool: equalsInAnyCase,
+  Bool: equalsIgnoringCase,
   StringEquals: equals,
-  StringEqualsIgnoreCase: equalsInAnyCase,
+  StringEqualsIgnoreCase: equalsIgnoringCase,
   StringLike: like,
   StringNotEquals: not(equals),
-  StringNotEqualsIgnoreCase: not(equalsInAnyCase),
+  StringNotEqualsIgnoreCase: not(equalsIgnoringCase),
   StringNotLike: not(like),
 };
 
 const operators = new Map<string, Test>([
-  ...Object.entries(plain),
-  ...Object.entries(plain).map(([name, test]): [string, Test] => [
+  ...Object.entries(baseOperators),
+  ...Object.entries(baseOperators).map(([name, test]): [string, Test] => [
     `${name}IfExists`,
-    (value, among) => value === undefined || test(value, among),
+    (value, candidates) => value === undefined || test(value, candidates),
   ]),
-  ['Null', (value, among) => equalsInAnyCase(String(value === undefined), among)],
+  ['Null', (value, candidates) => equalsIgnoringCase(String(value === undefined), candidates)],
 ]);
 
 /** Returns the first key or operator that is not supported, or undefined if all are. */
-export function undecidedIn(conditions: Conditions): string | undefined {
+export function findUnsupportedCondition(conditions: Conditions): string | undefined {
   const entries = Object.entries(conditions);
-  const named = entries.flatMap(([, byKey]) => Object.keys(byKey));
+  const usedKeys = entries.flatMap(([, byKey]) => Object.keys(byKey));
   return (
-    named.find((key) => !keys.has(key.toLowerCase())) ??
+    usedKeys.find((key) => !conditionKeys.has(key.toLowerCase())) ??
     entries.find(([operator]) => !operators.has(operator))?.[0]
   );
 }
 
 /** Returns the access key ID that a user principal refers to. */
-export const keyIdIn = (principal: string): string | undefined =>
+export const principalKeyId = (principal: string): string | undefined =>
   /^arn:aws[a-z-]*:iam::\d{12}:user\/(?:[^*?]*\/)?([^*?/]+)$/.exec(principal)?.[1];
 
 /** Normalizes a user ARN. In conditions, as in principals, the account and path are ignored. */
-function asCaller(value: string): string {
-  const keyId = keyIdIn(value);
+function normalizeUserArn(value: string): string {
+  const keyId = principalKeyId(value);
   return keyId === undefined ? value : callerArn({ keyId })!;
 }
 
@@ -83,13 +83,16 @@ function asCaller(value: string): string {
  * Whether a pattern is broad enough to match any caller. It is tested against a name that no real
  * user has.
  */
-export const fitsAnybody = (value: string): boolean =>
-  ['\0', callerArn({ keyId: '\0' })!].some((stranger) => fits(stranger, value));
+export const matchesAnyCaller = (value: string): boolean =>
+  ['\0', callerArn({ keyId: '\0' })!].some((probe) => matchesWildcard(probe, value));
 
 /** Whether all conditions hold for the caller. They must all be supported. */
-export const holdFor = (conditions: Conditions, caller: Caller): boolean =>
+export const conditionsHold = (conditions: Conditions, caller: Caller): boolean =>
   Object.entries(conditions).every(([operator, byKey]) =>
-    Object.entries(byKey).every(([key, among]) =>
-      operators.get(operator)!(keys.get(key.toLowerCase())!(caller), among.map(asCaller)),
+    Object.entries(byKey).every(([key, candidates]) =>
+      operators.get(operator)!(
+        conditionKeys.get(key.toLowerCase())!(caller),
+        candidates.map(normalizeUserArn),
+      ),
     ),
   );

@@ -14,11 +14,11 @@ import type { Conditions } from './conditions.ts';
 
 const bytesMax = 20 * 1_024;
 
-export const invalidPolicy = (why: string): ApiError =>
-  invalidValues(`Invalid policy document: ${why}`);
+export const invalidPolicy = (reason: string): ApiError =>
+  invalidValues(`Invalid policy document: ${reason}`);
 
-const oneOrMore = <T>(one: z.ZodType<T>) =>
-  z.union([one.transform((each) => [each]), z.array(one).min(1)]);
+const oneOrMore = <T>(element: z.ZodType<T>) =>
+  z.union([element.transform((each) => [each]), z.array(element).min(1)]);
 
 const texts = oneOrMore(z.string());
 const principal = z.union([
@@ -49,7 +49,7 @@ const document = z.strictObject({
  * The names in one element of a statement. With `isNot`, as in `NotAction`, it matches all other
  * names.
  */
-export interface Named {
+export interface NameList {
   readonly names: readonly string[];
   readonly isNot: boolean;
 }
@@ -57,40 +57,44 @@ export interface Named {
 export interface Statement {
   readonly isDeny: boolean;
   /** Accounts and ARNs appear verbatim, and other principals in the form `Service:NAME`. */
-  readonly principals: Named;
-  readonly actions: Named;
-  readonly resources: Named;
+  readonly principals: NameList;
+  readonly actions: NameList;
+  readonly resources: NameList;
   readonly conditions: Conditions;
 }
 
 type Names = readonly string[] | undefined;
 
-function named(field: string, names: Names, others: Names): Named {
-  if (names !== undefined && others !== undefined)
+function parseNameList(field: string, names: Names, negatedNames: Names): NameList {
+  if (names !== undefined && negatedNames !== undefined)
     throw invalidPolicy(`A statement cannot have both ${field} and Not${field}`);
-  const all = names ?? others ?? [];
+  const all = names ?? negatedNames ?? [];
   if (all.length === 0) throw invalidPolicy(`Missing required field ${field}`);
   return { names: all, isNot: names === undefined };
 }
 
-const principalsIn = (given: z.infer<typeof principal> | undefined): Names =>
-  given &&
-  Object.entries(given).flatMap(([kind, names]) =>
+const flattenPrincipals = (raw: z.infer<typeof principal> | undefined): Names =>
+  raw &&
+  Object.entries(raw).flatMap(([kind, names]) =>
     names.map((name) => (kind === 'AWS' ? name : `${kind}:${name}`)),
   );
 
-function statementOf(given: z.infer<typeof statement>): Statement {
-  if (given.Effect === undefined) throw invalidPolicy('Missing required field Effect');
+function normalizeStatement(raw: z.infer<typeof statement>): Statement {
+  if (raw.Effect === undefined) throw invalidPolicy('Missing required field Effect');
   return {
-    isDeny: given.Effect === 'Deny',
-    principals: named('Principal', principalsIn(given.Principal), principalsIn(given.NotPrincipal)),
-    actions: named('Action', given.Action, given.NotAction),
-    resources: named('Resource', given.Resource, given.NotResource),
-    conditions: given.Condition ?? {},
+    isDeny: raw.Effect === 'Deny',
+    principals: parseNameList(
+      'Principal',
+      flattenPrincipals(raw.Principal),
+      flattenPrincipals(raw.NotPrincipal),
+    ),
+    actions: parseNameList('Action', raw.Action, raw.NotAction),
+    resources: parseNameList('Resource', raw.Resource, raw.NotResource),
+    conditions: raw.Condition ?? {},
   };
 }
 
-function jsonIn(text: string): unknown {
+function parsePolicyJson(text: string): unknown {
   try {
     // zod ignores this property name, so a statement would apply without the conditions under it.
     return JSON.parse(text, (name, value: unknown) => {
@@ -103,19 +107,19 @@ function jsonIn(text: string): unknown {
 }
 
 /** Throws `ValidationException`. */
-export function statementsIn(text: string): readonly Statement[] {
+export function parsePolicy(text: string): readonly Statement[] {
   const bytes = textBytes(text);
   if (bytes > bytesMax)
     throw invalidValues(`Maximum policy size of ${bytesMax} bytes exceeded. Size: ${bytes}`);
-  const json = jsonIn(text);
+  const json = parsePolicyJson(text);
   const { data, error } = document.safeParse(json);
   if (data === undefined) {
-    const place = error.issues[0]?.path.join('.');
-    throw invalidPolicy(`Syntax error in policy${place ? ` at ${place}` : ''}`);
+    const path = error.issues[0]?.path.join('.');
+    throw invalidPolicy(`Syntax error in policy${path ? ` at ${path}` : ''}`);
   }
   if (data.Statement === undefined) throw invalidPolicy('Missing required field Statement');
   const ids = data.Statement.flatMap(({ Sid }) => (Sid ? [Sid] : []));
   if (new Set(ids).size < ids.length)
     throw invalidPolicy('Statement IDs (SID) in a single policy must be unique');
-  return data.Statement.map(statementOf);
+  return data.Statement.map(normalizeStatement);
 }

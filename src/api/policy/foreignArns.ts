@@ -5,58 +5,61 @@
  * copies or deletes by ARN would then affect the wrong table.
  */
 import { parse } from '../../item/partiql/syntax.ts';
-import { Refused } from '../../item/refused.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import type { Caller, Context } from '../context.ts';
-import { ofOtherAccount, ofOtherRegion } from '../errors.ts';
+import { crossAccountDenied, invalidArnRegion } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { inputs } from '../input/inputs.ts';
 import type { Structure } from '../input/shape.ts';
-import type { Request } from './admit.ts';
+import type { AccessRequest } from './accessControl.ts';
 import { callerArn } from './conditions.ts';
-import { account, describedRegion } from '../table/tableArn.ts';
+import { account, internalRegion } from '../table/tableArn.ts';
 
-const ofDynamo = /^arn:aws[a-z-]*:dynamodb:([a-z0-9-]+):(\d{12}):table\//;
+const tableArnPattern = /^arn:aws[a-z-]*:dynamodb:([a-z0-9-]+):(\d{12}):table\//;
 /** Matches the names of parameters that identify a table or one of its resources. */
-const naming = /(?:TableName|Arn)$/;
+const resourceParameterPattern = /(?:TableName|Arn)$/;
 
 /** A statement that cannot be parsed is rejected later with its own syntax error. */
-function tablesOf(statement: string): readonly string[] {
+function statementTables(statement: string): readonly string[] {
   try {
     return statement.includes('arn:') ? [parse(statement).raw.table] : [];
   } catch (error) {
-    if (error instanceof Refused) return [];
+    if (error instanceof ValidationError) return [];
     throw error;
   }
 }
 
 /** Yields every string in the request that may be a DynamoDB ARN. */
-function* namesIn({ members }: Structure, json: Json): Generator<string> {
+function* candidateArns({ members }: Structure, json: Json): Generator<string> {
   for (const name in json) {
-    const [given, shape] = [json[name], members.get(name)?.shape];
-    if (shape === undefined || given === undefined || given === null) continue;
-    if (typeof given === 'string') {
-      if (name === 'Statement') yield* tablesOf(given);
-      else if (given.startsWith('arn:') && naming.test(name)) yield given;
-    } else if (name === 'RequestItems') yield* Object.keys(given);
-    else if (shape.is === 'structure') yield* namesIn(shape, given as Json);
+    const [value, shape] = [json[name], members.get(name)?.shape];
+    if (shape === undefined || value === undefined || value === null) continue;
+    if (typeof value === 'string') {
+      if (name === 'Statement') yield* statementTables(value);
+      else if (value.startsWith('arn:') && resourceParameterPattern.test(name)) yield value;
+    } else if (name === 'RequestItems') yield* Object.keys(value);
+    else if (shape.is === 'structure') yield* candidateArns(shape, value as Json);
     else if (shape.is === 'list' && shape.of.is === 'structure')
-      for (const each of given as readonly Json[]) yield* namesIn(shape.of, each);
+      for (const each of value as readonly Json[]) yield* candidateArns(shape.of, each);
   }
 }
 
 /** A client may sign for any region name, and then expects this region to have that name. */
-const isHere = (region: string, { regions }: Context, caller: Caller): boolean =>
-  [describedRegion, regions.own, caller.region].includes(region);
+const isLocalRegion = (region: string, { regions }: Context, caller: Caller): boolean =>
+  [internalRegion, regions.localRegion, caller.region].includes(region);
 
 /** Throws `ApiError`. */
-export function refuseForeignArns(context: Context, { caller, operation, json }: Request): void {
+export function rejectForeignArns(
+  context: Context,
+  { caller, operation, json }: AccessRequest,
+): void {
   const input = inputs.get(operation);
-  for (const arn of input === undefined ? [] : namesIn(input, json)) {
-    const [, region, owner] = ofDynamo.exec(arn) ?? [];
+  for (const arn of input === undefined ? [] : candidateArns(input, json)) {
+    const [, region, owner] = tableArnPattern.exec(arn) ?? [];
     if (region === undefined) continue;
-    if (!isHere(region, context, caller)) throw ofOtherRegion(arn);
+    if (!isLocalRegion(region, context, caller)) throw invalidArnRegion(arn);
     if (owner === account) continue;
     const user = callerArn(caller) ?? 'anonymous';
-    throw ofOtherAccount({ user, action: operation, resource: arn });
+    throw crossAccountDenied({ user, action: operation, resource: arn });
   }
 }

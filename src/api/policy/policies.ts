@@ -5,26 +5,26 @@
  */
 import type { Context } from '../context.ts';
 import {
-  inUse,
+  resourceInUse,
   limitExceeded,
-  noSuch,
-  notThere,
-  publicPolicy,
-  tableNotThere,
+  dynamoDbError,
+  resourceNotFound,
+  publicPolicyBlocked,
+  tableNotFound,
   validation,
 } from '../errors.ts';
 import type { ApiError } from '../errors.ts';
-import { labelOf } from '../stream/streams.ts';
+import { streamLabel } from '../stream/streams.ts';
 import type { Policy, Stream, Table } from '../table/table.ts';
-import { partInArn } from '../table/tableArn.ts';
-import { refuseDeleted } from '../table/tables.ts';
+import { parseSubresourceArn } from '../table/tableArn.ts';
+import { requireActive } from '../table/tables.ts';
 import { nameOfResource } from '../table/tags.ts';
 import { serviceActions, streamActions, tableActions } from './actions.ts';
-import { fitsAnybody, keyIdIn } from './conditions.ts';
-import { invalidPolicy, statementsIn } from './document.ts';
+import { matchesAnyCaller, principalKeyId } from './conditions.ts';
+import { invalidPolicy, parsePolicy } from './document.ts';
 import type { Statement } from './document.ts';
-import { isAccount, isAction, resourceIn, undecided } from './verdict.ts';
-import { fits } from './wildcards.ts';
+import { isAccount, matchesAction, resourcePattern, findUnsupported } from './verdict.ts';
+import { matchesWildcard } from './wildcards.ts';
 
 /**
  * Stream policies are stored in the table's metadata, and a table can have many streams within a
@@ -33,66 +33,76 @@ import { fits } from './wildcards.ts';
 const streamPoliciesMax = 4;
 
 /** The resource to which a policy is attached: a table, or one of its streams. */
-export interface Holder {
+export interface PolicyTarget {
   readonly table: string;
   /** The label of the stream. Undefined for the table itself. */
   readonly label?: string | undefined;
 }
 
-export const holderIn = (arn: string): Holder =>
-  partInArn(arn, 'stream') ?? { table: nameOfResource(arn) };
+export const parsePolicyTarget = (arn: string): PolicyTarget =>
+  parseSubresourceArn(arn, 'stream') ?? { table: nameOfResource(arn) };
 
 /** The resource part of the target's ARN. */
-export const resourceOf = ({ table, label }: Holder): string =>
+export const policyResource = ({ table, label }: PolicyTarget): string =>
   label === undefined ? `table/${table}` : `table/${table}/stream/${label}`;
 
-export const noPolicy = (arn: string): ApiError =>
-  noSuch(
+export const policyNotFound = (arn: string): ApiError =>
+  dynamoDbError(
     'PolicyNotFoundException',
     `Resource-based policy not found for the provided ResourceArn: ${arn}`,
   );
 
-function checkNames({ principals, actions, resources }: Statement, { label }: Holder): void {
+function checkNames({ principals, actions, resources }: Statement, { label }: PolicyTarget): void {
   const isPrincipal = (name: string): boolean =>
     name === '*' || isAccount(name) || /^(arn:[^:]+:(iam|sts)::\d{12}|[A-Z]\w+):[^*]+$/.test(name);
   if (!principals.names.every(isPrincipal)) throw invalidPolicy('Invalid principal in policy');
-  const known = [...(label === undefined ? tableActions : streamActions)];
-  const wrong = actions.names.filter((name) => !known.some((action) => isAction(name, action)));
-  if (wrong.length > 0)
+  const validActions = [...(label === undefined ? tableActions : streamActions)];
+  const invalidActions = actions.names.filter(
+    (name) => !validActions.some((action) => matchesAction(name, action)),
+  );
+  if (invalidActions.length > 0)
     throw invalidPolicy(
-      `The following action names are invalid: ${wrong.map((name) => `"${name}"`).join(', ')}`,
+      `The following action names are invalid: ${invalidActions.map((name) => `"${name}"`).join(', ')}`,
     );
-  const other = resources.names.find((name) => !/^(\*$|arn:[^:]+:(dynamodb|\*):)/.test(name));
-  if (other !== undefined) throw invalidPolicy(`The resource "${other}" is not a DynamoDB ARN`);
+  const invalidResource = resources.names.find(
+    (name) => !/^(\*$|arn:[^:]+:(dynamodb|\*):)/.test(name),
+  );
+  if (invalidResource !== undefined)
+    throw invalidPolicy(`The resource "${invalidResource}" is not a DynamoDB ARN`);
 }
 
 /** Whether an ARN pattern can match the target, or one of its current or future indexes. */
-function isOf(holder: Holder, arn: string): boolean {
-  const [pattern, own] = [resourceIn(arn), resourceOf(holder)];
-  const index = `${own}/index/${pattern.split('/').at(-1)}`;
-  return fits(own, pattern) || (holder.label === undefined && fits(index, pattern));
+function matchesTarget(target: PolicyTarget, arn: string): boolean {
+  const [pattern, targetResource] = [resourcePattern(arn), policyResource(target)];
+  const index = `${targetResource}/index/${pattern.split('/').at(-1)}`;
+  return (
+    matchesWildcard(targetResource, pattern) ||
+    (target.label === undefined && matchesWildcard(index, pattern))
+  );
 }
 
-function checkDeny(statement: Statement, holder: Holder): void {
+function checkDeny(statement: Statement, target: PolicyTarget): void {
   const { principals, actions, resources } = statement;
-  const isKnown = (name: string): boolean =>
-    name === '*' || isAccount(name) || keyIdIn(name) !== undefined;
-  const unknown = principals.isNot ? undefined : principals.names.find((name) => !isKnown(name));
-  const isOfServices = (name: string): boolean =>
+  const isSupportedPrincipal = (name: string): boolean =>
+    name === '*' || isAccount(name) || principalKeyId(name) !== undefined;
+  const unsupportedPrincipal = principals.isNot
+    ? undefined
+    : principals.names.find((name) => !isSupportedPrincipal(name));
+  const matchesOnlyServiceActions = (name: string): boolean =>
     [...tableActions, ...streamActions].every(
-      (action) => !isAction(name, action) || serviceActions.includes(action),
+      (action) => !matchesAction(name, action) || serviceActions.includes(action),
     );
-  const unasked = actions.isNot ? undefined : actions.names.find(isOfServices);
-  const what = undecided(statement) ?? unknown ?? unasked;
-  if (what !== undefined)
+  const uncheckedAction = actions.isNot ? undefined : actions.names.find(matchesOnlyServiceActions);
+  const unenforceable = findUnsupported(statement) ?? unsupportedPrincipal ?? uncheckedAction;
+  if (unenforceable !== undefined)
     throw validation(
-      `This endpoint cannot enforce a Deny with ${what}, so the policy was not stored. It supports its access keys as ` +
+      `This endpoint cannot enforce a Deny with ${unenforceable}, so the policy was not stored. It supports its access keys as ` +
         'users, and the condition keys aws:PrincipalAccount, aws:PrincipalArn, aws:SecureTransport and aws:username',
     );
-  if (!resources.isNot && !resources.names.some((arn) => isOf(holder, arn)))
-    throw invalidPolicy(`A statement names no resource of ${resourceOf(holder)}`);
+  if (!resources.isNot && !resources.names.some((arn) => matchesTarget(target, arn)))
+    throw invalidPolicy(`A statement names no resource of ${policyResource(target)}`);
   const namesStream = !resources.isNot && resources.names.some((arn) => arn.includes('/stream/'));
-  if (namesStream && holder.label === undefined)
+  if (namesStream && target.label === undefined)
     throw invalidPolicy(
       'A table policy cannot deny access to a stream. Attach a policy to the stream instead',
     );
@@ -100,60 +110,66 @@ function checkDeny(statement: Statement, holder: Holder): void {
 
 /** Rejects a public policy, as AWS's Block Public Access does. */
 function checkAllow({ principals, conditions }: Statement): void {
-  const isForAll = principals.isNot || principals.names.includes('*');
-  const narrows = Object.entries(conditions).some(
+  const allowsEveryone = principals.isNot || principals.names.includes('*');
+  const restrictsCallers = Object.entries(conditions).some(
     ([operator, byKey]) =>
       !/Not|Null/.test(operator) &&
       Object.entries(byKey).some(
-        ([key, values]) => /^aws:(principal|source|user)/i.test(key) && !values.some(fitsAnybody),
+        ([key, values]) =>
+          /^aws:(principal|source|user)/i.test(key) && !values.some(matchesAnyCaller),
       ),
   );
-  if (isForAll && !narrows) throw publicPolicy();
+  if (allowsEveryone && !restrictsCallers) throw publicPolicyBlocked();
 }
 
 /**
  * Throws if the policy cannot be attached to the target. Returns the stored form, without
  * whitespace.
  */
-export function checkedPolicy(text: string, holder: Holder): string {
-  for (const statement of statementsIn(text)) {
-    checkNames(statement, holder);
-    if (statement.isDeny) checkDeny(statement, holder);
+export function validatePolicy(text: string, target: PolicyTarget): string {
+  for (const statement of parsePolicy(text)) {
+    checkNames(statement, target);
+    if (statement.isDeny) checkDeny(statement, target);
     else checkAllow(statement);
   }
   return JSON.stringify(JSON.parse(text));
 }
 
 /** An unchanged document keeps its revision. */
-export function revised(before: Policy | undefined, document: string, nowMs: number): Policy {
+export function revisePolicy(before: Policy | undefined, document: string, nowMs: number): Policy {
   if (before?.document === document) return before;
   return { document, revision: String(Math.max(nowMs, Number(before?.revision ?? 0) + 1)) };
 }
 
-export const streamAt = ({ streams }: Pick<Table, 'streams'>, label: string): Stream | undefined =>
-  streams?.find((each) => labelOf(each) === label);
+export const streamByLabel = (
+  { streams }: Pick<Table, 'streams'>,
+  label: string,
+): Stream | undefined => streams?.find((each) => streamLabel(each) === label);
 
-function streamOf(table: Table, label: string): Stream {
-  const stream = streamAt(table, label);
+function requireStream(table: Table, label: string): Stream {
+  const stream = streamByLabel(table, label);
   if (stream !== undefined) return stream;
-  throw notThere(
+  throw resourceNotFound(
     `Requested resource not found: Stream: ${label} not found for Table: ${table.name}`,
   );
 }
 
-export async function findPolicy({ tables }: Context, holder: Holder): Promise<Policy | undefined> {
-  const table = await tables.find(holder.table);
-  if (table === undefined) throw tableNotThere(holder.table);
-  return (holder.label === undefined ? table : streamOf(table, holder.label)).policy;
+export async function findPolicy(
+  { tables }: Context,
+  target: PolicyTarget,
+): Promise<Policy | undefined> {
+  const table = await tables.find(target.table);
+  if (table === undefined) throw tableNotFound(target.table);
+  return (target.label === undefined ? table : requireStream(table, target.label)).policy;
 }
 
-type Change = (before: Policy | undefined) => Policy | undefined;
+type PolicyUpdate = (before: Policy | undefined) => Policy | undefined;
 
-function withStreamPolicy(table: Table, stream: Stream, change: Change): Table {
+function withStreamPolicy(table: Table, stream: Stream, change: PolicyUpdate): Table {
   // The worker that completes the transition writes back the stream that it read, which would
   // overwrite this policy.
   if (stream.status === 'ENABLING' || stream.status === 'DISABLING')
-    throw inUse(
+    throw resourceInUse(
       `Attempt to change a resource which is still in use: Stream is being changed: ${table.name}`,
     );
   const changed = { ...stream, policy: change(stream.policy) };
@@ -166,13 +182,13 @@ function withStreamPolicy(table: Table, stream: Stream, change: Change): Table {
 /** `change` is called again after a concurrent update. */
 export async function changePolicy(
   { tables }: Context,
-  { table: name, label }: Holder,
-  change: Change,
+  { table: name, label }: PolicyTarget,
+  change: PolicyUpdate,
 ): Promise<void> {
   const changed = await tables.update(name, (table) => {
-    refuseDeleted(table);
+    requireActive(table);
     if (label === undefined) return { ...table, policy: change(table.policy) };
-    return withStreamPolicy(table, streamOf(table, label), change);
+    return withStreamPolicy(table, requireStream(table, label), change);
   });
-  if (changed === undefined) throw tableNotThere(name);
+  if (changed === undefined) throw tableNotFound(name);
 }

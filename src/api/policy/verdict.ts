@@ -7,9 +7,9 @@
  *   supported.
  */
 import type { Caller } from '../context.ts';
-import { holdFor, keyIdIn, undecidedIn } from './conditions.ts';
-import type { Named, Statement } from './document.ts';
-import { fits } from './wildcards.ts';
+import { conditionsHold, principalKeyId, findUnsupportedCondition } from './conditions.ts';
+import type { NameList, Statement } from './document.ts';
+import { matchesWildcard } from './wildcards.ts';
 
 export interface Access {
   readonly caller: Caller;
@@ -29,38 +29,38 @@ export const isAccount = (principal: string): boolean =>
  * Extracts the resource part of an ARN pattern, ignoring the region and account. A `*` can span
  * several parts of an ARN.
  */
-export function resourceIn(arn: string): string {
+export function resourcePattern(arn: string): string {
   const [, head = '', rest = ''] = /^((?:[^:/]*:){0,5})(.*)$/s.exec(arn)!;
   const isShort = head.split(':').length <= 5;
   return isShort && /^[^/*]*\*$/.test(rest) ? '*' : rest;
 }
 
-export const isAction = (pattern: string, action: string): boolean =>
-  fits(`dynamodb:${action}`.toLowerCase(), pattern.toLowerCase());
+export const matchesAction = (pattern: string, action: string): boolean =>
+  matchesWildcard(`dynamodb:${action}`.toLowerCase(), pattern.toLowerCase());
 
 /**
  * Returns the first condition or policy variable that the endpoint cannot evaluate, or undefined if
  * there is none.
  */
-export function undecided({ conditions, resources }: Statement): string | undefined {
+export function findUnsupported({ conditions, resources }: Statement): string | undefined {
   const values = Object.values(conditions).flatMap((byKey) => Object.values(byKey).flat());
   const variable = [...resources.names, ...values].find((text) => text.includes('${'));
-  return undecidedIn(conditions) ?? variable;
+  return findUnsupportedCondition(conditions) ?? variable;
 }
 
-const covers = ({ names, isNot }: Named, test: (name: string) => boolean): boolean =>
+const covers = ({ names, isNot }: NameList, test: (name: string) => boolean): boolean =>
   names.some(test) !== isNot;
 
-function isAbout({ isDeny, principals }: Statement, { keyId }: Caller): boolean {
+function appliesToCaller({ isDeny, principals }: Statement, { keyId }: Caller): boolean {
   // Allowing an account only defers to the rights of its keys, and excluding an account with
   // `NotPrincipal` excludes none of its users.
-  const countsAccounts = isDeny && !principals.isNot;
+  const matchesAccounts = isDeny && !principals.isNot;
   return covers(
     principals,
     (name) =>
       name === '*' ||
-      (countsAccounts && isAccount(name)) ||
-      (keyId !== undefined && keyIdIn(name) === keyId),
+      (matchesAccounts && isAccount(name)) ||
+      (keyId !== undefined && principalKeyId(name) === keyId),
   );
 }
 
@@ -68,25 +68,32 @@ function isAbout({ isDeny, principals }: Statement, { keyId }: Caller): boolean 
  * The name of the enclosing operation can cause a part of a request to be denied, but never to be
  * allowed.
  */
-function isOfAction({ isDeny, actions: named }: Statement, actions: readonly string[]): boolean {
-  const counted = isDeny === named.isNot ? actions.slice(0, 1) : actions;
-  return covers(named, (name) => counted.some((action) => isAction(name, action)));
+function appliesToAction(
+  { isDeny, actions: statementActions }: Statement,
+  actions: readonly string[],
+): boolean {
+  const relevantActions = isDeny === statementActions.isNot ? actions.slice(0, 1) : actions;
+  return covers(statementActions, (name) =>
+    relevantActions.some((action) => matchesAction(name, action)),
+  );
 }
 
 function applies(statement: Statement, { caller, actions, resource }: Access): boolean {
   return (
-    isAbout(statement, caller) &&
-    isOfAction(statement, actions) &&
-    covers(statement.resources, (name) => fits(resource, resourceIn(name))) &&
+    appliesToCaller(statement, caller) &&
+    appliesToAction(statement, actions) &&
+    covers(statement.resources, (name) => matchesWildcard(resource, resourcePattern(name))) &&
     // An unsupported `Deny` can only have been stored by a later version, so fail closed.
-    (undecided(statement) === undefined ? holdFor(statement.conditions, caller) : statement.isDeny)
+    (findUnsupported(statement) === undefined
+      ? conditionsHold(statement.conditions, caller)
+      : statement.isDeny)
   );
 }
 
 /** Undefined means that no statement applies, so the key's rights decide. */
 export type Verdict = 'Allow' | 'Deny' | undefined;
 
-export function verdictOf(statements: readonly Statement[], access: Access): Verdict {
+export function evaluatePolicy(statements: readonly Statement[], access: Access): Verdict {
   const applying = statements.filter((statement) => applies(statement, access));
   if (applying.length === 0) return undefined;
   return applying.some(({ isDeny }) => isDeny) ? 'Deny' : 'Allow';

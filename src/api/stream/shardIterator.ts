@@ -5,8 +5,8 @@
  * that stream.
  */
 import { z } from 'zod/v3';
-import type { Cursor, SeenShard } from '../../services/requests/shardReader.ts';
-import { noSuch, validation } from '../errors.ts';
+import type { Cursor, ListedShard } from '../../services/requests/shardReader.ts';
+import { dynamoDbError, validation } from '../errors.ts';
 import type { ApiError } from '../errors.ts';
 
 const count = z.number().int().nonnegative().safe();
@@ -30,16 +30,16 @@ export interface ShardIterator {
   readonly cursor: Cursor;
 }
 
-const lifeMs = 15 * 60_000;
+const iteratorLifetimeMs = 15 * 60_000;
 
 /** IDs sort so that a parent shard comes before its children. */
-export const shardId = ({ group, after }: Pick<SeenShard, 'group' | 'after'>): string =>
+export const shardId = ({ group, after }: Pick<ListedShard, 'group' | 'after'>): string =>
   `shardId-${String(after).padStart(20, '0')}-${group.toString(16).padStart(8, '0')}`;
 
-export const iteratorText = (iterator: ShardIterator): string =>
+export const encodeIterator = (iterator: ShardIterator): string =>
   Buffer.from(JSON.stringify(iterator)).toString('base64url');
 
-export function readIterator(text: string): ShardIterator | undefined {
+export function decodeIterator(text: string): ShardIterator | undefined {
   try {
     return iteratorSchema.parse(JSON.parse(Buffer.from(text, 'base64url').toString()));
   } catch {
@@ -49,16 +49,16 @@ export function readIterator(text: string): ShardIterator | undefined {
 
 export const invalidIterator = (): ApiError => validation('Invalid ShardIterator');
 
-export const trimmed = (): ApiError =>
-  noSuch(
+export const trimmedDataError = (): ApiError =>
+  dynamoDbError(
     'TrimmedDataAccessException',
     'The operation attempted to read past the oldest stream record in a shard.',
   );
 
-export function checkAge({ madeMs }: ShardIterator, nowMs: number): void {
-  if (nowMs - madeMs <= lifeMs) return;
-  throw noSuch(
+export function checkIteratorAge({ madeMs }: ShardIterator, nowMs: number): void {
+  if (nowMs - madeMs <= iteratorLifetimeMs) return;
+  throw dynamoDbError(
     'ExpiredIteratorException',
-    `Iterator expired. The iterator was created at time ${new Date(madeMs).toISOString()}, more than ${lifeMs} milliseconds ago.`,
+    `Iterator expired. The iterator was created at time ${new Date(madeMs).toISOString()}, more than ${iteratorLifetimeMs} milliseconds ago.`,
   );
 }

@@ -7,24 +7,24 @@
  * - Any endpoint can resume the work of another.
  */
 import { forEachGroup } from '../../services/requests/lineage.ts';
-import { hasPassed } from '../jobs/agreedTime.ts';
+import { hasPassed } from '../jobs/deletionTime.ts';
 import type { Context } from '../context.ts';
 import { raiseFence } from '../jobs/fence.ts';
-import { forward } from '../kinesis/forwarding.ts';
+import { startForwarding } from '../kinesis/forwarding.ts';
 import type { Stream, Table } from '../table/table.ts';
 import { forEachTable } from '../jobs/tableRounds.ts';
-import { retentionMs } from './keptStreams.ts';
-import { liveStream, readerOf } from './streams.ts';
-import { trimAll, trimOld } from './trimming.ts';
+import { retentionMs } from './retainedStreams.ts';
+import { liveStream, shardReaderFor } from './streams.ts';
+import { trimAll, trimExpired } from './trimming.ts';
 
-const tablesMs = 1_000;
-const trimMs = 60_000;
+const pollIntervalMs = 1_000;
+const trimIntervalMs = 60_000;
 
 /**
  * Replaces a stream unless its status has changed concurrently. `after` has one element, or none to
  * remove the stream.
  */
-async function replace(
+async function replaceStream(
   { tables }: Context,
   { name }: Table,
   before: Stream,
@@ -41,53 +41,55 @@ async function replace(
  * Throws `Unavailable` if a node runs a version without stream support, because the table would
  * then reject every write.
  */
-export async function checkNodes({ transactions }: Context): Promise<void> {
+export async function checkNodesSupportStreams({ transactions }: Context): Promise<void> {
   await transactions.steps.ask({ is: 'mark' }, () => 1);
 }
 
 /** Completes a pending stream change: fences the groups, and then stores the final status. */
-export async function tellGroups(context: Context, table: Table): Promise<void> {
+export async function completeStreamChange(context: Context, table: Table): Promise<void> {
   const stream = liveStream(table);
   if (table.status !== 'ACTIVE' || stream === undefined || stream.status === 'ENABLED') return;
   await raiseFence(context.items, table.id, stream.until ?? stream.since);
-  const told: Stream =
+  const completed: Stream =
     stream.until === undefined
       ? { ...stream, status: 'ENABLED' }
       : { ...stream, status: 'DISABLED', endedMs: context.nowMs() };
-  await replace(context, table, stream, [told]);
+  await replaceStream(context, table, stream, [completed]);
 }
 
 export function removeRecords(context: Context, table: Table, stream: Stream): Promise<void> {
-  const reader = readerOf(context, table, stream);
+  const reader = shardReaderFor(context, table, stream);
   return forEachGroup(context.items, table.id, (group) => trimAll(reader, group));
 }
 
 async function trimStream(context: Context, table: Table, stream: Stream): Promise<void> {
   if (await hasPassed(context, (stream.endedMs ?? Infinity) + retentionMs)) {
     await removeRecords(context, table, stream);
-    return replace(context, table, stream, []);
+    return replaceStream(context, table, stream, []);
   }
-  const reader = readerOf(context, table, stream);
+  const reader = shardReaderFor(context, table, stream);
   await forEachGroup(context.items, table.id, (group) =>
-    trimOld(context, reader, { group, retentionMs }),
+    trimExpired(context, reader, { group, retentionMs }),
   );
 }
 
 async function trimTable(context: Context, table: Table): Promise<void> {
   for (const stream of table.streams ?? [])
     if (table.status === 'ACTIVE' && stream.createdMs < context.nowMs() - retentionMs)
-      await trimStream(context, table, stream).catch(context.failed);
+      await trimStream(context, table, stream).catch(context.reportError);
 }
 
 /** Starts Kinesis forwarding, and resumes unfinished changes to stream settings. */
 export function runChangeCapture(context: Context, signal: AbortSignal): Promise<void> {
-  return forEachTable(context, { pauseMs: tablesMs, signal }, async (table) => {
-    forward(context, table, signal);
-    await tellGroups(context, table);
+  return forEachTable(context, { pauseMs: pollIntervalMs, signal }, async (table) => {
+    startForwarding(context, table, signal);
+    await completeStreamChange(context, table);
   });
 }
 
 /** Removes stream records that are past their retention period. */
 export function runStreamTrimming(context: Context, signal: AbortSignal): Promise<void> {
-  return forEachTable(context, { pauseMs: trimMs, signal }, (table) => trimTable(context, table));
+  return forEachTable(context, { pauseMs: trimIntervalMs, signal }, (table) =>
+    trimTable(context, table),
+  );
 }

@@ -6,25 +6,25 @@
  * - A stream starts and ends at a table version, so no group records one write and then omits a
  *   later one.
  */
-import type { Streaming, StreamView } from '../../item/streamRecord.ts';
-import { keptShards } from '../../services/backup/keptStream.ts';
+import type { StreamConfig, StreamView } from '../../item/streamRecord.ts';
+import { openRetainedStream } from '../../services/backup/retainedStream.ts';
 import { GroupGone } from '../../services/requests/client.ts';
 import { recordsPrefix, ShardReader } from '../../services/requests/shardReader.ts';
 import type { Shards } from '../../services/requests/shardReader.ts';
 import type { Context } from '../context.ts';
-import { inUse, invalidValues, notThere, validation } from '../errors.ts';
+import { resourceInUse, invalidValues, resourceNotFound, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
 import type { Parameters } from '../input/parameters.ts';
 import type { Stream, Table } from '../table/table.ts';
-import { arnOf, partInArn } from '../table/tableArn.ts';
-import { findKept } from './keptStreams.ts';
-import type { StreamedTable } from './keptStreams.ts';
+import { arnOf, parseSubresourceArn } from '../table/tableArn.ts';
+import { findRetainedStream } from './retainedStreams.ts';
+import type { StreamedTable } from './retainedStreams.ts';
 
-export const labelOf = ({ createdMs }: Stream): string =>
+export const streamLabel = ({ createdMs }: Stream): string =>
   new Date(createdMs).toISOString().slice(0, -1);
 export const streamArn = ({ name }: StreamedTable, stream: Stream): string =>
-  `${arnOf(name)}/stream/${labelOf(stream)}`;
+  `${arnOf(name)}/stream/${streamLabel(stream)}`;
 
 /** The stream to which some group may still write, if any. */
 export function liveStream({ streams }: Table): Stream | undefined {
@@ -32,7 +32,7 @@ export function liveStream({ streams }: Table): Stream | undefined {
   return latest?.status === 'DISABLED' ? undefined : latest;
 }
 
-export function streamingOf(table: Table): Streaming | undefined {
+export function streamingOf(table: Table): StreamConfig | undefined {
   const stream = liveStream(table);
   if (stream === undefined) return undefined;
   const { id, view, since, until } = stream;
@@ -49,11 +49,11 @@ export function streamingOf(table: Table): Streaming | undefined {
  * Returns null if the request disables the stream, and undefined if it has no
  * `StreamSpecification`.
  */
-export function viewAsked(given: Parameters): StreamView | null | undefined {
-  const asked = given.inner('StreamSpecification');
-  if (asked === undefined) return undefined;
-  const view = asked.text('StreamViewType') as StreamView | undefined;
-  const isEnabled = asked.flag('StreamEnabled') === true;
+export function parseStreamSpecification(input: Parameters): StreamView | null | undefined {
+  const specification = input.nested('StreamSpecification');
+  if (specification === undefined) return undefined;
+  const view = specification.text('StreamViewType') as StreamView | undefined;
+  const isEnabled = specification.flag('StreamEnabled') === true;
   if (isEnabled && view === undefined)
     throw invalidValues('Streams is enabled, and StreamViewType is not specified');
   if (!isEnabled && view !== undefined)
@@ -61,20 +61,20 @@ export function viewAsked(given: Parameters): StreamView | null | undefined {
   return view ?? null;
 }
 
-type Making = Pick<Context, 'newId' | 'nowMs'>;
+type IdAndClock = Pick<Context, 'newId' | 'nowMs'>;
 
 /** The stream of a table that is created with a stream enabled. */
-export function firstStream(view: StreamView, { newId, nowMs }: Making): Stream {
+export function firstStream(view: StreamView, { newId, nowMs }: IdAndClock): Stream {
   return { id: newId(), view, createdMs: nowMs(), status: 'ENABLED', since: 0 };
 }
 
 /** Starts enabling or disabling a stream. streamWork.ts then fences the groups. */
-export function withStream(table: Table, view: StreamView | null, making: Making): Table {
+export function withStream(table: Table, view: StreamView | null, context: IdAndClock): Table {
   const { streams = [], name } = table;
   const live = liveStream(table);
   const version = (table.version ?? 0) + 1;
   if (live !== undefined && live.status !== 'ENABLED')
-    throw inUse(
+    throw resourceInUse(
       `Attempt to change a resource which is still in use: Stream is being changed: ${name}`,
     );
   if (view === null) {
@@ -88,30 +88,30 @@ export function withStream(table: Table, view: StreamView | null, making: Making
   if (live !== undefined)
     throw validation(`Table already has an enabled stream: TableName: ${name}`);
   // The creation time is the stream's label, so it must be unique within the table.
-  const createdMs = Math.max(making.nowMs(), (streams.at(-1)?.createdMs ?? 0) + 1);
-  const begun: Stream = {
-    ...firstStream(view, making),
+  const createdMs = Math.max(context.nowMs(), (streams.at(-1)?.createdMs ?? 0) + 1);
+  const enabling: Stream = {
+    ...firstStream(view, context),
     createdMs,
     status: 'ENABLING',
     since: version,
   };
-  return { ...table, version, streams: [...streams, begun] };
+  return { ...table, version, streams: [...streams, enabling] };
 }
 
 /** The stream fields of a table description. */
-export function latestDescription(table: Table): Json {
+export function latestStreamDescription(table: Table): Json {
   const latest = table.streams?.at(-1);
   if (latest === undefined) return {};
   return {
     ...(latest.until === undefined && {
       StreamSpecification: { StreamEnabled: true, StreamViewType: latest.view },
     }),
-    LatestStreamLabel: labelOf(latest),
+    LatestStreamLabel: streamLabel(latest),
     LatestStreamArn: streamArn(table, latest),
   };
 }
 
-export const readerOf = ({ items }: Context, table: Table, stream: Stream): ShardReader =>
+export const shardReaderFor = ({ items }: Context, table: Table, stream: Stream): ShardReader =>
   new ShardReader(items, { table: table.id, stream: stream.id });
 
 export interface FoundStream {
@@ -128,19 +128,23 @@ export const readableStreams = (
   status === 'DELETING' && archive === undefined ? [] : streams.filter(({ isKept }) => !isKept);
 
 async function findStream(context: Context, arn: string): Promise<FoundStream> {
-  const named = partInArn(arn, 'stream');
-  if (named === undefined) throw validation('Invalid StreamArn');
-  const isNamed = (stream: Stream): boolean => labelOf(stream) === named.label;
-  const table = await context.tables.findOrLast(named.table);
-  const stream = table && readableStreams(context, table).find(isNamed);
+  const parsedArn = parseSubresourceArn(arn, 'stream');
+  if (parsedArn === undefined) throw validation('Invalid StreamArn');
+  const hasLabel = (stream: Stream): boolean => streamLabel(stream) === parsedArn.label;
+  const table = await context.tables.findOrLastKnown(parsedArn.table);
+  const stream = table && readableStreams(context, table).find(hasLabel);
   if (table !== undefined && table.status !== 'CREATING' && stream !== undefined)
-    return { table, stream, reader: readerOf(context, table, stream) };
+    return { table, stream, reader: shardReaderFor(context, table, stream) };
   const { archive } = context;
-  const kept = await findKept(context, named);
+  const retained = await findRetainedStream(context, parsedArn);
   const reader =
-    archive && kept && isNamed(kept.stream) && (await keptShards(archive.objects, kept.shards));
-  if (!kept || !reader) throw notThere(`Requested resource not found: Stream: ${arn} not found`);
-  return { ...kept, reader };
+    archive &&
+    retained &&
+    hasLabel(retained.stream) &&
+    (await openRetainedStream(archive.objects, retained.shards));
+  if (!retained || !reader)
+    throw resourceNotFound(`Requested resource not found: Stream: ${arn} not found`);
+  return { ...retained, reader };
 }
 
 /**

@@ -5,25 +5,25 @@ import type { Table } from './table.ts';
 
 const unitsMax = 1e12;
 
-export interface BillingAsked {
+export interface BillingRequest {
   readonly mode: string | undefined;
   /** Undefined if the request has no `ProvisionedThroughput`. */
   readonly units:
     { readonly read: number | undefined; readonly write: number | undefined } | undefined;
 }
 
-export function billingAsked(given: Parameters): BillingAsked {
-  const mode = given.text('BillingMode');
-  const inner = given.inner('ProvisionedThroughput');
-  const units = inner && {
-    read: inner.whole('ReadCapacityUnits'),
-    write: inner.whole('WriteCapacityUnits'),
+export function parseBilling(input: Parameters): BillingRequest {
+  const mode = input.text('BillingMode');
+  const provisioned = input.nested('ProvisionedThroughput');
+  const units = provisioned && {
+    read: provisioned.integer('ReadCapacityUnits'),
+    write: provisioned.integer('WriteCapacityUnits'),
   };
   return { mode, units };
 }
 
 /** Validates the request. The billing mode defaults to `PROVISIONED`. */
-export function throughputOf({ mode, units }: BillingAsked): Pick<Table, 'throughput'> {
+export function throughputOf({ mode, units }: BillingRequest): Pick<Table, 'throughput'> {
   if (mode === 'PAY_PER_REQUEST') {
     if (units === undefined) return {};
     throw invalidValues(

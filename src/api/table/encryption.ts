@@ -12,29 +12,29 @@ import type { Table } from './table.ts';
 import { account } from './tableArn.ts';
 
 /** A placeholder for the AWS managed key of an account. */
-const usualKey = '00000000-0000-4000-8000-000000000000';
+const defaultKeyId = '00000000-0000-4000-8000-000000000000';
 const keyLengthMax = 2_048;
 
-function keyArnOf(id = usualKey): string {
+function keyArnOf(id = defaultKeyId): string {
   if (id.startsWith('arn:')) return id;
-  const own = id === 'alias/aws/dynamodb' ? usualKey : id;
-  return `arn:aws:kms:local:${account}:${own.startsWith('alias/') ? own : `key/${own}`}`;
+  const resolvedId = id === 'alias/aws/dynamodb' ? defaultKeyId : id;
+  return `arn:aws:kms:local:${account}:${resolvedId.startsWith('alias/') ? resolvedId : `key/${resolvedId}`}`;
 }
 
 /**
  * Returns the ARN of the requested key, null if the request disables KMS encryption, or undefined
  * if it has no `SSESpecification`.
  */
-export function kmsKeyAsked(
-  asked: Parameters | undefined,
+export function parseKmsKey(
+  specification: Parameters | undefined,
   { acceptsSse }: Context,
 ): string | null | undefined {
-  if (asked === undefined) return undefined;
-  const [type, id] = [asked.text('SSEType'), asked.text('KMSMasterKeyId')];
+  if (specification === undefined) return undefined;
+  const [type, id] = [specification.text('SSEType'), specification.text('KMSMasterKeyId')];
   if (type === 'AES256') throw invalidValues('SSEType AES256 is not supported');
   if (id !== undefined && type === undefined)
     throw invalidValues('SSEType KMS is required if KMSMasterKeyId is specified');
-  if (asked.flag('Enabled') !== true) {
+  if (specification.flag('Enabled') !== true) {
     if (type === undefined) return null;
     throw invalidValues('SSEType can not be specified if Enabled is false');
   }

@@ -8,8 +8,8 @@
 import { invalidValues, validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import type { Index, KeyAttribute, Table } from './table.ts';
-import { limitsIn, withLimits } from './throughputLimits.ts';
-import type { LimitsAsked } from './throughputLimits.ts';
+import { parseThroughputLimits, withLimits } from './throughputLimits.ts';
+import type { LimitsRequest } from './throughputLimits.ts';
 
 const includedMax = 100;
 type Units = Table['throughput'];
@@ -19,10 +19,10 @@ export interface KeyElement {
   readonly kind: string;
 }
 
-export const readSchema = (given: Parameters): readonly KeyElement[] =>
-  given.each('KeySchema').map((each) => ({
-    name: each.neededText('AttributeName'),
-    kind: each.neededText('KeyType'),
+export const readSchema = (input: Parameters): readonly KeyElement[] =>
+  input.nestedList('KeySchema').map((each) => ({
+    name: each.requiredText('AttributeName'),
+    kind: each.requiredText('KeyType'),
   }));
 
 export function checkSchema(schema: readonly KeyElement[]): void {
@@ -48,8 +48,8 @@ function checkGlobalSchema(schema: readonly KeyElement[]): void {
     schema.filter((each) => each.kind === kind),
   );
   if (schema[0]?.kind !== 'HASH') checkSchema(schema);
-  const second = schema.findIndex(({ kind }) => kind === 'RANGE');
-  if (second >= 0 && second < hash!.length)
+  const firstRangeAt = schema.findIndex(({ kind }) => kind === 'RANGE');
+  if (firstRangeAt >= 0 && firstRangeAt < hash!.length)
     throw validation('Invalid KeySchema: All HASH key types come before all RANGE key types');
   if (Math.max(hash!.length, range!.length) > attributesMax)
     throw validation(
@@ -61,51 +61,51 @@ function checkGlobalSchema(schema: readonly KeyElement[]): void {
     );
 }
 
-export interface GivenProjection {
+export interface ProjectionDefinition {
   readonly projection: string | undefined;
   readonly included: readonly string[] | undefined;
 }
 
-export function projectionIn(given: Parameters): GivenProjection {
-  const inner = given.inner('Projection');
+export function readProjection(input: Parameters): ProjectionDefinition {
+  const inner = input.nested('Projection');
   return { projection: inner?.text('ProjectionType'), included: inner?.texts('NonKeyAttributes') };
 }
 
-export interface GivenIndex extends GivenProjection {
+export interface IndexDefinition extends ProjectionDefinition {
   readonly name: string;
   readonly schema: readonly KeyElement[];
   readonly units: Units;
-  readonly limits: LimitsAsked;
+  readonly limits: LimitsRequest;
 }
 
-export function readUnits(given: Parameters): Units {
-  const units = given.inner('ProvisionedThroughput');
+export function readIndexThroughput(input: Parameters): Units {
+  const units = input.nested('ProvisionedThroughput');
   if (units === undefined) return undefined;
   const [read, write] = ['ReadCapacityUnits', 'WriteCapacityUnits'].map((name) =>
-    units.whole(name),
+    units.integer(name),
   );
   return { read: read ?? 0, write: write ?? 0 };
 }
 
-export function readIndex(given: Parameters): GivenIndex {
+export function readIndex(input: Parameters): IndexDefinition {
   return {
-    name: given.neededText('IndexName'),
-    schema: readSchema(given),
-    ...projectionIn(given),
-    units: readUnits(given),
-    limits: limitsIn(given),
+    name: input.requiredText('IndexName'),
+    schema: readSchema(input),
+    ...readProjection(input),
+    units: readIndexThroughput(input),
+    limits: parseThroughputLimits(input),
   };
 }
 
 /** Returns undefined if the parameter is absent. */
 export function readIndexes(
-  given: Parameters,
+  input: Parameters,
   parameter: 'LocalSecondaryIndexes' | 'GlobalSecondaryIndexes',
-): readonly GivenIndex[] | undefined {
-  return given.has(parameter) ? given.each(parameter).map(readIndex) : undefined;
+): readonly IndexDefinition[] | undefined {
+  return input.has(parameter) ? input.nestedList(parameter).map(readIndex) : undefined;
 }
 
-export function checkProjection({ projection, included }: GivenProjection): void {
+export function checkProjection({ projection, included }: ProjectionDefinition): void {
   if (projection === undefined) throw invalidValues('Unknown ProjectionType: null');
   if (projection === 'INCLUDE') {
     if (included === undefined || included.length === 0)
@@ -118,7 +118,7 @@ export function checkProjection({ projection, included }: GivenProjection): void
 }
 
 /** A local index needs the table's partition key and a sort key. */
-function checkLocal({ name, schema }: GivenIndex, table: readonly KeyElement[]): void {
+function checkLocal({ name, schema }: IndexDefinition, table: readonly KeyElement[]): void {
   const [first, second] = schema;
   if (table.length < 2)
     throw invalidValues(
@@ -135,21 +135,21 @@ function checkLocal({ name, schema }: GivenIndex, table: readonly KeyElement[]):
 
 const limits = { local: 5, global: 20 };
 
-export interface GivenIndexes {
-  readonly local: readonly GivenIndex[] | undefined;
-  readonly global: readonly GivenIndex[] | undefined;
+export interface IndexDefinitions {
+  readonly local: readonly IndexDefinition[] | undefined;
+  readonly global: readonly IndexDefinition[] | undefined;
 }
 
-export function checkIndexes(given: GivenIndexes, table: readonly KeyElement[]): void {
+export function checkIndexes(definitions: IndexDefinitions, table: readonly KeyElement[]): void {
   for (const kind of ['local', 'global'] as const) {
-    const indexes = given[kind];
-    const called = kind === 'local' ? 'LocalSecondaryIndexes' : 'GlobalSecondaryIndexes';
+    const indexes = definitions[kind];
+    const parameterName = kind === 'local' ? 'LocalSecondaryIndexes' : 'GlobalSecondaryIndexes';
     if (indexes === undefined) continue;
-    if (indexes.length === 0) throw invalidValues(`List of ${called} is empty`);
+    if (indexes.length === 0) throw invalidValues(`List of ${parameterName} is empty`);
     if (indexes.length > limits[kind])
       throw invalidValues(
         kind === 'local'
-          ? `Number of ${called} exceeds per-table limit of ${limits.local}`
+          ? `Number of ${parameterName} exceeds per-table limit of ${limits.local}`
           : `GlobalSecondaryIndex count exceeds the per-table limit of ${limits.global}`,
       );
     for (const index of indexes) {
@@ -161,22 +161,22 @@ export function checkIndexes(given: GivenIndexes, table: readonly KeyElement[]):
       checkProjection(index);
     }
   }
-  checkTogether([...(given.local ?? []), ...(given.global ?? [])]);
+  checkAcrossIndexes([...(definitions.local ?? []), ...(definitions.global ?? [])]);
 }
 
-interface Projecting {
+interface IndexProjection {
   readonly name: string;
   readonly included?: readonly string[] | undefined;
 }
 
 /**
- * Checks the limits across all indexes of a table. `others` is the number of attributes that they
+ * Checks the limits across all indexes of a table. `extraAttributes` is the number of attributes that they
  * project in addition to their `NonKeyAttributes`.
  */
-export function checkTogether(all: readonly Projecting[], others = 0): void {
-  const twice = all.find(({ name }, i) => all.findIndex((each) => each.name === name) < i);
-  if (twice !== undefined) throw invalidValues(`Duplicate index name: ${twice.name}`);
-  const included = all.reduce((sum, index) => sum + (index.included?.length ?? 0), others);
+export function checkAcrossIndexes(all: readonly IndexProjection[], extraAttributes = 0): void {
+  const duplicate = all.find(({ name }, i) => all.findIndex((each) => each.name === name) < i);
+  if (duplicate !== undefined) throw invalidValues(`Duplicate index name: ${duplicate.name}`);
+  const included = all.reduce((sum, index) => sum + (index.included?.length ?? 0), extraAttributes);
   if (included > includedMax)
     throw invalidValues(
       `Number of attributes specified in NonKeyAttributes across all secondary indexes exceeds the limit of ${includedMax}`,
@@ -184,7 +184,7 @@ export function checkTogether(all: readonly Projecting[], others = 0): void {
 }
 
 /** A global index has provisioned throughput if and only if its table does. */
-export function checkUnits({
+export function checkIndexThroughput({
   global = [],
   throughput,
 }: Pick<Table, 'global' | 'throughput'>): void {
@@ -203,8 +203,8 @@ export function checkUnits({
   }
 }
 
-export function indexOf(
-  { name, schema, projection, included, units, limits }: GivenIndex,
+export function buildIndex(
+  { name, schema, projection, included, units, limits }: IndexDefinition,
   id: string,
   types: ReadonlyMap<string, KeyAttribute['type']>,
 ): Index {

@@ -5,12 +5,12 @@
  * - An item's stored key depends only on its table and primary key.
  * - A key that does not match the table's schema is rejected.
  */
-import { checkKeySize, isKeyValue, keyText } from '../../item/keyText.ts';
+import { checkKeySize, isKeyValue, encodeKeyValue } from '../../item/keyText.ts';
 import type { KeyValue } from '../../item/keyText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { partitionPrefix } from '../../services/requests/keyLayout.ts';
 import { invalidValues, validation } from '../errors.ts';
-import { notOfSchema } from '../input/limits.ts';
+import { keySchemaMismatch } from '../input/limits.ts';
 import type { KeyAttribute, Table } from './table.ts';
 
 export const keyAttributes = ({ partition, sort }: Table): readonly KeyAttribute[] =>
@@ -21,7 +21,7 @@ export const keyAttributes = ({ partition, sort }: Table): readonly KeyAttribute
  * same text are different keys.
  */
 export const partitionOf = (table: Table, key: KeyValue): string =>
-  partitionPrefix(table.id, key.type + keyText(key));
+  partitionPrefix(table.id, key.type + encodeKeyValue(key));
 
 /** Validates a key value, except for its type. */
 export function checkKeyValue({ name }: KeyAttribute, value: KeyValue, isSort: boolean): void {
@@ -35,10 +35,10 @@ export function checkKeyValue({ name }: KeyAttribute, value: KeyValue, isSort: b
   checkKeySize(value, isSort);
 }
 
-function textOf(table: Table, values: readonly KeyValue[]): string {
+function encodeKey(table: Table, values: readonly KeyValue[]): string {
   const [partition, sort] = values;
   for (const [i, each] of keyAttributes(table).entries()) checkKeyValue(each, values[i]!, i > 0);
-  return partitionOf(table, partition!) + (sort === undefined ? '' : keyText(sort));
+  return partitionOf(table, partition!) + (sort === undefined ? '' : encodeKeyValue(sort));
 }
 
 /** Returns the stored key of a complete item. */
@@ -50,10 +50,8 @@ export function keyOfItem(table: Table, item: Attributes): string {
       throw invalidValues(`Type mismatch for key ${name} expected: ${type} actual: ${value.type}`);
     return value;
   });
-  return textOf(table, values.filter(isKeyValue));
+  return encodeKey(table, values.filter(isKeyValue));
 }
-
-export { notOfSchema };
 
 /**
  * Validates the `Key` of a request, which must contain exactly the key attributes. `text` is the
@@ -64,8 +62,9 @@ export function keyOf(
   key: Attributes,
 ): { readonly text: string; readonly key: Attributes } {
   const attributes = keyAttributes(table);
-  const isRight = ({ name, type }: KeyAttribute): boolean => key.get(name)?.type === type;
-  if (key.size !== attributes.length || !attributes.every(isRight)) throw validation(notOfSchema);
+  const hasDeclaredType = ({ name, type }: KeyAttribute): boolean => key.get(name)?.type === type;
+  if (key.size !== attributes.length || !attributes.every(hasDeclaredType))
+    throw validation(keySchemaMismatch);
   const values = attributes.map(({ name }) => key.get(name)!).filter(isKeyValue);
-  return { text: textOf(table, values), key };
+  return { text: encodeKey(table, values), key };
 }

@@ -6,14 +6,14 @@
  * or a deleted table never comes back.
  */
 import { Unavailable } from '../../services/requests/client.ts';
-import type { Clock } from '../../world/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { Table } from './table.ts';
 
 /**
  * A read is overdue after one second. The time is counted in ticks, so that a pause of this process
  * is not mistaken for an outage.
  */
-const patience = { tickMs: 250, ticks: 4 };
+const readTimeout = { tickMs: 250, ticks: 4 };
 
 type Read = () => Promise<Table | undefined>;
 
@@ -33,7 +33,7 @@ export class LastKnownTables {
   readonly #definitions = new Map<string, Definition>();
   #reads = 0;
   /** The order of the latest listing. Earlier reads cannot add a table that it lacked. */
-  #listed = 0;
+  #lastListingOrder = 0;
 
   constructor(clock: Clock, isServed: (table: Table) => boolean) {
     this.#clock = clock;
@@ -52,17 +52,18 @@ export class LastKnownTables {
 
   set(name: string, table: Table | undefined, order: number): void {
     const before = this.#definitions.get(name);
-    if (order < (before?.order ?? this.#listed) || (before ?? table) === undefined) return;
+    if (order < (before?.order ?? this.#lastListingOrder) || (before ?? table) === undefined)
+      return;
     this.#definitions.set(name, { table, order, isStale: false, isRefreshing: false });
   }
 
   /** Records a listing, which would have included every table for which `isCovered` is true. */
   setAll(tables: readonly Table[], order: number, isCovered: (table: Table) => boolean): void {
     for (const table of tables) this.set(table.name, table, order);
-    for (const [name, { table, order: known }] of this.#definitions)
-      if (known < order && (table === undefined || isCovered(table)))
+    for (const [name, { table, order: definitionOrder }] of this.#definitions)
+      if (definitionOrder < order && (table === undefined || isCovered(table)))
         this.#definitions.delete(name);
-    this.#listed = Math.max(this.#listed, order);
+    this.#lastListingOrder = Math.max(this.#lastListingOrder, order);
   }
 
   /** The fallback definition of a table whose metadata is unreadable, if any. */
@@ -75,16 +76,16 @@ export class LastKnownTables {
    * Returns the result of `read`, or the last known definition if the read is unavailable or
    * overdue.
    */
-  async orLast(name: string, read: Read): Promise<Table | undefined> {
+  async readOrLastKnown(name: string, read: Read): Promise<Table | undefined> {
     const before = this.#servable(name);
     if (before === undefined) return read();
     if (before.isStale) {
       this.#refresh(before, read);
       return before.table;
     }
-    const reading = read();
-    const last = (await this.#isAnswered(reading)) ? undefined : this.#servable(name);
-    if (last === undefined) return reading;
+    const pendingRead = read();
+    const last = (await this.#isAnswered(pendingRead)) ? undefined : this.#servable(name);
+    if (last === undefined) return pendingRead;
     last.isStale = true;
     return last.table;
   }
@@ -98,23 +99,23 @@ export class LastKnownTables {
   #refresh(definition: Definition, read: Read): void {
     if (definition.isRefreshing) return;
     definition.isRefreshing = true;
-    const ended = (): void => void (definition.isRefreshing = false);
-    read().then(ended, ended);
+    const onSettled = (): void => void (definition.isRefreshing = false);
+    read().then(onSettled, onSettled);
   }
 
-  #isAnswered(reading: Promise<unknown>): Promise<boolean> {
+  #isAnswered(pendingRead: Promise<unknown>): Promise<boolean> {
     return new Promise((resolve) => {
       let ticks = 0;
       const tick = (): void => {
-        if ((ticks += 1) === patience.ticks) resolve(false);
-        else timer = this.#clock.after(patience.tickMs, tick);
+        if ((ticks += 1) === readTimeout.ticks) resolve(false);
+        else timer = this.#clock.after(readTimeout.tickMs, tick);
       };
-      let timer = this.#clock.after(patience.tickMs, tick);
+      let timer = this.#clock.after(readTimeout.tickMs, tick);
       const settle = (isAnswered: boolean): void => {
         timer.cancel();
         resolve(isAnswered);
       };
-      reading.then(
+      pendingRead.then(
         () => settle(true),
         (error: unknown) => settle(!(error instanceof Unavailable)),
       );

@@ -9,7 +9,7 @@ import type { Table, Throughput } from './table.ts';
 
 const hourMs = 3_600_000;
 const dayMs = 24 * hourMs;
-const freeDecreases = 4;
+const unrestrictedDecreasesMax = 4;
 
 const dayOf = (atMs: number): number => Math.floor(atMs / dayMs);
 
@@ -20,10 +20,10 @@ export const decreasesOn = (throughput: Throughput | undefined, nowMs: number): 
 function checkDecrease(before: Throughput, nowMs: number): void {
   const count = decreasesOn(before, nowMs);
   const { decreasedMs = 0 } = before;
-  if (count < freeDecreases || nowMs >= decreasedMs + hourMs) return;
+  if (count < unrestrictedDecreasesMax || nowMs >= decreasedMs + hourMs) return;
   const [last, next] = [decreasedMs, decreasedMs + hourMs].map((ms) => new Date(ms).toISOString());
   throw limitExceeded(
-    `Provisioned throughput decreases are limited within a given UTC day. After the first ${freeDecreases} ` +
+    `Provisioned throughput decreases are limited within a given UTC day. After the first ${unrestrictedDecreasesMax} ` +
       'decreases, each subsequent decrease in the same UTC day can be performed at most once every 3600 seconds. ' +
       `Number of decreases today: ${count}. Last decrease at ${last}. Next decrease can be made at ${next}`,
   );
@@ -38,14 +38,14 @@ export function changedThroughput(
   after: Throughput,
   nowMs: number,
 ): Throughput {
-  const isMore = after.read > before.read || after.write > before.write;
-  const isLess = after.read < before.read || after.write < before.write;
-  if (isLess) checkDecrease(before, nowMs);
+  const isIncrease = after.read > before.read || after.write > before.write;
+  const isDecrease = after.read < before.read || after.write < before.write;
+  if (isDecrease) checkDecrease(before, nowMs);
   return {
     ...before,
     ...after,
-    ...(isMore && { increasedMs: nowMs }),
-    ...(isLess && { decreasedMs: nowMs, decreases: decreasesOn(before, nowMs) + 1 }),
+    ...(isIncrease && { increasedMs: nowMs }),
+    ...(isDecrease && { decreasedMs: nowMs, decreases: decreasesOn(before, nowMs) + 1 }),
   };
 }
 
@@ -71,7 +71,7 @@ const quotas = {
 };
 
 /** Records a change of the setting at `nowMs`. Throws if that exceeds its quota. */
-export function withChange(table: Table, setting: Setting, nowMs: number): Table {
+export function recordSettingChange(table: Table, setting: Setting, nowMs: number): Table {
   const { max, withinMs, error } = quotas[setting];
   // Another endpoint's clock may have been ahead.
   const recent = (table.changesMs?.[setting] ?? []).filter((ms) => Math.abs(nowMs - ms) < withinMs);

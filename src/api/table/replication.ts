@@ -1,57 +1,57 @@
 /**
  * The global table membership that is stored in each replica's metadata. Every region has its own
- * copy, and the regions exchange them: see src/api/global/greeting.ts.
+ * copy, and the regions exchange them: see src/api/global/heartbeat.ts.
  *
  * Invariants:
  * - Copies that have merged the same updates are equal.
  * - A change to the set of members that receive writes increments the table version.
  */
-import type { Replicating } from '../../item/indexes.ts';
-import { idsBeside } from '../../services/global/copies.ts';
+import type { GlobalTableInfo } from '../../item/indexes.ts';
+import { companionTableIds } from '../../services/global/copies.ts';
 import type { Member, Replication, Table } from './table.ts';
 
 /**
  * A witness is stored as a table whose name clients cannot use, and which sorts before all names
  * that ListTables returns.
  */
-const witnessMark = '!';
+const witnessPrefix = '!';
 export const afterWitnesses = '#';
 
-export const nameAt = ({ isWitness }: Pick<Member, 'isWitness'>, name: string): string =>
-  isWitness === true ? witnessMark + name : name;
-export const isOfWitness = (name: string): boolean => name.startsWith(witnessMark);
+export const memberTableName = ({ isWitness }: Pick<Member, 'isWitness'>, name: string): string =>
+  isWitness === true ? witnessPrefix + name : name;
+export const isWitnessName = (name: string): boolean => name.startsWith(witnessPrefix);
 export const globalName = ({ name }: Table): string =>
-  isOfWitness(name) ? name.slice(witnessMark.length) : name;
+  isWitnessName(name) ? name.slice(witnessPrefix.length) : name;
 
 export type Replica = Table & { readonly replication: Replication };
 
-export const hasRecord = (table: Table | undefined): table is Replica =>
+export const hasReplication = (table: Table | undefined): table is Replica =>
   table?.replication !== undefined;
 
-export const selfOf = ({ replication: { members, own } }: Replica): Member =>
+export const localMember = ({ replication: { members, own } }: Replica): Member =>
   members.find(({ id }) => id === own)!;
 
 /** The current members in other regions. Empty if this replica is no longer a member. */
-export function othersOf(table: Table): readonly Member[] {
-  if (!hasRecord(table) || selfOf(table).state === 'gone') return [];
+export function remoteMembers(table: Table): readonly Member[] {
+  if (!hasReplication(table) || localMember(table).state === 'gone') return [];
   const { members, own } = table.replication;
   return members.filter(({ id, state }) => id !== own && state !== 'gone');
 }
 
 export const isGlobal = (table: Table | undefined): table is Replica =>
-  hasRecord(table) && othersOf(table).length > 0;
+  hasReplication(table) && remoteMembers(table).length > 0;
 
-type Strong = Replica & { readonly replication: { readonly kind: 'strong' } };
+type StrongReplica = Replica & { readonly replication: { readonly kind: 'strong' } };
 
-export const isStrong = (table: Table): table is Strong =>
+export const isStrong = (table: Table): table is StrongReplica =>
   table.replication?.kind === 'strong' && isGlobal(table);
 
 /**
  * The status of a replica that cannot serve clients, because it is still being filled or is handing
  * over its data.
  */
-export function passingStatus(table: Table): 'CREATING' | 'DELETING' | undefined {
-  const state = hasRecord(table) ? selfOf(table).state : undefined;
+export function transitionalStatus(table: Table): 'CREATING' | 'DELETING' | undefined {
+  const state = hasReplication(table) ? localMember(table).state : undefined;
   if (state === 'filling') return 'CREATING';
   return state === 'leaving' ? 'DELETING' : undefined;
 }
@@ -60,10 +60,11 @@ export function passingStatus(table: Table): 'CREATING' | 'DELETING' | undefined
  * The last remaining replica keeps timestamping its writes until it is fenced. Otherwise replicated
  * writes that are still in flight would overwrite them.
  */
-export function replicatingOf(table: Table): Replicating | undefined {
-  if (!hasRecord(table) || (othersOf(table).length === 0 && isFenced(table))) return undefined;
-  const { id, region } = selfOf(table);
-  const others = othersOf(table).map((other) => other.id);
+export function replicatingOf(table: Table): GlobalTableInfo | undefined {
+  if (!hasReplication(table) || (remoteMembers(table).length === 0 && isFenced(table)))
+    return undefined;
+  const { id, region } = localMember(table);
+  const others = remoteMembers(table).map((other) => other.id);
   return { region, own: id, others, ...(isStrong(table) && { isStrong: true }) };
 }
 
@@ -73,7 +74,10 @@ export function replicatingOf(table: Table): Replicating | undefined {
  */
 export function replicationIds({ replication }: Table): readonly string[] {
   if (replication === undefined) return [];
-  return [...Object.values(idsBeside(replication.own)), ...replication.members.map(({ id }) => id)];
+  return [
+    ...Object.values(companionTableIds(replication.own)),
+    ...replication.members.map(({ id }) => id),
+  ];
 }
 
 export const withReplication = (table: Replica, changed: Partial<Replication>): Replica => ({
@@ -85,44 +89,44 @@ export const withReplication = (table: Replica, changed: Partial<Replication>): 
  * Merges two views of a member. Only the member itself changes its state, except that any member
  * can declare it `gone`, which is permanent.
  */
-function newer(known: Member, told: Member | undefined): Member {
-  if (told === undefined || known.state === 'gone') return known;
-  return told.state === 'gone' || told.nth > known.nth ? told : known;
+function mergeMember(known: Member, received: Member | undefined): Member {
+  if (received === undefined || known.state === 'gone') return known;
+  return received.state === 'gone' || received.nth > known.nth ? received : known;
 }
 
 /** A fingerprint of the membership state that writes depend on. */
-const writtenFor = (table: Replica): string =>
-  [selfOf(table).state, ...othersOf(table).map(({ id }) => id)].join();
+const writeMembershipKey = (table: Replica): string =>
+  [localMember(table).state, ...remoteMembers(table).map(({ id }) => id)].join();
 
 /**
  * Merges a received member list, and schedules a full copy for each new member. Returns the same
  * object if nothing changed.
  */
-export function withMembers(table: Replica, told: readonly Member[]): Replica {
+export function mergeMembers(table: Replica, received: readonly Member[]): Replica {
   const { members: known, filling } = table.replication;
-  const added = told.filter(({ id }) => !known.some((each) => each.id === id));
-  const kept = known.map((member) =>
-    newer(
+  const added = received.filter(({ id }) => !known.some((each) => each.id === id));
+  const merged = known.map((member) =>
+    mergeMember(
       member,
-      told.find(({ id }) => id === member.id),
+      received.find(({ id }) => id === member.id),
     ),
   );
-  if (added.length === 0 && kept.every((member, i) => member === known[i])) return table;
+  if (added.length === 0 && merged.every((member, i) => member === known[i])) return table;
   const after = withReplication(table, {
-    members: [...kept, ...added],
+    members: [...merged, ...added],
     filling: { ...filling, ...Object.fromEntries(added.map(({ id }) => [id, ''])) },
   });
   // A replica that is removed while filling has only some of the items, so it is deleted.
-  if (selfOf(table).state === 'filling' && selfOf(after).state === 'gone')
+  if (localMember(table).state === 'filling' && localMember(after).state === 'gone')
     return { ...after, status: 'DELETING' };
-  if (writtenFor(after) === writtenFor(table)) return after;
+  if (writeMembershipKey(after) === writeMembershipKey(table)) return after;
   const version = (table.version ?? 0) + 1;
   return { ...withReplication(after, { since: version }), version };
 }
 
-export function withState(table: Replica, state: Member['state'], heir?: string): Replica {
-  const { heir: _, ...self } = selfOf(table);
-  return withMembers(table, [{ ...self, state, nth: self.nth + 1, ...(heir && { heir }) }]);
+export function withMemberState(table: Replica, state: Member['state'], heir?: string): Replica {
+  const { heir: _, ...self } = localMember(table);
+  return mergeMembers(table, [{ ...self, state, nth: self.nth + 1, ...(heir && { heir }) }]);
 }
 
 /** Whether all groups reject writes that were prepared for an earlier membership. */

@@ -3,21 +3,21 @@
  *
  * Invariant: every later version can read what an earlier version wrote.
  */
-import type { KeyAttribute, Vectors } from '../../item/indexes.ts';
+import type { KeyAttribute, VectorIndexSettings } from '../../item/indexes.ts';
 import type { StreamView } from '../../item/streamRecord.ts';
-import type { Point } from '../../services/backup/tableHistory.ts';
-import type { Part } from '../../services/requests/itemClient.ts';
-import type { Owners } from '../../services/requests/placedTables.ts';
+import type { TableRestorePoint } from '../../services/backup/tableHistory.ts';
+import type { TablePartition } from '../../services/requests/itemClient.ts';
+import type { Owners } from '../../services/requests/routeCache.ts';
 
 export type { KeyAttribute };
 export type KeyType = KeyAttribute['type'];
 
-export interface UnitsASecond {
+export interface UnitsPerSecond {
   readonly read: number;
   readonly write: number;
 }
 
-export interface Throughput extends UnitsASecond {
+export interface Throughput extends UnitsPerSecond {
   readonly increasedMs?: number;
   readonly decreasedMs?: number;
   /** The number of decreases on the UTC day of the last decrease. */
@@ -54,15 +54,15 @@ export interface Index {
     readonly sort: readonly KeyAttribute[];
   };
   /** Set for a vector index. Vector indexes are listed among the global indexes. */
-  readonly vector?: Vectors;
+  readonly vector?: VectorIndexSettings;
   readonly projection: 'ALL' | 'KEYS_ONLY' | 'INCLUDE';
   /** The non-key attributes of an `INCLUDE` projection. */
   readonly included?: readonly string[];
   readonly throughput?: Throughput;
   /** `onDemand`, `warm` and `reached` have the same meaning as in `Table`. */
-  readonly onDemand?: UnitsASecond;
-  readonly warm?: UnitsASecond;
-  readonly reached?: UnitsASecond;
+  readonly onDemand?: UnitsPerSecond;
+  readonly warm?: UnitsPerSecond;
+  readonly reached?: UnitsPerSecond;
   readonly insights?: Insights;
   /** For an index that was added to an existing table: the table version that added it. */
   readonly since?: number;
@@ -73,7 +73,7 @@ export interface Index {
   readonly work?: IndexWork;
 }
 
-export type VectorIndex = Index & { readonly vector: Vectors };
+export type VectorIndex = Index & { readonly vector: VectorIndexSettings };
 
 /**
  * The progress of an index build or deletion. The phases are:
@@ -89,15 +89,15 @@ export interface IndexWork {
   readonly atMs: number;
 }
 
-export interface Counted {
+export interface ItemTotals {
   readonly items: number;
   readonly bytes: number;
 }
 
-/** The result of the latest item count. See src/api/maintenance/counting.ts. */
-export interface Counts extends Counted {
+/** The result of the latest item count. See src/api/maintenance/itemCounts.ts. */
+export interface Counts extends ItemTotals {
   /** By index ID. */
-  readonly indexes: Readonly<Record<string, Counted>>;
+  readonly indexes: Readonly<Record<string, ItemTotals>>;
   /** When the count finished, or when the next one started. */
   readonly atMs: number;
   /** How long the count took. */
@@ -149,24 +149,24 @@ export interface Backup {
   /** The table's metadata at the time of the backup. */
   readonly table: Table;
   /** The point in the table's history that the backup captures. */
-  readonly point: Point;
+  readonly point: TableRestorePoint;
   /** Set only for the system backup of a deleted table. */
   readonly expiresMs?: number;
 }
 
 /** The origin of a restored table. */
-export interface Restored {
+export interface RestoreOrigin {
   /** The name of the source table. */
   readonly table: string;
   /** A point in the source table's history, or the ID of a backup. */
-  readonly from: Point | string;
+  readonly from: TableRestorePoint | string;
   readonly atMs: number;
   /** The restore is still loading items, so the table does not serve requests yet. */
   readonly isFilling: boolean;
 }
 
 /** Identifies an export, import or bulk put. See src/api/transfer/job.ts. */
-export interface JobName {
+export interface JobRef {
   /** The resource type in the job's ARN. */
   readonly kind: 'export' | 'import' | 'bulk';
   /** IDs sort by creation time. */
@@ -260,14 +260,14 @@ export interface Table {
    */
   readonly onDemandMs?: number;
   /** The maximum on-demand throughput. A negative value means unlimited. */
-  readonly onDemand?: UnitsASecond;
+  readonly onDemand?: UnitsPerSecond;
   /** The warm throughput: the rates that the table must be ready to serve immediately. */
-  readonly warm?: UnitsASecond;
+  readonly warm?: UnitsPerSecond;
   /**
    * The highest on-demand rates reached in this region. Unlike `warm`, this is not a replicated
    * setting.
    */
-  readonly reached?: UnitsASecond;
+  readonly reached?: UnitsPerSecond;
   /** Deletion protection is enabled. */
   readonly isProtected: boolean;
   readonly tableClass?: string;
@@ -288,9 +288,9 @@ export interface Table {
   readonly recovery?: { readonly sinceMs: number; readonly days: number };
   /** The backups that are not in the archive yet. */
   readonly backingUp?: readonly Backup[];
-  readonly restored?: Restored;
+  readonly restored?: RestoreOrigin;
   /** The unfinished exports, imports and bulk puts. */
-  readonly jobs?: readonly JobName[];
+  readonly jobs?: readonly JobRef[];
   /** An import is still loading items, so the table does not serve requests yet. */
   readonly isImporting?: true;
   readonly replication?: Replication;
@@ -308,7 +308,7 @@ export interface Table {
    * region's config lists. Their groups are filled in once they are created, and later splits do
    * not change this field.
    */
-  readonly parts?: readonly Part[];
+  readonly parts?: readonly TablePartition[];
   /** The group that owned each range of key hashes as of the latest split. */
   readonly owners?: Owners;
 }

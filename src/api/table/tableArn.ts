@@ -4,14 +4,14 @@
  */
 export const account = '000000000000';
 /** The region in ARNs inside the endpoint. Responses carry the caller's: see callerRegion.ts. */
-export const describedRegion = 'local';
+export const internalRegion = 'local';
 
 export const arnOf = (name: string): string =>
-  `arn:aws:dynamodb:${describedRegion}:${account}:table/${name}`;
+  `arn:aws:dynamodb:${internalRegion}:${account}:table/${name}`;
 
-export const regionInArn = (arn: string): string => arn.split(':', 4)[3] ?? describedRegion;
+export const regionInArn = (arn: string): string => arn.split(':', 4)[3] ?? internalRegion;
 
-export const withRegion = (arn: string, region = describedRegion): string =>
+export const withRegion = (arn: string, region = internalRegion): string =>
   arn.replace(/^((?:[^:]*:){3})[^:]*/, (_, head: string) => head + region);
 
 export const isTableName = (name: string): boolean => /^[a-zA-Z0-9_.-]{3,255}$/.test(name);
@@ -28,13 +28,13 @@ export const nameOfTable = (nameOrArn: string): string =>
   nameOrArn.startsWith('arn:') ? (nameInArn(nameOrArn) ?? nameOrArn) : nameOrArn;
 
 /** Parses the ARN of a table's subresource, such as a stream: `TABLE_ARN/KIND/LABEL`. */
-export function partInArn(
+export function parseSubresourceArn(
   arn: string,
   kind: string,
 ): { readonly table: string; readonly label: string } | undefined {
-  const [beginning, name, told, label, more] = arn.split('/', 5);
-  const table = nameInArn(`${beginning}/${name}`);
-  return table === undefined || told !== kind || !label || more !== undefined
+  const [head, name, actualKind, label, extra] = arn.split('/', 5);
+  const table = nameInArn(`${head}/${name}`);
+  return table === undefined || actualKind !== kind || !label || extra !== undefined
     ? undefined
     : { table, label };
 }

@@ -8,7 +8,7 @@
  * - A name refers to one table at a time.
  * - A recreated table has a new ID, and sees none of its predecessor's data.
  */
-import { changeText } from '../../item/change.ts';
+import { encodeChange } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
 import { Expressions } from '../../item/expressions/expressions.ts';
 import type { Attributes } from '../../item/value.ts';
@@ -16,13 +16,13 @@ import { Unavailable } from '../../services/requests/client.ts';
 import { partitionPrefix, tableIdLength } from '../../services/requests/keyLayout.ts';
 import type { ItemClient } from '../../services/requests/itemClient.ts';
 import { tablesId } from '../../services/metadata/metadata.ts';
-import { tableIn } from '../../services/metadata/tableRecords.ts';
+import { parseTableRecord } from '../../services/metadata/tableRecords.ts';
 import type { TableGroups } from '../../services/metadata/tableGroups.ts';
-import { sleep } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
-import { internal, inUse, notThere, unavailable } from '../errors.ts';
+import { sleep } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { internal, resourceInUse, resourceNotFound, unavailable } from '../errors.ts';
 import { LastKnownTables } from './lastKnown.ts';
-import { isOfWitness, passingStatus, replicationIds } from './replication.ts';
+import { isWitnessName, transitionalStatus, replicationIds } from './replication.ts';
 import type { Table } from './table.ts';
 import { nameOfTable } from './tableArn.ts';
 
@@ -32,18 +32,20 @@ const isFilling = ({ restored, isImporting }: Table): boolean =>
 export const isServed = (table: Table): boolean =>
   table.status === 'ACTIVE' &&
   !isFilling(table) &&
-  passingStatus(table) === undefined &&
-  !isOfWitness(table.name);
+  transitionalStatus(table) === undefined &&
+  !isWitnessName(table.name);
 
 /**
  * Throws `ResourceInUseException` if the table is being created or deleted. Call this before
  * changing its settings.
  */
-export function refuseDeleted(table: Table): void {
+export function requireActive(table: Table): void {
   if (isServed(table)) return;
-  const what = [table.status, passingStatus(table)].includes('DELETING') ? 'deleted' : 'created';
-  throw inUse(
-    `Attempt to change a resource which is still in use: Table is being ${what}: ${table.name}`,
+  const activity = [table.status, transitionalStatus(table)].includes('DELETING')
+    ? 'deleted'
+    : 'created';
+  throw resourceInUse(
+    `Attempt to change a resource which is still in use: Table is being ${activity}: ${table.name}`,
   );
 }
 
@@ -55,36 +57,36 @@ const idsOf = (table: Table): readonly string[] => [
 ];
 
 /** The key prefix of table records that were written before the metadata group existed. */
-const ofOlder = partitionPrefix('0'.repeat(tableIdLength), '');
-const ofTables = partitionPrefix(tablesId, '');
-const keyOf = ({ name, parts }: Table): string => (parts ? ofTables : ofOlder) + name;
+const legacyPrefix = partitionPrefix('0'.repeat(tableIdLength), '');
+const metadataPrefix = partitionPrefix(tablesId, '');
+const keyOf = ({ name, parts }: Table): string => (parts ? metadataPrefix : legacyPrefix) + name;
 /** Sorts after every table name, because names are ASCII. */
 const afterNames = '\u007f';
 /**
  * How long a definition is cached. It is short, because another endpoint may have deleted the
  * table.
  */
-export const knownMs = 1_000;
+export const tableCacheTtlMs = 1_000;
 /**
  * A cached definition that is in use is refreshed at this age, so that no request waits for the
  * read.
  */
-const renewedMs = 750;
-const tablesAtOnce = 100;
+const refreshAgeMs = 750;
+const tablesPerPage = 100;
 /**
  * How long the list of all tables is cached. Background workers poll it at most once per second.
  */
-const seenMs = 500;
-const none: Attributes = new Map();
+const listCacheTtlMs = 500;
+const noValues: Attributes = new Map();
 
-const written = (table: Table): Attributes =>
+const encodeTable = (table: Table): Attributes =>
   new Map([
     ['id', { type: 'S', value: table.id }],
     ['status', { type: 'S', value: table.status }],
     ['table', { type: 'S', value: JSON.stringify(table) }],
   ]);
 
-const read = (text: string): Table => tableIn(text);
+const decodeTable = (text: string): Table => parseTableRecord(text);
 
 interface TablesOptions {
   readonly items: ItemClient;
@@ -96,15 +98,15 @@ interface TablesOptions {
 }
 
 /** The polling interval and the timeout when waiting for a table to be created. */
-const makingMs = 20;
-const makingMsMax = 30_000;
+const creationPollMs = 20;
+const creationTimeoutMs = 30_000;
 
 interface TablesPage {
   readonly tables: readonly Table[];
   readonly isCut: boolean;
 }
 
-interface Known {
+interface CacheEntry {
   readonly table: Table;
   readonly readAtMs: number;
   readonly readAtWallMs: number;
@@ -112,7 +114,7 @@ interface Known {
 }
 
 /** A read of a table record that is in flight. */
-interface Question {
+interface PendingRead {
   readonly name: string;
   /** This endpoint changed the table after the read began, so the result may be stale. */
   isInvalidated: boolean;
@@ -127,17 +129,17 @@ interface Lookup {
  * Joins the lookup that is in flight, unless it began so long ago that its result could not be
  * cached.
  */
-function once(
-  underWay: Map<string, Lookup>,
+function coalesceLookup(
+  inFlight: Map<string, Lookup>,
   { name, nowMs }: { readonly name: string; readonly nowMs: number },
-  begin: () => Lookup['found'],
+  startLookup: () => Lookup['found'],
 ): Lookup['found'] {
-  const earlier = underWay.get(name);
-  if (earlier !== undefined && nowMs - earlier.startMs < knownMs) return earlier.found;
-  const found = begin().finally(() => {
-    if (underWay.get(name)?.found === found) underWay.delete(name);
+  const earlier = inFlight.get(name);
+  if (earlier !== undefined && nowMs - earlier.startMs < tableCacheTtlMs) return earlier.found;
+  const found = startLookup().finally(() => {
+    if (inFlight.get(name)?.found === found) inFlight.delete(name);
   });
-  underWay.set(name, { found, startMs: nowMs });
+  inFlight.set(name, { found, startMs: nowMs });
   return found;
 }
 
@@ -146,24 +148,24 @@ export class Tables {
   readonly #clock: Clock;
   readonly #nowMs: () => number;
   readonly #groups: TableGroups | undefined;
-  readonly #known = new Map<string, Known>();
-  readonly #last: LastKnownTables;
-  readonly #finding = new Map<string, Lookup>();
-  readonly #looking = new Map<string, Lookup>();
-  readonly #questions = new Set<Question>();
-  #seen: { readonly tables: Promise<readonly Table[]>; readonly untilMs: number } | undefined;
+  readonly #cache = new Map<string, CacheEntry>();
+  readonly #lastKnown: LastKnownTables;
+  readonly #createdLookups = new Map<string, Lookup>();
+  readonly #plainLookups = new Map<string, Lookup>();
+  readonly #pendingReads = new Set<PendingRead>();
+  #cachedList: { readonly tables: Promise<readonly Table[]>; readonly untilMs: number } | undefined;
 
   constructor({ items, clock, nowMs, groups }: TablesOptions) {
     this.#items = items;
     this.#clock = clock;
     this.#nowMs = nowMs;
     this.#groups = groups;
-    this.#last = new LastKnownTables(clock, isServed);
+    this.#lastKnown = new LastKnownTables(clock, isServed);
   }
 
   /** The number of tables that are served from their last known definition. */
   get staleCount(): number {
-    return this.#last.staleCount;
+    return this.#lastKnown.staleCount;
   }
 
   /** Reads the current definition, bypassing the cache. */
@@ -172,113 +174,126 @@ export class Tables {
     // The cache entry's age counts from the start of the read, because the process may pause before
     // it sees the result.
     const [readAtMs, readAtWallMs] = [this.#clock.nowMs(), this.#nowMs()];
-    const question = { name, isInvalidated: false };
-    this.#questions.add(question);
+    const pendingRead = { name, isInvalidated: false };
+    this.#pendingReads.add(pendingRead);
     try {
-      const order = this.#last.beginRead();
-      const stored = await this.#stored(name);
-      const table = stored && (await this.#made(stored));
-      this.#last.set(name, table, order);
-      const isOld = question.isInvalidated && table === stored;
-      if (table === undefined) this.#known.delete(name);
-      else if (table.status !== 'CREATING' && !isFilling(table) && !isOld)
-        this.#known.set(name, { table, readAtMs, readAtWallMs, isRefreshing: false });
+      const order = this.#lastKnown.beginRead();
+      const stored = await this.#readRecord(name);
+      const table = stored && (await this.#activateIfReady(stored));
+      this.#lastKnown.set(name, table, order);
+      const mayBeStale = pendingRead.isInvalidated && table === stored;
+      if (table === undefined) this.#cache.delete(name);
+      else if (table.status !== 'CREATING' && !isFilling(table) && !mayBeStale)
+        this.#cache.set(name, { table, readAtMs, readAtWallMs, isRefreshing: false });
       return table;
     } finally {
-      this.#questions.delete(question);
+      this.#pendingReads.delete(pendingRead);
     }
   }
 
-  async #places(): Promise<readonly string[]> {
-    return (await this.#groups?.isReady()) === true ? [ofTables, ofOlder] : [ofOlder];
+  async #recordPrefixes(): Promise<readonly string[]> {
+    return (await this.#groups?.isReady()) === true
+      ? [metadataPrefix, legacyPrefix]
+      : [legacyPrefix];
   }
 
-  async #stored(name: string): Promise<Table | undefined> {
+  async #readRecord(name: string): Promise<Table | undefined> {
     // Read sequentially, so that a table with dedicated groups does not depend on a shared group.
-    for (const place of await this.#places()) {
-      const text = await this.#items.get(place + name, false);
-      if (text !== null) return read(text);
+    for (const prefix of await this.#recordPrefixes()) {
+      const text = await this.#items.get(prefix + name, false);
+      if (text !== null) return decodeTable(text);
     }
     return undefined;
   }
 
-  async #groupsOf({ id, name, parts }: Table): Promise<Table['parts']> {
-    const isGone = async (): Promise<boolean> => {
-      const now = await this.#stored(name);
-      return now?.id !== id || now.status === 'DELETING';
+  async #ensureGroups({ id, name, parts }: Table): Promise<Table['parts']> {
+    const isDeleted = async (): Promise<boolean> => {
+      const current = await this.#readRecord(name);
+      return current?.id !== id || current.status === 'DELETING';
     };
-    return parts && this.#groups?.made(id, parts, isGone);
+    return parts && this.#groups?.ensureGroups(id, parts, isDeleted);
   }
 
   /** The first endpoint to see that a new table's groups exist marks the table `ACTIVE`. */
-  async #made(table: Table): Promise<Table> {
-    if (table.status !== 'CREATING') return this.#place(table);
-    const parts = await this.#groupsOf(table);
+  async #activateIfReady(table: Table): Promise<Table> {
+    if (table.status !== 'CREATING') return this.#registerRouting(table);
+    const parts = await this.#ensureGroups(table);
     if (parts === undefined) return table;
     const after: Table = { ...table, status: 'ACTIVE', parts };
     await this.#replace(table, after);
-    return this.#place(after);
+    return this.#registerRouting(after);
   }
 
-  #place(table: Table): Table {
+  #registerRouting(table: Table): Table {
     const { parts, owners, status } = table;
     // The initial groups are known once they are created, and do not change afterward.
     if (parts !== undefined && status !== 'CREATING')
-      this.#items.place(idsOf(table), parts, owners);
+      this.#items.registerTable(idsOf(table), parts, owners);
     return table;
   }
 
   /** Like `find`, but waits for a table that is being created. */
-  async findMade(name: string): Promise<Table | undefined> {
-    const untilMs = this.#clock.nowMs() + makingMsMax;
+  async findWhenCreated(name: string): Promise<Table | undefined> {
+    const untilMs = this.#clock.nowMs() + creationTimeoutMs;
     for (;;) {
       const table = await this.find(name);
       if (table?.status !== 'CREATING' || this.#clock.nowMs() > untilMs) return table;
-      await sleep(this.#clock, makingMs);
+      await sleep(this.#clock, creationPollMs);
     }
   }
 
-  /** Like `findMade`, but falls back on the last known definition if the record is unreadable. */
-  findOrLast(name: string): Promise<Table | undefined> {
-    return this.#last.orLast(name, () => this.findMade(name));
+  /** Like `findWhenCreated`, but falls back on the last known definition if the record is unreadable. */
+  findOrLastKnown(name: string): Promise<Table | undefined> {
+    return this.#lastKnown.readOrLastKnown(name, () => this.findWhenCreated(name));
   }
 
   /**
    * Concurrent callers share one lookup, so an endpoint with a cold cache reads each table once.
    */
-  #findOnce(name: string): Promise<Table | undefined> {
-    return once(this.#finding, { name, nowMs: this.#clock.nowMs() }, () => this.findMade(name));
+  #findWhenCreatedCoalesced(name: string): Promise<Table | undefined> {
+    return coalesceLookup(this.#createdLookups, { name, nowMs: this.#clock.nowMs() }, () =>
+      this.findWhenCreated(name),
+    );
   }
 
   /** Returns the cached definition, or undefined if there is none or it has expired. */
-  known(name: string): Table | undefined {
-    const known = this.#known.get(name);
-    if (known === undefined) return undefined;
+  cached(name: string): Table | undefined {
+    const cached = this.#cache.get(name);
+    if (cached === undefined) return undefined;
     // Use both clocks: the wall clock can be set back, and the monotonic clock stops while the
     // machine sleeps.
-    const ageMs = Math.max(this.#clock.nowMs() - known.readAtMs, this.#nowMs() - known.readAtWallMs);
-    if (ageMs >= knownMs) return undefined;
-    if (ageMs >= renewedMs && !known.isRefreshing) {
-      known.isRefreshing = true;
+    const ageMs = Math.max(
+      this.#clock.nowMs() - cached.readAtMs,
+      this.#nowMs() - cached.readAtWallMs,
+    );
+    if (ageMs >= tableCacheTtlMs) return undefined;
+    if (ageMs >= refreshAgeMs && !cached.isRefreshing) {
+      cached.isRefreshing = true;
       // If the refresh fails, the entry expires, and the next request reads again and reports the
       // error.
-      this.#lookOnce(name).catch(() => undefined);
+      this.#findCoalesced(name).catch(() => undefined);
     }
-    return known.table;
+    return cached.table;
   }
 
-  #lookOnce(name: string): Promise<Table | undefined> {
-    return once(this.#looking, { name, nowMs: this.#clock.nowMs() }, () => this.find(name));
+  #findCoalesced(name: string): Promise<Table | undefined> {
+    return coalesceLookup(this.#plainLookups, { name, nowMs: this.#clock.nowMs() }, () =>
+      this.find(name),
+    );
   }
 
   /** Returns the cached or freshly read definition, whatever the table's status is. */
-  async lately(name: string): Promise<Table | undefined> {
-    return this.known(name) ?? this.#last.orLast(name, () => this.#lookOnce(name));
+  async findCached(name: string): Promise<Table | undefined> {
+    return (
+      this.cached(name) ?? this.#lastKnown.readOrLastKnown(name, () => this.#findCoalesced(name))
+    );
   }
 
   /** Whether a table of this name existed at the last lookup. */
   isKnown(name: string): boolean {
-    return (this.#known.has(name) || this.#last.stale(name) !== undefined) && !isOfWitness(name);
+    return (
+      (this.#cache.has(name) || this.#lastKnown.stale(name) !== undefined) && !isWitnessName(name)
+    );
   }
 
   /**
@@ -287,10 +302,12 @@ export class Tables {
    */
   async get(nameOrArn: string): Promise<Table> {
     const name = nameOfTable(nameOrArn);
-    const known = this.known(name);
-    if (known !== undefined && isServed(known)) return known;
-    const table = await this.#last.orLast(name, () => this.#findOnce(name));
-    if (table === undefined || !isServed(table)) throw notThere();
+    const cached = this.cached(name);
+    if (cached !== undefined && isServed(cached)) return cached;
+    const table = await this.#lastKnown.readOrLastKnown(name, () =>
+      this.#findWhenCreatedCoalesced(name),
+    );
+    if (table === undefined || !isServed(table)) throw resourceNotFound();
     return table;
   }
 
@@ -298,16 +315,18 @@ export class Tables {
    * Returns the table with this ID, from the cache unless `isStale`. Undefined means that it is
    * permanently deleted.
    */
-  async withId(name: string, id: string, isStale: boolean): Promise<Table | undefined> {
-    const known = isStale ? undefined : (this.#last.stale(name) ?? this.#known.get(name)?.table);
-    const table = known?.id === id ? known : await this.find(name);
+  async findById(name: string, id: string, isStale: boolean): Promise<Table | undefined> {
+    const cached = isStale
+      ? undefined
+      : (this.#lastKnown.stale(name) ?? this.#cache.get(name)?.table);
+    const table = cached?.id === id ? cached : await this.find(name);
     return table?.id === id && table.status === 'ACTIVE' ? table : undefined;
   }
 
   /** Rereads a table after a fence rejected a write. Throws if the table was deleted. */
-  async newer({ name, id, version = 0 }: Table): Promise<Table> {
+  async reloadAfterFence({ name, id, version = 0 }: Table): Promise<Table> {
     const table = await this.find(name);
-    if (table?.id !== id || !isServed(table)) throw notThere();
+    if (table?.id !== id || !isServed(table)) throw resourceNotFound();
     if ((table.version ?? 0) <= version) throw internal();
     return table;
   }
@@ -316,40 +335,40 @@ export class Tables {
    * Conditionally writes or deletes a table record, and invalidates the cache. For a put, `table`
    * is the new definition.
    */
-  async #change(table: Table, condition: string, change: Change): Promise<boolean> {
+  async #writeRecord(table: Table, condition: string, change: Change): Promise<boolean> {
     const expressions = new Expressions(new Map([['#table', 'table']]), change.values);
-    const tested = {
+    const conditional = {
       ...change,
       condition: expressions.condition('ConditionExpression', condition),
     };
-    const { isDone } = await this.#items.change(keyOf(table), changeText(tested));
+    const { isDone } = await this.#items.change(keyOf(table), encodeChange(conditional));
     const after = change.kind === 'put' ? table : undefined;
-    if (isDone) this.#last.set(table.name, after, this.#last.beginRead());
-    this.#known.delete(table.name);
-    this.#finding.delete(table.name);
-    this.#looking.delete(table.name);
-    for (const each of this.#questions) if (each.name === table.name) each.isInvalidated = true;
+    if (isDone) this.#lastKnown.set(table.name, after, this.#lastKnown.beginRead());
+    this.#cache.delete(table.name);
+    this.#createdLookups.delete(table.name);
+    this.#plainLookups.delete(table.name);
+    for (const each of this.#pendingReads) if (each.name === table.name) each.isInvalidated = true;
     return isDone;
   }
 
   /** Returns false if the name is taken. */
-  async create(asked: Table): Promise<boolean> {
-    const table = await this.#withParts(asked);
-    const change = { kind: 'put', item: written(table), values: none } as const;
-    if (!(await this.#change(table, 'attribute_not_exists(id)', change))) return false;
-    await this.#groupsOf(table);
+  async create(definition: Table): Promise<boolean> {
+    const table = await this.#withPartitions(definition);
+    const change = { kind: 'put', item: encodeTable(table), values: noValues } as const;
+    if (!(await this.#writeRecord(table, 'attribute_not_exists(id)', change))) return false;
+    await this.#ensureGroups(table);
     return true;
   }
 
   /** Assigns dedicated partitions, unless a legacy table has this name. */
-  async #withParts(table: Table): Promise<Table> {
+  async #withPartitions(table: Table): Promise<Table> {
     if (this.#groups === undefined) return table;
-    const untilMs = this.#clock.nowMs() + makingMsMax;
+    const untilMs = this.#clock.nowMs() + creationTimeoutMs;
     while (!(await this.#groups.isReady())) {
       if (this.#clock.nowMs() > untilMs) throw unavailable();
-      await sleep(this.#clock, makingMs);
+      await sleep(this.#clock, creationPollMs);
     }
-    if ((await this.#items.get(ofOlder + table.name, false)) !== null) return table;
+    if ((await this.#items.get(legacyPrefix + table.name, false)) !== null) return table;
     return { ...table, status: 'CREATING', parts: this.#groups.partsFor(table.throughput) };
   }
 
@@ -359,25 +378,25 @@ export class Tables {
    */
   async update(name: string, change: (table: Table) => Table): Promise<Table | undefined> {
     for (;;) {
-      const before = await this.findMade(name);
+      const before = await this.findWhenCreated(name);
       if (before === undefined) return undefined;
       const after = change(before);
       if (after === before) return before;
-      if (await this.#replace(before, after)) return this.#place(after);
+      if (await this.#replace(before, after)) return this.#registerRouting(after);
     }
   }
 
   #replace(before: Table, after: Table): Promise<boolean> {
     const values: Attributes = new Map([[':before', { type: 'S', value: JSON.stringify(before) }]]);
-    const put = { kind: 'put', item: written(after), values } as const;
-    return this.#change(after, '#table = :before', put);
+    const put = { kind: 'put', item: encodeTable(after), values } as const;
+    return this.#writeRecord(after, '#table = :before', put);
   }
 
   /** Deletes the table's record, which frees its name. */
-  async endDeletion(table: Table): Promise<void> {
+  async finishDeletion(table: Table): Promise<void> {
     const values: Attributes = new Map([[':id', { type: 'S', value: table.id }]]);
-    await this.#change(table, 'id = :id', { kind: 'delete', values });
-    this.#items.forget(idsOf(table));
+    await this.#writeRecord(table, 'id = :id', { kind: 'delete', values });
+    this.#items.forgetTable(idsOf(table));
   }
 
   /**
@@ -387,60 +406,62 @@ export class Tables {
    */
   all(): Promise<readonly Table[]> {
     const nowMs = this.#clock.nowMs();
-    if (this.#seen === undefined || nowMs >= this.#seen.untilMs)
-      this.#seen = { untilMs: nowMs + seenMs, tables: this.#readThere() };
-    return this.#seen.tables;
+    if (this.#cachedList === undefined || nowMs >= this.#cachedList.untilMs)
+      this.#cachedList = { untilMs: nowMs + listCacheTtlMs, tables: this.#readAvailable() };
+    return this.#cachedList.tables;
   }
 
-  async #readThere(): Promise<readonly Table[]> {
-    const places = await this.#places();
+  async #readAvailable(): Promise<readonly Table[]> {
+    const prefixes = await this.#recordPrefixes();
     try {
-      return await this.#readIn(places);
+      return await this.#readAllUnder(prefixes);
     } catch (error) {
-      if (!(error instanceof Unavailable && places.includes(ofTables))) throw error;
-      return this.#readIn([ofTables]);
+      if (!(error instanceof Unavailable && prefixes.includes(metadataPrefix))) throw error;
+      return this.#readAllUnder([metadataPrefix]);
     }
   }
 
   /** Reads all tables, bypassing the cache. */
   async readAll(): Promise<readonly Table[]> {
-    return this.#readIn(await this.#places());
+    return this.#readAllUnder(await this.#recordPrefixes());
   }
 
-  async #readIn(places: readonly string[]): Promise<readonly Table[]> {
-    const order = this.#last.beginRead();
+  async #readAllUnder(prefixes: readonly string[]): Promise<readonly Table[]> {
+    const order = this.#lastKnown.beginRead();
     const tables: Table[] = [];
     for (let isCut = true; isCut;) {
-      const page = await this.#listIn(places, tables.at(-1)?.name ?? '', tablesAtOnce);
+      const page = await this.#listUnder(prefixes, tables.at(-1)?.name ?? '', tablesPerPage);
       tables.push(...page.tables);
       isCut = page.isCut;
     }
     // The workers list all tables every second, which keeps even unused definitions current.
-    this.#last.setAll(tables, order, ({ parts }) => places.includes(parts ? ofTables : ofOlder));
+    this.#lastKnown.setAll(tables, order, ({ parts }) =>
+      prefixes.includes(parts ? metadataPrefix : legacyPrefix),
+    );
     return tables;
   }
 
   /** Lists the tables whose names follow `after`, in name order. */
   async list(after: string, max: number): Promise<TablesPage> {
-    return this.#listIn(await this.#places(), after, max);
+    return this.#listUnder(await this.#recordPrefixes(), after, max);
   }
 
-  async #listIn(places: readonly string[], after: string, max: number): Promise<TablesPage> {
+  async #listUnder(prefixes: readonly string[], after: string, max: number): Promise<TablesPage> {
     const pages = await Promise.all(
-      places.map((place) => {
-        const from = after === '' ? place : `${place}${after}\u0000`;
-        const range = { from, until: place + afterNames, isEventual: false, itemsMax: max };
+      prefixes.map((prefix) => {
+        const from = after === '' ? prefix : `${prefix}${after}\u0000`;
+        const range = { from, until: prefix + afterNames, isEventual: false, itemsMax: max };
         return this.#items.range(range);
       }),
     );
-    const all = pages.map(({ items, isCut }) => ({ tables: items.map(read), isCut }));
+    const all = pages.map(({ items, isCut }) => ({ tables: items.map(decodeTable), isCut }));
     // Drop names beyond the end of a truncated page, because unread tables may precede them.
     const ends = all.flatMap(({ tables, isCut }) => (isCut ? tables.at(-1)!.name : []));
     const found = all
       .flatMap(({ tables }) => tables)
       .filter(({ name }) => ends.every((end) => name <= end))
       .sort((a, b) => (a.name < b.name ? -1 : 1));
-    const tables = found.slice(0, max).map((table) => this.#place(table));
+    const tables = found.slice(0, max).map((table) => this.#registerRouting(table));
     return { tables, isCut: ends.length > 0 || found.length > max };
   }
 }

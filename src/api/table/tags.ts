@@ -3,30 +3,30 @@
  *
  * Invariant: a table has one value per tag key, and no more tags than AWS allows.
  */
-import { arnNotThere, invalidValues, validation } from '../errors.ts';
+import { arnNotFound, invalidValues, validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { nameInArn } from './tableArn.ts';
-import { refuseDeleted } from './tables.ts';
+import { requireActive } from './tables.ts';
 import type { Table, Tag } from './table.ts';
 import type { Tables } from './tables.ts';
 
 const tagsMax = 50;
 /** The prefix of tag keys that only AWS may assign. */
-const reserved = 'aws:';
-const allowed = /^[\p{L}\p{Z}\p{N}+\-=._:/@]*$/u;
+const reservedPrefix = 'aws:';
+const tagPattern = /^[\p{L}\p{Z}\p{N}+\-=._:/@]*$/u;
 
-export const tagsIn = (given: Parameters): readonly Tag[] =>
-  given.each('Tags').map((each) => ({
-    key: each.neededText('Key'),
-    value: each.neededText('Value'),
+export const parseTags = (input: Parameters): readonly Tag[] =>
+  input.nestedList('Tags').map((each) => ({
+    key: each.requiredText('Key'),
+    value: each.requiredText('Value'),
   }));
 
 export function withTags(before: readonly Tag[], added: readonly Tag[]): readonly Tag[] {
-  if (added.some((tag) => tag.key.toLowerCase().startsWith(reserved)))
-    throw invalidValues(`Tag keys that begin with ${reserved} are reserved for system use`);
+  if (added.some((tag) => tag.key.toLowerCase().startsWith(reservedPrefix)))
+    throw invalidValues(`Tag keys that begin with ${reservedPrefix} are reserved for system use`);
   for (const { key, value } of added) {
-    if (!allowed.test(key)) throw validation(`The Tag Key provided is invalid, Key: ${key}`);
-    if (!allowed.test(value))
+    if (!tagPattern.test(key)) throw validation(`The Tag Key provided is invalid, Key: ${key}`);
+    if (!tagPattern.test(value))
       throw validation(`The Tag Value provided is invalid, Value: ${value}`);
   }
   const values = new Map([...before, ...added].map((tag) => [tag.key, tag.value]));
@@ -47,8 +47,8 @@ export async function changeTags(
   change: (tags: readonly Tag[]) => readonly Tag[],
 ): Promise<void> {
   const changed = await tables.update(nameOfResource(arn), (table): Table => {
-    refuseDeleted(table);
+    requireActive(table);
     return { ...table, tags: change(table.tags ?? []) };
   });
-  if (changed === undefined) throw arnNotThere(arn);
+  if (changed === undefined) throw arnNotFound(arn);
 }

@@ -8,17 +8,17 @@
 import { onDemandUnits } from '../../services/admission/tableLimits.ts';
 import { invalidValues } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
-import type { Table, Throughput, UnitsASecond } from './table.ts';
+import type { Table, Throughput, UnitsPerSecond } from './table.ts';
 
-type Kind = keyof UnitsASecond;
-type Asked = Readonly<Record<Kind, number | undefined>>;
+type Kind = keyof UnitsPerSecond;
+type RequestedUnits = Readonly<Record<Kind, number | undefined>>;
 
-export interface LimitsAsked {
-  readonly onDemand?: Asked;
-  readonly warm?: Asked;
+export interface LimitsRequest {
+  readonly onDemand?: RequestedUnits;
+  readonly warm?: RequestedUnits;
 }
 
-type Limited = Pick<Table, 'throughput' | 'onDemand' | 'warm' | 'reached'>;
+type CapacitySettings = Pick<Table, 'throughput' | 'onDemand' | 'warm' | 'reached'>;
 
 const kinds = ['read', 'write'] as const;
 const names = {
@@ -26,25 +26,25 @@ const names = {
   WarmThroughput: { read: 'ReadUnitsPerSecond', write: 'WriteUnitsPerSecond' },
 };
 /** In `OnDemandThroughput`, this means unlimited. */
-const none = -1;
+const unlimited = -1;
 
-function askedIn(given: Parameters, parameter: keyof typeof names): Asked | undefined {
-  const inner = given.inner(parameter);
+function parseUnits(input: Parameters, parameter: keyof typeof names): RequestedUnits | undefined {
+  const inner = input.nested(parameter);
   if (inner === undefined) return undefined;
   const { read, write } = names[parameter];
   if (!inner.has(read) && !inner.has(write))
     throw invalidValues(`${parameter} must specify ${read}, ${write}, or both`);
   for (const name of [read, write]) {
-    const units = inner.whole(name) ?? 1;
-    if (units < 1 && (units !== none || parameter === 'WarmThroughput'))
+    const units = inner.integer(name) ?? 1;
+    if (units < 1 && (units !== unlimited || parameter === 'WarmThroughput'))
       throw invalidValues(`Requested ${name} for ${parameter} must be greater than or equal to 1`);
   }
-  return { read: inner.whole(read), write: inner.whole(write) };
+  return { read: inner.integer(read), write: inner.integer(write) };
 }
 
-export function limitsIn(given: Parameters): LimitsAsked {
-  const onDemand = askedIn(given, 'OnDemandThroughput');
-  const warm = askedIn(given, 'WarmThroughput');
+export function parseThroughputLimits(input: Parameters): LimitsRequest {
+  const onDemand = parseUnits(input, 'OnDemandThroughput');
+  const warm = parseUnits(input, 'WarmThroughput');
   return { ...(onDemand && { onDemand }), ...(warm && { warm }) };
 }
 
@@ -52,60 +52,68 @@ export function limitsIn(given: Parameters): LimitsAsked {
  * The warm throughput: the highest of the requested value, the on-demand peak, and the throughput
  * that is allowed anyway.
  */
-export const warmOf = ({ throughput, warm, reached }: Limited, kind: Kind): number =>
-  Math.max(warm?.[kind] ?? 0, reached?.[kind] ?? 0, (throughput ?? onDemandUnits)[kind]);
+export const warmThroughput = (
+  { throughput, warm, reached }: CapacitySettings,
+  kind: Kind,
+): number => Math.max(warm?.[kind] ?? 0, reached?.[kind] ?? 0, (throughput ?? onDemandUnits)[kind]);
 
 /**
  * Preserves the warm throughput when the allowed throughput changes to `units`. Returns no field if
  * `units` already covers it.
  */
-function keptWarm(before: Limited, units: UnitsASecond): Pick<Limited, 'warm'> {
-  if (kinds.every((kind) => warmOf(before, kind) <= units[kind])) return {};
-  return { warm: { read: warmOf(before, 'read'), write: warmOf(before, 'write') } };
+function preserveWarmThroughput(
+  before: CapacitySettings,
+  units: UnitsPerSecond,
+): Pick<CapacitySettings, 'warm'> {
+  if (kinds.every((kind) => warmThroughput(before, kind) <= units[kind])) return {};
+  return { warm: { read: warmThroughput(before, 'read'), write: warmThroughput(before, 'write') } };
 }
 
 /** Switches to on-demand billing. */
-export function toOnDemand<T extends Limited>(before: T): Omit<T, 'throughput'> {
+export function toOnDemand<T extends CapacitySettings>(before: T): Omit<T, 'throughput'> {
   const { throughput, ...rest } = before;
   if (throughput === undefined) return rest;
-  return { ...rest, ...keptWarm(before, onDemandUnits) };
+  return { ...rest, ...preserveWarmThroughput(before, onDemandUnits) };
 }
 
 /** Switches to provisioned billing, which removes the on-demand limits. */
-export function toProvisioned<T extends Limited>(
+export function toProvisioned<T extends CapacitySettings>(
   before: T,
   throughput: Throughput,
 ): Omit<T, 'onDemand'> {
   const { onDemand: _, ...rest } = before;
-  return { ...rest, throughput, ...keptWarm(before, throughput) };
+  return { ...rest, throughput, ...preserveWarmThroughput(before, throughput) };
 }
 
-function check(before: Limited, { onDemand, warm }: LimitsAsked): void {
+function checkLimits(before: CapacitySettings, { onDemand, warm }: LimitsRequest): void {
   for (const kind of kinds) {
-    if (before.throughput !== undefined && (onDemand?.[kind] ?? none) !== none)
+    if (before.throughput !== undefined && (onDemand?.[kind] ?? unlimited) !== unlimited)
       throw invalidValues(
         `${names.OnDemandThroughput[kind]} for OnDemandThroughput cannot be specified when table BillingMode is PROVISIONED.`,
       );
-    if ((warm?.[kind] ?? Infinity) < warmOf(before, kind))
+    if ((warm?.[kind] ?? Infinity) < warmThroughput(before, kind))
       throw invalidValues(
         `Requested ${names.WarmThroughput[kind]} for WarmThroughput is lower than the current ` +
-          `${warmOf(before, kind)}, decreasing WarmThroughput is not supported`,
+          `${warmThroughput(before, kind)}, decreasing WarmThroughput is not supported`,
       );
   }
 }
 
-const merged = (before: UnitsASecond | undefined, { read, write }: Asked): UnitsASecond => ({
-  read: read ?? before?.read ?? none,
-  write: write ?? before?.write ?? none,
+const mergeUnits = (
+  before: UnitsPerSecond | undefined,
+  { read, write }: RequestedUnits,
+): UnitsPerSecond => ({
+  read: read ?? before?.read ?? unlimited,
+  write: write ?? before?.write ?? unlimited,
 });
 
 /** `before` must already have its new billing mode. */
-export function withLimits<T extends Limited>(before: T, asked: LimitsAsked): T {
-  check(before, asked);
-  const { onDemand, warm } = asked;
+export function withLimits<T extends CapacitySettings>(before: T, request: LimitsRequest): T {
+  checkLimits(before, request);
+  const { onDemand, warm } = request;
   return {
     ...before,
-    ...(onDemand && { onDemand: merged(before.onDemand, onDemand) }),
-    ...(warm && { warm: merged(before.warm, warm) }),
+    ...(onDemand && { onDemand: mergeUnits(before.onDemand, onDemand) }),
+    ...(warm && { warm: mergeUnits(before.warm, warm) }),
   };
 }

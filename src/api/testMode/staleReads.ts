@@ -7,7 +7,7 @@
 import { hash } from 'node:crypto';
 import type { MemoryRegion, RegionSnapshot } from '../../services/local/memoryRegion.ts';
 import { ItemClient } from '../../services/requests/itemClient.ts';
-import type { ItemsAsk } from '../../services/requests/itemClient.ts';
+import type { RangeRequest } from '../../services/requests/itemClient.ts';
 import type { ItemsPage } from '../../services/requests/itemRequests.ts';
 import { tableOfKey } from '../../services/requests/keyLayout.ts';
 import type { Table } from '../table/table.ts';
@@ -29,7 +29,7 @@ interface History {
   readonly hidden: HiddenWrite[];
 }
 
-const sourcesOf = ({ id, local = [], global = [] }: Table): readonly string[] => [
+const tableAndIndexIds = ({ id, local = [], global = [] }: Table): readonly string[] => [
   id,
   ...[...local, ...global].map((index) => index.id),
 ];
@@ -58,7 +58,7 @@ class LaggingItems extends ItemClient {
     return this.#snapshotFor(key, isEventual)?.get(key) ?? super.get(...args);
   }
 
-  override range(ask: ItemsAsk): Promise<ItemsPage> {
+  override range(ask: RangeRequest): Promise<ItemsPage> {
     return this.#snapshotFor(ask.from, ask.isEventual)?.range(ask) ?? super.range(ask);
   }
 }
@@ -106,7 +106,7 @@ export class StaleReads {
     const history = this.#histories.get(table.id) ?? { writes: 0, hidden: [] };
     history.writes += 1;
     const misses = new Map<string, number>();
-    for (const [i, source] of sourcesOf(table).entries()) {
+    for (const [i, source] of tableAndIndexIds(table).entries()) {
       this.#histories.set(source, history);
       const random = hash('sha256', `${this.#seed} ${history.writes} ${i}`, 'buffer');
       misses.set(source, random.readUInt8() % (missesMax + 1));
@@ -118,7 +118,7 @@ export class StaleReads {
   /** Releases the snapshots of a deleted table. */
   async forget(table: Table): Promise<void> {
     const hidden = this.#histories.get(table.id)?.hidden.splice(0) ?? [];
-    for (const source of sourcesOf(table)) this.#histories.delete(source);
+    for (const source of tableAndIndexIds(table)) this.#histories.delete(source);
     await Promise.all(hidden.map(({ before }) => before.close()));
   }
 }

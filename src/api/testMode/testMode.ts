@@ -4,13 +4,13 @@
  * region's only endpoint.
  */
 import { subjectOf } from '../../services/availability/subject.ts';
-import { answer } from '../answer.ts';
+import { dispatchRequest } from '../dispatch.ts';
 import type { Caller, Context } from '../context.ts';
 import { ApiError } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { checkInput } from '../input/checkInput.ts';
-import { countItems } from '../maintenance/counting.ts';
-import { askedIn } from '../policy/authorization.ts';
+import { countItems } from '../maintenance/itemCounts.ts';
+import { requestedAccesses } from '../policy/authorization.ts';
 import type { Table } from '../table/table.ts';
 import { isTableName } from '../table/tableArn.ts';
 import { sortSets } from './sortSets.ts';
@@ -32,21 +32,21 @@ const neverAborted = new AbortController().signal;
 /** The existing tables that a request names. Throws `ApiError` if it is malformed. */
 async function tablesOf({ operation, json }: Request, { tables }: Context): Promise<Table[]> {
   checkInput(operation, json);
-  const names = new Set(askedIn(operation, json).map(({ table }) => table));
+  const names = new Set(requestedAccesses(operation, json).map(({ table }) => table));
   const found = await Promise.all(
-    [...names].filter(isTableName).map((name) => tables.lately(name)),
+    [...names].filter(isTableName).map((name) => tables.findCached(name)),
   );
   return found.filter((table) => table !== undefined);
 }
 
 async function runToCompletion(request: Request, context: Context): Promise<Json> {
-  const deferred: Parameters<Context['later']>[0][] = [];
-  const later: Context['later'] = (work) => void deferred.push(work);
+  const deferred: Parameters<Context['runInBackground']>[0][] = [];
+  const later: Context['runInBackground'] = (work) => void deferred.push(work);
   try {
-    const response = await answer(
+    const response = await dispatchRequest(
       request.operation,
       request.json,
-      { ...context, later },
+      { ...context, runInBackground: later },
       request.caller,
     );
     sortSets(response);

@@ -8,7 +8,7 @@ import type { TestMode } from './testMode.ts';
 /** More regions than AWS has. The limit exists because each region costs memory and timers. */
 const regionsMax = 64;
 
-type StartRegion = (host: string) => Promise<Pick<TableService, 'answer'>>;
+type StartRegion = (host: string) => Promise<Pick<TableService, 'handleRequest'>>;
 
 export class TestRegions {
   readonly #first: TestMode;
@@ -34,6 +34,6 @@ export class TestRegions {
         );
       this.#others.set(name, this.#start(context.host));
     }
-    return (await this.#others.get(name)!).answer(operation, json, caller);
+    return (await this.#others.get(name)!).handleRequest(operation, json, caller);
   }
 }

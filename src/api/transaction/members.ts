@@ -7,23 +7,23 @@
  * - An item that is invalid for its table cancels the transaction, with a reason for the first such
  *   item.
  */
-import { Refused } from '../../item/refused.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import type { Attributes } from '../../item/value.ts';
-import { partitionMax, unitTokens } from '../../services/admission/limits.ts';
-import type { Toll } from '../../services/admission/toll.ts';
-import { added } from '../capacity/capacity.ts';
+import { partitionMax, tokensPerUnit } from '../../services/admission/limits.ts';
+import type { CapacityCharge } from '../../services/admission/capacityCharge.ts';
+import { addUnits } from '../capacity/capacity.ts';
 import type { Units } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
-import { ApiError, notOfStrong, transactionCancelled, validation } from '../errors.ts';
+import { ApiError, unsupportedOnStrongTable, transactionCancelled, validation } from '../errors.ts';
 import { isStrong } from '../table/replication.ts';
-import { chargesIndexes, checkIndexesCanPay } from '../capacity/indexCharges.ts';
-import { Meter, unlessThrottled } from '../capacity/metering.ts';
-import type { Paying } from '../capacity/metering.ts';
+import { needsIndexCharges, checkIndexCapacity } from '../capacity/indexCharges.ts';
+import { Meter, rethrowUnlessThrottled } from '../capacity/metering.ts';
+import type { ChargeTarget } from '../capacity/metering.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 
 /** Rejects the whole request instead of cancelling the transaction. */
-export class InvalidMember extends Refused {}
+export class InvalidMember extends ValidationError {}
 
 interface Keyed {
   readonly key: string;
@@ -31,14 +31,17 @@ interface Keyed {
   readonly attributes: Attributes;
 }
 
-export interface Asked<T extends Keyed> {
+export interface MemberRequest<T extends Keyed> {
   /** The table name as written in the request. */
   readonly name: string;
   /** Resolves the member against its table's definition. Throws if it is invalid for that table. */
-  readonly in: (table: Table) => T;
+  readonly resolve: (table: Table) => T;
 }
 
-export type Member<T extends Keyed = Keyed> = T & { readonly name: string; readonly table: Table };
+export type TransactionMember<T extends Keyed = Keyed> = T & {
+  readonly name: string;
+  readonly table: Table;
+};
 
 function allOrCancelled<T>(all: readonly (T | ApiError)[]): readonly T[] {
   const errors = all.map((each) => (each instanceof ApiError ? each : undefined));
@@ -53,12 +56,15 @@ function allValid<T>(all: readonly (T | ApiError)[]): readonly T[] {
   throw transactionCancelled(all.map((each) => (each === first ? first : undefined)));
 }
 
-function memberOf<T extends Keyed>(asked: Asked<T>, table: Table): Member<T> | ApiError {
+function resolveMember<T extends Keyed>(
+  request: MemberRequest<T>,
+  table: Table,
+): TransactionMember<T> | ApiError {
   try {
-    return { name: asked.name, table, ...asked.in(table) };
+    return { name: request.name, table, ...request.resolve(table) };
   } catch (thrown) {
     if (thrown instanceof InvalidMember) throw thrown;
-    const error = thrown instanceof Refused ? validation(thrown.message) : thrown;
+    const error = thrown instanceof ValidationError ? validation(thrown.message) : thrown;
     // An empty key is invalid for every table, so it rejects the whole request.
     if (!(error instanceof ApiError) || error.message.includes('cannot contain an empty'))
       throw error;
@@ -70,62 +76,76 @@ function memberOf<T extends Keyed>(asked: Asked<T>, table: Table): Member<T> | A
  * Rereads strongly consistent global tables, because another endpoint may already have reported
  * that one is a regular table again.
  */
-async function asTheyAre(
+async function refreshStrongTables(
   tables: Context['tables'],
-  known: readonly Table[],
+  cached: readonly Table[],
 ): Promise<readonly Table[]> {
-  const names = new Set(known.filter(isStrong).map(({ name }) => name));
-  const now = await Promise.all([...names].map((name) => tables.find(name)));
-  return known.map((table) => now.find((each) => each?.id === table.id && isServed(each)) ?? table);
+  const names = new Set(cached.filter(isStrong).map(({ name }) => name));
+  const current = await Promise.all([...names].map((name) => tables.find(name)));
+  return cached.map(
+    (table) => current.find((each) => each?.id === table.id && isServed(each)) ?? table,
+  );
 }
 
-export async function membersOf<T extends Keyed>(
+export async function resolveMembers<T extends Keyed>(
   { tables }: Context,
-  all: readonly Asked<T>[],
-): Promise<readonly Member<T>[]> {
-  const known = await Promise.all(all.map(({ name }) => tables.get(name)));
-  const found = known.some(isStrong) ? await asTheyAre(tables, known) : known;
-  if (found.some(isStrong)) throw notOfStrong('Transactions are');
-  const members = allValid(all.map((asked, i) => memberOf(asked, found[i]!)));
+  all: readonly MemberRequest<T>[],
+): Promise<readonly TransactionMember<T>[]> {
+  const cached = await Promise.all(all.map(({ name }) => tables.get(name)));
+  const found = cached.some(isStrong) ? await refreshStrongTables(tables, cached) : cached;
+  if (found.some(isStrong)) throw unsupportedOnStrongTable('Transactions are');
+  const members = allValid(all.map((request, i) => resolveMember(request, found[i]!)));
   if (new Set(members.map(({ key }) => key)).size < members.length)
     throw validation('Transaction request cannot include multiple operations on one item');
   return members;
 }
 
-export interface Paid {
+export interface ChargedMember {
   readonly meter: Meter;
   /** The capacity charge to send with the request, for admission at the partition. */
-  readonly toll: Toll | undefined;
+  readonly toll: CapacityCharge | undefined;
   /**
    * Call this if the partition throttled the request. Refunds the charge and returns the client's
    * error.
    */
-  readonly unpaid: () => ApiError;
+  readonly onThrottled: () => ApiError;
   /** Charges the remainder. `units` is the total that the item consumed. */
   readonly settle: (units: number) => void;
 }
 
 /** Charges each table the minimum cost of its items. */
-export async function payFor<M extends Member>(
+export async function chargeMembers<M extends TransactionMember>(
   context: Context,
   members: readonly M[],
-  { kind, minUnitsOf }: { readonly kind: Paying['kind']; readonly minUnitsOf: (member: M) => number },
-): Promise<readonly (M & Paid)[]> {
-  const pay = async (member: M): Promise<M & Paid> => {
+  {
+    kind,
+    minUnitsOf,
+  }: { readonly kind: ChargeTarget['kind']; readonly minUnitsOf: (member: M) => number },
+): Promise<readonly (M & ChargedMember)[]> {
+  const chargeMember = async (member: M): Promise<M & ChargedMember> => {
     const meter = new Meter(context, { table: member.table, kind, key: member.attributes });
-    if (kind === 'write' && chargesIndexes(context, member.table))
-      await checkIndexesCanPay(context, member.table, member.attributes);
-    const [group, least] = [context.items.groupOf(member.key), minUnitsOf(member)];
-    const toll = await meter.toll({ group, units: least });
-    const settle = (units: number): void => meter.owe(group, Math.max(0, units - least));
-    return { meter, toll, settle, unpaid: () => meter.unpaid(), ...member };
+    if (kind === 'write' && needsIndexCharges(context, member.table))
+      await checkIndexCapacity(context, member.table, member.attributes);
+    const [group, minUnits] = [context.items.groupOf(member.key), minUnitsOf(member)];
+    const capacityCharge = await meter.prepay({ group, units: minUnits });
+    const settle = (units: number): void =>
+      meter.chargeExcess(group, Math.max(0, units - minUnits));
+    return {
+      meter,
+      toll: capacityCharge,
+      settle,
+      onThrottled: () => meter.onPartitionThrottled(),
+      ...member,
+    };
   };
-  const all = await Promise.all(members.map((member) => pay(member).catch(unlessThrottled)));
+  const all = await Promise.all(
+    members.map((member) => chargeMember(member).catch(rethrowUnlessThrottled)),
+  );
   // Refund the other members. Otherwise every retry would be charged again, and a large transaction
   // might never have enough capacity.
   if (all.some((each) => each instanceof ApiError))
-    for (const each of all) if (!(each instanceof ApiError)) each.meter.giveBack();
-  return withTollsJoined(context, allOrCancelled<M & Paid>(all), kind);
+    for (const each of all) if (!(each instanceof ApiError)) each.meter.refund();
+  return mergePartitionCharges(context, allOrCancelled<M & ChargedMember>(all), kind);
 }
 
 /**
@@ -133,26 +153,30 @@ export async function payFor<M extends Member>(
  * is charged to the first item. Admitted one by one, the first items would always use up the
  * capacity that the last ones need.
  */
-function withTollsJoined<M extends Member & Paid>(
+function mergePartitionCharges<M extends TransactionMember & ChargedMember>(
   { items }: Context,
   members: readonly M[],
-  kind: Paying['kind'],
+  kind: ChargeTarget['kind'],
 ): readonly M[] {
-  const most = partitionMax[kind] * unitTokens;
-  const costOf = (some: readonly M[]): number =>
-    some.reduce((sum, { toll }) => sum + (toll?.isHeld === true ? toll.cost : 0), 0);
-  if (costOf(members) <= most) return members;
+  const burstLimit = partitionMax[kind] * tokensPerUnit;
+  const costOf = (subset: readonly M[]): number =>
+    subset.reduce(
+      (sum, { toll: capacityCharge }) =>
+        sum + (capacityCharge?.isHeld === true ? capacityCharge.cost : 0),
+      0,
+    );
+  if (costOf(members) <= burstLimit) return members;
   const groups = members.map(({ key }) => items.groupOf(key));
   return members.map((member, i) => {
-    const fellows = members.filter((_, other) => groups[other] === groups[i]);
-    const cost = costOf(fellows);
-    if (cost <= most || member.toll === undefined) return member;
-    if (member !== fellows[0]) return { ...member, toll: undefined };
-    const unpaid = (): ApiError => {
-      for (const { meter } of fellows) meter.giveBack();
-      return member.unpaid();
+    const sameGroup = members.filter((_, other) => groups[other] === groups[i]);
+    const cost = costOf(sameGroup);
+    if (cost <= burstLimit || member.toll === undefined) return member;
+    if (member !== sameGroup[0]) return { ...member, toll: undefined };
+    const onThrottled = (): ApiError => {
+      for (const { meter } of sameGroup) meter.refund();
+      return member.onThrottled();
     };
-    return { ...member, toll: { ...member.toll, cost }, unpaid };
+    return { ...member, toll: { ...member.toll, cost }, onThrottled };
   });
 }
 
@@ -160,14 +184,14 @@ function withTollsJoined<M extends Member & Paid>(
  * Sums the members' `units` by table. A table that is named both by name and by ARN is reported as
  * it was first named.
  */
-export function byTable(
-  members: readonly Member[],
+export function unitsByTable(
+  members: readonly TransactionMember[],
   units: readonly Units[],
 ): ReadonlyMap<string, Units> {
   const all = new Map<string, Units>();
   for (const [i, { table }] of members.entries()) {
     const { name } = members.find((each) => each.table.id === table.id)!;
-    all.set(name, added(all.get(name) ?? 0, units[i]!));
+    all.set(name, addUnits(all.get(name) ?? 0, units[i]!));
   }
   return all;
 }

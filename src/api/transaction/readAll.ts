@@ -1,57 +1,63 @@
 /** Read transactions, shared by TransactGetItems and ExecuteTransaction. */
 import { attributesBytes } from '../../item/size.ts';
-import { readStored } from '../../item/storedText.ts';
+import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import { isSeen, readTogether } from '../../services/transactions/readTogether.ts';
-import type { ReadAnswer } from '../../services/transactions/readTogether.ts';
-import { consumedByAll, readUnits } from '../capacity/capacity.ts';
-import type { Wanted } from '../capacity/capacity.ts';
+import { isSeen, readAtomically } from '../../services/transactions/readAtomically.ts';
+import type { ReadAnswer } from '../../services/transactions/readAtomically.ts';
+import { consumedCapacityByTable, readUnits } from '../capacity/capacity.ts';
+import type { CapacityDetail } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import { transactionCancelled, transactionConflict, transactionTooLarge } from '../errors.ts';
 import type { ApiError, Json } from '../errors.ts';
 import { transactionBytesMax } from '../input/limits.ts';
-import { byTable, membersOf, payFor } from './members.ts';
-import type { Asked, Member, Paid } from './members.ts';
+import { unitsByTable, resolveMembers, chargeMembers } from './members.ts';
+import type { MemberRequest, TransactionMember, ChargedMember } from './members.ts';
 
-export interface Read {
+export interface TransactionRead {
   readonly key: string;
   readonly attributes: Attributes;
   /** Projects the item for the response. Returns undefined to omit it. */
-  readonly show: (item: Attributes) => Json | undefined;
+  readonly project: (item: Attributes) => Json | undefined;
 }
 
-export const unitsOfRead = (bytes: number): number => 2 * readUnits(bytes, true);
+export const transactionReadUnits = (bytes: number): number => 2 * readUnits(bytes, true);
 
-function errorOf(
+function cancellationReason(
   { transactions }: Context,
-  { table, key, unpaid }: Member & Paid,
+  { table, key, onThrottled }: TransactionMember & ChargedMember,
   answer: ReadAnswer,
 ): ApiError | undefined {
   if (answer.is === 'seen') return undefined;
-  if (answer.is === 'throttled') return unpaid();
-  if (answer.is === 'locked') transactions.sweep.suspect({ table: table.name, key }, answer.by);
+  if (answer.is === 'throttled') return onThrottled();
+  if (answer.is === 'locked') transactions.sweep.reportLock({ table: table.name, key }, answer.by);
   return transactionConflict();
 }
 
-export async function readAll(
+export async function runReadTransaction(
   context: Context,
-  asked: readonly Asked<Read>[],
-  capacityLevel: Wanted,
+  requests: readonly MemberRequest<TransactionRead>[],
+  capacityLevel: CapacityDetail,
 ): Promise<Json> {
-  const paying = { kind: 'read', minUnitsOf: () => unitsOfRead(0) } as const;
-  const members = await payFor(context, await membersOf(context, asked), paying);
+  const chargeOptions = { kind: 'read', minUnitsOf: () => transactionReadUnits(0) } as const;
+  const members = await chargeMembers(
+    context,
+    await resolveMembers(context, requests),
+    chargeOptions,
+  );
   const parts = members.map(({ key, toll }) => ({ key, toll }));
-  const answers = await readTogether(context.transactions.steps, parts);
+  const answers = await readAtomically(context.transactions.steps, parts);
   if (!answers.every(isSeen))
-    throw transactionCancelled(answers.map((answer, i) => errorOf(context, members[i]!, answer)));
-  const items = answers.map(({ value }) => (value === null ? undefined : readStored(value)));
+    throw transactionCancelled(
+      answers.map((answer, i) => cancellationReason(context, members[i]!, answer)),
+    );
+  const items = answers.map(({ value }) => (value === null ? undefined : decodeStoredItem(value)));
   const sizes = items.map((item) => (item === undefined ? 0 : attributesBytes(item)));
-  const units = sizes.map(unitsOfRead);
+  const units = sizes.map(transactionReadUnits);
   for (const [i, { settle }] of members.entries()) settle(units[i]!);
   if (sizes.reduce((sum, bytes) => sum + bytes) > transactionBytesMax) throw transactionTooLarge();
-  const shown = items.map((item, i) => item && members[i]!.show(item));
+  const projectedItems = items.map((item, i) => item && members[i]!.project(item));
   return {
-    Responses: shown.map((Item) => (Item === undefined ? {} : { Item })),
-    ...consumedByAll(capacityLevel, byTable(members, units), 'ReadCapacityUnits'),
+    Responses: projectedItems.map((Item) => (Item === undefined ? {} : { Item })),
+    ...consumedCapacityByTable(capacityLevel, unitsByTable(members, units), 'ReadCapacityUnits'),
   };
 }

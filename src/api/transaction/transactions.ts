@@ -6,30 +6,30 @@ import { fenceOf, tableOfKey } from '../../services/requests/keyLayout.ts';
 import { Coordinator } from '../../services/transactions/coordinator.ts';
 import { Ledger } from '../../services/transactions/ledger.ts';
 import type { FindLedger } from '../../services/transactions/ledger.ts';
-import { Stamps } from '../../services/transactions/stamps.ts';
+import { TimestampGenerator } from '../../services/transactions/timestampGenerator.ts';
 import { StepClient } from '../../services/transactions/stepClient.ts';
-import type { Part, Shape } from '../../services/transactions/steps.ts';
-import { Sweep } from '../../services/transactions/sweep.ts';
-import { sleep } from '../../world/clock.ts';
-import { hasRemains, lastVersion } from '../backup/remains.ts';
+import type { TransactionPart, TableShape } from '../../services/transactions/steps.ts';
+import { TransactionSweeper } from '../../services/transactions/sweeper.ts';
+import { sleep } from '../../platform/clock.ts';
+import { hasDataToPreserve, finalTableVersion } from '../backup/deletedTables.ts';
 import type { Context } from '../context.ts';
-import { notOfStrong, notThere } from '../errors.ts';
-import { gone } from '../jobs/fence.ts';
+import { unsupportedOnStrongTable, resourceNotFound } from '../errors.ts';
+import { deletedFence } from '../jobs/fence.ts';
 import { isStrong } from '../table/replication.ts';
 import { indexingOf } from '../indexes/indexing.ts';
 import type { Table } from '../table/table.ts';
 import { isServed } from '../table/tables.ts';
 
-const sweepMs = 1_000;
+const recoveryIntervalMs = 1_000;
 
 /** The table may have changed since the request was admitted. */
-function toPrepare(table: Table | undefined): Table {
-  if (table === undefined || !isServed(table)) throw notThere();
-  if (isStrong(table)) throw notOfStrong('Transactions are');
+function requireTransactable(table: Table | undefined): Table {
+  if (table === undefined || !isServed(table)) throw resourceNotFound();
+  if (isStrong(table)) throw unsupportedOnStrongTable('Transactions are');
   return table;
 }
 
-export function transactionsOf(
+export function createTransactionServices(
   {
     items,
     tables,
@@ -37,40 +37,44 @@ export function transactionsOf(
     clock,
     nowMs,
   }: Pick<Context, 'items' | 'tables' | 'groups' | 'clock' | 'nowMs'>,
-  failed: (error: unknown) => void,
+  onError: (error: unknown) => void,
 ): Context['transactions'] {
   // If tables have no dedicated groups, the ledger is stored in the first shared group.
-  const find: FindLedger = (isNeeded) => groups?.ledger(isNeeded) ?? Promise.resolve([1]);
-  const tableOf = (part: Part, isStale: boolean): Promise<Table | undefined> =>
-    tables.withId(part.table, tableOfKey(part.key), isStale);
+  const findLedger: FindLedger = (isNeeded) =>
+    groups?.ledgerGroupNumbers(isNeeded) ?? Promise.resolve([1]);
+  const tableOf = (part: TransactionPart, isStale: boolean): Promise<Table | undefined> =>
+    tables.findById(part.table, tableOfKey(part.key), isStale);
   /** Finds a deleted table whose final backup or stream has yet to be archived. */
-  const leaving = async (part: Part): Promise<Table | undefined> => {
+  const findDeletingTable = async (part: TransactionPart): Promise<Table | undefined> => {
     const table = await tables.find(part.table);
-    if (table?.id !== tableOfKey(part.key) || !hasRemains(table)) return undefined;
+    if (table?.id !== tableOfKey(part.key) || !hasDataToPreserve(table)) return undefined;
     const fence = await items.get(fenceOf(part.key), false, items.groupOf(part.key));
-    return Number(fence) === gone ? undefined : { ...table, version: lastVersion(table) };
+    return Number(fence) === deletedFence
+      ? undefined
+      : { ...table, version: finalTableVersion(table) };
   };
-  const shapeIn = (table: Table, { key }: Part): Shape => ({
+  const shapeForTable = (table: Table, { key }: TransactionPart): TableShape => ({
     version: table.version ?? 0,
     indexing: indexingOf(table, key, nowMs()),
   });
   const steps = new StepClient(items, clock);
-  const ledger = new Ledger(find, steps, clock);
+  const ledger = new Ledger(findLedger, steps, clock);
   const coordinator = new Coordinator({
     steps,
     ledger,
     clock,
-    stamps: new Stamps(nowMs),
+    stamps: new TimestampGenerator(nowMs),
     shapeOf: async (part, isStale) => {
-      const table = (await tableOf(part, isStale)) ?? (await leaving(part));
-      return table && shapeIn(table, part);
+      const table = (await tableOf(part, isStale)) ?? (await findDeletingTable(part));
+      return table && shapeForTable(table, part);
     },
-    shapeToPrepare: async (part, isStale) => shapeIn(toPrepare(await tableOf(part, isStale)), part),
+    shapeToPrepare: async (part, isStale) =>
+      shapeForTable(requireTransactable(await tableOf(part, isStale)), part),
   });
   return {
     steps,
     coordinator,
-    sweep: new Sweep({ items, steps, ledger, coordinator, clock, failed }),
+    sweep: new TransactionSweeper({ items, steps, ledger, coordinator, clock, onError }),
   };
 }
 
@@ -81,6 +85,6 @@ export async function runTransactionRecovery(
 ): Promise<void> {
   while (!signal.aborted) {
     await transactions.sweep.pass();
-    await sleep(clock, sweepMs, signal);
+    await sleep(clock, recoveryIntervalMs, signal);
   }
 }

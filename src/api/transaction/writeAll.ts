@@ -1,23 +1,23 @@
 /** Write transactions, shared by TransactWriteItems and ExecuteTransaction. */
-import { changeText, outcomeOf } from '../../item/change.ts';
+import { encodeChange, evaluateChange } from '../../item/change.ts';
 import type { Change } from '../../item/change.ts';
-import { attributesJson } from '../../item/json.ts';
+import { attributesToJson } from '../../item/json.ts';
 import { isObject } from '../../item/jsonTypes.ts';
 import { attributesBytes } from '../../item/size.ts';
-import { readStored } from '../../item/storedText.ts';
+import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
-import type { Outcome, WriteAsk, WritePart } from '../../services/transactions/coordinator.ts';
+import type { Outcome, WriteRequest, WritePart } from '../../services/transactions/coordinator.ts';
 import type { Vote } from '../../services/transactions/steps.ts';
-import { ageFromNow } from '../../world/age.ts';
+import { ageFromNow } from '../../platform/age.ts';
 import {
-  consumedByAll,
-  doubled,
-  isTold,
+  consumedCapacityByTable,
+  transactionalUnits,
+  shouldReportCapacity,
   unitsOfTable,
-  wantedCapacity,
+  requestedCapacityDetail,
   writeUnits,
 } from '../capacity/capacity.ts';
-import type { Units, Wanted } from '../capacity/capacity.ts';
+import type { Units, CapacityDetail } from '../capacity/capacity.ts';
 import type { Context } from '../context.ts';
 import {
   ApiError,
@@ -31,17 +31,17 @@ import {
   validation,
 } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { chargeIndexes, chargesIndexes } from '../capacity/indexCharges.ts';
+import { chargeIndexes, needsIndexCharges } from '../capacity/indexCharges.ts';
 import { unitsOfWrite } from '../capacity/indexUnits.ts';
-import { collectionsOf, wantsCollection } from '../items/itemCollection.ts';
-import { Meter, unlessThrottled } from '../capacity/metering.ts';
+import { collectionMetricsByTable, wantsCollectionMetrics } from '../items/itemCollection.ts';
+import { Meter, rethrowUnlessThrottled } from '../capacity/metering.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { transactionBytesMax } from '../input/limits.ts';
-import { byTable, membersOf, payFor } from './members.ts';
-import type { Asked, Member, Paid } from './members.ts';
-import { unitsOfRead } from './readAll.ts';
+import { unitsByTable, resolveMembers, chargeMembers } from './members.ts';
+import type { MemberRequest, TransactionMember, ChargedMember } from './members.ts';
+import { transactionReadUnits } from './readAll.ts';
 
-export interface Write {
+export interface TransactionWrite {
   readonly key: string;
   readonly change: Change;
   /** Only the condition of `change` is evaluated, and nothing is written. */
@@ -53,12 +53,12 @@ export interface Write {
   readonly attributes: Attributes;
 }
 
-type PaidWrite = Member<Write> & Paid;
+type ChargedWrite = TransactionMember<TransactionWrite> & ChargedMember;
 
-const itemBytes = ({ change }: Write): number =>
+const itemBytes = ({ change }: TransactionWrite): number =>
   change.kind === 'put' ? attributesBytes(change.item) : 0;
-const itemIn = (seen: string | null | undefined): Attributes | undefined =>
-  typeof seen === 'string' ? readStored(seen) : undefined;
+const decodeOldItem = (stored: string | null | undefined): Attributes | undefined =>
+  typeof stored === 'string' ? decodeStoredItem(stored) : undefined;
 
 /** No operation reads anything that is nested more deeply than this. */
 const levelsMax = 100;
@@ -66,40 +66,40 @@ const levelsMax = 100;
 /**
  * Serializes JSON canonically, because a client that retries a request may reorder its properties.
  */
-function contentOf(json: unknown, levels = levelsMax): string {
+function canonicalText(json: unknown, levels = levelsMax): string {
   if (levels === 0) return '';
-  if (Array.isArray(json)) return `[${json.map((each) => contentOf(each, levels - 1)).join()}]`;
+  if (Array.isArray(json)) return `[${json.map((each) => canonicalText(each, levels - 1)).join()}]`;
   if (!isObject(json)) return typeof json === 'string' ? `${json.length}"${json}` : String(json);
   const names = Object.keys(json).sort();
-  return `{${names.map((name) => contentOf(name) + contentOf(json[name], levels - 1)).join()}}`;
+  return `{${names.map((name) => canonicalText(name) + canonicalText(json[name], levels - 1)).join()}}`;
 }
 
-function requestOf(given: Parameters): WriteAsk['request'] {
-  const token = given.text('ClientRequestToken');
+function idempotentRequestOf(input: Parameters): WriteRequest['request'] {
+  const token = input.text('ClientRequestToken');
   if (token === undefined) return undefined;
   // Omit default values, so that the result matches that of earlier versions, which compare only
   // the items.
-  const told = ['ReturnConsumedCapacity', 'ReturnItemCollectionMetrics']
-    .map((name) => given.text(name) ?? 'NONE')
+  const nonDefaults = ['ReturnConsumedCapacity', 'ReturnItemCollectionMetrics']
+    .map((name) => input.text(name) ?? 'NONE')
     .filter((capacityLevel) => capacityLevel !== 'NONE');
-  const items = [given.list('TransactItems'), given.list('TransactStatements')];
-  return { token, content: contentOf([...items, ...told]) };
+  const items = [input.list('TransactItems'), input.list('TransactStatements')];
+  return { token, content: canonicalText([...items, ...nonDefaults]) };
 }
 
 function partOf(
   context: Context,
-  { table, key, change, isCheck, returnsOldOnFailure, toll }: PaidWrite,
-  capacityLevel: Wanted,
+  { table, key, change, isCheck, returnsOldOnFailure, toll }: ChargedWrite,
+  capacityLevel: CapacityDetail,
 ): WritePart {
   // The capacity that indexes consume depends on the old item.
   const isMetered =
     table.local !== undefined ||
-    (table.global !== undefined && isTold(capacityLevel)) ||
-    chargesIndexes(context, table);
+    (table.global !== undefined && shouldReportCapacity(capacityLevel)) ||
+    needsIndexCharges(context, table);
   return {
     table: table.name,
     key,
-    change: changeText(change),
+    change: encodeChange(change),
     isCheck,
     toll,
     tellsSeen: returnsOldOnFailure || isMetered,
@@ -109,72 +109,80 @@ function partOf(
 type Images = readonly [after: Attributes | undefined, before: Attributes | undefined];
 
 /** Returns undefined if the group did not return the old item, or if nothing is written. */
-function imagesOf({ change, isCheck }: PaidWrite, vote: Vote): Images | undefined {
+function imagesOf({ change, isCheck }: ChargedWrite, vote: Vote): Images | undefined {
   if (vote.is !== 'yes' || vote.seen === undefined || isCheck) return undefined;
-  const before = itemIn(vote.seen);
-  const outcome = outcomeOf(change, before, { isDone: true });
+  const before = decodeOldItem(vote.seen);
+  const outcome = evaluateChange(change, before, { isDone: true });
   return [outcome.kind === 'changed' ? outcome.item : before, before];
 }
 
-function unitsOf(write: PaidWrite, vote: Vote): Units {
+function unitsOf(write: ChargedWrite, vote: Vote): Units {
   const images = imagesOf(write, vote);
   if (images === undefined) return 2 * writeUnits('bytes' in vote ? vote.bytes : 0);
   const [after, before] = images;
-  return doubled(unitsOfWrite(write.table, before, after));
+  return transactionalUnits(unitsOfWrite(write.table, before, after));
 }
 
-function errorOf({ transactions }: Context, write: PaidWrite, vote: Vote): ApiError | undefined {
+function cancellationReason(
+  { transactions }: Context,
+  write: ChargedWrite,
+  vote: Vote,
+): ApiError | undefined {
   switch (vote.is) {
     case 'yes':
       return undefined;
     case 'failed': {
-      const before = write.returnsOldOnFailure ? itemIn(vote.seen) : undefined;
+      const before = write.returnsOldOnFailure ? decodeOldItem(vote.seen) : undefined;
       return write.isInsert === true
         ? duplicateItem()
-        : conditionFailed(before && attributesJson(before));
+        : conditionFailed(before && attributesToJson(before));
     }
     case 'invalid':
       return validation(vote.why);
     case 'throttled':
-      return write.unpaid();
+      return write.onThrottled();
     case 'locked':
-      transactions.sweep.suspect({ table: write.table.name, key: write.key }, vote.by);
+      transactions.sweep.reportLock({ table: write.table.name, key: write.key }, vote.by);
       return transactionConflict();
     case 'late':
       return transactionConflict();
   }
 }
 
-function cancellation(
+function cancellationError(
   context: Context,
-  writes: readonly PaidWrite[],
+  writes: readonly ChargedWrite[],
   votes: readonly Vote[],
 ): ApiError {
   // A `late` vote, for a timestamp that is too old, is internal to the protocol. Report it only if
   // no other item failed.
-  const hasOther = votes.some(({ is }) => is !== 'yes' && is !== 'late');
+  const hasOtherFailure = votes.some(({ is }) => is !== 'yes' && is !== 'late');
   return transactionCancelled(
     votes.map((vote, i) =>
-      hasOther && vote.is === 'late' ? undefined : errorOf(context, writes[i]!, vote),
+      hasOtherFailure && vote.is === 'late'
+        ? undefined
+        : cancellationReason(context, writes[i]!, vote),
     ),
   );
 }
 
 /** Charges for a retry of a completed transaction, which costs as much as reading its items. */
-async function consumedAgain(
+async function chargeForRetry(
   context: Context,
-  writes: readonly Member[],
-  capacityLevel: Wanted,
+  writes: readonly TransactionMember[],
+  capacityLevel: CapacityDetail,
 ): Promise<Json> {
   // The transaction is applied, so a failed read must not become an error that says otherwise.
   const sizeUnknown = (error: unknown): null => {
-    context.failed(error);
+    context.reportError(error);
     return null;
   };
   const found = await Promise.all(
     writes.map(({ key }) => context.items.get(key, false).catch(sizeUnknown)),
   );
-  const units = found.map((text) => unitsOfRead(attributesBytes(itemIn(text) ?? new Map())));
+  const units = found.map((text) =>
+    transactionReadUnits(attributesBytes(decodeOldItem(text) ?? new Map())),
+  );
   const meters = new Map<string, Meter>();
   for (const [i, { table, attributes }] of writes.entries()) {
     const meter = new Meter(context, { table, kind: 'read', key: attributes });
@@ -183,11 +191,13 @@ async function consumedAgain(
   }
   // Pay now. With no later read to settle it, the debt would grow while the table's capacity goes
   // unused. A payment may wait for tokens, so each table makes only one, and they run concurrently.
-  await Promise.all([...meters.values()].map((each) => each.checkPaidUp().catch(unlessThrottled)));
-  return consumedByAll(capacityLevel, byTable(writes, units), 'ReadCapacityUnits');
+  await Promise.all(
+    [...meters.values()].map((each) => each.checkNotOverdrawn().catch(rethrowUnlessThrottled)),
+  );
+  return consumedCapacityByTable(capacityLevel, unitsByTable(writes, units), 'ReadCapacityUnits');
 }
 
-function refuseKnown({ is }: Outcome): void {
+function rejectTokenConflict({ is }: Outcome): void {
   if (is === 'mismatch') throw tokenMismatch();
   if (is === 'running') throw transactionInProgress();
 }
@@ -197,64 +207,66 @@ function refuseKnown({ is }: Outcome): void {
  * retry of a completed transaction must not fail because the original used up the capacity, or
  * because the table has changed.
  */
-async function unlessDone(
+async function rethrowUnlessCompleted(
   { transactions }: Context,
-  given: Parameters,
+  input: Parameters,
   error: unknown,
 ): Promise<undefined> {
-  const request = error instanceof ApiError ? requestOf(given) : undefined;
-  const earlier = request && (await transactions.coordinator.earlier(request));
+  const request = error instanceof ApiError ? idempotentRequestOf(input) : undefined;
+  const earlier = request && (await transactions.coordinator.findEarlierOutcome(request));
   if (earlier === undefined) throw error;
-  refuseKnown(earlier);
+  rejectTokenConflict(earlier);
 }
 
-async function admitted(
+async function admitWrites(
   context: Context,
-  members: readonly Member<Write>[],
-): Promise<readonly PaidWrite[]> {
+  members: readonly TransactionMember<TransactionWrite>[],
+): Promise<readonly ChargedWrite[]> {
   const bytes = members.reduce(
     (sum, each) => sum + itemBytes(each) + attributesBytes(each.change.values),
     0,
   );
   if (bytes > transactionBytesMax) throw transactionTooLarge();
-  const minUnitsOf = (write: Write): number => 2 * writeUnits(itemBytes(write));
-  return payFor(context, members, { kind: 'write', minUnitsOf });
+  const minUnitsOf = (write: TransactionWrite): number => 2 * writeUnits(itemBytes(write));
+  return chargeMembers(context, members, { kind: 'write', minUnitsOf });
 }
 
 /** Returns the response fields for consumed capacity and item collection metrics. */
-export async function writeAll(
+export async function runWriteTransaction(
   context: Context,
-  asked: readonly Asked<Write>[],
-  given: Parameters,
+  requests: readonly MemberRequest<TransactionWrite>[],
+  input: Parameters,
 ): Promise<Json> {
   const ageMs = ageFromNow(context);
-  const capacityLevel = wantedCapacity(given);
-  const orDone = (error: unknown): Promise<undefined> => unlessDone(context, given, error);
-  const members = await membersOf(context, asked).catch(orDone);
+  const capacityLevel = requestedCapacityDetail(input);
+  const ignoreIfCompleted = (error: unknown): Promise<undefined> =>
+    rethrowUnlessCompleted(context, input, error);
+  const members = await resolveMembers(context, requests).catch(ignoreIfCompleted);
   if (members === undefined) return {};
-  const writes = await admitted(context, members).catch(orDone);
-  if (writes === undefined) return consumedAgain(context, members, capacityLevel);
+  const writes = await admitWrites(context, members).catch(ignoreIfCompleted);
+  if (writes === undefined) return chargeForRetry(context, members, capacityLevel);
   const outcome = await context.transactions.coordinator.write({
     parts: writes.map((write) => partOf(context, write, capacityLevel)),
-    request: requestOf(given),
+    request: idempotentRequestOf(input),
     ageMs,
   });
   if (!('votes' in outcome)) {
-    for (const { meter } of writes) meter.giveBack();
-    refuseKnown(outcome);
-    return consumedAgain(context, writes, capacityLevel);
+    for (const { meter } of writes) meter.refund();
+    rejectTokenConflict(outcome);
+    return chargeForRetry(context, writes, capacityLevel);
   }
   const units = writes.map((write, i) => unitsOf(write, outcome.votes[i]!));
   for (const [i, { settle }] of writes.entries()) settle(unitsOfTable(units[i]!));
-  if (outcome.is === 'cancelled') throw cancellation(context, writes, outcome.votes);
+  if (outcome.is === 'cancelled') throw cancellationError(context, writes, outcome.votes);
   for (const { table, key } of writes) if (table.global !== undefined) context.feed.wake(key);
   for (const { table } of writes) context.regions.wake(table);
   for (const [i, write] of writes.entries())
-    if (chargesIndexes(context, write.table))
+    if (needsIndexCharges(context, write.table))
       chargeIndexes(context, write.table, units[i]!, imagesOf(write, outcome.votes[i]!) ?? []);
-  const collected = writes.filter(({ isCheck }) => !isCheck);
+  const modifications = writes.filter(({ isCheck }) => !isCheck);
   return {
-    ...(isTold(capacityLevel) && consumedByAll(capacityLevel, byTable(writes, units), 'WriteCapacityUnits')),
-    ...(wantsCollection(given) && collectionsOf(collected)),
+    ...(shouldReportCapacity(capacityLevel) &&
+      consumedCapacityByTable(capacityLevel, unitsByTable(writes, units), 'WriteCapacityUnits')),
+    ...(wantsCollectionMetrics(input) && collectionMetricsByTable(modifications)),
   };
 }

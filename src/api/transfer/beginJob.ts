@@ -6,10 +6,10 @@
  * starts no second job.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { bucketFault, prefixFault } from '../../services/backup/buckets.ts';
+import { bucketNameProblem, keyPrefixProblem } from '../../services/backup/buckets.ts';
 import { newBackupId } from '../backup/backups.ts';
 import type { Context } from '../context.ts';
-import { ApiError, invalidValues, notYet, validation } from '../errors.ts';
+import { ApiError, invalidValues, notSupported, validation } from '../errors.ts';
 import type { Json } from '../errors.ts';
 import { inputs } from '../input/inputs.ts';
 import type { Parameters } from '../input/parameters.ts';
@@ -21,7 +21,7 @@ const requestLengthMax = 64 << 10;
 /** Leaves space for the names of the files that are written under the prefix. */
 const writtenPrefixBytesMax = 500;
 
-export interface Beginning {
+export interface JobStartOptions {
   readonly kind: JobKind;
   readonly operation: string;
   /** The error for an idempotency token that was used before with different parameters. */
@@ -29,7 +29,7 @@ export interface Beginning {
   /** Validates the request against its table, without side effects. */
   readonly plan: () => Promise<Pick<Job, 'table' | 'source'>>;
   /** Adds the job to the table's metadata. Must be idempotent. */
-  readonly tellTable: (job: Job) => Promise<void>;
+  readonly registerWithTable: (job: Job) => Promise<void>;
 }
 
 export function checkBuckets({ archive }: Context): void {
@@ -40,38 +40,43 @@ export function checkBuckets({ archive }: Context): void {
   );
 }
 
-/** Validates an S3 location. `prefix` names the parameter that holds the key prefix. */
-export function checkPlace(place: Parameters, prefix: string, isWritten: boolean): void {
-  const [bucket = '', key = ''] = [place.text('S3Bucket'), place.text(prefix)];
-  const [ofBucket, ofKey] = [bucketFault(bucket), prefixFault(key)];
-  if (ofBucket !== undefined) throw invalidValues(`S3Bucket: ${ofBucket}`);
-  if (ofKey !== undefined) throw invalidValues(`${prefix}: ${ofKey}`);
+/** Validates an S3 location. `prefixParameter` names the parameter that holds the key prefix. */
+export function checkS3Location(
+  location: Parameters,
+  prefixParameter: string,
+  isWritten: boolean,
+): void {
+  const [bucket = '', key = ''] = [location.text('S3Bucket'), location.text(prefixParameter)];
+  const [bucketProblem, prefixProblem] = [bucketNameProblem(bucket), keyPrefixProblem(key)];
+  if (bucketProblem !== undefined) throw invalidValues(`S3Bucket: ${bucketProblem}`);
+  if (prefixProblem !== undefined) throw invalidValues(`${prefixParameter}: ${prefixProblem}`);
   if (isWritten && Buffer.byteLength(key) > writtenPrefixBytesMax)
-    throw invalidValues(`${prefix}: it has more than ${writtenPrefixBytesMax} bytes`);
-  for (const name of ['S3SseAlgorithm', 'S3SseKmsKeyId']) if (place.has(name)) throw notYet(name);
+    throw invalidValues(`${prefixParameter}: it has more than ${writtenPrefixBytesMax} bytes`);
+  for (const name of ['S3SseAlgorithm', 'S3SseKmsKeyId'])
+    if (location.has(name)) throw notSupported(name);
 }
 
 /**
  * Rejects unsupported formats. `names` lists the parameters that specify a format or compression.
  */
-export function checkFormats(given: Parameters, names: readonly string[]): void {
+export function checkFormats(input: Parameters, names: readonly string[]): void {
   for (const name of names)
-    if (given.text(name) === 'ION' || given.text(name) === 'ZSTD')
-      throw notYet(`${name} ${given.text(name)}`);
+    if (input.text(name) === 'ION' || input.text(name) === 'ZSTD')
+      throw notSupported(`${name} ${input.text(name)}`);
 }
 
-export const begun = (job: Job): Job =>
+export const markStarted = (job: Job): Job =>
   job.status === 'NEW' ? { ...job, status: 'IN_PROGRESS' } : job;
 
 /**
  * Returns the request as it would be read back from the job's record, so that the two can be
  * compared.
  */
-function requestIn(given: Parameters, operation: string): Json {
+function normalizeRequest(input: Parameters, operation: string): Json {
   const names = [...inputs.get(operation)!.members.keys()];
   let text: string | undefined;
   try {
-    text = JSON.stringify(Object.fromEntries(names.map((name) => [name, given.object(name)])));
+    text = JSON.stringify(Object.fromEntries(names.map((name) => [name, input.object(name)])));
   } catch (error) {
     // Unknown members are not validated, so their nesting can overflow the stack.
     if (!(error instanceof RangeError)) throw error;
@@ -81,28 +86,37 @@ function requestIn(given: Parameters, operation: string): Json {
   return JSON.parse(text) as Json;
 }
 
-async function recorded(context: Context, request: Json, o: Beginning): Promise<Job> {
+async function findOrCreateJob(
+  context: Context,
+  request: Json,
+  options: JobStartOptions,
+): Promise<Job> {
   const records = new JobRecords(context);
-  const { kind } = o;
+  const { kind } = options;
   for (;;) {
-    const { tokenRecord, job: first } = await records.withToken({ kind, request });
-    if (first !== undefined && !isDeepStrictEqual(first.request, request)) throw o.conflict();
-    if (first !== undefined) return first;
+    const { tokenRecord, job: existing } = await records.findByToken({ kind, request });
+    if (existing !== undefined && !isDeepStrictEqual(existing.request, request))
+      throw options.conflict();
+    if (existing !== undefined) return existing;
     const [id, startMs] = [newBackupId(context), context.nowMs()];
-    const job: Job = { kind, id, request, status: 'NEW', startMs, ...(await o.plan()) };
+    const job: Job = { kind, id, request, status: 'NEW', startMs, ...(await options.plan()) };
     if (await records.add(job, tokenRecord)) return job;
   }
 }
 
-export async function beginJob(context: Context, given: Parameters, o: Beginning): Promise<Job> {
+export async function beginJob(
+  context: Context,
+  input: Parameters,
+  options: JobStartOptions,
+): Promise<Job> {
   const records = new JobRecords(context);
-  const job = await recorded(context, requestIn(given, o.operation), o);
+  const job = await findOrCreateJob(context, normalizeRequest(input, options.operation), options);
   if (job.status !== 'NEW') return job;
-  await o.tellTable(job).catch(async (error: unknown) => {
+  await options.registerWithTable(job).catch(async (error: unknown) => {
     // After any other error, it is unknown whether the job was registered, so its record must stay.
     if (error instanceof ApiError) await records.remove(job);
     throw error;
   });
-  await records.update(job, begun);
-  return begun(job);
+  await records.update(job, markStarted);
+  return markStarted(job);
 }

@@ -4,7 +4,7 @@ import type { Json } from '../errors.ts';
 import type { Table } from '../table/table.ts';
 import { CsvRows, fieldsOfLine } from './csvRows.ts';
 import type { Row } from './csvRows.ts';
-import { BrokenFile } from './inputLines.ts';
+import { UnreadableFileError } from './inputLines.ts';
 import type { Line } from './inputLines.ts';
 
 /** `json` has the form of a line of DynamoDB JSON. `length` estimates its memory. */
@@ -22,7 +22,7 @@ export interface CsvFormat {
 const delimiters = [',', ';', '\t', '|'];
 /** Spreadsheets write this line above the header. */
 const delimiterLine = /^sep=([,;:|\t ])$/i;
-const shownColumnsMax = 8;
+const listedColumnsMax = 8;
 
 const quoted = (text: string): string => JSON.stringify(text.slice(0, 40));
 const isBlank = (text: string): boolean => text.trim() === '';
@@ -36,19 +36,20 @@ function delimiterFor(header: string, keys: readonly string[]): string | undefin
 
 function headerFault(header: readonly string[], keys: readonly string[]): string | undefined {
   const seen = new Set<string>();
-  const twice = header.find((name) => name !== '' && seen.size === seen.add(name).size);
-  if (twice !== undefined) return `the header has the column ${quoted(twice)} twice`;
+  const duplicate = header.find((name) => name !== '' && seen.size === seen.add(name).size);
+  if (duplicate !== undefined) return `the header has the column ${quoted(duplicate)} twice`;
   const key = keys.find((name) => !seen.has(name));
   if (key === undefined) return undefined;
-  const lacks = `the header has no column for the key ${quoted(key)}`;
+  const problem = `the header has no column for the key ${quoted(key)}`;
   const similar = header.find((name) => name.trim().toLowerCase() === key.toLowerCase());
   if (similar !== undefined)
-    return `${lacks}; names must match exactly, so rename ${quoted(similar)}`;
-  if (header.some((name) => name.includes('\0'))) return `${lacks}; save the file as UTF-8`;
-  const other = header.length === 1 ? delimiterFor(header[0]!, keys) : undefined;
-  if (other !== undefined) return `${lacks}; set Delimiter to ${quoted(other)}`;
-  const shown = header.slice(0, shownColumnsMax).map(quoted).join(', ');
-  return `${lacks}; begin the file with its column names, or set HeaderList and Delimiter. Found: ${shown}`;
+    return `${problem}; names must match exactly, so rename ${quoted(similar)}`;
+  if (header.some((name) => name.includes('\0'))) return `${problem}; save the file as UTF-8`;
+  const suggestedDelimiter = header.length === 1 ? delimiterFor(header[0]!, keys) : undefined;
+  if (suggestedDelimiter !== undefined)
+    return `${problem}; set Delimiter to ${quoted(suggestedDelimiter)}`;
+  const columnList = header.slice(0, listedColumnsMax).map(quoted).join(', ');
+  return `${problem}; begin the file with its column names, or set HeaderList and Delimiter. Found: ${columnList}`;
 }
 
 export class CsvRecords {
@@ -74,7 +75,7 @@ export class CsvRecords {
       // Spreadsheets write an empty row as its delimiters.
       if ('fields' in row && row.fields.every(isBlank)) continue;
       const isHeader = this.#header === undefined && this.#format.header === undefined;
-      this.#header ??= this.#checkedHeader(row);
+      this.#header ??= this.#validateHeader(row);
       if (!isHeader) yield this.#recordOf(row, this.#header);
     }
   }
@@ -92,24 +93,25 @@ export class CsvRecords {
     return [];
   }
 
-  #checkedHeader(row: Row): readonly string[] {
+  #validateHeader(row: Row): readonly string[] {
     const header = this.#format.header ?? ('fields' in row ? row.fields : []);
     const isUnreadable = this.#format.header === undefined && 'fault' in row;
     const fault = isUnreadable ? row.fault : headerFault(header, this.#keys);
-    if (fault !== undefined) throw new BrokenFile(fault, row.line);
+    if (fault !== undefined) throw new UnreadableFileError(fault, row.line);
     // Spreadsheets pad every row to the widest one.
     return header.slice(0, header.findLastIndex((name) => name !== '') + 1);
   }
 
   #recordOf(row: Row, header: readonly string[]): InputRecord {
     const { line } = row;
-    const faulty = (fault: string): InputRecord => ({ line, length: 0, fault });
-    if ('fault' in row) return faulty(row.fault);
+    const invalidRecord = (fault: string): InputRecord => ({ line, length: 0, fault });
+    if ('fault' in row) return invalidRecord(row.fault);
     const { fields } = row;
     if (fields.length < header.length || fields.slice(header.length).some(Boolean))
-      return faulty(`it has ${fields.length} columns, but the header has ${header.length}`);
+      return invalidRecord(`it has ${fields.length} columns, but the header has ${header.length}`);
     const unnamed = header.findIndex((name, i) => name === '' && fields[i] !== '');
-    if (unnamed >= 0) return faulty(`column ${unnamed + 1} has a value, but no name in the header`);
+    if (unnamed >= 0)
+      return invalidRecord(`column ${unnamed + 1} has a value, but no name in the header`);
     const filled = header.map((name, i) => [name, fields[i]!] as const).filter(([, text]) => text);
     const Item = Object.fromEntries(
       filled.map(([name, text]) => [name, { [this.#types.get(name) ?? 'S']: text }]),

@@ -3,7 +3,7 @@
  * lines that it seemed to include are read again as separate rows.
  */
 import { parse } from 'csv-parse/sync';
-import { BrokenFile, notUtf8 } from './inputLines.ts';
+import { UnreadableFileError, notUtf8 } from './inputLines.ts';
 import type { Line } from './inputLines.ts';
 
 export type Row = { readonly line: number } & (
@@ -69,7 +69,7 @@ export class CsvRows {
         continue;
       }
       if ((this.#reread += length - first.text.length) > rereadMax)
-        throw new BrokenFile('too many quoted fields are not closed', first.number);
+        throw new UnreadableFileError('too many quoted fields are not closed', first.number);
       yield { line: first.number, fault: badQuotes };
       while (all.length > 1) stack.push(all.pop()!);
     }

@@ -3,12 +3,12 @@
  *
  * Invariant: it selects the same items as the equivalent `Query` or `Scan`.
  */
-import { holds } from '../../item/expressions/evaluate.ts';
-import { keyTests } from '../../item/expressions/keyCondition.ts';
-import { projected } from '../../item/expressions/project.ts';
+import { evaluateCondition } from '../../item/expressions/evaluate.ts';
+import { parseKeyTests } from '../../item/expressions/keyCondition.ts';
+import { projectItem } from '../../item/expressions/project.ts';
 import type { Attributes } from '../../item/value.ts';
-import { checkExpressions, expressionsOf } from '../input/expressionParameters.ts';
-import { shownIn } from '../items/itemsRead.ts';
+import { checkExpressions, readExpressions } from '../input/expressionParameters.ts';
+import { parseSelection } from '../items/itemsRead.ts';
 import { checkKeyCondition } from '../operation/query.ts';
 import { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
@@ -20,22 +20,23 @@ const placeholders = ['ExpressionAttributeNames', 'ExpressionAttributeValues'];
 export type ExportFilter = (item: Attributes) => Attributes | undefined;
 
 /** Throws if the filter is invalid for this table. */
-export function exportFilter(request: Parameters, table: Table): ExportFilter {
-  const asked = request.inner('FilterSpecification') ?? new Parameters({});
-  const given = asked.only([...expressionNames, ...placeholders]);
-  checkExpressions(given, expressionNames);
-  const all = expressionsOf(given);
-  const text = given.text('KeyConditionExpression');
-  const ofKeys =
-    text === undefined ? undefined : all.expressions.condition('KeyConditionExpression', text);
-  const selection = shownIn(given, all, 'QueryFilter');
+export function parseExportFilter(request: Parameters, table: Table): ExportFilter {
+  const specification = request.nested('FilterSpecification') ?? new Parameters({});
+  const input = specification.pick([...expressionNames, ...placeholders]);
+  checkExpressions(input, expressionNames);
+  const parsed = readExpressions(input);
+  const text = input.text('KeyConditionExpression');
+  const keyExpression =
+    text === undefined ? undefined : parsed.expressions.condition('KeyConditionExpression', text);
+  const selection = parseSelection(input, parsed, 'QueryFilter');
   const { filter, paths, values } = selection;
-  all.expressions.finish();
-  if (ofKeys !== undefined)
-    checkKeyCondition(given, table, { tests: keyTests(ofKeys, values), selection });
-  const conditions = [ofKeys, filter].filter((each) => each !== undefined);
+  parsed.expressions.finish();
+  if (keyExpression !== undefined)
+    checkKeyCondition(input, table, { tests: parseKeyTests(keyExpression, values), selection });
+  const conditions = [keyExpression, filter].filter((each) => each !== undefined);
   return (item) => {
-    if (!conditions.every((condition) => holds(condition, { item, values }))) return undefined;
-    return paths === undefined ? item : projected(item, paths);
+    if (!conditions.every((condition) => evaluateCondition(condition, { item, values })))
+      return undefined;
+    return paths === undefined ? item : projectItem(item, paths);
   };
 }

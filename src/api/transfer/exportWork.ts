@@ -8,22 +8,22 @@
 import { hash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { attributesJson } from '../../item/json.ts';
+import { attributesToJson } from '../../item/json.ts';
 import { attributesBytes } from '../../item/size.ts';
-import { readStored } from '../../item/storedText.ts';
+import { decodeStoredItem } from '../../item/storedText.ts';
 import { tableChanges } from '../../services/backup/tableChanges.ts';
-import { archiveOf, untilArchived } from '../backup/backups.ts';
+import { archiveOf, waitUntilArchived } from '../backup/backups.ts';
 import type { Context } from '../context.ts';
 import type { Json } from '../errors.ts';
 import { keyAttributes } from '../table/itemKeys.ts';
 import { Parameters } from '../input/parameters.ts';
 import type { Table } from '../table/table.ts';
 import { arnOf, regionInArn, withRegion } from '../table/tableArn.ts';
-import { idOf } from '../tableDescription.ts';
-import { exportFilter } from './exportFilter.ts';
+import { tableUuid } from '../tableDescription.ts';
+import { parseExportFilter } from './exportFilter.ts';
 import { jobArn } from './job.ts';
-import type { Ending, Job, JobRun } from './job.ts';
-import { exportFolder, exportType, exportView, folderIn } from './jobDescriptions.ts';
+import type { JobResult, Job, JobRun } from './job.ts';
+import { exportFolder, exportType, exportView, outputFolder } from './jobDescriptions.ts';
 import { JobRecords } from './jobRecords.ts';
 
 /** The uncompressed length of a data file, which is built in memory. */
@@ -37,32 +37,32 @@ interface Line {
 }
 
 async function* fullLines({ context, job, table, signal }: JobRun): AsyncGenerator<Line> {
-  const filter = exportFilter(new Parameters(job.request), table);
+  const filter = parseExportFilter(new Parameters(job.request), table);
   for await (const text of archiveOf(context).history.items(job.source!.point, signal)) {
-    const item = filter(readStored(text));
+    const item = filter(decodeStoredItem(text));
     if (item !== undefined)
-      yield { json: { Item: attributesJson(item) }, bytes: attributesBytes(item) };
+      yield { json: { Item: attributesToJson(item) }, bytes: attributesBytes(item) };
   }
 }
 
 function keysIn(table: Table, text: string): Json {
-  const item = readStored(text);
-  return attributesJson(new Map(keyAttributes(table).map(({ name }) => [name, item.get(name)!])));
+  const item = decodeStoredItem(text);
+  return attributesToJson(new Map(keyAttributes(table).map(({ name }) => [name, item.get(name)!])));
 }
 
 async function* changedLines({ context, job, table, signal }: JobRun): AsyncGenerator<Line> {
   const { point, atMs, fromMs = atMs } = job.source!;
   const period = { point: { atMs, ...point }, fromMs };
-  const showsOld = exportView(job) === 'NEW_AND_OLD_IMAGES';
+  const includesOldImage = exportView(job) === 'NEW_AND_OLD_IMAGES';
   for await (const change of tableChanges(archiveOf(context).history, period, signal)) {
-    const [before, after] = [showsOld ? change.before : undefined, change.after].map((text) =>
-      text === undefined ? undefined : readStored(text),
+    const [before, after] = [includesOldImage ? change.before : undefined, change.after].map(
+      (text) => (text === undefined ? undefined : decodeStoredItem(text)),
     );
     const json = {
       Metadata: { WriteTimestampMicros: { N: String(Math.round(change.atMs) * 1_000) } },
       Keys: keysIn(table, (change.after ?? change.before)!),
-      ...(before && { OldImage: attributesJson(before) }),
-      ...(after && { NewImage: attributesJson(after) }),
+      ...(before && { OldImage: attributesToJson(before) }),
+      ...(after && { NewImage: attributesToJson(after) }),
     };
     yield {
       json,
@@ -79,14 +79,14 @@ function put(context: Context, job: Job, key: string, content: string | Buffer):
 /** Writes a data file and returns its manifest entry. Incremental exports share one data folder. */
 async function putData(
   { context, job }: JobRun,
-  nth: number,
+  fileNumber: number,
   lines: readonly string[],
 ): Promise<Json> {
   const folder =
     job.source?.fromMs === undefined
       ? exportFolder(job)
-      : folderIn(job.request['S3Prefix'] as string | undefined);
-  const key = `${folder}data/${hash('sha256', `${job.id} ${nth}`).slice(0, nameLength)}.json.gz`;
+      : outputFolder(job.request['S3Prefix'] as string | undefined);
+  const key = `${folder}data/${hash('sha256', `${job.id} ${fileNumber}`).slice(0, nameLength)}.json.gz`;
   const bytes = await promisify(gzip)(lines.join(''));
   await put(context, job, key, bytes);
   const [md5Checksum, etag] = [hash('md5', bytes, 'base64'), hash('md5', bytes)];
@@ -115,7 +115,7 @@ function summaryOf(job: Job): Json {
     startTime: time(job.startMs),
     endTime: time(job.endMs!),
     tableArn: withRegion(arnOf(job.table.name), region),
-    tableId: idOf(job.table),
+    tableId: tableUuid(job.table),
     ...(fromMs === undefined
       ? { exportTime: time(atMs) }
       : { exportFromTime: time(fromMs), exportToTime: time(atMs), outputView: exportView(job) }),
@@ -131,10 +131,10 @@ function summaryOf(job: Job): Json {
   };
 }
 
-export async function exportWork(run: JobRun): Promise<Ending> {
+export async function runExport(run: JobRun): Promise<JobResult> {
   const { context, job, signal } = run;
   await put(context, job, `${exportFolder(job)}_started`, '');
-  await untilArchived(context, job.source!.point, signal);
+  await waitUntilArchived(context, job.source!.point, signal);
   const files: Json[] = [];
   const exported = { items: 0, bytes: 0 };
   let [lines, length]: [string[], number] = [[], 0];
@@ -151,9 +151,9 @@ export async function exportWork(run: JobRun): Promise<Ending> {
   if (lines.length > 0 || files.length === 0) files.push(await putData(run, files.length, lines));
   await putManifest(run, 'manifest-files', files);
   // The first endpoint to get here sets the end time, so that all endpoints write the same summary.
-  const ended = await new JobRecords(context).update(job, (now) => ({
+  const ended = await new JobRecords(context).update(job, (current) => ({
     endMs: context.nowMs(),
-    ...now,
+    ...current,
     exported,
   }));
   if (ended !== undefined) await putManifest(run, 'manifest-summary', [summaryOf(ended)]);

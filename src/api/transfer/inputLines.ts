@@ -16,7 +16,7 @@ export interface Line {
 }
 
 /** An error after which the rest of the file cannot be read. */
-export class BrokenFile extends Error {
+export class UnreadableFileError extends Error {
   /** Undefined means the line after the last record. */
   readonly line: number | undefined;
 
@@ -31,7 +31,7 @@ export const notUtf8 = 'it is not valid UTF-8; save the file as UTF-8';
 const pieceBytes = 64 << 10;
 const signatureBytes = 4;
 /** The error for each unsupported format, by its file signature in hexadecimal. */
-const otherFormats = Object.entries({
+const unsupportedFormats = Object.entries({
   '1f8b': 'it is compressed with gzip; set InputCompressionType to GZIP and compress it only once',
   '504b0304': 'it is a ZIP archive or a workbook; unpack it, or save it as CSV',
   '28b52ffd': 'it is compressed with Zstandard, which is not supported',
@@ -63,8 +63,8 @@ async function* utf8Of(pieces: AsyncIterable<Buffer>): AsyncGenerator<Buffer> {
   for await (let piece of pieces) {
     if (isFirst) {
       const signature = piece.toString('hex', 0, signatureBytes);
-      const other = otherFormats.find(([begin]) => signature.startsWith(begin));
-      if (other !== undefined) throw new BrokenFile(other[1]);
+      const unsupported = unsupportedFormats.find(([magic]) => signature.startsWith(magic));
+      if (unsupported !== undefined) throw new UnreadableFileError(unsupported[1]);
       const encoding = utf16Marks.get(signature.slice(0, 4));
       if (encoding !== undefined) decoder = new TextDecoder(encoding, { fatal: true });
       if (signature.startsWith('efbbbf')) piece = piece.subarray(3);
@@ -91,20 +91,20 @@ export async function* linesOf(
   const plain: Bytes = isGzip
     ? pipeline(Readable.from(bytes, { objectMode: false }), createGunzip(), () => undefined)
     : bytes;
-  let [begun, held, number] = ['', '', 0];
+  let [partialLine, pendingCr, number] = ['', '', 0];
   for await (const piece of utf8Of(piecesOf(plain))) {
-    const text = held + piece.toString('latin1');
+    const text = pendingCr + piece.toString('latin1');
     // A final CR may be half of a CRLF.
-    held = text.endsWith('\r') ? '\r' : '';
-    const parts = text.slice(0, text.length - held.length).split(/(\r\n|\r|\n)/);
-    parts[0] = begun + parts[0]!;
-    begun = parts.pop()!;
+    pendingCr = text.endsWith('\r') ? '\r' : '';
+    const parts = text.slice(0, text.length - pendingCr.length).split(/(\r\n|\r|\n)/);
+    parts[0] = partialLine + parts[0]!;
+    partialLine = parts.pop()!;
     const lines: Line[] = [];
     for (let i = 0; i < parts.length; i += 2)
       lines.push(lineOf((number += 1), parts[i]!, parts[i + 1]!));
     yield lines;
-    if (begun.length > lineBytesMax)
-      throw new BrokenFile(`no line ends within ${lineBytesMax} bytes`, number + 1);
+    if (partialLine.length > lineBytesMax)
+      throw new UnreadableFileError(`no line ends within ${lineBytesMax} bytes`, number + 1);
   }
-  if (begun !== '') yield [lineOf(number + 1, begun, held)];
+  if (partialLine !== '') yield [lineOf(number + 1, partialLine, pendingCr)];
 }

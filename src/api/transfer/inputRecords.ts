@@ -10,7 +10,7 @@ import type { Table } from '../table/table.ts';
 import { CsvRecords } from './csvRecords.ts';
 import type { CsvFormat, InputRecord } from './csvRecords.ts';
 import { rowLengthMax } from './csvRows.ts';
-import { BrokenFile, linesOf, notUtf8 } from './inputLines.ts';
+import { UnreadableFileError, linesOf, notUtf8 } from './inputLines.ts';
 import type { Line } from './inputLines.ts';
 
 export type { InputRecord };
@@ -28,8 +28,8 @@ export interface InputFormat {
 const recordLengthMax = 8 << 20;
 const faultLengthMax = 500;
 
-const isBroken = (error: unknown): error is Error =>
-  error instanceof BrokenFile ||
+const isUnreadable = (error: unknown): error is Error =>
+  error instanceof UnreadableFileError ||
   /^(Z_|CSV_|ERR_ENCODING_)/.test(String((error as { code?: unknown }).code));
 
 function jsonRecord({ number: line, text, isUtf8 }: Line): InputRecord {
@@ -63,13 +63,13 @@ export async function* inputRecords(
         yield record;
       }
       if (sinceRecord > recordLengthMax)
-        throw new BrokenFile(`no record ends within ${recordLengthMax} characters`);
+        throw new UnreadableFileError(`no record ends within ${recordLengthMax} characters`);
     }
     yield* rows?.add([], { isLast: true }) ?? [];
   } catch (error) {
-    if (!isBroken(error)) throw error;
-    const why = error.message.slice(0, faultLengthMax).toWellFormed();
-    const at = (error instanceof BrokenFile ? error.line : undefined) ?? line + 1;
-    yield { line: at, length: 0, fault: `the file cannot be read from here on: ${why}` };
+    if (!isUnreadable(error)) throw error;
+    const reason = error.message.slice(0, faultLengthMax).toWellFormed();
+    const at = (error instanceof UnreadableFileError ? error.line : undefined) ?? line + 1;
+    yield { line: at, length: 0, fault: `the file cannot be read from here on: ${reason}` };
   }
 }

@@ -4,16 +4,16 @@
  *
  * Invariant: every later version can read what an earlier version wrote.
  */
-import type { Point } from '../../services/backup/tableHistory.ts';
+import type { TableRestorePoint } from '../../services/backup/tableHistory.ts';
 import type { Context } from '../context.ts';
 import type { Json } from '../errors.ts';
-import type { JobName, Table } from '../table/table.ts';
+import type { JobRef, Table } from '../table/table.ts';
 import { arnOf } from '../table/tableArn.ts';
 
-export type JobKind = JobName['kind'];
+export type JobKind = JobRef['kind'];
 
 /** The checkpoint of an import or a bulk put. */
-export interface Progress {
+export interface JobProgress {
   /** The key of the current file, and the number of its records that have been processed. */
   readonly file: string;
   readonly records: number;
@@ -34,7 +34,7 @@ export interface Failure {
   readonly message: string;
 }
 
-export interface Job extends JobName {
+export interface Job extends JobRef {
   readonly table: { readonly name: string; readonly id: string };
   /** The parameters of the request that started the job. */
   readonly request: Json;
@@ -51,17 +51,21 @@ export interface Job extends JobName {
   readonly endMs?: number;
   readonly failure?: Failure;
   /** The data that an export reads. With `fromMs`, it exports only the changes since that time. */
-  readonly source?: { readonly point: Point; readonly atMs: number; readonly fromMs?: number };
+  readonly source?: {
+    readonly point: TableRestorePoint;
+    readonly atMs: number;
+    readonly fromMs?: number;
+  };
   readonly exported?: { readonly items: number; readonly bytes: number };
-  readonly progress?: Progress;
+  readonly progress?: JobProgress;
   /**
    * The result of an import, saved before its table is fenced. An endpoint that resumed the import
    * after that would have its writes rejected.
    */
-  readonly ending?: Ending;
+  readonly ending?: JobResult;
 }
 
-export const isOver = ({ status }: Job): boolean =>
+export const isJobFinished = ({ status }: Job): boolean =>
   status !== 'NEW' && status !== 'IN_PROGRESS' && status !== 'CANCELLING';
 
 export const jobArn = ({ table, kind, id }: Job): string => `${arnOf(table.name)}/${kind}/${id}`;
@@ -87,7 +91,7 @@ export interface JobRun {
 }
 
 /** The final status of a job. */
-export interface Ending {
+export interface JobResult {
   readonly status: Job['status'];
   readonly failure?: Failure;
 }

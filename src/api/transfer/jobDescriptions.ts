@@ -2,31 +2,31 @@
 import type { Json } from '../errors.ts';
 import { Parameters } from '../input/parameters.ts';
 import { arnOf } from '../table/tableArn.ts';
-import { idOf } from '../tableDescription.ts';
-import { isOver, jobArn } from './job.ts';
+import { tableUuid } from '../tableDescription.ts';
+import { isJobFinished, jobArn } from './job.ts';
 import type { Job } from './job.ts';
 
 /** The folder in a bucket under which all job output is written. */
-export const folderIn = (prefix = ''): string =>
+export const outputFolder = (prefix = ''): string =>
   `${prefix}${prefix === '' || prefix.endsWith('/') ? '' : '/'}AWSDynamoDB/`;
 
 export const exportFolder = ({ request, id }: Job): string =>
-  `${folderIn(request['S3Prefix'] as string | undefined)}${id}/`;
+  `${outputFolder(request['S3Prefix'] as string | undefined)}${id}/`;
 
 export const exportType = ({ source }: Job): string =>
   source?.fromMs === undefined ? 'FULL_EXPORT' : 'INCREMENTAL_EXPORT';
 
 export const exportView = ({ request }: Job): string =>
-  new Parameters(request).inner('IncrementalExportSpecification')?.text('ExportViewType') ??
+  new Parameters(request).nested('IncrementalExportSpecification')?.text('ExportViewType') ??
   'NEW_AND_OLD_IMAGES';
 
-const timesOf = (job: Job): Json => ({
+const timeFields = (job: Job): Json => ({
   StartTime: job.startMs / 1_000,
-  ...(isOver(job) && { EndTime: job.endMs! / 1_000 }),
+  ...(isJobFinished(job) && { EndTime: job.endMs! / 1_000 }),
 });
 
-const courseOf = (job: Job): Json => ({
-  ...timesOf(job),
+const outcomeFields = (job: Job): Json => ({
+  ...timeFields(job),
   ...(job.failure && { FailureCode: job.failure.code, FailureMessage: job.failure.message }),
 });
 
@@ -51,10 +51,10 @@ function exportTimes(job: Job): Json {
 export const exportDescription = (job: Job): Json => ({
   ...job.request,
   ...exportSummary(job),
-  ...courseOf(job),
+  ...outcomeFields(job),
   ...exportTimes(job),
   TableArn: arnOf(job.table.name),
-  TableId: idOf(job.table),
+  TableId: tableUuid(job.table),
   ExportFormat: 'DYNAMODB_JSON',
   ...(job.status === 'COMPLETED' && {
     ExportManifest: `${exportFolder(job)}manifest-summary.json`,
@@ -69,15 +69,15 @@ export const importSummary = (job: Job): Json => ({
   TableArn: arnOf(job.table.name),
   S3BucketSource: job.request['S3BucketSource'],
   InputFormat: job.request['InputFormat'],
-  ...timesOf(job),
+  ...timeFields(job),
 });
 
 export const importDescription = (job: Job): Json => ({
   InputCompressionType: 'NONE',
   ...job.request,
   ...importSummary(job),
-  ...courseOf(job),
-  TableId: idOf(job.table),
+  ...outcomeFields(job),
+  TableId: tableUuid(job.table),
   ProcessedSizeBytes: job.progress?.readBytes ?? 0,
   ProcessedItemCount: job.progress?.processed ?? 0,
   ImportedItemCount: job.progress?.written ?? 0,
@@ -87,7 +87,7 @@ export const importDescription = (job: Job): Json => ({
 export const bulkSummary = (job: Job): Json => ({
   BulkOperationArn: jobArn(job),
   BulkOperationStatus: job.status,
-  ...timesOf(job),
+  ...timeFields(job),
 });
 
 export function bulkDescription(job: Job): Json {
@@ -97,8 +97,8 @@ export function bulkDescription(job: Job): Json {
     PerformanceTier: 'STANDARD',
     ...request,
     ...bulkSummary(job),
-    ...courseOf(job),
-    TableDetails: [{ TableName, TableId: idOf(job.table) }],
+    ...outcomeFields(job),
+    TableDetails: [{ TableName, TableId: tableUuid(job.table) }],
     ProcessedItemCount: job.progress?.processed ?? 0,
     FailedItemCount: job.progress?.failed ?? 0,
     ProcessedInputBytes: job.progress?.readBytes ?? 0,

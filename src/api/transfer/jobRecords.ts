@@ -7,29 +7,29 @@
  * - Every update is a compare-and-swap, so no concurrent change is overwritten.
  */
 import { hash } from 'node:crypto';
-import { severalText } from '../../item/change.ts';
-import { ownId } from '../../services/metadata/placements.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
+import { internalTableId } from '../../services/metadata/placements.ts';
 import { partitionPrefix } from '../../services/requests/keyLayout.ts';
-import { hasPassed } from '../jobs/agreedTime.ts';
-import type { WallClocks } from '../jobs/agreedTime.ts';
+import { hasPassed } from '../jobs/deletionTime.ts';
+import type { WallClocks } from '../jobs/deletionTime.ts';
 import type { Context } from '../context.ts';
-import type { JobName } from '../table/table.ts';
-import { partInArn } from '../table/tableArn.ts';
+import type { JobRef } from '../table/table.ts';
+import { parseSubresourceArn } from '../table/tableArn.ts';
 import type { Job, JobKind } from './job.ts';
 
 /** AWS lists jobs for this long. */
-const keptMs = 90 * 86_400_000;
-const tokenMs = 8 * 3_600_000;
-const jobsAtOnce = 100;
-const prefix = partitionPrefix(ownId('jobs'), '');
+const jobRetentionMs = 90 * 86_400_000;
+const tokenLifetimeMs = 8 * 3_600_000;
+const jobsPerPage = 100;
+const prefix = partitionPrefix(internalTableId('jobs'), '');
 const afterAll = '\u007f';
 
 /** The sort key among jobs of one kind. Jobs are listed in descending order of this key. */
-export const placeOf = (table: string, { kind, id }: JobName): string =>
+export const jobSortKey = (table: string, { kind, id }: JobRef): string =>
   kind === 'bulk' ? id : `${table}/${id}`;
 
-const keyOf = (table: string, job: JobName): string =>
-  `${prefix}${job.kind} ${placeOf(table, job)}`;
+const keyOf = (table: string, job: JobRef): string =>
+  `${prefix}${job.kind} ${jobSortKey(table, job)}`;
 
 function tokenKey({ kind, request }: Pick<Job, 'kind' | 'request'>): string | undefined {
   const token = request['ClientToken'] as string | undefined;
@@ -48,54 +48,55 @@ export class JobRecords {
     return text === null ? undefined : (JSON.parse(text) as Job);
   }
 
-  #isKnown(job: Job): boolean {
-    return job.status !== 'NEW' && this.#context.nowMs() - job.startMs < keptMs;
+  #isVisible(job: Job): boolean {
+    return job.status !== 'NEW' && this.#context.nowMs() - job.startMs < jobRetentionMs;
   }
 
-  find(table: string, job: JobName): Promise<Job | undefined> {
+  find(table: string, job: JobRef): Promise<Job | undefined> {
     return this.#get(keyOf(table, job));
   }
 
   /** Finds a job that is visible to clients. */
-  async withArn(kind: JobKind, arn: string): Promise<Job | undefined> {
-    const named = partInArn(arn, kind);
-    const job = named && (await this.find(named.table, { kind, id: named.label }));
-    return job && job.table.name === named?.table && this.#isKnown(job) ? job : undefined;
+  async findByArn(kind: JobKind, arn: string): Promise<Job | undefined> {
+    const parsedArn = parseSubresourceArn(arn, kind);
+    const job = parsedArn && (await this.find(parsedArn.table, { kind, id: parsedArn.label }));
+    return job && job.table.name === parsedArn?.table && this.#isVisible(job) ? job : undefined;
   }
 
   /**
    * Finds the job that has the request's unexpired idempotency token. Pass `tokenRecord`, the
    * token's stored value, to `add`.
    */
-  async withToken(
-    asked: Pick<Job, 'kind' | 'request'>,
+  async findByToken(
+    candidate: Pick<Job, 'kind' | 'request'>,
   ): Promise<{ readonly tokenRecord: string | null; readonly job?: Job }> {
-    const key = tokenKey(asked);
+    const key = tokenKey(candidate);
     const tokenRecord = key === undefined ? null : await this.#context.items.get(key, false);
     const job = tokenRecord === null ? undefined : await this.#get(tokenRecord);
-    const isFree = job === undefined || (await hasPassed(this.#context, job.startMs + tokenMs));
-    return isFree ? { tokenRecord } : { tokenRecord, job };
+    const isTokenFree =
+      job === undefined || (await hasPassed(this.#context, job.startMs + tokenLifetimeMs));
+    return isTokenFree ? { tokenRecord } : { tokenRecord, job };
   }
 
   /** Returns false if another job has taken the token in the meantime. */
   async add(job: Job, tokenRecord: string | null): Promise<boolean> {
     const [token, key, value] = [tokenKey(job), keyOf(job.table.name, job), JSON.stringify(job)];
-    const several =
+    const write =
       token === undefined
         ? { value, also: [] }
         : { expected: tokenRecord, value: key, also: [{ key, value }] };
-    return (await this.#context.items.change(token ?? key, severalText(several))).isDone;
+    return (await this.#context.items.change(token ?? key, encodeMultiWrite(write))).isDone;
   }
 
   /** Returns false if the stored record differs from `before`. */
   async replace(before: Job, after: Job | undefined): Promise<boolean> {
     const value = after === undefined ? null : JSON.stringify(after);
-    const change = severalText({ expected: JSON.stringify(before), value, also: [] });
+    const change = encodeMultiWrite({ expected: JSON.stringify(before), value, also: [] });
     return (await this.#context.items.change(keyOf(before.table.name, before), change)).isDone;
   }
 
   /** Returns the updated job, or undefined if it no longer exists. */
-  async update(job: Job, change: (now: Job) => Job): Promise<Job | undefined> {
+  async update(job: Job, change: (current: Job) => Job): Promise<Job | undefined> {
     for (;;) {
       const before = await this.find(job.table.name, job);
       const after = before && change(before);
@@ -106,15 +107,19 @@ export class JobRecords {
   async remove(job: Job): Promise<void> {
     const token = tokenKey(job);
     if (!(await this.replace(job, undefined)) || token === undefined) return;
-    const change = severalText({ expected: keyOf(job.table.name, job), value: null, also: [] });
+    const change = encodeMultiWrite({
+      expected: keyOf(job.table.name, job),
+      value: null,
+      also: [],
+    });
     await this.#context.items.change(token, change);
   }
 
-  async *#all(kind: JobKind, begin: string, before?: string): AsyncGenerator<Job> {
-    const from = `${prefix}${kind} ${begin}`;
-    let until = before?.startsWith(begin) ? `${prefix}${kind} ${before}` : from + afterAll;
+  async *#all(kind: JobKind, tablePrefix: string, before?: string): AsyncGenerator<Job> {
+    const from = `${prefix}${kind} ${tablePrefix}`;
+    let until = before?.startsWith(tablePrefix) ? `${prefix}${kind} ${before}` : from + afterAll;
     for (;;) {
-      const range = { from, until, isReverse: true, isEventual: false, itemsMax: jobsAtOnce };
+      const range = { from, until, isReverse: true, isEventual: false, itemsMax: jobsPerPage };
       const { items, isCut } = await this.#context.items.range(range);
       const jobs = items.map((text) => JSON.parse(text) as Job);
       yield* jobs;
@@ -123,18 +128,18 @@ export class JobRecords {
     }
   }
 
-  /** Yields the jobs that are visible to clients. `before` is a result of `placeOf`. */
-  async *listed(
+  /** Yields the jobs that are visible to clients. `before` is a result of `jobSortKey`. */
+  async *list(
     kind: JobKind,
     { table, before }: { readonly table: string | undefined; readonly before: string | undefined },
   ): AsyncGenerator<Job> {
     for await (const job of this.#all(kind, table === undefined ? '' : `${table}/`, before))
-      if (this.#isKnown(job)) yield job;
+      if (this.#isVisible(job)) yield job;
   }
 
-  async removeOld(): Promise<void> {
+  async removeExpired(): Promise<void> {
     for (const kind of ['export', 'import', 'bulk'] as const)
       for await (const job of this.#all(kind, ''))
-        if (await hasPassed(this.#context, job.startMs + keptMs)) await this.remove(job);
+        if (await hasPassed(this.#context, job.startMs + jobRetentionMs)) await this.remove(job);
   }
 }

@@ -6,41 +6,43 @@
  * - A job is removed from its table's metadata only after it has finished.
  * - The first result that is stored is final.
  */
-import { isLost } from '../../services/backup/tableHistory.ts';
-import { BucketRefused } from '../../services/backup/buckets.ts';
-import { endFilling } from '../backup/filling.ts';
+import { isArchiveLoss } from '../../services/backup/tableHistory.ts';
+import { PermanentBucketError } from '../../services/backup/buckets.ts';
+import { finishInitialLoad } from '../backup/initialLoad.ts';
 import type { Context } from '../context.ts';
-import type { JobName } from '../table/table.ts';
-import { begun } from './beginJob.ts';
-import { bulkWork } from './bulkWork.ts';
-import { exportWork } from './exportWork.ts';
-import { importWork } from './importWork.ts';
-import { isOver, JobFailed } from './job.ts';
-import type { Ending, Job, JobRun } from './job.ts';
+import type { JobRef } from '../table/table.ts';
+import { markStarted } from './beginJob.ts';
+import { runBulkPut } from './bulkWork.ts';
+import { runExport } from './exportWork.ts';
+import { runImport } from './importWork.ts';
+import { isJobFinished, JobFailed } from './job.ts';
+import type { JobResult, Job, JobRun } from './job.ts';
 import { JobRecords } from './jobRecords.ts';
-import { Overtaken } from './loading.ts';
+import { JobSuperseded } from './loading.ts';
 import { withoutJob } from './tableJobs.ts';
 
-const works = { export: exportWork, import: importWork, bulk: bulkWork };
+const runners = { export: runExport, import: runImport, bulk: runBulkPut };
 
-const cancelled: Ending = {
+const cancelled: JobResult = {
   status: 'CANCELLED',
   failure: { code: 'Cancelled', message: 'The bulk operation was cancelled' },
 };
 
 /** Returns undefined if another endpoint has taken the job over, or a client has cancelled it. */
-async function endingOf(run: JobRun): Promise<Ending | undefined> {
+async function runToResult(run: JobRun): Promise<JobResult | undefined> {
   try {
-    return await works[run.job.kind](run);
+    return await runners[run.job.kind](run);
   } catch (error) {
-    if (error instanceof Overtaken) return undefined;
-    if (error instanceof JobFailed || error instanceof BucketRefused) {
+    if (error instanceof JobSuperseded) return undefined;
+    if (error instanceof JobFailed || error instanceof PermanentBucketError) {
       const isDeleted = run.job.kind === 'import' && error.code === 'TableDeleted';
       const failure = { code: error.code, message: error.message };
       return { status: isDeleted ? 'CANCELLED' : 'FAILED', failure };
     }
-    if (!isLost(error)) throw error;
-    run.context.failed(new Error(`an export of ${run.table.name} was abandoned`, { cause: error }));
+    if (!isArchiveLoss(error)) throw error;
+    run.context.reportError(
+      new Error(`an export of ${run.table.name} was abandoned`, { cause: error }),
+    );
     const message =
       "The archive no longer has the table's data for that time; see the endpoint's log";
     return { status: 'FAILED', failure: { code: 'InternalServerError', message } };
@@ -48,34 +50,37 @@ async function endingOf(run: JobRun): Promise<Ending | undefined> {
 }
 
 /** Returns the updated job. */
-async function worked(run: JobRun): Promise<Job | undefined> {
+async function advanceJob(run: JobRun): Promise<Job | undefined> {
   const { context, job } = run;
   const records = new JobRecords(context);
-  const ending = job.status === 'IN_PROGRESS' ? (job.ending ?? (await endingOf(run))) : undefined;
+  const result =
+    job.status === 'IN_PROGRESS' ? (job.ending ?? (await runToResult(run))) : undefined;
   // Items that were imported before a failure are served, so fence the table against late writes
   // from the import.
-  if (job.kind === 'import' && ending !== undefined && run.table.status === 'ACTIVE') {
-    await records.update(job, (now) => ({ ending, ...now }));
-    await endFilling(context, run.table, run.signal);
+  if (job.kind === 'import' && result !== undefined && run.table.status === 'ACTIVE') {
+    await records.update(job, (current) => ({ ending: result, ...current }));
+    await finishInitialLoad(context, run.table, run.signal);
   }
-  return records.update(job, (now) => {
-    const end = now.status === 'CANCELLING' ? cancelled : ending && (now.ending ?? ending);
-    return isOver(now) || end === undefined ? now : { endMs: context.nowMs(), ...now, ...end };
+  return records.update(job, (current) => {
+    const finalResult =
+      current.status === 'CANCELLING' ? cancelled : result && (current.ending ?? result);
+    return isJobFinished(current) || finalResult === undefined
+      ? current
+      : { endMs: context.nowMs(), ...current, ...finalResult };
   });
 }
 
-export async function doJob(
+export async function runJob(
   context: Context,
-  { table: name, ...named }: JobName & { readonly table: string },
+  { table: name, ...ref }: JobRef & { readonly table: string },
   signal: AbortSignal,
 ): Promise<void> {
   const records = new JobRecords(context);
-  const table = await context.tables.findMade(name);
-  if (table?.jobs?.some(({ id }) => id === named.id) !== true || table.status === 'CREATING')
-    return;
-  const found = await records.find(name, named);
-  const before = found && (await records.update(found, begun));
-  const job = before && (await worked({ context, job: before, table, signal }));
-  if (job === undefined || isOver(job))
-    await context.tables.update(name, (now) => withoutJob(now, named, job));
+  const table = await context.tables.findWhenCreated(name);
+  if (table?.jobs?.some(({ id }) => id === ref.id) !== true || table.status === 'CREATING') return;
+  const found = await records.find(name, ref);
+  const before = found && (await records.update(found, markStarted));
+  const job = before && (await advanceJob({ context, job: before, table, signal }));
+  if (job === undefined || isJobFinished(job))
+    await context.tables.update(name, (current) => withoutJob(current, ref, job));
 }

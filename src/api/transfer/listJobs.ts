@@ -4,39 +4,41 @@ import { validation } from '../errors.ts';
 import type { Parameters } from '../input/parameters.ts';
 import { nameOfResource } from '../table/tags.ts';
 import type { Job, JobKind } from './job.ts';
-import { JobRecords, placeOf } from './jobRecords.ts';
+import { JobRecords, jobSortKey } from './jobRecords.ts';
 
 /**
  * AWS's clients accept a `ListImports` token only if it has at least 112 hexadecimal digits, in
  * multiples of 16.
  */
-function tokenOf(job: Job): string {
-  const place = placeOf(job.table.name, job);
-  return Buffer.from(place.padEnd(Math.max(56, 8 * Math.ceil(place.length / 8)))).toString('hex');
+function encodePageToken(job: Job): string {
+  const sortKey = jobSortKey(job.table.name, job);
+  return Buffer.from(sortKey.padEnd(Math.max(56, 8 * Math.ceil(sortKey.length / 8)))).toString(
+    'hex',
+  );
 }
 
-function placeIn(token: string): string {
-  const place = Buffer.from(token, 'hex').toString().trimEnd();
-  if (!/^([\w.-]+\/)?\d{14}-[0-9a-f]{8}$/.test(place)) throw validation('Invalid NextToken');
-  return place;
+function decodePageToken(token: string): string {
+  const sortKey = Buffer.from(token, 'hex').toString().trimEnd();
+  if (!/^([\w.-]+\/)?\d{14}-[0-9a-f]{8}$/.test(sortKey)) throw validation('Invalid NextToken');
+  return sortKey;
 }
 
 export async function listJobs(
   context: Context,
-  given: Parameters,
+  input: Parameters,
   { kind, max }: { readonly kind: JobKind; readonly max: number },
 ): Promise<{ readonly jobs: readonly Job[]; readonly NextToken?: string }> {
   const [arn, token] = [
-    kind === 'bulk' ? undefined : given.text('TableArn'),
-    given.text('NextToken'),
+    kind === 'bulk' ? undefined : input.text('TableArn'),
+    input.text('NextToken'),
   ];
-  const wanted = {
+  const filter = {
     table: arn === undefined ? undefined : nameOfResource(arn),
-    before: token === undefined ? undefined : placeIn(token),
+    before: token === undefined ? undefined : decodePageToken(token),
   };
   const jobs: Job[] = [];
-  for await (const job of new JobRecords(context).listed(kind, wanted)) {
-    if (jobs.length === max) return { jobs, NextToken: tokenOf(jobs.at(-1)!) };
+  for await (const job of new JobRecords(context).list(kind, filter)) {
+    if (jobs.length === max) return { jobs, NextToken: encodePageToken(jobs.at(-1)!) };
     jobs.push(job);
   }
   return { jobs };

@@ -4,7 +4,7 @@
  * Invariant: a table serves requests only after its import has finished.
  */
 import { limitExceeded } from '../errors.ts';
-import type { JobName, Table } from '../table/table.ts';
+import type { JobRef, Table } from '../table/table.ts';
 import type { Job } from './job.ts';
 
 const jobsMax = 50;
@@ -18,14 +18,14 @@ export function withJob(table: Table, { kind, id }: Job): Table {
 }
 
 /** As in AWS, an import that fails without writing any item deletes its table. */
-export function withoutJob(table: Table, { kind, id }: JobName, job: Job | undefined): Table {
+export function withoutJob(table: Table, { kind, id }: JobRef, job: Job | undefined): Table {
   const { jobs = [], isImporting, ...rest } = table;
   if (!jobs.some((each) => each.id === id)) return table;
-  const left = jobs.filter((each) => each.id !== id);
-  const isVoid = job?.status !== 'COMPLETED' && (job?.progress?.written ?? 0) === 0;
+  const remaining = jobs.filter((each) => each.id !== id);
+  const failedWithoutItems = job?.status !== 'COMPLETED' && (job?.progress?.written ?? 0) === 0;
   return {
     ...rest,
-    ...(left.length > 0 && { jobs: left }),
-    ...(kind === 'import' && isImporting && isVoid && { status: 'DELETING' }),
+    ...(remaining.length > 0 && { jobs: remaining }),
+    ...(kind === 'import' && isImporting && failedWithoutItems && { status: 'DELETING' }),
   };
 }

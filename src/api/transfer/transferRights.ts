@@ -7,10 +7,10 @@
  */
 import { isObject } from '../../item/jsonTypes.ts';
 import type { Json } from '../errors.ts';
-import { dataStreamIn } from '../kinesis/destinations.ts';
-import { nameOfTable, partInArn } from '../table/tableArn.ts';
+import { parseDataStreamName } from '../kinesis/destinations.ts';
+import { nameOfTable, parseSubresourceArn } from '../table/tableArn.ts';
 
-interface Needed {
+interface RequiredRight {
   /**
    * A table name, `*` for all tables, a bucket as `s3://NAME`, or a data stream as
    * `kinesis://NAME`.
@@ -21,47 +21,52 @@ interface Needed {
   readonly action?: string;
 }
 
-const textIn = (json: unknown, name: string): string | undefined =>
+const stringField = (json: unknown, name: string): string | undefined =>
   isObject(json) && typeof json[name] === 'string' ? json[name] : undefined;
 
-const tableIn = (json: unknown, name: string): string => nameOfTable(textIn(json, name) ?? '*');
-const bucketIn = (json: unknown): string => `s3://${textIn(json, 'S3Bucket') ?? ''}`;
-const ownerIn = (json: Json, name: string, kind: string): string =>
-  partInArn(textIn(json, name) ?? '', kind)?.table ?? '*';
+const tableField = (json: unknown, name: string): string =>
+  nameOfTable(stringField(json, name) ?? '*');
+const bucketResource = (json: unknown): string => `s3://${stringField(json, 'S3Bucket') ?? ''}`;
+const owningTable = (json: Json, name: string, kind: string): string =>
+  parseSubresourceArn(stringField(json, name) ?? '', kind)?.table ?? '*';
 
-const read = (table: string): Needed => ({ table, writes: false });
-const write = (table: string): Needed => ({ table, writes: true });
+const read = (table: string): RequiredRight => ({ table, writes: false });
+const write = (table: string): RequiredRight => ({ table, writes: true });
 
-export const transferRights: ReadonlyMap<string, (json: Json) => readonly Needed[]> = new Map([
-  ['CancelBulkOperation', (json: Json) => [write(ownerIn(json, 'BulkOperationArn', 'bulk'))]],
-  ['DescribeBulkOperation', (json) => [read(ownerIn(json, 'BulkOperationArn', 'bulk'))]],
-  ['DescribeExport', (json) => [read(ownerIn(json, 'ExportArn', 'export'))]],
-  ['DescribeImport', (json) => [read(ownerIn(json, 'ImportArn', 'import'))]],
-  ['DescribeKinesisStreamingDestination', (json) => [read(tableIn(json, 'TableName'))]],
-  [
-    'EnableKinesisStreamingDestination',
-    (json) => [
-      write(tableIn(json, 'TableName')),
-      write(`kinesis://${dataStreamIn(textIn(json, 'StreamArn') ?? '') ?? ''}`),
+export const transferRights: ReadonlyMap<string, (json: Json) => readonly RequiredRight[]> =
+  new Map([
+    ['CancelBulkOperation', (json: Json) => [write(owningTable(json, 'BulkOperationArn', 'bulk'))]],
+    ['DescribeBulkOperation', (json) => [read(owningTable(json, 'BulkOperationArn', 'bulk'))]],
+    ['DescribeExport', (json) => [read(owningTable(json, 'ExportArn', 'export'))]],
+    ['DescribeImport', (json) => [read(owningTable(json, 'ImportArn', 'import'))]],
+    ['DescribeKinesisStreamingDestination', (json) => [read(tableField(json, 'TableName'))]],
+    [
+      'EnableKinesisStreamingDestination',
+      (json) => [
+        write(tableField(json, 'TableName')),
+        write(`kinesis://${parseDataStreamName(stringField(json, 'StreamArn') ?? '') ?? ''}`),
+      ],
     ],
-  ],
-  ['ExportTableToPointInTime', (json) => [read(tableIn(json, 'TableArn')), write(bucketIn(json))]],
-  [
-    'ImportTable',
-    (json) => [
-      write(tableIn(json['TableCreationParameters'], 'TableName')),
-      read(bucketIn(json['S3BucketSource'])),
+    [
+      'ExportTableToPointInTime',
+      (json) => [read(tableField(json, 'TableArn')), write(bucketResource(json))],
     ],
-  ],
-  ['ListBulkOperations', () => [read('*')]],
-  ['ListExports', (json) => [read(tableIn(json, 'TableArn'))]],
-  ['ListImports', (json) => [read(tableIn(json, 'TableArn'))]],
-  [
-    'StartBulkPutItems',
-    (json) => [
-      { ...write(tableIn(json, 'TableName')), action: 'PutItem' },
-      read(bucketIn(json['InputS3Configuration'])),
-      write(bucketIn(json['OutputS3Configuration'])),
+    [
+      'ImportTable',
+      (json) => [
+        write(tableField(json['TableCreationParameters'], 'TableName')),
+        read(bucketResource(json['S3BucketSource'])),
+      ],
     ],
-  ],
-]);
+    ['ListBulkOperations', () => [read('*')]],
+    ['ListExports', (json) => [read(tableField(json, 'TableArn'))]],
+    ['ListImports', (json) => [read(tableField(json, 'TableArn'))]],
+    [
+      'StartBulkPutItems',
+      (json) => [
+        { ...write(tableField(json, 'TableName')), action: 'PutItem' },
+        read(bucketResource(json['InputS3Configuration'])),
+        write(bucketResource(json['OutputS3Configuration'])),
+      ],
+    ],
+  ]);

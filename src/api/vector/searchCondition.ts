@@ -16,7 +16,8 @@ import { checkKeyValue } from '../table/itemKeys.ts';
 import type { VectorIndex } from '../table/table.ts';
 
 const invalidComparator = 'Invalid comparator used in SearchConditionExpression';
-const invalid = (why: string): ApiError => validation(`Invalid SearchConditionExpression: ${why}`);
+const invalid = (reason: string): ApiError =>
+  validation(`Invalid SearchConditionExpression: ${reason}`);
 
 /** A comparison of one attribute with values from the request. */
 export interface SearchTest {
@@ -46,21 +47,23 @@ function operandsOf(condition: Condition): readonly Operand[] {
   }
 }
 
-function testsOf(condition: Condition, values: Attributes): readonly SearchTest[] {
-  if (condition.op === 'and') return condition.of.flatMap((each) => testsOf(each, values));
+function collectTests(condition: Condition, values: Attributes): readonly SearchTest[] {
+  if (condition.op === 'and') return condition.of.flatMap((each) => collectTests(each, values));
   const [attribute, ...operands] = operandsOf(condition);
   if (attribute?.op !== 'path' || !operands.every((each) => each.op === 'value'))
     throw invalid('Each condition must compare one attribute with one value');
   if (attribute.path.length > 1) throw invalid('Only top-level attributes can be referenced');
-  const compared = operands.map(({ name }) => values.get(name)!);
-  return [{ name: String(attribute.path[0]), isEquality: condition.op === '=', values: compared }];
+  const operandValues = operands.map(({ name }) => values.get(name)!);
+  return [
+    { name: String(attribute.path[0]), isEquality: condition.op === '=', values: operandValues },
+  ];
 }
 
-export function searchTests(
+export function parseSearchTests(
   condition: Condition | undefined,
   values: Attributes,
 ): readonly SearchTest[] {
-  const tests = condition === undefined ? [] : testsOf(condition, values);
+  const tests = condition === undefined ? [] : collectTests(condition, values);
   if (new Set(tests.map(({ name }) => name)).size < tests.length)
     throw invalid('Only one condition per attribute is allowed');
   return tests;
@@ -70,7 +73,7 @@ export function searchTests(
  * Checks the tests against the search schema, and returns the value of its `HASH` attribute, if
  * any.
  */
-export function hashIn(
+export function resolveSearchHash(
   { vector }: VectorIndex,
   tests: readonly SearchTest[],
 ): KeyValue | undefined {

@@ -5,12 +5,12 @@
  * its search schema or else the table's partition key. Indexes on the same vector attribute have
  * the same number of dimensions.
  */
-import { definedOf, filtersOf } from '../../item/indexes.ts';
+import { typedAttributesOf, filtersOf } from '../../item/indexes.ts';
 import type { DistanceFunction } from '../../item/vectors.ts';
 import { invalidValues } from '../errors.ts';
 import type { Json } from '../errors.ts';
-import { checkProjection, checkTogether, projectionIn } from '../table/indexDefinitions.ts';
-import type { GivenProjection, KeyElement } from '../table/indexDefinitions.ts';
+import { checkProjection, checkAcrossIndexes, readProjection } from '../table/indexDefinitions.ts';
+import type { ProjectionDefinition, KeyElement } from '../table/indexDefinitions.ts';
 import type { Parameters } from '../input/parameters.ts';
 import type { Index, KeyType, Table, VectorIndex } from '../table/table.ts';
 
@@ -18,7 +18,7 @@ const indexesMax = 5;
 const dimensionsMax = 4_096;
 const elementsMax = { HASH: 1, INLINE_FILTER: 18 };
 
-export interface GivenVectorIndex extends GivenProjection {
+export interface VectorIndexRequest extends ProjectionDefinition {
   readonly name: string;
   readonly attribute: string;
   readonly dimensions: number;
@@ -28,22 +28,22 @@ export interface GivenVectorIndex extends GivenProjection {
 
 export const isVectorIndex = (index: Index): index is VectorIndex => index.vector !== undefined;
 
-export const readVectorIndex = (given: Parameters): GivenVectorIndex => ({
-  name: given.neededText('IndexName'),
-  attribute: given.inner('VectorAttribute')!.neededText('AttributeName'),
-  dimensions: given.whole('Dimensions')!,
-  distance: given.neededText('DistanceFunction') as DistanceFunction,
-  schema: given.each('SearchSchema').map((each) => ({
-    name: each.neededText('AttributeName'),
-    kind: each.neededText('SearchSchemaElementType'),
+export const readVectorIndex = (parameters: Parameters): VectorIndexRequest => ({
+  name: parameters.requiredText('IndexName'),
+  attribute: parameters.nested('VectorAttribute')!.requiredText('AttributeName'),
+  dimensions: parameters.integer('Dimensions')!,
+  distance: parameters.requiredText('DistanceFunction') as DistanceFunction,
+  schema: parameters.nestedList('SearchSchema').map((each) => ({
+    name: each.requiredText('AttributeName'),
+    kind: each.requiredText('SearchSchemaElementType'),
   })),
-  ...projectionIn(given),
+  ...readProjection(parameters),
 });
 
-type Types = ReadonlyMap<string, KeyType>;
+type AttributeTypes = ReadonlyMap<string, KeyType>;
 
 /** Validates one index on its own. `types` holds the table's attribute definitions. */
-export function checkVectorIndex(index: GivenVectorIndex, types: Types): void {
+export function checkVectorIndex(index: VectorIndexRequest, types: AttributeTypes): void {
   const { name, dimensions, schema } = index;
   if (dimensions > dimensionsMax)
     throw invalidValues(
@@ -61,25 +61,28 @@ export function checkVectorIndex(index: GivenVectorIndex, types: Types): void {
   checkProjection(index);
 }
 
-interface MadeWith {
+interface IndexContext {
   readonly id: string;
-  readonly types: Types;
+  readonly types: AttributeTypes;
   readonly table: Pick<Table, 'partition'>;
 }
 
-export function vectorIndexOf(given: GivenVectorIndex, { id, types, table }: MadeWith): Index {
-  const { attribute, dimensions, distance, included } = given;
-  const schema = given.schema.map(({ name, kind }) => ({
+export function createVectorIndex(
+  request: VectorIndexRequest,
+  { id, types, table }: IndexContext,
+): Index {
+  const { attribute, dimensions, distance, included } = request;
+  const schema = request.schema.map(({ name, kind }) => ({
     name,
     type: types.get(name)!,
     isHash: kind === 'HASH',
   }));
   const { name, type } = schema.find(({ isHash }) => isHash) ?? table.partition;
   return {
-    name: given.name,
+    name: request.name,
     id,
     partition: { name, type },
-    projection: given.projection as Index['projection'],
+    projection: request.projection as Index['projection'],
     ...(included && { included }),
     vector: { attribute, dimensions, distance, schema },
   };
@@ -90,47 +93,49 @@ export function checkVectorIndexes(
   table: Pick<Table, 'partition' | 'sort' | 'local' | 'global'>,
 ): void {
   const { local = [], global = [] } = table;
-  const all = global.filter(isVectorIndex);
-  if (all.length === 0) return;
-  if (all.length > indexesMax)
+  const vectorIndexes = global.filter(isVectorIndex);
+  if (vectorIndexes.length === 0) return;
+  if (vectorIndexes.length > indexesMax)
     throw invalidValues(`VectorIndex count exceeds the per-table limit of ${indexesMax}`);
-  const defined = [table, ...local, ...global].flatMap(definedOf);
-  for (const { attribute, dimensions } of all.map(({ vector }) => vector)) {
-    if (defined.some(({ name }) => name === attribute))
+  const keyAttributes = [table, ...local, ...global].flatMap(typedAttributesOf);
+  for (const { attribute, dimensions } of vectorIndexes.map(({ vector }) => vector)) {
+    if (keyAttributes.some(({ name }) => name === attribute))
       throw invalidValues(
         `The vector attribute ${attribute} cannot be a key attribute or an element of a SearchSchema`,
       );
     if (
-      all.some(({ vector }) => vector.attribute === attribute && vector.dimensions !== dimensions)
+      vectorIndexes.some(
+        ({ vector }) => vector.attribute === attribute && vector.dimensions !== dimensions,
+      )
     )
       throw invalidValues(
         `Vector indexes on the same attribute must use the same number of dimensions. Attribute: ${attribute}`,
       );
   }
   // The vector and each filter count as one projected attribute.
-  checkTogether(
+  checkAcrossIndexes(
     [...local, ...global],
-    all.reduce((sum, index) => sum + 1 + filtersOf(index).length, 0),
+    vectorIndexes.reduce((sum, index) => sum + 1 + filtersOf(index).length, 0),
   );
 }
 
-export function isSameVectorIndex(index: VectorIndex, asked: GivenVectorIndex): boolean {
+export function isSameVectorIndex(index: VectorIndex, requested: VectorIndexRequest): boolean {
   const { attribute, dimensions, distance, schema } = index.vector;
-  const isAsked = ({ name, isHash }: (typeof schema)[number]): boolean =>
-    asked.schema.some((each) => each.name === name && (each.kind === 'HASH') === isHash);
+  const isRequested = ({ name, isHash }: (typeof schema)[number]): boolean =>
+    requested.schema.some((each) => each.name === name && (each.kind === 'HASH') === isHash);
   return (
-    attribute === asked.attribute &&
-    dimensions === asked.dimensions &&
-    distance === asked.distance &&
-    schema.length === asked.schema.length &&
-    schema.every(isAsked) &&
-    index.projection === asked.projection &&
-    index.included?.toSorted().join() === asked.included?.toSorted().join()
+    attribute === requested.attribute &&
+    dimensions === requested.dimensions &&
+    distance === requested.distance &&
+    schema.length === requested.schema.length &&
+    schema.every(isRequested) &&
+    index.projection === requested.projection &&
+    index.included?.toSorted().join() === requested.included?.toSorted().join()
   );
 }
 
 /** Describes a vector index in the API's format, except for its name and projection. */
-export function vectorSettings({ vector }: VectorIndex): Json {
+export function describeVectorSettings({ vector }: VectorIndex): Json {
   const schema = vector.schema.map(({ name, isHash }) => ({
     AttributeName: name,
     SearchSchemaElementType: isHash ? 'HASH' : 'INLINE_FILTER',

@@ -4,7 +4,8 @@
  * reads their format supports both.
  */
 import type { Context } from '../context.ts';
-import { checkNodes } from '../kinesis/destinations.ts';
+import { checkNodesSupportKinesis } from '../kinesis/destinations.ts';
 
 /** Throws `Unavailable` if a node runs an earlier version. */
-export const checkNodesKnowVectors = (context: Context): Promise<void> => checkNodes(context);
+export const checkNodesSupportVectors = (context: Context): Promise<void> =>
+  checkNodesSupportKinesis(context);

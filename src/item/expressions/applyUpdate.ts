@@ -4,49 +4,57 @@
  * Invariants: Every operand is read from the item as it was before the update. If any clause fails,
  * the whole update is rejected.
  */
-import { difference, sum } from '../number.ts';
-import { Refused } from '../refused.ts';
+import { subtractNumbers, addNumbers } from '../number.ts';
+import { ValidationError } from '../validationError.ts';
 import { itemBytesMax, valueBytes } from '../size.ts';
-import { isSet, levelsOf, nestingMax, tooDeep } from '../value.ts';
+import { isSet, nestingDepthOf, nestingMax, nestingTooDeepMessage } from '../value.ts';
 import type { Attributes, Value } from '../value.ts';
 import { Draft, invalidPath } from './draft.ts';
 import { valueAt } from './paths.ts';
 import type { Scope, SetOperand, Update } from './tree.ts';
 
-export const wrongType = 'An operand in the update expression has an incorrect data type';
+export const incorrectTypeMessage =
+  'An operand in the update expression has an incorrect data type';
 export const updateTooLarge = 'Item size to update has exceeded the maximum allowed size';
-const notThere = 'The provided expression refers to an attribute that does not exist in the item';
+const missingAttributeMessage =
+  'The provided expression refers to an attribute that does not exist in the item';
 
-function valueOf(operand: SetOperand, scope: Scope): Value {
+function evaluateSetOperand(operand: SetOperand, scope: Scope): Value {
   switch (operand.op) {
     case 'value':
       return scope.values.get(operand.name)!;
     case 'path': {
       const value = valueAt(scope.item, operand.path);
-      if (value === undefined) throw new Refused(notThere);
+      if (value === undefined) throw new ValidationError(missingAttributeMessage);
       return value;
     }
     case 'ifNotExists':
-      return valueAt(scope.item, operand.path) ?? valueOf(operand.other, scope);
+      return valueAt(scope.item, operand.path) ?? evaluateSetOperand(operand.other, scope);
     case 'listAppend': {
-      const [left, right] = [valueOf(operand.left, scope), valueOf(operand.right, scope)];
-      if (left.type !== 'L' || right.type !== 'L') throw new Refused(wrongType);
+      const [left, right] = [
+        evaluateSetOperand(operand.left, scope),
+        evaluateSetOperand(operand.right, scope),
+      ];
+      if (left.type !== 'L' || right.type !== 'L') throw new ValidationError(incorrectTypeMessage);
       return { type: 'L', value: [...left.value, ...right.value] };
     }
     default: {
-      const [left, right] = [valueOf(operand.left, scope), valueOf(operand.right, scope)];
-      if (left.type !== 'N' || right.type !== 'N') throw new Refused(wrongType);
-      const count = operand.op === '+' ? sum : difference;
-      return { type: 'N', value: count(left.value, right.value) };
+      const [left, right] = [
+        evaluateSetOperand(operand.left, scope),
+        evaluateSetOperand(operand.right, scope),
+      ];
+      if (left.type !== 'N' || right.type !== 'N') throw new ValidationError(incorrectTypeMessage);
+      const operation = operand.op === '+' ? addNumbers : subtractNumbers;
+      return { type: 'N', value: operation(left.value, right.value) };
     }
   }
 }
 
-function added(before: Value | undefined, value: Value): Value {
+function applyAdd(before: Value | undefined, value: Value): Value {
   if (before === undefined) return value;
   if (before.type === 'N' && value.type === 'N')
-    return { type: 'N', value: sum(before.value, value.value) };
-  if (!isSet(before) || before.type !== value.type) throw new Refused(wrongType);
+    return { type: 'N', value: addNumbers(before.value, value.value) };
+  if (!isSet(before) || before.type !== value.type) throw new ValidationError(incorrectTypeMessage);
   return {
     type: before.type,
     value: [...new Set([...before.value, ...value.value])],
@@ -54,28 +62,30 @@ function added(before: Value | undefined, value: Value): Value {
 }
 
 /** Applies a DELETE clause to a set. Returns undefined if the set becomes empty. */
-function without(before: Value, value: Value): Value | undefined {
-  if (!isSet(before) || before.type !== value.type) throw new Refused(wrongType);
-  const gone = new Set(value.value);
-  const left = before.value.filter((each) => !gone.has(each));
-  return left.length === 0 ? undefined : { type: before.type, value: left };
+function applyDelete(before: Value, value: Value): Value | undefined {
+  if (!isSet(before) || before.type !== value.type) throw new ValidationError(incorrectTypeMessage);
+  const deleted = new Set(value.value);
+  const remaining = before.value.filter((each) => !deleted.has(each));
+  return remaining.length === 0 ? undefined : { type: before.type, value: remaining };
 }
 
 /**
  * The target of a REMOVE or DELETE need not exist, but the map or list that would contain it must.
  */
-export function checkHolders({ remove, delete: taken }: Update, item: Attributes): void {
-  for (const path of [...remove, ...taken.map((each) => each.path)]) {
+export function checkParentsExist({ remove, delete: deletions }: Update, item: Attributes): void {
+  for (const path of [...remove, ...deletions.map((each) => each.path)]) {
     if (path.length === 1) continue;
-    const wanted = typeof path.at(-1) === 'string' ? 'M' : 'L';
-    if (valueAt(item, path.slice(0, -1))?.type !== wanted) throw new Refused(invalidPath);
+    const parentType = typeof path.at(-1) === 'string' ? 'M' : 'L';
+    if (valueAt(item, path.slice(0, -1))?.type !== parentType)
+      throw new ValidationError(invalidPath);
   }
 }
 
 /** Without this, many small updates could nest an item without limit. */
 export function checkNesting({ set }: Update, scope: Scope): void {
   for (const { path, to } of set)
-    if (path.length - 1 + levelsOf(valueOf(to, scope)) > nestingMax) throw new Refused(tooDeep);
+    if (path.length - 1 + nestingDepthOf(evaluateSetOperand(to, scope)) > nestingMax)
+      throw new ValidationError(nestingTooDeepMessage);
 }
 
 function operandBytes(operand: SetOperand, values: Attributes): number {
@@ -90,22 +100,25 @@ export function checkOperandSize({ set }: Update, values: Attributes): void {
   let bytes = 0;
   for (const { to } of set) {
     bytes += operandBytes(to, values);
-    if (bytes > itemBytesMax) throw new Refused(updateTooLarge);
+    if (bytes > itemBytesMax) throw new ValidationError(updateTooLarge);
   }
 }
 
-export function updated({ set, remove, add, delete: taken }: Update, scope: Scope): Attributes {
+export function applyUpdate(
+  { set, remove, add, delete: deletions }: Update,
+  scope: Scope,
+): Attributes {
   const draft = new Draft(scope.item);
-  for (const { path, to } of set) draft.set(path, valueOf(to, scope));
+  for (const { path, to } of set) draft.set(path, evaluateSetOperand(to, scope));
   for (const { path, value } of add)
-    draft.set(path, added(valueAt(scope.item, path), scope.values.get(value)!));
-  for (const { path, value } of taken) {
+    draft.set(path, applyAdd(valueAt(scope.item, path), scope.values.get(value)!));
+  for (const { path, value } of deletions) {
     const before = valueAt(scope.item, path);
     if (before === undefined) continue;
-    const left = without(before, scope.values.get(value)!);
-    if (left === undefined) draft.remove(path);
-    else draft.set(path, left);
+    const remaining = applyDelete(before, scope.values.get(value)!);
+    if (remaining === undefined) draft.remove(path);
+    else draft.set(path, remaining);
   }
   for (const path of remove) draft.remove(path);
-  return draft.done();
+  return draft.finish();
 }

@@ -1,8 +1,8 @@
 /** Lists the top-level attributes that a condition refers to. */
 import type { Condition, Operand } from './tree.ts';
 
-const ofOperand = (operand: Operand): readonly string[] => {
-  if (operand.op === 'size') return ofOperand(operand.of);
+const attributesInOperand = (operand: Operand): readonly string[] => {
+  if (operand.op === 'size') return attributesInOperand(operand.of);
   return operand.op === 'path' ? [String(operand.path[0])] : [];
 };
 
@@ -16,10 +16,10 @@ export function attributesIn(condition: Condition): readonly string[] {
     case 'exists':
       return [String(condition.path[0])];
     case 'between':
-      return [condition.operand, condition.low, condition.high].flatMap(ofOperand);
+      return [condition.operand, condition.low, condition.high].flatMap(attributesInOperand);
     case 'in':
-      return [condition.operand, ...condition.among].flatMap(ofOperand);
+      return [condition.operand, ...condition.among].flatMap(attributesInOperand);
     default:
-      return [condition.left, condition.right].flatMap(ofOperand);
+      return [condition.left, condition.right].flatMap(attributesInOperand);
   }
 }

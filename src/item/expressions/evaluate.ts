@@ -17,13 +17,13 @@ function sizeOf(value: Value | undefined): Value | undefined {
   return { type: 'N', value: String(size) };
 }
 
-export function operandOf(operand: Operand, scope: Scope): Value | undefined {
+export function evaluateOperand(operand: Operand, scope: Scope): Value | undefined {
   if (operand.op === 'path') return valueAt(scope.item, operand.path);
   if (operand.op === 'value') return scope.values.get(operand.name);
-  return sizeOf(operandOf(operand.of, scope));
+  return sizeOf(evaluateOperand(operand.of, scope));
 }
 
-function compares(op: Comparator, a: Value | undefined, b: Value | undefined): boolean {
+function evaluateComparison(op: Comparator, a: Value | undefined, b: Value | undefined): boolean {
   if (a === undefined || b === undefined) return op === '<>';
   if (op === '=') return equalValues(a, b);
   if (op === '<>') return !equalValues(a, b);
@@ -34,54 +34,58 @@ function compares(op: Comparator, a: Value | undefined, b: Value | undefined): b
   return op === '>' ? order > 0 : order >= 0;
 }
 
-function contains(whole: Value, part: Value): boolean {
-  if (whole.type === 'L') return whole.value.some((each) => equalValues(each, part));
-  if (isSet(whole)) {
-    const isElement = whole.type === `${part.type}S`;
-    return isElement && whole.value.includes(part.value as string);
+function contains(container: Value, part: Value): boolean {
+  if (container.type === 'L') return container.value.some((each) => equalValues(each, part));
+  if (isSet(container)) {
+    const isElement = container.type === `${part.type}S`;
+    return isElement && container.value.includes(part.value as string);
   }
-  if (whole.type !== 'S' && whole.type !== 'B') return false;
-  return whole.type === part.type && whole.value.includes(part.value);
+  if (container.type !== 'S' && container.type !== 'B') return false;
+  return container.type === part.type && container.value.includes(part.value);
 }
 
-function beginsWith(whole: Value, part: Value): boolean {
-  if (whole.type !== 'S' && whole.type !== 'B') return false;
-  return whole.type === part.type && whole.value.startsWith(part.value);
+function beginsWith(container: Value, part: Value): boolean {
+  if (container.type !== 'S' && container.type !== 'B') return false;
+  return container.type === part.type && container.value.startsWith(part.value);
 }
 
 /** The parser limits nesting, which bounds this recursion: see syntax.ts. */
-export function holds(condition: Condition, scope: Scope): boolean {
+export function evaluateCondition(condition: Condition, scope: Scope): boolean {
   switch (condition.op) {
     case 'and':
-      return condition.of.every((each) => holds(each, scope));
+      return condition.of.every((each) => evaluateCondition(each, scope));
     case 'or':
-      return condition.of.some((each) => holds(each, scope));
+      return condition.of.some((each) => evaluateCondition(each, scope));
     case 'not':
-      return !holds(condition.of, scope);
+      return !evaluateCondition(condition.of, scope);
     case 'exists':
       return (valueAt(scope.item, condition.path) !== undefined) === condition.is;
     case 'between': {
-      const value = operandOf(condition.operand, scope);
-      const isAbove = compares('>=', value, operandOf(condition.low, scope));
-      return isAbove && compares('<=', value, operandOf(condition.high, scope));
+      const value = evaluateOperand(condition.operand, scope);
+      const isAbove = evaluateComparison('>=', value, evaluateOperand(condition.low, scope));
+      return isAbove && evaluateComparison('<=', value, evaluateOperand(condition.high, scope));
     }
     case 'in': {
-      const value = operandOf(condition.operand, scope);
-      return condition.among.some((each) => compares('=', value, operandOf(each, scope)));
+      const value = evaluateOperand(condition.operand, scope);
+      return condition.among.some((each) =>
+        evaluateComparison('=', value, evaluateOperand(each, scope)),
+      );
     }
     case 'type':
     case 'beginsWith':
     case 'contains': {
-      const [left, right] = [condition.left, condition.right].map((each) => operandOf(each, scope));
+      const [left, right] = [condition.left, condition.right].map((each) =>
+        evaluateOperand(each, scope),
+      );
       if (left === undefined || right === undefined) return false;
       if (condition.op === 'type') return left.type === right.value;
       return condition.op === 'contains' ? contains(left, right) : beginsWith(left, right);
     }
     default:
-      return compares(
+      return evaluateComparison(
         condition.op,
-        operandOf(condition.left, scope),
-        operandOf(condition.right, scope),
+        evaluateOperand(condition.left, scope),
+        evaluateOperand(condition.right, scope),
       );
   }
 }

@@ -3,10 +3,10 @@
  *
  * Invariant: An error message names the request parameter that caused it.
  */
-import { Refused } from '../refused.ts';
+import { ValidationError } from '../validationError.ts';
 import type { Attributes } from '../value.ts';
 import { ConditionReader } from './condition.ts';
-import { conflict, overlap, pathText } from './paths.ts';
+import { pathsConflict, pathsOverlap, formatPath } from './paths.ts';
 import { Placeholders } from './placeholders.ts';
 import { parse } from './syntax.ts';
 import type { Condition, Path, Update } from './tree.ts';
@@ -19,37 +19,39 @@ export class Expressions {
     this.#placeholders = new Placeholders(names, values);
   }
 
-  #in<T>(parameter: string, read: () => T): T {
+  #withParameterName<T>(parameter: string, read: () => T): T {
     try {
       return read();
     } catch (error) {
-      if (!(error instanceof Refused)) throw error;
-      throw new Refused(`Invalid ${parameter}: ${error.message}`);
+      if (!(error instanceof ValidationError)) throw error;
+      throw new ValidationError(`Invalid ${parameter}: ${error.message}`);
     }
   }
 
   condition(parameter: string, text: string): Condition {
-    return this.#in(parameter, () =>
+    return this.#withParameterName(parameter, () =>
       new ConditionReader(this.#placeholders).read(parse('condition', text)),
     );
   }
 
   update(text: string): Update {
-    return this.#in('UpdateExpression', () =>
+    return this.#withParameterName('UpdateExpression', () =>
       new UpdateReader(this.#placeholders).read(parse('update', text)),
     );
   }
 
   projection(text: string): readonly Path[] {
-    return this.#in('ProjectionExpression', () => {
+    return this.#withParameterName('ProjectionExpression', () => {
       const paths = parse('projection', text).map((raw) => this.#placeholders.pathOf(raw));
       for (const [i, path] of paths.entries()) {
-        const other = paths.slice(0, i).find((each) => overlap(each, path) || conflict(each, path));
+        const other = paths
+          .slice(0, i)
+          .find((each) => pathsOverlap(each, path) || pathsConflict(each, path));
         if (other === undefined) continue;
-        const how = overlap(other, path) ? 'overlap' : 'conflict';
-        const both = `path one: ${pathText(other)}, path two: ${pathText(path)}`;
-        throw new Refused(
-          `Two document paths ${how} with each other; must remove or rewrite one of these paths; ${both}`,
+        const problem = pathsOverlap(other, path) ? 'overlap' : 'conflict';
+        const details = `path one: ${formatPath(other)}, path two: ${formatPath(path)}`;
+        throw new ValidationError(
+          `Two document paths ${problem} with each other; must remove or rewrite one of these paths; ${details}`,
         );
       }
       return paths;

@@ -42,12 +42,12 @@ export interface RawSum {
   readonly operands: readonly RawOperand[];
 }
 /** One clause of an update: its target path, and its operands unless it is a REMOVE. */
-export interface RawSet extends RawSum {
+export interface RawClause extends RawSum {
   readonly path: RawPath;
 }
 export interface RawSection {
   readonly name: string;
-  readonly clauses: readonly RawSet[];
+  readonly clauses: readonly RawClause[];
 }
 
 class Grammar extends EmbeddedActionsParser {
@@ -155,14 +155,14 @@ class Grammar extends EmbeddedActionsParser {
   });
 
   readonly term = this.RULE('term', (): RawCondition => {
-    let isDenied = false;
+    let isNegated = false;
     this.MANY(() => {
       this.CONSUME(t.Not);
-      isDenied = !isDenied;
+      isNegated = !isNegated;
     });
     const of = this.OR<RawCondition>([
       {
-        GATE: () => !this.#isFollowedBy(t.comparing),
+        GATE: () => !this.#isFollowedBy(t.comparisonTokens),
         ALT: () => {
           this.CONSUME(t.Open);
           const inner = this.SUBRULE(this.condition);
@@ -173,7 +173,7 @@ class Grammar extends EmbeddedActionsParser {
       { ALT: () => this.SUBRULE(this.callTest) },
       { ALT: () => this.SUBRULE(this.test) },
     ]);
-    return isDenied ? { is: 'not', of } : of;
+    return isNegated ? { is: 'not', of } : of;
   });
 
   /** A function call is either a condition by itself or the left side of a comparison. */
@@ -258,7 +258,7 @@ class Grammar extends EmbeddedActionsParser {
   });
 
   readonly setSection = this.RULE('setSection', (): RawSection => {
-    const clauses: RawSet[] = [];
+    const clauses: RawClause[] = [];
     this.CONSUME(t.Set);
     this.AT_LEAST_ONE_SEP({
       SEP: t.Comma,
@@ -302,7 +302,7 @@ class Grammar extends EmbeddedActionsParser {
 
   readonly removeSection = this.RULE('removeSection', (): RawSection => {
     this.CONSUME(t.Remove);
-    const clauses: RawSet[] = [];
+    const clauses: RawClause[] = [];
     this.AT_LEAST_ONE_SEP({
       SEP: t.Comma,
       DEF: () => {
@@ -313,7 +313,7 @@ class Grammar extends EmbeddedActionsParser {
   });
 
   readonly addOrDeleteSection = this.RULE('addOrDeleteSection', (): RawSection => {
-    const clauses: RawSet[] = [];
+    const clauses: RawClause[] = [];
     const name = this.OR([
       {
         ALT: () => {

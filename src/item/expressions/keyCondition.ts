@@ -4,7 +4,7 @@
  *
  * Invariants: Each key attribute has at most one condition, and no other attribute has any.
  */
-import { Refused } from '../refused.ts';
+import { ValidationError } from '../validationError.ts';
 import type { KeyValue } from '../keyText.ts';
 import type { Attributes } from '../value.ts';
 import type { Condition, Operand } from './tree.ts';
@@ -34,40 +34,42 @@ export interface KeyTest {
 }
 
 const notSupported = 'Query key condition not supported';
-const wrong = (why: string): Refused =>
-  new Refused(`Invalid condition in KeyConditionExpression: ${why}`);
+const invalidCondition = (reason: string): ValidationError =>
+  new ValidationError(`Invalid condition in KeyConditionExpression: ${reason}`);
 
-const turned = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' } as const;
+const flippedOperator = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' } as const;
 const testsMax = 2;
 
-function nameIn(operand: Operand): string {
+function attributeName(operand: Operand): string {
   const [name, ...rest] = (operand as Extract<Operand, { op: 'path' }>).path;
   if (rest.length === 0) return name as string;
-  throw new Refused('KeyConditionExpressions cannot have conditions on nested attributes');
+  throw new ValidationError('KeyConditionExpressions cannot have conditions on nested attributes');
 }
 
 /**
  * Pass the operator's name, as AWS spells it, in the last argument if the attribute must be the
  * first operand.
  */
-function testOf(
+function createKeyTest(
   op: SortRange['op'],
   operands: readonly Operand[],
   values: Attributes,
-  first?: string,
+  operatorName?: string,
 ): KeyTest {
   if (operands.some((each) => each.op === 'size'))
-    throw new Refused('KeyConditionExpressions cannot contain nested operations');
+    throw new ValidationError('KeyConditionExpressions cannot contain nested operations');
   const paths = operands.filter((each) => each.op === 'path');
-  if (paths.length > 1) throw wrong('Multiple attribute names used in one condition');
-  if (paths.length === 0) throw wrong('No key attribute specified');
-  if (first !== undefined && operands[0] !== paths[0])
-    throw wrong(`${first} operator must have the key attribute as its first operand`);
-  const given = operands.filter((each) => each.op === 'value');
+  if (paths.length > 1) throw invalidCondition('Multiple attribute names used in one condition');
+  if (paths.length === 0) throw invalidCondition('No key attribute specified');
+  if (operatorName !== undefined && operands[0] !== paths[0])
+    throw invalidCondition(
+      `${operatorName} operator must have the key attribute as its first operand`,
+    );
+  const valueOperands = operands.filter((each) => each.op === 'value');
   return {
-    name: nameIn(paths[0]!),
+    name: attributeName(paths[0]!),
     op,
-    values: given.map(({ name }) => values.get(name) as KeyValue),
+    values: valueOperands.map(({ name }) => values.get(name) as KeyValue),
   };
 }
 
@@ -77,7 +79,7 @@ function nameOfOperator(condition: Condition): string {
   return condition.op === 'contains' ? 'contains' : condition.op.toUpperCase();
 }
 
-function testIn(condition: Condition, values: Attributes): KeyTest {
+function toKeyTest(condition: Condition, values: Attributes): KeyTest {
   switch (condition.op) {
     case '=':
     case '<':
@@ -85,37 +87,38 @@ function testIn(condition: Condition, values: Attributes): KeyTest {
     case '>':
     case '>=': {
       const { op, left, right } = condition;
-      return testOf(left.op === 'value' ? turned[op] : op, [left, right], values);
+      return createKeyTest(left.op === 'value' ? flippedOperator[op] : op, [left, right], values);
     }
     case 'between': {
       const { operand, low, high } = condition;
-      return testOf('between', [operand, low, high], values, 'BETWEEN');
+      return createKeyTest('between', [operand, low, high], values, 'BETWEEN');
     }
     case 'beginsWith':
-      return testOf('beginsWith', [condition.left, condition.right], values, 'begins_with');
+      return createKeyTest('beginsWith', [condition.left, condition.right], values, 'begins_with');
     default:
-      throw new Refused(
+      throw new ValidationError(
         `Invalid operator used in KeyConditionExpression: ${nameOfOperator(condition)}`,
       );
   }
 }
 
-const partsOf = (condition: Condition): readonly Condition[] =>
-  condition.op === 'and' ? condition.of.flatMap(partsOf) : [condition];
+const conjunctsOf = (condition: Condition): readonly Condition[] =>
+  condition.op === 'and' ? condition.of.flatMap(conjunctsOf) : [condition];
 
 /** Splits a key condition into one test per attribute. These checks do not depend on the table. */
-export function keyTests(condition: Condition, values: Attributes): readonly KeyTest[] {
-  const tests = partsOf(condition).map((each) => testIn(each, values));
+export function parseKeyTests(condition: Condition, values: Attributes): readonly KeyTest[] {
+  const tests = conjunctsOf(condition).map((each) => toKeyTest(each, values));
   if (new Set(tests.map(({ name }) => name)).size < tests.length)
-    throw new Refused(
+    throw new ValidationError(
       'Invalid KeyConditionExpression: KeyConditionExpressions must only contain one condition per key',
     );
   return tests;
 }
 
-function testOn(tests: readonly KeyTest[], name: string): KeyTest {
+function requireTest(tests: readonly KeyTest[], name: string): KeyTest {
   const test = tests.find((each) => each.name === name);
-  if (test === undefined) throw new Refused(`Query condition missed key schema element: ${name}`);
+  if (test === undefined)
+    throw new ValidationError(`Query condition missed key schema element: ${name}`);
   return test;
 }
 
@@ -123,29 +126,29 @@ function testOn(tests: readonly KeyTest[], name: string): KeyTest {
 function checkSortPrefix(tests: readonly KeyTest[], sort: readonly string[]): void {
   const operators = sort.map((name) => tests.find((test) => test.name === name)?.op);
   const last = operators.findLastIndex((op) => op !== undefined);
-  const unpinned = sort.filter((_, i) => i < last && operators[i] !== '=');
-  if (unpinned.length === 0) return;
-  throw new Refused(
-    `RANGE key attributes ${unpinned.join(', ')} must have equality conditions specified in the query ` +
+  const withoutEquality = sort.filter((_, i) => i < last && operators[i] !== '=');
+  if (withoutEquality.length === 0) return;
+  throw new ValidationError(
+    `RANGE key attributes ${withoutEquality.join(', ')} must have equality conditions specified in the query ` +
       `because a condition is present on key attribute ${sort[last]}`,
   );
 }
 
-export function keyCondition(tests: readonly KeyTest[], names: KeyNames): KeyCondition {
+export function buildKeyCondition(tests: readonly KeyTest[], names: KeyNames): KeyCondition {
   const { partition, sort } = names;
-  const attributes = partition.length + sort.length;
-  if (tests.length > Math.max(testsMax, attributes))
-    throw new Refused(
-      `The number of query conditions (${tests.length}) exceeds the number of key attributes defined in the schema (${attributes})`,
+  const attributeCount = partition.length + sort.length;
+  if (tests.length > Math.max(testsMax, attributeCount))
+    throw new ValidationError(
+      `The number of query conditions (${tests.length}) exceeds the number of key attributes defined in the schema (${attributeCount})`,
     );
-  const ones = partition.map((name) => testOn(tests, name));
+  const partitionTests = partition.map((name) => requireTest(tests, name));
   checkSortPrefix(tests, sort);
-  const left = tests.length - ones.length;
-  const ranges = sort.slice(0, left).map((name) => testOn(tests, name));
-  const isOpen = ones.some(({ op }) => op !== '=');
-  if (isOpen || ranges.length < left) throw new Refused(notSupported);
+  const sortTestCount = tests.length - partitionTests.length;
+  const ranges = sort.slice(0, sortTestCount).map((name) => requireTest(tests, name));
+  const hasPartitionRange = partitionTests.some(({ op }) => op !== '=');
+  if (hasPartitionRange || ranges.length < sortTestCount) throw new ValidationError(notSupported);
   return {
-    partition: ones.map(({ values }) => values[0]!),
+    partition: partitionTests.map(({ values }) => values[0]!),
     sort: ranges.map(({ op, values }) => ({ op, values })),
   };
 }

@@ -1,19 +1,29 @@
 /** Enforces the limit on the number of operators and functions in an expression. */
 import type { IToken } from 'chevrotain';
-import { Refused } from '../refused.ts';
+import { ValidationError } from '../validationError.ts';
 import * as t from './tokens.ts';
 
 const operatorsMax = 300;
 /** Bounds recursion. Only the innermost parentheses can lack an operator without being redundant. */
 export const bracketDepthMax = operatorsMax + 1;
-const counted = [t.Comparator, t.Equals, t.And, t.Or, t.Not, t.Between, t.In, t.Plus, t.Minus];
+const operatorTokens = [
+  t.Comparator,
+  t.Equals,
+  t.And,
+  t.Or,
+  t.Not,
+  t.Between,
+  t.In,
+  t.Plus,
+  t.Minus,
+];
 
 /** In an update expression, `=` is an assignment and does not count as an operator. */
 export function checkOperators(tokens: readonly IToken[], isUpdate: boolean): void {
   let count = 0;
   for (const [i, { tokenType }] of tokens.entries()) {
     const isCall = tokenType === t.Identifier && tokens[i + 1]?.tokenType === t.Open;
-    if (isCall || (counted.includes(tokenType) && !(isUpdate && tokenType === t.Equals)))
+    if (isCall || (operatorTokens.includes(tokenType) && !(isUpdate && tokenType === t.Equals)))
       count += 1;
     // The AND of a BETWEEN does not count separately.
     if (tokenType === t.Between) count -= 1;
@@ -23,5 +33,7 @@ export function checkOperators(tokens: readonly IToken[], isUpdate: boolean): vo
 
 export function checkOperatorCount(count: number): void {
   if (count > operatorsMax)
-    throw new Refused(`The expression contains too many operators; operator count: ${count}`);
+    throw new ValidationError(
+      `The expression contains too many operators; operator count: ${count}`,
+    );
 }

@@ -13,17 +13,17 @@ export function valueAt(item: Attributes, path: Path): Value | undefined {
 }
 
 /** Formats a path as AWS's error messages do. */
-export const pathText = (path: Path): string =>
+export const formatPath = (path: Path): string =>
   `[${path.map((part) => (typeof part === 'number' ? `[${part}]` : part)).join(', ')}]`;
 
 /** Whether the paths are equal, or one is a prefix of the other. */
-export function overlap(a: Path, b: Path): boolean {
+export function pathsOverlap(a: Path, b: Path): boolean {
   const length = Math.min(a.length, b.length);
   return a.slice(0, length).every((part, i) => part === b[i]);
 }
 
 /** Whether one path treats a value as a map and the other treats the same value as a list. */
-export function conflict(a: Path, b: Path): boolean {
+export function pathsConflict(a: Path, b: Path): boolean {
   const at = a.findIndex((part, i) => part !== b[i]);
   return at >= 0 && at < b.length && typeof a[at] !== typeof b[at];
 }

@@ -3,23 +3,25 @@
  *
  * Invariant: Every placeholder that is used is defined, and every one that is defined is used.
  */
-import { Refused } from '../refused.ts';
+import { ValidationError } from '../validationError.ts';
 import type { Attributes, Value } from '../value.ts';
 import type { RawPath } from './grammar.ts';
 import { isReserved } from './reservedWords.ts';
 import type { Path } from './tree.ts';
 
-const partsMax = 32;
-const placeMax = 2 ** 31 - 1;
+const pathLengthMax = 32;
+const listIndexMax = 2 ** 31 - 1;
 
 function checkPath(parts: RawPath['parts']): void {
-  if (parts.length > partsMax)
-    throw new Refused(
+  if (parts.length > pathLengthMax)
+    throw new ValidationError(
       `The document path has too many nesting elements; nesting levels: ${parts.length}`,
     );
-  const beyond = parts.find((part) => typeof part === 'number' && part > placeMax);
-  if (beyond !== undefined)
-    throw new Refused(`List index is not within the allowable range; index: [${beyond}]`);
+  const oversizedIndex = parts.find((part) => typeof part === 'number' && part > listIndexMax);
+  if (oversizedIndex !== undefined)
+    throw new ValidationError(
+      `List index is not within the allowable range; index: [${oversizedIndex}]`,
+    );
 }
 
 export class Placeholders {
@@ -32,15 +34,17 @@ export class Placeholders {
     this.values = values;
   }
 
-  #nameOf(part: string): string {
+  #resolveName(part: string): string {
     if (!part.startsWith('#')) {
       if (isReserved(part))
-        throw new Refused(`Attribute name is a reserved keyword; reserved keyword: ${part}`);
+        throw new ValidationError(
+          `Attribute name is a reserved keyword; reserved keyword: ${part}`,
+        );
       return part;
     }
     const name = this.#names.get(part);
     if (name === undefined)
-      throw new Refused(
+      throw new ValidationError(
         `An expression attribute name used in the document path is not defined; attribute name: ${part}`,
       );
     this.#used.add(part);
@@ -49,13 +53,13 @@ export class Placeholders {
 
   pathOf({ parts }: RawPath): Path {
     checkPath(parts);
-    return parts.map((part) => (typeof part === 'number' ? part : this.#nameOf(part)));
+    return parts.map((part) => (typeof part === 'number' ? part : this.#resolveName(part)));
   }
 
   valueOf(name: string): Value {
     const value = this.values.get(name);
     if (value === undefined)
-      throw new Refused(
+      throw new ValidationError(
         `An expression attribute value used in expression is not defined; attribute value: ${name}`,
       );
     this.#used.add(name);
@@ -70,7 +74,7 @@ export class Placeholders {
     ] as const) {
       const unused = [...defined.keys()].filter((name) => !this.#used.has(name));
       if (unused.length === 0) continue;
-      throw new Refused(
+      throw new ValidationError(
         `Value provided in ExpressionAttribute${kind} unused in expressions: keys: {${unused.join(', ')}}`,
       );
     }

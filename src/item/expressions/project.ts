@@ -7,23 +7,23 @@ import { valueAt } from './paths.ts';
 import type { Path } from './tree.ts';
 
 /** Returns the selected parts of a value, if any. List elements keep their order, without gaps. */
-function part(value: Value, paths: readonly Path[]): Value | undefined {
+function projectValue(value: Value, paths: readonly Path[]): Value | undefined {
   if (paths.some((path) => path.length === 0)) return value;
   const heads = new Set(paths.map(([head]) => head));
-  const below = (head: string | number): readonly Path[] =>
+  const subpathsOf = (head: string | number): readonly Path[] =>
     paths.filter(([first]) => first === head).map((path) => path.slice(1));
   const found = [...heads].flatMap((head): [string | number, Value][] => {
     const child = valueAt(new Map([['', value]]), ['', head!]);
-    const left = child && part(child, below(head!));
-    return left === undefined ? [] : [[head!, left]];
+    const projection = child && projectValue(child, subpathsOf(head!));
+    return projection === undefined ? [] : [[head!, projection]];
   });
   if (found.length === 0) return undefined;
   if (value.type === 'M') return { type: 'M', value: new Map(found as [string, Value][]) };
-  const inOrder = (found as [number, Value][]).sort(([a], [b]) => a - b);
-  return { type: 'L', value: inOrder.map(([, each]) => each) };
+  const sorted = (found as [number, Value][]).sort(([a], [b]) => a - b);
+  return { type: 'L', value: sorted.map(([, each]) => each) };
 }
 
-export function projected(item: Attributes, paths: readonly Path[]): Attributes {
-  const left = part({ type: 'M', value: item }, paths);
-  return left?.type === 'M' ? left.value : new Map();
+export function projectItem(item: Attributes, paths: readonly Path[]): Attributes {
+  const projection = projectValue({ type: 'M', value: item }, paths);
+  return projection?.type === 'M' ? projection.value : new Map();
 }

@@ -5,12 +5,12 @@
  * syntax error quotes the offending token and its neighbours.
  */
 import type { IRecognitionException, IToken } from 'chevrotain';
-import { Refused } from '../refused.ts';
+import { ValidationError } from '../validationError.ts';
 import { textBytes } from '../size.ts';
 import { sharedGrammar } from './grammar.ts';
 import type { RawCondition, RawPath, RawSection } from './grammar.ts';
 import { bracketDepthMax, checkOperators } from './operators.ts';
-import { Close, Identifier, In, Name, Open, tokensOf, Value } from './tokens.ts';
+import { Close, Identifier, In, Name, Open, tokenize, Value } from './tokens.ts';
 
 const expressionBytesMax = 4 << 10;
 
@@ -27,22 +27,22 @@ function checkParentheses(tokens: readonly IToken[], isUpdate: boolean): void {
     // The parentheses of a function call or of IN are never redundant.
     const isNeeded = [Identifier, In].some((type) => type === tokens[from - 1]?.tokenType);
     if (inner.from === from + 1 && inner.to === i - 1 && !isNeeded)
-      throw new Refused('The expression has redundant parentheses;');
+      throw new ValidationError('The expression has redundant parentheses;');
     inner = { from, to: i };
   }
   if (depth <= bracketDepthMax) return;
   checkOperators(tokens, isUpdate);
-  throw new Refused(
+  throw new ValidationError(
     `The expression has parentheses that are nested more than ${bracketDepthMax} deep`,
   );
 }
 
-function syntaxError(text: string, tokens: readonly IToken[], at: number): Refused {
+function syntaxError(text: string, tokens: readonly IToken[], at: number): ValidationError {
   const token = tokens[at];
   const first = tokens[Math.max(0, at - 1)];
   const last = tokens[Math.min(tokens.length - 1, at + 1)];
   const near = text.slice(first?.startOffset ?? 0, endOf(last));
-  return new Refused(`Syntax error; token: "${token?.image ?? '<EOF>'}", near: "${near}"`);
+  return new ValidationError(`Syntax error; token: "${token?.image ?? '<EOF>'}", near: "${near}"`);
 }
 
 const endOf = (token: IToken | undefined): number =>
@@ -55,33 +55,33 @@ interface Rules {
 }
 
 /** Parse results are cached, because applications send the same few expressions repeatedly. */
-const knownMax = 1_000;
-const known = new Map<string, Rules[keyof Rules]>();
+const cacheSizeMax = 1_000;
+const cache = new Map<string, Rules[keyof Rules]>();
 
 export function parse<K extends keyof Rules>(rule: K, text: string): Rules[K] {
-  const name = `${rule} ${text}`;
-  const before = known.get(name);
-  if (before !== undefined) return before as Rules[K];
-  const parsed = parseNew(rule, text);
-  if (known.size >= knownMax) known.clear();
-  known.set(name, parsed);
+  const cacheKey = `${rule} ${text}`;
+  const cached = cache.get(cacheKey);
+  if (cached !== undefined) return cached as Rules[K];
+  const parsed = parseUncached(rule, text);
+  if (cache.size >= cacheSizeMax) cache.clear();
+  cache.set(cacheKey, parsed);
   return parsed;
 }
 
-function parseNew<K extends keyof Rules>(rule: K, text: string): Rules[K] {
-  if (text.trim() === '') throw new Refused('The expression can not be empty;');
+function parseUncached<K extends keyof Rules>(rule: K, text: string): Rules[K] {
+  if (text.trim() === '') throw new ValidationError('The expression can not be empty;');
   const bytes = textBytes(text);
   if (bytes > expressionBytesMax)
-    throw new Refused(
+    throw new ValidationError(
       `Expression size has exceeded the maximum allowed size; expression size: ${bytes}`,
     );
-  const tokens = tokensOf(text);
+  const tokens = tokenize(text);
   checkParentheses(tokens, rule === 'update');
   const grammar = sharedGrammar();
   grammar.input = tokens;
   const parsed = grammar[rule]() as Rules[K];
   const [error] = grammar.errors;
-  if (error !== undefined) throw syntaxError(text, tokens, placeOf(error, tokens));
+  if (error !== undefined) throw syntaxError(text, tokens, errorPosition(error, tokens));
   checkOperators(tokens, rule === 'update');
   return parsed;
 }
@@ -90,9 +90,12 @@ function parseNew<K extends keyof Rules>(rule: K, text: string): Rules[K] {
  * Returns the position of the offending token. At the start of a term, the parser chooses a rule by
  * the second token, so that is the offending one.
  */
-function placeOf({ token, context }: IRecognitionException, tokens: readonly IToken[]): number {
+function errorPosition(
+  { token, context }: IRecognitionException,
+  tokens: readonly IToken[],
+): number {
   const at = tokens.indexOf(token);
   if (at < 0) return tokens.length;
-  const begins = [Identifier, Name, Value].includes(token.tokenType);
-  return context.ruleStack.at(-1) === 'term' && begins ? at + 1 : at;
+  const startsOperand = [Identifier, Name, Value].includes(token.tokenType);
+  return context.ruleStack.at(-1) === 'term' && startsOperand ? at + 1 : at;
 }

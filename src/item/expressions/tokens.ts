@@ -5,7 +5,7 @@ import type { IToken, TokenType } from 'chevrotain';
 export const Identifier = createToken({ name: 'Identifier', pattern: /[A-Za-z][A-Za-z0-9_]*/ });
 const keyword = (name: string): TokenType =>
   createToken({ name, pattern: new RegExp(name, 'i'), longer_alt: Identifier });
-const sign = (name: string, text: string): TokenType => createToken({ name, pattern: text });
+const symbol = (name: string, text: string): TokenType => createToken({ name, pattern: text });
 
 export const And = keyword('AND');
 export const Or = keyword('OR');
@@ -20,29 +20,29 @@ export const Name = createToken({ name: 'Name', pattern: /#[A-Za-z0-9_]+/ });
 export const Value = createToken({ name: 'Value', pattern: /:[A-Za-z0-9_]+/ });
 export const Index = createToken({ name: 'Index', pattern: /0|[1-9][0-9]*/ });
 export const Comparator = createToken({ name: 'Comparator', pattern: /<>|<=|>=|<|>/ });
-export const Equals = sign('Equals', '=');
-export const Plus = sign('Plus', '+');
-export const Minus = sign('Minus', '-');
-export const Open = sign('Open', '(');
-export const Close = sign('Close', ')');
-export const OpenIndex = sign('OpenIndex', '[');
-export const CloseIndex = sign('CloseIndex', ']');
-export const Comma = sign('Comma', ',');
-export const Dot = sign('Dot', '.');
+export const Equals = symbol('Equals', '=');
+export const Plus = symbol('Plus', '+');
+export const Minus = symbol('Minus', '-');
+export const Open = symbol('Open', '(');
+export const Close = symbol('Close', ')');
+export const OpenIndex = symbol('OpenIndex', '[');
+export const CloseIndex = symbol('CloseIndex', ']');
+export const Comma = symbol('Comma', ',');
+export const Dot = symbol('Dot', '.');
 const Space = createToken({ name: 'Space', pattern: /\s+/, group: Lexer.SKIPPED });
 /** Matches any other character. No rule accepts it, so the parser reports a syntax error there. */
 const Other = createToken({ name: 'Other', pattern: /[^\s]/ });
 
 /** The operators that can appear between two operands of a condition. */
-export const comparing: readonly TokenType[] = [Comparator, Equals, Between, In];
+export const comparisonTokens: readonly TokenType[] = [Comparator, Equals, Between, In];
 
 const keywords = [And, Or, Not, Between, In, Set, Remove, Add, Delete];
-const signs = [Comparator, Equals, Plus, Minus, Open, Close, OpenIndex, CloseIndex, Comma, Dot];
-export const tokens = [Space, ...keywords, Identifier, Name, Value, Index, ...signs, Other];
+const symbols = [Comparator, Equals, Plus, Minus, Open, Close, OpenIndex, CloseIndex, Comma, Dot];
+export const tokens = [Space, ...keywords, Identifier, Name, Value, Index, ...symbols, Other];
 
 let lexer: Lexer | undefined;
 
-export function tokensOf(text: string): IToken[] {
+export function tokenize(text: string): IToken[] {
   lexer ??= new Lexer(tokens, { positionTracking: 'onlyOffset' });
   return lexer.tokenize(text).tokens;
 }

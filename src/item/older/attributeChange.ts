@@ -5,10 +5,10 @@
  * Invariant: Every action has a value of a type that it accepts.
  */
 import type { Path, SetOperand, Update } from '../expressions/tree.ts';
-import { invalidValues } from '../refused.ts';
+import { invalidValues } from '../validationError.ts';
 import { isSet } from '../value.ts';
 import type { Value } from '../value.ts';
-import type { Keep } from './comparison.ts';
+import type { AddValue } from './comparison.ts';
 
 export interface AttributeChange {
   readonly name: string;
@@ -17,7 +17,7 @@ export interface AttributeChange {
   readonly value: Value | undefined;
 }
 
-function check({ action, value }: AttributeChange): void {
+function checkChange({ action, value }: AttributeChange): void {
   if (value === undefined) {
     if (action === 'DELETE') return;
     throw invalidValues('Only DELETE action is allowed when no attribute value is specified');
@@ -29,15 +29,18 @@ function check({ action, value }: AttributeChange): void {
 }
 
 /** Translates ADD on a list, which appends to it. */
-function longer(path: Path, value: string, keep: Keep): SetOperand {
-  const none: SetOperand = { op: 'value', name: keep({ type: 'L', value: [] }) };
-  const left: SetOperand = { op: 'ifNotExists', path, other: none };
+function appendToList(path: Path, value: string, addValue: AddValue): SetOperand {
+  const emptyList: SetOperand = { op: 'value', name: addValue({ type: 'L', value: [] }) };
+  const left: SetOperand = { op: 'ifNotExists', path, other: emptyList };
   return { op: 'listAppend', left, right: { op: 'value', name: value } };
 }
 
 /** Throws a validation error if a change is invalid. */
-export function updateOf(changes: readonly AttributeChange[], keep: Keep): Update {
-  for (const change of changes) check(change);
+export function legacyChangesToUpdate(
+  changes: readonly AttributeChange[],
+  addValue: AddValue,
+): Update {
+  for (const change of changes) checkChange(change);
   const update = {
     set: [] as Update['set'][number][],
     remove: [] as Path[],
@@ -50,11 +53,12 @@ export function updateOf(changes: readonly AttributeChange[], keep: Keep): Updat
       update.remove.push(path);
       continue;
     }
-    const kept = keep(value);
-    if (action === 'PUT') update.set.push({ path, to: { op: 'value', name: kept } });
-    else if (action === 'DELETE') update.delete.push({ path, value: kept });
-    else if (value.type === 'L') update.set.push({ path, to: longer(path, kept, keep) });
-    else update.add.push({ path, value: kept });
+    const placeholder = addValue(value);
+    if (action === 'PUT') update.set.push({ path, to: { op: 'value', name: placeholder } });
+    else if (action === 'DELETE') update.delete.push({ path, value: placeholder });
+    else if (value.type === 'L')
+      update.set.push({ path, to: appendToList(path, placeholder, addValue) });
+    else update.add.push({ path, value: placeholder });
   }
   return update;
 }

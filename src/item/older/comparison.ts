@@ -5,7 +5,7 @@
  * Invariant: Every operator has the right number of values, of types that it accepts.
  */
 import type { Comparator, Condition, Operand } from '../expressions/tree.ts';
-import { invalidValues } from '../refused.ts';
+import { invalidValues } from '../validationError.ts';
 import { compareValues } from '../value.ts';
 import type { Value } from '../value.ts';
 
@@ -17,7 +17,7 @@ export interface Comparison {
 }
 
 /** Stores a value for the expression to refer to, and returns its placeholder. */
-export type Keep = (value: Value) => string;
+export type AddValue = (value: Value) => string;
 
 const comparators = new Map<string, Comparator>([
   ['EQ', '='],
@@ -28,26 +28,26 @@ const comparators = new Map<string, Comparator>([
   ['GE', '>='],
 ]);
 
-function takesCount(operator: string, count: number): boolean {
+function acceptsCount(operator: string, count: number): boolean {
   if (operator === 'NULL' || operator === 'NOT_NULL') return count === 0;
   if (operator === 'IN') return count > 0;
   return count === (operator === 'BETWEEN' ? 2 : 1);
 }
 
-function takesType(operator: string, type: string): boolean {
+function acceptsType(operator: string, type: string): boolean {
   if (operator === 'EQ' || operator === 'NE') return true;
   return type === 'S' || type === 'B' || (type === 'N' && operator !== 'BEGINS_WITH');
 }
 
 /** Throws a validation error if the comparison is invalid. */
 export function checkComparison({ operator, values }: Comparison): void {
-  if (!takesCount(operator, values.length))
+  if (!acceptsCount(operator, values.length))
     throw invalidValues(`Invalid number of argument(s) for the ${operator} ComparisonOperator`);
   const [first, second] = values;
   for (const { type } of values) {
     if (type !== first!.type)
       throw invalidValues('AttributeValues inside AttributeValueList must all be of the same type');
-    if (!takesType(operator, type))
+    if (!acceptsType(operator, type))
       throw invalidValues(
         `ComparisonOperator ${operator} is not valid for ${type} AttributeValue type`,
       );
@@ -58,10 +58,13 @@ export function checkComparison({ operator, values }: Comparison): void {
     );
 }
 
-export function conditionOf({ name, operator, values }: Comparison, keep: Keep): Condition {
+export function comparisonToCondition(
+  { name, operator, values }: Comparison,
+  addValue: AddValue,
+): Condition {
   const path = [name];
   const operand: Operand = { op: 'path', path };
-  const operands = values.map((value): Operand => ({ op: 'value', name: keep(value) }));
+  const operands = values.map((value): Operand => ({ op: 'value', name: addValue(value) }));
   const [first, second] = operands;
   const comparator = comparators.get(operator);
   if (comparator !== undefined) return { op: comparator, left: operand, right: first! };
@@ -78,8 +81,8 @@ export function conditionOf({ name, operator, values }: Comparison, keep: Keep):
     case 'NOT_CONTAINS': {
       const contains: Condition = { op: 'contains', left: operand, right: first! };
       // For a missing attribute, both CONTAINS and NOT_CONTAINS are false.
-      const isThere: Condition = { op: 'exists', path, is: true };
-      return { op: 'and', of: [isThere, { op: 'not', of: contains }] };
+      const exists: Condition = { op: 'exists', path, is: true };
+      return { op: 'and', of: [exists, { op: 'not', of: contains }] };
     }
     default:
       return { op: 'in', operand, among: operands };

@@ -1,10 +1,10 @@
 /** The part of the PartiQL grammar that parses WHERE conditions. */
 import type { RawComparison, RawCondition, RawOperand, RawPath } from '../expressions/grammar.ts';
-import { LiteralGrammar, textOf } from './literals.ts';
+import { LiteralGrammar, unquoteString } from './literals.ts';
 import * as t from './tokens.ts';
 
-function exists(path: RawOperand, is: boolean): RawCondition {
-  const name = is ? 'attribute_exists' : 'attribute_not_exists';
+function existenceTest(path: RawOperand, shouldExist: boolean): RawCondition {
+  const name = shouldExist ? 'attribute_exists' : 'attribute_not_exists';
   return { is: 'test', first: { is: 'call', name, args: [path] } };
 }
 
@@ -49,10 +49,10 @@ export class ConditionGrammar extends LiteralGrammar {
   });
 
   readonly term = this.RULE('term', (): RawCondition => {
-    let isDenied = false;
+    let isNegated = false;
     this.MANY(() => {
       this.CONSUME(t.Not);
-      isDenied = !isDenied;
+      isNegated = !isNegated;
     });
     const of = this.OR<RawCondition>([
       {
@@ -75,13 +75,13 @@ export class ConditionGrammar extends LiteralGrammar {
         ALT: () => {
           const first = this.OR1<RawOperand>([
             { ALT: () => this.SUBRULE(this.path) },
-            { ALT: () => this.valued(this.SUBRULE(this.value)) },
+            { ALT: () => this.addValue(this.SUBRULE(this.value)) },
           ]);
           return this.SUBRULE1(this.test, { ARGS: [first] });
         },
       },
     ]);
-    return isDenied ? { is: 'not', of } : of;
+    return isNegated ? { is: 'not', of } : of;
   });
 
   readonly test = this.RULE('test', (first: RawOperand): RawCondition => {
@@ -89,17 +89,17 @@ export class ConditionGrammar extends LiteralGrammar {
       {
         ALT: () => {
           this.CONSUME(t.Is);
-          const isDenied = this.OPTION(() => this.CONSUME(t.Not)) !== undefined;
+          const isNegated = this.OPTION(() => this.CONSUME(t.Not)) !== undefined;
           const name = this.OR1([
             { ALT: () => this.CONSUME(t.Missing).image.toLowerCase() },
             { ALT: () => this.CONSUME(t.Null).image.toLowerCase() },
             { ALT: () => this.CONSUME(t.Identifier).image.toLowerCase() },
           ]);
-          if (name === 'missing') return exists(first, isDenied);
-          const type = this.valued({ is: 'json', json: { S: testableTypes.get(name) } });
+          if (name === 'missing') return existenceTest(first, isNegated);
+          const type = this.addValue({ is: 'json', json: { S: testableTypes.get(name) } });
           const call = { is: 'call', name: 'attribute_type', args: [first, type] } as const;
           const of: RawCondition = { is: 'test', first: call };
-          return isDenied ? { is: 'not', of } : of;
+          return isNegated ? { is: 'not', of } : of;
         },
       },
       { ALT: () => ({ is: 'test', first, compared: this.SUBRULE(this.comparison) }) },
@@ -107,7 +107,10 @@ export class ConditionGrammar extends LiteralGrammar {
       {
         ALT: () => {
           this.CONSUME1(t.Not);
-          return { is: 'not', of: { is: 'test', first, compared: this.SUBRULE1(this.betweenOrIn) } };
+          return {
+            is: 'not',
+            of: { is: 'test', first, compared: this.SUBRULE1(this.betweenOrIn) },
+          };
         },
       },
     ]);
@@ -174,7 +177,7 @@ export class ConditionGrammar extends LiteralGrammar {
     return this.OR<RawOperand>([
       { ALT: () => this.SUBRULE(this.call) },
       { ALT: () => this.SUBRULE(this.path) },
-      { ALT: () => this.valued(this.SUBRULE(this.value)) },
+      { ALT: () => this.addValue(this.SUBRULE(this.value)) },
     ]);
   });
 
@@ -183,18 +186,18 @@ export class ConditionGrammar extends LiteralGrammar {
     this.CONSUME(t.Open);
     const args = this.OPTION(() => this.SUBRULE(this.operands)) ?? [];
     this.CONSUME(t.Close);
-    return this.located({ is: 'call', name: start.image.toLowerCase(), args }, start);
+    return this.withPosition({ is: 'call', name: start.image.toLowerCase(), args }, start);
   });
 
   readonly path = this.RULE('path', (): RawPath => {
     const start = this.LA(1);
-    const parts: (string | number)[] = [this.named(this.SUBRULE(this.name))];
+    const parts: (string | number)[] = [this.addName(this.SUBRULE(this.name))];
     this.MANY(() => {
       this.OR([
         {
           ALT: () => {
             this.CONSUME(t.Dot);
-            parts.push(this.named(this.SUBRULE1(this.name)));
+            parts.push(this.addName(this.SUBRULE1(this.name)));
           },
         },
         {
@@ -203,7 +206,7 @@ export class ConditionGrammar extends LiteralGrammar {
             parts.push(
               this.OR1<string | number>([
                 { ALT: () => Number(this.CONSUME(t.Whole).image) },
-                { ALT: () => this.named(textOf(this.CONSUME(t.Text))) },
+                { ALT: () => this.addName(unquoteString(this.CONSUME(t.Text))) },
               ]),
             );
             this.CONSUME(t.CloseList);
@@ -211,6 +214,6 @@ export class ConditionGrammar extends LiteralGrammar {
         },
       ]);
     });
-    return this.located({ is: 'path', parts }, start);
+    return this.withPosition({ is: 'path', parts }, start);
   });
 }

@@ -4,7 +4,13 @@
  * Invariant: Conditions and updates produce the same syntax trees as expressions do, with a
  * placeholder for each name and value, so that the same code validates both.
  */
-import type { RawCondition, RawPath, RawSection, RawSet, RawSum } from '../expressions/grammar.ts';
+import type {
+  RawCondition,
+  RawPath,
+  RawSection,
+  RawClause,
+  RawSum,
+} from '../expressions/grammar.ts';
 import { ConditionGrammar } from './conditions.ts';
 import * as t from './tokens.ts';
 
@@ -77,8 +83,8 @@ class Grammar extends ConditionGrammar {
     });
     const where = this.OPTION1(() => this.SUBRULE(this.where));
     const order = this.OPTION2(() => this.SUBRULE(this.order)) ?? [];
-    const shown = paths.length === 0 ? undefined : paths;
-    return { is: 'select', table, index, paths: shown, where, order };
+    const selected = paths.length === 0 ? undefined : paths;
+    return { is: 'select', table, index, paths: selected, where, order };
   });
 
   readonly order = this.RULE('order', () => {
@@ -89,10 +95,10 @@ class Grammar extends ConditionGrammar {
       SEP: t.Comma,
       DEF: () => {
         const path = this.SUBRULE(this.path);
-        const way = this.OPTION(() =>
+        const direction = this.OPTION(() =>
           this.OR([{ ALT: () => this.CONSUME(t.Asc) }, { ALT: () => this.CONSUME(t.Desc) }]),
         );
-        keys.push({ path, isReverse: way?.tokenType === t.Desc });
+        keys.push({ path, isReverse: direction?.tokenType === t.Desc });
       },
     });
     return keys;
@@ -103,7 +109,7 @@ class Grammar extends ConditionGrammar {
     this.CONSUME(t.Into);
     const table = this.SUBRULE(this.name);
     this.CONSUME(t.ValueWord);
-    const item = this.valued(this.SUBRULE(this.value));
+    const item = this.addValue(this.SUBRULE(this.value));
     return { is: 'insert', table, item: (item as { name: string }).name };
   });
 
@@ -140,7 +146,7 @@ class Grammar extends ConditionGrammar {
   });
 
   readonly setSection = this.RULE('setSection', (): RawSection => {
-    const clauses: RawSet[] = [];
+    const clauses: RawClause[] = [];
     this.CONSUME(t.Set);
     this.AT_LEAST_ONE_SEP({
       SEP: t.Comma,
@@ -181,7 +187,7 @@ class Grammar extends ConditionGrammar {
   });
 
   readonly removeSection = this.RULE('removeSection', (): RawSection => {
-    const clauses: RawSet[] = [];
+    const clauses: RawClause[] = [];
     this.CONSUME(t.Remove);
     this.AT_LEAST_ONE_SEP({
       SEP: t.Comma,

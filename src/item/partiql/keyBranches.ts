@@ -3,7 +3,7 @@ import type { KeyTest } from '../expressions/keyCondition.ts';
 import type { Condition } from '../expressions/tree.ts';
 import { equalValues } from '../value.ts';
 import type { Attributes } from '../value.ts';
-import { withoutIn } from './keysIn.ts';
+import { expandInToOr } from './keyExtraction.ts';
 
 /** The part of a condition that concerns keys. */
 export type KeyTree =
@@ -16,13 +16,13 @@ export type KeyTree =
     };
 
 /** Returns undefined if the callback finds no key test in the condition. */
-export function keyTreeOf(
-  given: Condition,
-  testIn: (condition: Condition) => KeyTest | undefined,
+export function buildKeyTree(
+  original: Condition,
+  findKeyTest: (condition: Condition) => KeyTest | undefined,
 ): KeyTree | undefined {
-  const condition = withoutIn(given);
-  if (condition.op !== 'and' && condition.op !== 'or') return testIn(condition);
-  const of = condition.of.flatMap((each) => keyTreeOf(each, testIn) ?? []);
+  const condition = expandInToOr(original);
+  if (condition.op !== 'and' && condition.op !== 'or') return findKeyTest(condition);
+  const of = condition.of.flatMap((each) => buildKeyTree(each, findKeyTest) ?? []);
   if (of.length === 0) return undefined;
   return { op: condition.op, of, hasFilter: of.length < condition.of.length };
 }
@@ -35,9 +35,9 @@ export interface KeyBranch {
 }
 
 const wholePartition: KeyBranch = { tests: [], isWidened: false };
-const widened = ({ tests }: KeyBranch): KeyBranch => ({ tests, isWidened: true });
+const widen = ({ tests }: KeyBranch): KeyBranch => ({ tests, isWidened: true });
 
-const both = (a: KeyBranch, b: KeyBranch): KeyBranch => ({
+const intersect = (a: KeyBranch, b: KeyBranch): KeyBranch => ({
   tests: [...a.tests, ...b.tests],
   isWidened: a.isWidened || b.isWidened,
 });
@@ -53,20 +53,20 @@ export function keyBranches(
   max: number,
 ): readonly KeyBranch[] {
   if (!('of' in tree)) {
-    const own = partition.get(tree.name);
-    if (own === undefined) return [{ tests: [tree], isWidened: false }];
-    return equalValues(own, tree.values[0]!) ? [wholePartition] : [];
+    const partitionValue = partition.get(tree.name);
+    if (partitionValue === undefined) return [{ tests: [tree], isWidened: false }];
+    return equalValues(partitionValue, tree.values[0]!) ? [wholePartition] : [];
   }
   const operands = tree.of.map((each) => keyBranches(each, partition, max));
   if (tree.op === 'or') {
     const branches = operands.flat();
-    return tree.hasFilter || branches.length > max ? [widened(wholePartition)] : branches;
+    return tree.hasFilter || branches.length > max ? [widen(wholePartition)] : branches;
   }
   return operands
     .reduce((left, right) =>
       left.length * right.length > max
-        ? left.map(widened)
-        : left.flatMap((a) => right.map((b) => both(a, b))),
+        ? left.map(widen)
+        : left.flatMap((a) => right.map((b) => intersect(a, b))),
     )
-    .map((branch) => (tree.hasFilter && branch.tests.length === 0 ? widened(branch) : branch));
+    .map((branch) => (tree.hasFilter && branch.tests.length === 0 ? widen(branch) : branch));
 }

@@ -27,23 +27,23 @@ export class LiteralGrammar extends EmbeddedActionsParser {
     super(t.tokens, { maxLookahead: 2, recoveryEnabled: false });
   }
 
-  begin(tokens: IToken[]): void {
+  startStatement(tokens: IToken[]): void {
     this.input = tokens;
     [this.names, this.values, this.parameters] = [[], [], 0];
     this.starts = new Map();
   }
 
-  protected located<T extends RawOperand>(operand: T, start: IToken): T {
+  protected withPosition<T extends RawOperand>(operand: T, start: IToken): T {
     this.starts.set(operand, start);
     return operand;
   }
 
-  protected named(name: string): string {
+  protected addName(name: string): string {
     this.names.push(name);
     return `#${this.names.length - 1}`;
   }
 
-  protected valued(value: Literal): RawOperand {
+  protected addValue(value: Literal): RawOperand {
     this.values.push(value);
     return { is: 'value', name: `:${this.values.length - 1}` };
   }
@@ -61,7 +61,7 @@ export class LiteralGrammar extends EmbeddedActionsParser {
       json: { [type]: value },
     });
     return this.OR<Literal>([
-      { ALT: () => json('S', textOf(this.CONSUME(t.Text))) },
+      { ALT: () => json('S', unquoteString(this.CONSUME(t.Text))) },
       { ALT: () => json('N', this.CONSUME(t.NumberText).image) },
       {
         ALT: () => {
@@ -132,7 +132,7 @@ export class LiteralGrammar extends EmbeddedActionsParser {
       SEP: t.Comma,
       DEF: () => {
         const name = this.OR([
-          { ALT: () => textOf(this.CONSUME(t.Text)) },
+          { ALT: () => unquoteString(this.CONSUME(t.Text)) },
           { ALT: () => this.SUBRULE(this.name) },
         ]);
         this.CONSUME(t.Colon);
@@ -144,4 +144,5 @@ export class LiteralGrammar extends EmbeddedActionsParser {
   });
 }
 
-export const textOf = ({ image }: IToken): string => image.slice(1, -1).replaceAll("''", "'");
+export const unquoteString = ({ image }: IToken): string =>
+  image.slice(1, -1).replaceAll("''", "'");

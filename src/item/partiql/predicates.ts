@@ -3,7 +3,7 @@
  * expressions cannot, so such comparisons are rewritten with AND, OR and NOT, which storage nodes of
  * every version evaluate.
  */
-import { wrongOperand } from '../expressions/condition.ts';
+import { operandTypeError } from '../expressions/condition.ts';
 import type { RawCondition, RawOperand } from '../expressions/grammar.ts';
 import type { Value } from '../value.ts';
 
@@ -40,11 +40,11 @@ function hasTruthValue(
 
 function equality(a: RawOperand, b: RawOperand, values: Map<string, Value>): RawCondition {
   if (!isPredicate(a) && !isPredicate(b)) return compare(a, b);
-  const both = (value: boolean): RawCondition => ({
+  const bothAre = (value: boolean): RawCondition => ({
     is: 'and',
     of: [a, b].map((operand) => hasTruthValue(operand, value, values)),
   });
-  return { is: 'or', of: [both(true), both(false)] };
+  return { is: 'or', of: [bothAre(true), bothAre(false)] };
 }
 
 /** Adds the constants that the result needs to `values`. */
@@ -58,7 +58,7 @@ export function rewritePredicates(
   const { first, compared } = condition;
   if (compared === undefined || ![first, ...compared.operands].some(isPredicate)) return condition;
   const { by, operands } = compared;
-  if (!['=', '<>', 'IN'].includes(by)) throw wrongOperand(by, 'BOOL');
+  if (!['=', '<>', 'IN'].includes(by)) throw operandTypeError(by, 'BOOL');
   const equal: RawCondition = {
     is: 'or',
     of: operands.map((each) => equality(first, each, values)),

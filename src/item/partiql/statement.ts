@@ -5,15 +5,15 @@
  * Invariant: The request has exactly as many parameters as the statement has `?` markers.
  */
 import { ConditionReader } from '../expressions/condition.ts';
-import type { RawCondition, RawOperand, RawSection, RawSet } from '../expressions/grammar.ts';
+import type { RawCondition, RawOperand, RawSection, RawClause } from '../expressions/grammar.ts';
 import { checkOperatorCount } from '../expressions/operators.ts';
-import { pathText } from '../expressions/paths.ts';
+import { formatPath } from '../expressions/paths.ts';
 import { Placeholders } from '../expressions/placeholders.ts';
 import type { Condition, Path, Update } from '../expressions/tree.ts';
 import { UpdateReader } from '../expressions/updateReader.ts';
-import { valueOf } from '../json.ts';
-import { numberOf } from '../number.ts';
-import { Refused } from '../refused.ts';
+import { parseAttributeValue } from '../json.ts';
+import { normalizeNumber } from '../number.ts';
+import { ValidationError } from '../validationError.ts';
 import { isSet } from '../value.ts';
 import type { Attributes } from '../value.ts';
 import type { Literal } from './literals.ts';
@@ -53,12 +53,12 @@ export type Statement = { readonly table: string; readonly values: Attributes } 
 
 type Json = Readonly<Record<string, unknown>>;
 
-function setJson(elements: readonly Json[]): Json {
-  if (elements.length === 0) throw new Refused('Empty bags are not supported');
-  const types = new Set(elements.map((each) => valueOf(each).type));
+function setToJson(elements: readonly Json[]): Json {
+  if (elements.length === 0) throw new ValidationError('Empty bags are not supported');
+  const types = new Set(elements.map((each) => parseAttributeValue(each).type));
   const [type = ''] = types;
   if (types.size !== 1 || !['S', 'N', 'B'].includes(type))
-    throw new Refused(
+    throw new ValidationError(
       'The elements of a set must all be strings, all numbers or all binary values',
     );
   return { [`${type}S`]: elements.map((each) => each[type]) };
@@ -67,14 +67,16 @@ function setJson(elements: readonly Json[]): Json {
 /** DynamoDB adds a location to the errors of a number that is written in the statement. */
 function checkNumber(text: string): void {
   try {
-    numberOf(text);
+    normalizeNumber(text);
   } catch (error) {
-    throw error instanceof Refused ? new Refused(`${error.message} under root`) : error;
+    throw error instanceof ValidationError
+      ? new ValidationError(`${error.message} under root`)
+      : error;
   }
 }
 
-function jsonOf(literal: Literal, parameters: readonly unknown[]): Json {
-  const inner = (each: Literal): Json => jsonOf(each, parameters);
+function literalToJson(literal: Literal, parameters: readonly unknown[]): Json {
+  const convert = (each: Literal): Json => literalToJson(each, parameters);
   switch (literal.is) {
     case 'json':
       if (typeof literal.json['N'] === 'string') checkNumber(literal.json['N']);
@@ -82,20 +84,20 @@ function jsonOf(literal: Literal, parameters: readonly unknown[]): Json {
     case 'parameter':
       return parameters[literal.at] as Json;
     case 'list':
-      return { L: literal.of.map(inner) };
+      return { L: literal.of.map(convert) };
     case 'set':
-      return setJson(literal.of.map(inner));
+      return setToJson(literal.of.map(convert));
     case 'map':
-      return { M: Object.fromEntries(literal.of.map(([name, each]) => [name, inner(each)])) };
+      return { M: Object.fromEntries(literal.of.map(([name, each]) => [name, convert(each)])) };
   }
 }
 
-const partsOf = (condition: Condition): readonly Condition[] =>
-  condition.op === 'and' ? condition.of.flatMap(partsOf) : [condition];
+const conjunctsOf = (condition: Condition): readonly Condition[] =>
+  condition.op === 'and' ? condition.of.flatMap(conjunctsOf) : [condition];
 
-function operatorsIn(node: RawCondition | RawOperand): number {
+function countOperators(node: RawCondition | RawOperand): number {
   const total = (nodes: readonly (RawCondition | RawOperand)[]): number =>
-    nodes.reduce((sum, each) => sum + operatorsIn(each), 0);
+    nodes.reduce((sum, each) => sum + countOperators(each), 0);
   switch (node.is) {
     case 'path':
     case 'value':
@@ -103,9 +105,9 @@ function operatorsIn(node: RawCondition | RawOperand): number {
     case 'call':
       return 1 + total(node.args);
     case 'not':
-      return 1 + operatorsIn(node.of);
+      return 1 + countOperators(node.of);
     case 'test':
-      return operatorsIn(node.first) + (node.compared ? 1 + total(node.compared.operands) : 0);
+      return countOperators(node.first) + (node.compared ? 1 + total(node.compared.operands) : 0);
     default:
       return node.of.length - 1 + total(node.of);
   }
@@ -120,60 +122,64 @@ const setFunctions = new Map([
  * Groups the clauses by section. `SET a = set_add(a, …)` becomes `ADD a …`, and `set_delete`
  * becomes DELETE.
  */
-function sectionsOf(
+function groupClauses(
   sections: readonly RawSection[],
   placeholders: Placeholders,
   locate: Parsed['locate'],
 ): RawSection[] {
-  const all = new Map<string, RawSet[]>();
+  const clausesBySection = new Map<string, RawClause[]>();
   for (const { name, clauses } of sections)
     for (const clause of clauses) {
       const [first] = clause.operands;
-      const change = first?.is === 'call' ? setFunctions.get(first.name) : undefined;
-      const section = change ?? name;
-      const kept = change === undefined ? clause : elementOf(clause, placeholders, locate);
-      all.set(section, [...(all.get(section) ?? []), kept]);
+      const setAction = first?.is === 'call' ? setFunctions.get(first.name) : undefined;
+      const section = setAction ?? name;
+      const converted =
+        setAction === undefined ? clause : convertSetFunction(clause, placeholders, locate);
+      clausesBySection.set(section, [...(clausesBySection.get(section) ?? []), converted]);
     }
-  return [...all].map(([name, clauses]) => ({ name, clauses }));
+  return [...clausesBySection].map(([name, clauses]) => ({ name, clauses }));
 }
 
-function elementOf(
-  { path, operands, by }: RawSet,
+function convertSetFunction(
+  { path, operands, by }: RawClause,
   placeholders: Placeholders,
   locate: Parsed['locate'],
-): RawSet {
+): RawClause {
   const call = operands[0] as Extract<RawOperand, { is: 'call' }>;
   const name = call.name.toUpperCase();
-  const fault = (message: string, at: RawOperand = call): Refused =>
-    new Refused(`${message} at ${locate(at)}`);
+  const errorAt = (message: string, at: RawOperand = call): ValidationError =>
+    new ValidationError(`${message} at ${locate(at)}`);
   const [set, element] = call.args;
-  if (by !== undefined) throw fault(`Unrecognized function: ${call.name}`);
-  if (call.args.length !== 2) throw fault(`${name} must have exactly two arguments`);
+  if (by !== undefined) throw errorAt(`Unrecognized function: ${call.name}`);
+  if (call.args.length !== 2) throw errorAt(`${name} must have exactly two arguments`);
   if (
     set?.is !== 'path' ||
-    pathText(placeholders.pathOf(set)) !== pathText(placeholders.pathOf(path))
+    formatPath(placeholders.pathOf(set)) !== formatPath(placeholders.pathOf(path))
   )
-    throw fault(`The first argument to ${name} must equal the assignment value`);
+    throw errorAt(`The first argument to ${name} must equal the assignment value`);
   if (element?.is !== 'value' || !isSet(placeholders.valueOf(element.name)))
-    throw fault(`The second argument to ${name} must be a value with type SET`, set);
+    throw errorAt(`The second argument to ${name} must be a value with type SET`, set);
   return { path, operands: [element] };
 }
 
 /** `parameters` holds attribute values in DynamoDB's JSON format. */
-export function statementOf(text: string, parameters: readonly unknown[]): Statement {
+export function parseStatement(text: string, parameters: readonly unknown[]): Statement {
   const { raw, isCheck, names, values: literals, parameters: count, locate } = parse(text);
   if (count !== parameters.length)
-    throw new Refused("Number of parameters in request and statement don't match.");
+    throw new ValidationError("Number of parameters in request and statement don't match.");
   // The inserted item is not itself a value, so nesting levels are counted from its attributes.
   const depth = raw.is === 'insert' ? -1 : 0;
   const values = new Map(
-    literals.map((literal, i) => [`:${i}`, valueOf(jsonOf(literal, parameters), depth)]),
+    literals.map((literal, i) => [
+      `:${i}`,
+      parseAttributeValue(literalToJson(literal, parameters), depth),
+    ]),
   );
   const placeholders = new Placeholders(names, values);
-  const conditionsOf = (where: RawCondition | undefined): readonly Condition[] => {
+  const readWhere = (where: RawCondition | undefined): readonly Condition[] => {
     if (where === undefined) return [];
-    checkOperatorCount(operatorsIn(where));
-    return partsOf(new ConditionReader(placeholders).read(rewritePredicates(where, values)));
+    checkOperatorCount(countOperators(where));
+    return conjunctsOf(new ConditionReader(placeholders).read(rewritePredicates(where, values)));
   };
   const { table } = raw;
   switch (raw.is) {
@@ -183,31 +189,31 @@ export function statementOf(text: string, parameters: readonly unknown[]): State
       const order = raw.order.map(({ path, isReverse }) => {
         return { path: placeholders.pathOf(path), isReverse };
       });
-      const where = conditionsOf(raw.where);
+      const where = readWhere(raw.where);
       return { is: 'select', isCheck, table, values, index: raw.index, paths, where, order };
     }
     case 'insert': {
       const item = values.get(raw.item);
-      if (item?.type !== 'M') throw new Refused('The value to insert must be a map');
+      if (item?.type !== 'M') throw new ValidationError('The value to insert must be a map');
       return { is: 'insert', table, values: new Map(), item: item.value };
     }
     case 'update': {
       const update = new UpdateReader(placeholders).read(
-        sectionsOf(raw.sections, placeholders, locate),
+        groupClauses(raw.sections, placeholders, locate),
       );
       const { returning } = raw;
-      const of = returning?.of === 'ALL' ? 'ALL' : 'UPDATED';
-      const returned = returning && `${of}_${returning.when}`;
-      return { is: 'update', table, values, update, where: conditionsOf(raw.where), returned };
+      const scope = returning?.of === 'ALL' ? 'ALL' : 'UPDATED';
+      const returned = returning && `${scope}_${returning.when}`;
+      return { is: 'update', table, values, update, where: readWhere(raw.where), returned };
     }
     case 'delete': {
       const { returning } = raw;
       if (returning !== undefined && (returning.of !== 'ALL' || returning.when !== 'OLD'))
-        throw new Refused(
+        throw new ValidationError(
           `Invalid returning clause: RETURNING ${returning.of} ${returning.when} *. Only RETURNING ALL OLD * is allowed in DELETE statements.`,
         );
       const returned = returning && 'ALL_OLD';
-      return { is: 'delete', table, values, where: conditionsOf(raw.where), returned };
+      return { is: 'delete', table, values, where: readWhere(raw.where), returned };
     }
   }
 }

@@ -6,8 +6,8 @@
 import type { IToken } from 'chevrotain';
 import type { RawOperand } from '../expressions/grammar.ts';
 import { bracketDepthMax } from '../expressions/operators.ts';
-import { Refused } from '../refused.ts';
-import { checkNames, notWellFormed, positionOf, syntaxError } from './faults.ts';
+import { ValidationError } from '../validationError.ts';
+import { checkNames, malformedStatement, positionOf, syntaxError } from './syntaxErrors.ts';
 import { sharedGrammar } from './grammar.ts';
 import type { RawStatement } from './grammar.ts';
 import type { Literal } from './literals.ts';
@@ -19,7 +19,8 @@ function checkDepth(tokens: readonly IToken[]): void {
   for (const { tokenType } of tokens) {
     if (t.opening.includes(tokenType)) depth += 1;
     if (t.closing.includes(tokenType)) depth -= 1;
-    if (depth > bracketDepthMax) throw notWellFormed(`Nested more than ${bracketDepthMax} deep`);
+    if (depth > bracketDepthMax)
+      throw malformedStatement(`Nested more than ${bracketDepthMax} deep`);
   }
 }
 
@@ -35,7 +36,8 @@ export interface Parsed {
   readonly locate: (operand: RawOperand) => string;
 }
 
-export const noKey = 'Where clause does not contain a mandatory equality on all key attributes';
+export const missingKeyMessage =
+  'Where clause does not contain a mandatory equality on all key attributes';
 
 const functions = new Set([
   ...predicates,
@@ -51,16 +53,16 @@ const isExists = (tokens: readonly IToken[]): boolean =>
   [...tokens.slice(0, 3), ...tokens.slice(-1)].map(({ image }) => image.toUpperCase()).join(' ') ===
   'EXISTS ( SELECT )';
 
-function parseNew(text: string): Parsed {
-  const all = t.tokensOf(text.replace(/;\s*$/, ''));
-  const isCheck = isExists(all);
-  const tokens = isCheck ? all.slice(2, -1) : all;
+function parseUncached(text: string): Parsed {
+  const allTokens = t.tokenize(text.replace(/;\s*$/, ''));
+  const isCheck = isExists(allTokens);
+  const tokens = isCheck ? allTokens.slice(2, -1) : allTokens;
   const first = tokens[0]?.tokenType;
   if (![t.Select, t.Insert, t.Update, t.From, t.Delete].some((each) => each === first))
-    throw notWellFormed('Expected data manipulation');
+    throw malformedStatement('Expected data manipulation');
   checkDepth(tokens);
   const grammar = sharedGrammar();
-  grammar.begin(tokens);
+  grammar.startStatement(tokens);
   const raw = grammar.statement();
   const [error] = grammar.errors;
   const at = error === undefined ? -1 : tokens.indexOf(error.token);
@@ -71,9 +73,9 @@ function parseNew(text: string): Parsed {
   const locate = (operand: RawOperand): string => positionOf(text, starts.get(operand)!);
   for (const operand of starts.keys())
     if (operand.is === 'call' && !functions.has(operand.name))
-      throw new Refused(`Unrecognized function: ${operand.name} at ${locate(operand)}`);
+      throw new ValidationError(`Unrecognized function: ${operand.name} at ${locate(operand)}`);
   if ((raw.is === 'update' || raw.is === 'delete') && raw.where === undefined)
-    throw new Refused(noKey);
+    throw new ValidationError(missingKeyMessage);
   const names = new Map(grammar.names.map((name, i) => [`#${i}`, name]));
   return { raw, isCheck, names, values: grammar.values, parameters: grammar.parameters, locate };
 }
@@ -81,14 +83,14 @@ function parseNew(text: string): Parsed {
 /**
  * Parse results are cached, because applications repeat a few statements with different parameters.
  */
-const knownMax = 1_000;
-const known = new Map<string, Parsed>();
+const cacheSizeMax = 1_000;
+const cache = new Map<string, Parsed>();
 
 export function parse(text: string): Parsed {
-  const before = known.get(text);
-  if (before !== undefined) return before;
-  const parsed = parseNew(text);
-  if (known.size >= knownMax) known.clear();
-  known.set(text, parsed);
+  const cached = cache.get(text);
+  if (cached !== undefined) return cached;
+  const parsed = parseUncached(text);
+  if (cache.size >= cacheSizeMax) cache.clear();
+  cache.set(text, parsed);
   return parsed;
 }

@@ -12,7 +12,7 @@ const keyword = (name: string): TokenType => {
   keywords.push(token);
   return token;
 };
-const sign = (name: string, text: string): TokenType => createToken({ name, pattern: text });
+const symbol = (name: string, text: string): TokenType => createToken({ name, pattern: text });
 
 export const Select = keyword('SELECT');
 export const From = keyword('FROM');
@@ -57,23 +57,23 @@ export const Whole = createToken({
   pattern: /[0-9]+(?![0-9.eE])/,
   categories: [NumberText],
 });
-export const Parameter = sign('Parameter', '?');
-export const OpenSet = sign('OpenSet', '<<');
-export const CloseSet = sign('CloseSet', '>>');
+export const Parameter = symbol('Parameter', '?');
+export const OpenSet = symbol('OpenSet', '<<');
+export const CloseSet = symbol('CloseSet', '>>');
 export const Comparator = createToken({ name: 'Comparator', pattern: /<>|!=|<=|>=|<|>/ });
-export const Equals = sign('Equals', '=');
-export const Plus = sign('Plus', '+');
-export const Minus = sign('Minus', '-');
-export const Star = sign('Star', '*');
-export const Open = sign('Open', '(');
-export const Close = sign('Close', ')');
-export const OpenList = sign('OpenList', '[');
-export const CloseList = sign('CloseList', ']');
-export const OpenMap = sign('OpenMap', '{');
-export const CloseMap = sign('CloseMap', '}');
-export const Colon = sign('Colon', ':');
-export const Comma = sign('Comma', ',');
-export const Dot = sign('Dot', '.');
+export const Equals = symbol('Equals', '=');
+export const Plus = symbol('Plus', '+');
+export const Minus = symbol('Minus', '-');
+export const Star = symbol('Star', '*');
+export const Open = symbol('Open', '(');
+export const Close = symbol('Close', ')');
+export const OpenList = symbol('OpenList', '[');
+export const CloseList = symbol('CloseList', ']');
+export const OpenMap = symbol('OpenMap', '{');
+export const CloseMap = symbol('CloseMap', '}');
+export const Colon = symbol('Colon', ':');
+export const Comma = symbol('Comma', ',');
+export const Dot = symbol('Dot', '.');
 const Space = createToken({ name: 'Space', pattern: /\s+/, group: Lexer.SKIPPED });
 const Comment = createToken({
   name: 'Comment',
@@ -85,7 +85,7 @@ const Other = createToken({ name: 'Other', pattern: /[^\s]/ });
 
 export const opening = [Open, OpenList, OpenMap, OpenSet];
 export const closing = [Close, CloseList, CloseMap, CloseSet];
-const signs = [Parameter, OpenSet, CloseSet, Comparator, Equals, Plus, Minus, Star, Colon, Comma];
+const symbols = [Parameter, OpenSet, CloseSet, Comparator, Equals, Plus, Minus, Star, Colon, Comma];
 export const tokens = [
   Space,
   Comment,
@@ -95,7 +95,7 @@ export const tokens = [
   Text,
   Whole,
   NumberText,
-  ...signs,
+  ...symbols,
   Dot,
   Open,
   Close,
@@ -108,7 +108,7 @@ export const tokens = [
 
 let lexer: Lexer | undefined;
 
-export function tokensOf(text: string): IToken[] {
+export function tokenize(text: string): IToken[] {
   lexer ??= new Lexer(tokens, { positionTracking: 'onlyOffset' });
   return lexer.tokenize(text).tokens;
 }

@@ -3,9 +3,9 @@
  * opens, and the members of that epoch install it.
  * Spec: specs/membership/Membership.tla.
  */
-import { hasLease, others, ownPromise, write } from '../replication/operators.ts';
+import { hasLease, otherMembers, hasPromisedOwnBallot, write } from '../replication/operators.ts';
 import type { Accept } from '../replication/state.ts';
-import { enter, open, settled, within } from './operators.ts';
+import { enter, open, settled, withinEpoch } from './operators.ts';
 import type { Configuration, EpochMessage, State, Step } from './state.ts';
 import { keepsSpread } from './zones.ts';
 import type { ZoneOf } from './zones.ts';
@@ -21,15 +21,15 @@ export function reconfigure(
 ): Step | undefined {
   if (!settled(state, args.nowMs)) return undefined;
   if (state.group.leaseMs > 0 && !hasLease(state, args.nowMs)) return undefined;
-  if (!ownPromise(state) || !open(state)) return undefined;
+  if (!hasPromisedOwnBallot(state) || !open(state)) return undefined;
   if (args.epoch !== state.epoch) return undefined;
   if (!keepsSpread(state.group.members, args.members, args.zoneOf)) return undefined;
   const { epoch, members, storage } = args;
   const command = { kind: 'reconfigure', epoch, members, storage } as const;
   const slot = state.log.length + 1;
   const message: Accept = { type: 'accept', ballot: state.ballot, slot, command };
-  const sent = { kind: 'send', to: others(state), message } as const;
-  return within(state, write(state, { log: state.log.append(command) }, [], [sent]));
+  const sendAccept = { kind: 'send', to: otherMembers(state), message } as const;
+  return withinEpoch(state, write(state, { log: state.log.append(command) }, [], [sendAccept]));
 }
 
 /**
@@ -50,7 +50,7 @@ export function announce(state: State, args: { readonly start: number }): Step |
     start: args.start,
     entries: state.log.slice(args.start + 1, state.opened),
   };
-  return { state, outputs: [{ kind: 'send', to: others(state), message }] };
+  return { state, outputs: [{ kind: 'send', to: otherMembers(state), message }] };
 }
 
 /**

@@ -21,18 +21,18 @@ import type {
   State as ReplicationState,
   Step as ReplicationStep,
 } from '../replication/state.ts';
-import { enter, open, serving, takes, within } from './operators.ts';
+import { enter, open, serving, takes, withinEpoch } from './operators.ts';
 import type { State, Step } from './state.ts';
 
 /** Starts an election in this replica's current epoch. */
 export function startElection(state: State, args: { ballot: Ballot }): Step | undefined {
   if (!takes(state, args.ballot)) return undefined;
-  return within(state, election.startElection(state, args));
+  return withinEpoch(state, election.startElection(state, args));
 }
 
 export function promise(state: State, args: { message: Prepare; nowMs: number }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
-  return within(state, election.promise(state, args));
+  return withinEpoch(state, election.promise(state, args));
 }
 
 /** Counts a promise. If the inherited log ends the epoch, the new leader appends no no-op to it. */
@@ -40,27 +40,27 @@ export function receivePromise(
   state: State,
   args: { message: PromiseMessage; nowMs: number },
 ): Step | undefined {
-  return within(state, election.receivePromise(state, args));
+  return withinEpoch(state, election.receivePromise(state, args));
 }
 
 export function join(state: State, args: { message: Join }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
-  return within(state, election.join(state, args));
+  return withinEpoch(state, election.join(state, args));
 }
 
 /** The leader accepts a write, unless its log already ends with a reconfiguration. */
 export function put(state: State, args: calls.PutArgs): Step | undefined {
   if (!open(state)) return undefined;
-  return within(state, calls.put(state, args));
+  return withinEpoch(state, calls.put(state, args));
 }
 
 export function accept(state: State, args: { message: Accept }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
-  return within(state, append.accept(state, args));
+  return withinEpoch(state, append.accept(state, args));
 }
 
 export function receiveAccepted(state: State, args: { message: Accepted }): Step | undefined {
-  return within(state, append.receiveAccepted(state, args));
+  return withinEpoch(state, append.receiveAccepted(state, args));
 }
 
 /**
@@ -70,14 +70,14 @@ export function receiveAccepted(state: State, args: { message: Accepted }): Step
  * preceded it.
  */
 export function commit(state: State, args: { nowMs: number }): Step | undefined {
-  const free: ReplicationState = open(state) ? state : { ...state, waits: [] };
-  const step = append.commit(free, args);
+  const unblocked: ReplicationState = open(state) ? state : { ...state, waits: [] };
+  const step = append.commit(unblocked, args);
   if (step === undefined) return undefined;
-  const replies = ended(state, step) ? answers(step.state) : [];
-  if (free === state && replies.length === 0) return learned(state, step);
+  const replies = commitsEpochEnd(state, step) ? replyToPending(step.state) : [];
+  if (unblocked === state && replies.length === 0) return learn(state, step);
   const waiting = replies.length > 0 ? [] : step.state.waiting;
   const { waits } = state;
-  return learned(state, {
+  return learn(state, {
     state: { ...step.state, waits, waiting },
     outputs: [...step.outputs, ...replies],
   });
@@ -90,24 +90,24 @@ export function commit(state: State, args: { nowMs: number }): Step | undefined 
 export function learnCommit(state: State, args: { message: CommitMessage }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
   const step = append.learnCommit(state, args);
-  return step && learned(state, step);
+  return step && learn(state, step);
 }
 
 /** Whether the last slot that a step commits is the reconfiguration that ends the current epoch. */
-function ended(state: State, { state: after }: ReplicationStep): boolean {
+function commitsEpochEnd(state: State, { state: after }: ReplicationStep): boolean {
   const last = after.log.at(after.commit);
   return last.kind === 'reconfigure' && last.epoch === state.epoch;
 }
 
-function learned(state: State, step: ReplicationStep): Step {
+function learn(state: State, step: ReplicationStep): Step {
   const { commit, log } = step.state;
   const last = log.at(commit);
   const { epoch } = state;
-  const known = within(state, step);
-  if (last.kind !== 'reconfigure' || last.epoch !== epoch) return known;
+  const lifted = withinEpoch(state, step);
+  if (last.kind !== 'reconfigure' || last.epoch !== epoch) return lifted;
   const { members, storage } = last;
   const next = { epoch: epoch + 1, members, storage, opened: log.length };
-  const entered = enter(known.state, next, log);
+  const entered = enter(lifted.state, next, log);
   return { ...entered, outputs: [...step.outputs, ...entered.outputs] };
 }
 
@@ -115,7 +115,7 @@ function learned(state: State, step: ReplicationStep): Step {
  * Replies to all pending calls, whose slots precede the chosen reconfiguration. A failed condition
  * is reported as `unknown`, because only a serving leader may report a failure.
  */
-function answers({ waiting }: ReplicationState): readonly ReplicationOutput[] {
+function replyToPending({ waiting }: ReplicationState): readonly ReplicationOutput[] {
   const inOrder = [...waiting].sort((a, b) => a.slot - b.slot);
   return inOrder.map(({ call, ok, value }) => ({
     kind: 'reply',
@@ -126,19 +126,19 @@ function answers({ waiting }: ReplicationState): readonly ReplicationOutput[] {
 }
 
 export function renew(state: State, args: { nowMs: number }): Step | undefined {
-  return within(state, lease.renew(state, args));
+  return withinEpoch(state, lease.renew(state, args));
 }
 
 export function grant(state: State, args: { message: Renew; nowMs: number }): Step | undefined {
   if (!takes(state, args.message.ballot)) return undefined;
-  return within(state, lease.grant(state, args));
+  return withinEpoch(state, lease.grant(state, args));
 }
 
 export function receiveGrant(
   state: State,
   args: { message: GrantMessage; nowMs: number },
 ): Step | undefined {
-  return within(state, lease.receiveGrant(state, args));
+  return withinEpoch(state, lease.receiveGrant(state, args));
 }
 
 /** The serving leader answers a read from its committed state. */

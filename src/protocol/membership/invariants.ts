@@ -4,7 +4,7 @@
  */
 import { sameCommand } from '../replication/commandLog.ts';
 import type { Command } from '../replication/commandLog.ts';
-import { agreeing } from '../replication/invariants.ts';
+import { logsAgree } from '../replication/invariants.ts';
 import { durable, isQuorum } from '../replication/operators.ts';
 import type { Image } from '../replication/state.ts';
 import { serving } from './operators.ts';
@@ -13,7 +13,7 @@ import type { State } from './state.ts';
 import { spread } from './zones.ts';
 import type { ZoneOf } from './zones.ts';
 
-export interface Observed {
+export interface ObservedGroup {
   readonly replicas: readonly {
     readonly state: State;
     readonly alive: boolean;
@@ -31,19 +31,19 @@ export interface Observed {
   readonly zoneOf: ZoneOf;
 }
 
-type Invariant = (group: Observed) => boolean;
+type Invariant = (group: ObservedGroup) => boolean;
 
-function servingLeaders(group: Observed): readonly State[] {
+function servingLeaders(group: ObservedGroup): readonly State[] {
   return group.replicas
     .filter(({ alive, state, nowMs }) => alive && serving(state, nowMs))
     .map(({ state }) => state);
 }
 
-const every = (group: Observed, holds: (state: State) => boolean): boolean =>
+const every = (group: ObservedGroup, holds: (state: State) => boolean): boolean =>
   group.replicas.every(({ state }) => holds(state));
 
 /** Whether the first `length` slots of a log equal those of `lin`. Truncated slots are skipped. */
-function agrees({ log }: Image, lin: readonly Command[], length: number): boolean {
+function matchesLinearization({ log }: Image, lin: readonly Command[], length: number): boolean {
   if (length > log.length || length > lin.length) return false;
   for (let slot = log.base + 1; slot <= length; slot += 1) {
     if (!sameCommand(log.at(slot), lin[slot - 1])) return false;
@@ -61,16 +61,17 @@ function membersFor(lin: readonly Command[], first: readonly string[]): readonly
 }
 
 /** The members of the last chosen slot's epoch that hold every chosen slot durably. */
-function holders({ replicas, lin, first }: Observed): readonly string[] {
+function holders({ replicas, lin, first }: ObservedGroup): readonly string[] {
   const members = membersFor(lin, first);
   return replicas
     .filter(
-      ({ state }) => members.includes(state.group.id) && agrees(durable(state), lin, lin.length),
+      ({ state }) =>
+        members.includes(state.group.id) && matchesLinearization(durable(state), lin, lin.length),
     )
     .map(({ state }) => state.group.id);
 }
 
-function changes(commands: readonly Command[]): readonly number[] {
+function changeSlots(commands: readonly Command[]): readonly number[] {
   return commands.flatMap((command, i) => (command.kind === 'reconfigure' ? [i + 1] : []));
 }
 
@@ -78,7 +79,7 @@ function changes(commands: readonly Command[]): readonly number[] {
  * Whether the replica has durably entered an epoch. If not, it would copy the log again after a
  * crash.
  */
-function entered(state: State): boolean {
+function hasEnteredEpoch(state: State): boolean {
   return durable(state).promised.epoch > 0;
 }
 
@@ -94,7 +95,8 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       ({ group: { id, storage }, phase }) => storage.includes(id) || phase === 'follower',
     ),
   /** The committed slots of every replica are a prefix of the linearization. */
-  AgreementInv: (group) => every(group, (state) => agrees(state, group.lin, state.commit)),
+  AgreementInv: (group) =>
+    every(group, (state) => matchesLinearization(state, group.lin, state.commit)),
   /** A quorum of the members that chose the last slot holds every chosen command durably. */
   DurableInv: (group) => isQuorum(holders(group).length, membersFor(group.lin, group.first).length),
   /**
@@ -112,12 +114,12 @@ export const invariants: Readonly<Record<string, Invariant>> = {
   /** Of two logs with the same ballot, one is a prefix of the other. */
   OneLogInv: ({ replicas }) =>
     replicas.every(({ state }, i) =>
-      replicas.slice(i + 1).every((other) => agreeing(state, other.state)),
+      replicas.slice(i + 1).every((other) => logsAgree(state, other.state)),
     ),
   /** A reconfiguration is the last log entry of its epoch. */
   LastEntryInv: (group) =>
     every(group, ({ epoch, log, opened }) => {
-      const slots = changes(log.slice(log.base + 1)).map((slot) => log.base + slot);
+      const slots = changeSlots(log.slice(log.base + 1)).map((slot) => log.base + slot);
       return epoch === 0 || slots.every((slot) => slot <= opened || slot === log.length);
     }),
   /** A replica's promise and log ballot belong to its current epoch. */
@@ -139,8 +141,10 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       const { epoch, opened, log } = state;
       const dropped = Math.min(log.base, opened);
       const before = [...group.lin.slice(0, dropped), ...log.slice(dropped + 1, opened)];
-      const ends = changes(before).length;
-      return agrees(state, group.lin, opened) && (epoch === 0 || ends === epoch - 1);
+      const changeCount = changeSlots(before).length;
+      return (
+        matchesLinearization(state, group.lin, opened) && (epoch === 0 || changeCount === epoch - 1)
+      );
     }),
   /** Truncated slots <= durable commit index <= commit index. */
   DroppedInv: ({ replicas }) =>
@@ -149,12 +153,12 @@ export const invariants: Readonly<Record<string, Invariant>> = {
   NeededInv: ({ replicas }) =>
     replicas.every(({ state: { log, group } }) =>
       replicas
-        .filter(({ state }) => group.members.includes(state.group.id) && entered(state))
+        .filter(({ state }) => group.members.includes(state.group.id) && hasEnteredEpoch(state))
         .every(({ kept }) => log.base <= kept),
     ),
   /** A reconfiguration removes at most one member. */
   OneByOneInv: ({ lin, first }) =>
-    changes(lin).every((slot) => {
+    changeSlots(lin).every((slot) => {
       const before = membersFor(lin.slice(0, slot), first);
       const change = lin[slot - 1];
       const after = change?.kind === 'reconfigure' ? change.members : [];

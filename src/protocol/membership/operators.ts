@@ -4,10 +4,16 @@
  */
 import type { Ballot } from '../replication/ballot.ts';
 import type { CommandLog } from '../replication/commandLog.ts';
-import { abandoned, follow, hasLease, waited, write } from '../replication/operators.ts';
+import {
+  abortPendingCalls,
+  follow,
+  hasLease,
+  haveOldLeasesExpired,
+  write,
+} from '../replication/operators.ts';
 import type * as replication from '../replication/state.ts';
 import { base } from './state.ts';
-import type { Opening, State, Step } from './state.ts';
+import type { EpochStart, State, Step } from './state.ts';
 
 /**
  * Whether the epoch is still open for proposals and reads: the log does not end with its
@@ -21,7 +27,9 @@ export function open(state: State): boolean {
  * Whether this replica is a leader that has committed its barrier and outwaited all older leases.
  */
 export function settled(state: State, nowMs: number): boolean {
-  return state.phase === 'leader' && waited(state, nowMs) && state.commit >= state.barrier;
+  return (
+    state.phase === 'leader' && haveOldLeasesExpired(state, nowMs) && state.commit >= state.barrier
+  );
 }
 
 /**
@@ -42,9 +50,9 @@ export function takes(state: State, ballot: Ballot): boolean {
  * action of a member passes through here, so the fields are listed explicitly: copying them with
  * `...` is twenty times slower.
  */
-export function within(state: State, step: replication.Step): Step;
-export function within(state: State, step: replication.Step | undefined): Step | undefined;
-export function within(state: State, step: replication.Step | undefined): Step | undefined {
+export function withinEpoch(state: State, step: replication.Step): Step;
+export function withinEpoch(state: State, step: replication.Step | undefined): Step | undefined;
+export function withinEpoch(state: State, step: replication.Step | undefined): Step | undefined {
   if (step === undefined) return undefined;
   const { state: after, outputs } = step;
   const copied: State = {
@@ -75,7 +83,7 @@ export function within(state: State, step: replication.Step | undefined): Step |
  * the epoch's lowest ballot, so that it ignores all messages of older epochs. It forgets the leases
  * that it granted in those epochs, because no leader serves in them any more.
  */
-export function enter(state: State, next: Opening, log: CommandLog): Step {
+export function enter(state: State, next: EpochStart, log: CommandLog): Step {
   const { epoch, members, storage, opened } = next;
   const cleared: replication.State = {
     ...follow(state),
@@ -85,6 +93,6 @@ export function enter(state: State, next: Opening, log: CommandLog): Step {
   };
   const ballot = base(epoch);
   const image = { promised: ballot, logBallot: ballot, log };
-  const step = write(cleared, image, [], abandoned(state));
+  const step = write(cleared, image, [], abortPendingCalls(state));
   return { state: { ...step.state, epoch, opened }, outputs: step.outputs };
 }

@@ -4,7 +4,7 @@
  */
 import * as recovery from '../replication/recovery.ts';
 import type { Image } from '../replication/state.ts';
-import type { Configuration, Identity, Opening, Step } from './state.ts';
+import type { Configuration, Identity, EpochStart, Step } from './state.ts';
 
 export interface RestartArgs {
   readonly identity: Identity;
@@ -29,22 +29,22 @@ export function restart({ identity, first, image, kept, nowMs }: RestartArgs): S
   const { log, promised } = image;
   const { epoch } = promised;
   const { opened, members, storage } = configurationOf(image, first);
-  const waits = epoch === 0;
-  if (!waits && (kept < log.base || kept > log.length)) {
-    const held = `its log holds slots ${log.base + 1} to ${log.length}`;
-    throw new Error(`membership: ${identity.id} committed ${kept} slots, but ${held}`);
+  const isJoining = epoch === 0;
+  if (!isJoining && (kept < log.base || kept > log.length)) {
+    const logRange = `its log holds slots ${log.base + 1} to ${log.length}`;
+    throw new Error(`membership: ${identity.id} committed ${kept} slots, but ${logRange}`);
   }
-  const known = waits ? log.length : Math.max(kept, opened);
+  const commit = isJoining ? log.length : Math.max(kept, opened);
   const { id, leaseMs, driftMs } = identity;
   const group = { id, members, storage, leaseMs, driftMs };
-  const step = recovery.restart({ group, image, kept: known, nowMs });
-  const commands = waits ? [] : log.slice(kept + 1, known);
+  const step = recovery.restart({ group, image, kept: commit, nowMs });
+  const commands = isJoining ? [] : log.slice(kept + 1, commit);
   const outputs =
     commands.length > 0 ? [{ kind: 'apply', first: kept + 1, commands } as const] : [];
   return { state: { ...step.state, epoch, opened }, outputs };
 }
 
-function configurationOf({ promised, log }: Image, first: RestartArgs['first']): Opening {
+function configurationOf({ promised, log }: Image, first: RestartArgs['first']): EpochStart {
   if (promised.epoch === 0) return { epoch: 0, members: [], storage: [], opened: 0 };
   for (let slot = log.length; slot > log.base; slot -= 1) {
     const command = log.at(slot);

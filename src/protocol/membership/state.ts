@@ -34,7 +34,7 @@ export interface Configuration {
  * A configuration, with the slot of the reconfiguration that opened its epoch (0 in the first
  * epoch).
  */
-export interface Opening extends Configuration {
+export interface EpochStart extends Configuration {
   readonly opened: number;
 }
 

@@ -18,8 +18,8 @@
 import { CommandLog } from '../replication/commandLog.ts';
 import type { Command } from '../replication/commandLog.ts';
 import { write } from '../replication/operators.ts';
-import { enter, within } from './operators.ts';
-import type { Opening, State, Step } from './state.ts';
+import { enter, withinEpoch } from './operators.ts';
+import type { EpochStart, State, Step } from './state.ts';
 
 /**
  * A member drops the slots up to `through`. The truncation need not be durable: if a crash undoes
@@ -36,7 +36,7 @@ export interface CopyArgs {
   /** The number of slots that the source has truncated; `entries` follow them. */
   readonly start: number;
   readonly entries: readonly Command[];
-  readonly from: Opening;
+  readonly from: EpochStart;
 }
 
 /**
@@ -52,7 +52,7 @@ export function copy(state: State, args: CopyArgs): Step | undefined {
   const { start, entries, from } = args;
   const log = CommandLog.of(entries, start);
   if (state.epoch > 0 || from.epoch === 0 || log.length <= state.commit) return undefined;
-  const reached = log.length >= from.opened && from.members.includes(state.group.id);
-  if (reached) return enter(state, from, log);
-  return within(state, write({ ...state, commit: log.length }, { log }, []));
+  const canEnter = log.length >= from.opened && from.members.includes(state.group.id);
+  if (canEnter) return enter(state, from, log);
+  return withinEpoch(state, write({ ...state, commit: log.length }, { log }, []));
 }

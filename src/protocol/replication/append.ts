@@ -4,8 +4,15 @@
  * Spec: specs/replication/Replication.tla.
  */
 import { sameBallot } from './ballot.ts';
-import { acceptedMessage, promisedDurably } from './election.ts';
-import { chosen, others, owns, progressed, waited, write } from './operators.ts';
+import { acceptedMessage, isOwnPromiseDurable } from './election.ts';
+import {
+  chosen,
+  otherMembers,
+  ownsBallot,
+  withProgress,
+  haveOldLeasesExpired,
+  write,
+} from './operators.ts';
 import type { Accept, Accepted, CommitMessage, SendOutput, State, Step } from './state.ts';
 
 /**
@@ -14,7 +21,7 @@ import type { Accept, Accepted, CommitMessage, SendOutput, State, Step } from '.
  */
 export function accept(state: State, args: { message: Accept }): Step | undefined {
   const { ballot, slot, command } = args.message;
-  if (owns(state, ballot)) return undefined;
+  if (ownsBallot(state, ballot)) return undefined;
   if (!sameBallot(state.promised, ballot)) return undefined;
   if (!sameBallot(state.logBallot, ballot)) return undefined;
   if (slot > state.log.length + 1) return undefined;
@@ -32,7 +39,7 @@ export function receiveAccepted(state: State, args: { message: Accepted }): Step
   if (state.phase !== 'leader' || !sameBallot(ballot, state.ballot)) return undefined;
   if ((state.acked[from] ?? 0) >= length) return undefined;
   const acked = { ...state.acked, [from]: length };
-  return { state: progressed(state, { acked }), outputs: [] };
+  return { state: withProgress(state, { acked }), outputs: [] };
 }
 
 /**
@@ -42,21 +49,21 @@ export function receiveAccepted(state: State, args: { message: Accepted }): Step
  */
 export function commit(state: State, args: { nowMs: number }): Step | undefined {
   if (state.phase !== 'leader') return undefined;
-  if (!waited(state, args.nowMs)) return undefined;
+  if (!haveOldLeasesExpired(state, args.nowMs)) return undefined;
   const slot = chosen(state);
   if (slot <= state.commit || slot < state.barrier) return undefined;
   const message: CommitMessage = { type: 'commit', ballot: state.ballot, slot };
-  const step = learned(state, slot);
+  const step = advanceCommit(state, slot);
   return {
     ...step,
-    outputs: [...step.outputs, { kind: 'send', to: others(state), message }],
+    outputs: [...step.outputs, { kind: 'send', to: otherMembers(state), message }],
   };
 }
 
-function learned(state: State, slot: number): Step {
+function advanceCommit(state: State, slot: number): Step {
   const first = state.commit + 1;
   return {
-    state: progressed(state, { commit: slot }),
+    state: withProgress(state, { commit: slot }),
     outputs: [{ kind: 'apply', first, commands: state.log.slice(first, slot) }],
   };
 }
@@ -64,9 +71,9 @@ function learned(state: State, slot: number): Step {
 /** A follower advances its commit index to the one that its leader announced. */
 export function learnCommit(state: State, args: { message: CommitMessage }): Step | undefined {
   const { ballot, slot } = args.message;
-  if (owns(state, ballot) || !sameBallot(state.logBallot, ballot)) return undefined;
+  if (ownsBallot(state, ballot) || !sameBallot(state.logBallot, ballot)) return undefined;
   if (slot > state.log.length || state.commit >= slot) return undefined;
-  return learned(state, slot);
+  return advanceCommit(state, slot);
 }
 
 /**
@@ -76,11 +83,11 @@ export function learnCommit(state: State, args: { message: CommitMessage }): Ste
  */
 export function resend(state: State, args: { readonly slotsMax?: number } = {}): Step | undefined {
   const { slotsMax = Infinity } = args;
-  if (state.phase === 'follower' || !promisedDurably(state)) return undefined;
+  if (state.phase === 'follower' || !isOwnPromiseDurable(state)) return undefined;
   const { ballot } = state;
   const outputs: SendOutput[] = [];
-  const joined = others(state).filter((member) => (state.acked[member] ?? 0) > 0);
-  const absent = others(state).filter((member) => !joined.includes(member));
+  const joined = otherMembers(state).filter((member) => (state.acked[member] ?? 0) > 0);
+  const absent = otherMembers(state).filter((member) => !joined.includes(member));
   if (absent.length > 0) {
     outputs.push({
       kind: 'send',
@@ -96,8 +103,8 @@ export function resend(state: State, args: { readonly slotsMax?: number } = {}):
   );
   for (let slot = first + 1; slot <= state.log.length; slot += 1) {
     const to = joined.filter((member) => {
-      const held = Math.max(state.acked[member] ?? 0, state.log.base);
-      return held < slot && slot <= held + slotsMax;
+      const ackedLength = Math.max(state.acked[member] ?? 0, state.log.base);
+      return ackedLength < slot && slot <= ackedLength + slotsMax;
     });
     if (to.length === 0) continue;
     const message: Accept = { type: 'accept', ballot, slot, command: state.log.at(slot) };
@@ -105,7 +112,7 @@ export function resend(state: State, args: { readonly slotsMax?: number } = {}):
   }
   if (state.commit > 0) {
     const message: CommitMessage = { type: 'commit', ballot, slot: state.commit };
-    outputs.push({ kind: 'send', to: others(state), message });
+    outputs.push({ kind: 'send', to: otherMembers(state), message });
   }
   return { state, outputs };
 }
@@ -116,5 +123,5 @@ export function persisted(state: State, args: { writes: number }): Step | undefi
   if (writes < 1 || writes > state.unsynced.length) return undefined;
   const outputs: SendOutput[] = [];
   for (const { send } of state.unsynced.slice(0, writes)) outputs.push(...send);
-  return { state: progressed(state, { unsynced: state.unsynced.slice(writes) }), outputs };
+  return { state: withProgress(state, { unsynced: state.unsynced.slice(writes) }), outputs };
 }

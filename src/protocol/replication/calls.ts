@@ -10,10 +10,18 @@
  * or null. The driver must apply committed commands before it runs a step that reads.
  */
 import type { KeyValue } from './commandLog.ts';
-import { isStorage, others, ownPromise, progressed, serving, valueAt, write } from './operators.ts';
-import type { Accept, State, Step, Waiting } from './state.ts';
+import {
+  isStorage,
+  otherMembers,
+  hasPromisedOwnBallot,
+  withProgress,
+  serving,
+  valueAt,
+  write,
+} from './operators.ts';
+import type { Accept, State, Step, PendingReply } from './state.ts';
 
-export type Applied = (key: string) => string | null;
+export type AppliedReader = (key: string) => string | null;
 
 /** The deduplication table: maps the IDs of the most recent writes in the log to their slots. */
 export interface KnownCalls {
@@ -22,7 +30,7 @@ export interface KnownCalls {
   readonly forgotten: number;
 }
 
-export interface Decided {
+export interface WriteDecision {
   readonly value: string | null;
   /** The value to return to the client once the write is chosen. */
   readonly answer: string | null;
@@ -38,28 +46,28 @@ export interface Decided {
 export type Decide = (
   seen: string | null,
   slot: number,
-  look: (key: string) => string | null,
-) => Decided | undefined;
+  readKey: (key: string) => string | null,
+) => WriteDecision | undefined;
 
-interface Given {
+interface LiteralWrite {
   /** The new value; null deletes the key. */
   readonly value: string | null;
   /** The value that the key must have; null if it must be absent. */
   readonly condition?: { readonly expected: string | null };
 }
 
-export interface Decides {
+export interface ComputedWrite {
   readonly decide: Decide;
   /** True if `decide` ignores the key's current value, so that the leader need not read it. */
   readonly isPlain?: boolean;
 }
 
-export type PutArgs = PutCall & (Given | Decides);
+export type PutArgs = PutCall & (LiteralWrite | ComputedWrite);
 
 interface PutCall {
   readonly call: string;
   readonly key: string;
-  readonly applied: Applied;
+  readonly applied: AppliedReader;
   readonly known: KnownCalls;
   /**
    * A lower bound on the number of slots that were chosen when the client made the call. Undefined
@@ -69,12 +77,12 @@ interface PutCall {
 }
 
 /** Expresses a literal write, with or without a condition, as a `Decide` function. */
-function decideOf(args: PutArgs): Decide {
+function toDecideFunction(args: PutArgs): Decide {
   if ('decide' in args) return args.decide;
   const { value, condition } = args;
-  const isRight = (seen: string | null): boolean =>
+  const conditionHolds = (seen: string | null): boolean =>
     condition === undefined || seen === condition.expected;
-  return (seen) => (isRight(seen) ? { value, answer: null } : undefined);
+  return (seen) => (conditionHolds(seen) ? { value, answer: null } : undefined);
 }
 
 /**
@@ -84,27 +92,29 @@ function decideOf(args: PutArgs): Decide {
  */
 export function put(state: State, args: PutArgs): Step | undefined {
   if (state.phase !== 'leader') return undefined;
-  if (!ownPromise(state)) return undefined;
+  if (!hasPromisedOwnBallot(state)) return undefined;
   const { call, key, known, since = Infinity } = args;
   if (known.slotOf(call) !== undefined || since < known.forgotten) return undefined;
-  const looks = 'decide' in args ? args.isPlain !== true : args.condition !== undefined;
-  const seen = looks ? valueAt(state, key, args.applied) : null;
+  const needsRead = 'decide' in args ? args.isPlain !== true : args.condition !== undefined;
+  const seen = needsRead ? valueAt(state, key, args.applied) : null;
   const slot = state.log.length + 1;
-  const decided = decideOf(args)(seen, slot, (other) => valueAt(state, other, args.applied));
-  if (decided === undefined) {
-    const failed: Waiting = { call, slot: state.log.length, ok: false, value: seen };
-    return { state: { ...state, waiting: [...state.waiting, failed] }, outputs: [] };
+  const decision = toDecideFunction(args)(seen, slot, (other) =>
+    valueAt(state, other, args.applied),
+  );
+  if (decision === undefined) {
+    const failedReply: PendingReply = { call, slot: state.log.length, ok: false, value: seen };
+    return { state: { ...state, waiting: [...state.waiting, failedReply] }, outputs: [] };
   }
-  const { value, also = [] } = decided;
-  const own = { kind: 'write', call, key, value } as const;
-  const command = also.length === 0 ? own : { also, ...own };
-  const taken: Waiting = { call, slot, ok: true, value: decided.answer };
+  const { value, also = [] } = decision;
+  const singleWrite = { kind: 'write', call, key, value } as const;
+  const command = also.length === 0 ? singleWrite : { also, ...singleWrite };
+  const pendingReply: PendingReply = { call, slot, ok: true, value: decision.answer };
   const message: Accept = { type: 'accept', ballot: state.ballot, slot, command };
   return write(
-    progressed(state, { waiting: [...state.waiting, taken] }),
+    withProgress(state, { waiting: [...state.waiting, pendingReply] }),
     { log: state.log.append(command) },
     [],
-    [{ kind: 'send', to: others(state), message }],
+    [{ kind: 'send', to: otherMembers(state), message }],
   );
 }
 
@@ -113,14 +123,14 @@ export function recognize(
   state: State,
   args: { readonly call: string; readonly known: KnownCalls },
 ): Step | undefined {
-  if (state.phase !== 'leader' || !ownPromise(state)) return undefined;
+  if (state.phase !== 'leader' || !hasPromisedOwnBallot(state)) return undefined;
   const { call, known } = args;
   const slot = known.slotOf(call);
   if (slot === undefined) return undefined;
-  const found: Waiting = { call, slot, ok: true, value: null };
+  const pendingReply: PendingReply = { call, slot, ok: true, value: null };
   const before = state.waiting.filter((waiting) => waiting.slot <= slot);
   const after = state.waiting.filter((waiting) => waiting.slot > slot);
-  return { state: { ...state, waiting: [...before, found, ...after] }, outputs: [] };
+  return { state: { ...state, waiting: [...before, pendingReply, ...after] }, outputs: [] };
 }
 
 /**
@@ -128,19 +138,19 @@ export function recognize(
  * while the leader holds the lease, because a newer leader may have changed the value.
  */
 export function reply(state: State, args: { call: string; nowMs: number }): Step | undefined {
-  const answer = state.waiting.find((waiting) => waiting.call === args.call);
-  if (answer === undefined) return undefined;
-  if (answer.slot > state.commit) return undefined;
-  if (!answer.ok && !serving(state, args.nowMs)) return undefined;
-  if (state.waiting.some((waiting) => waiting.slot < answer.slot)) return undefined;
+  const pending = state.waiting.find((waiting) => waiting.call === args.call);
+  if (pending === undefined) return undefined;
+  if (pending.slot > state.commit) return undefined;
+  if (!pending.ok && !serving(state, args.nowMs)) return undefined;
+  if (state.waiting.some((waiting) => waiting.slot < pending.slot)) return undefined;
   return {
-    state: progressed(state, { waiting: state.waiting.filter((waiting) => waiting !== answer) }),
+    state: withProgress(state, { waiting: state.waiting.filter((waiting) => waiting !== pending) }),
     outputs: [
       {
         kind: 'reply',
-        call: answer.call,
-        status: answer.ok ? 'ok' : 'failed',
-        value: answer.value,
+        call: pending.call,
+        status: pending.ok ? 'ok' : 'failed',
+        value: pending.value,
       },
     ],
   };
@@ -149,7 +159,7 @@ export function reply(state: State, args: { call: string; nowMs: number }): Step
 export interface ReadArgs {
   readonly call: string;
   readonly key: string;
-  readonly applied: Applied;
+  readonly applied: AppliedReader;
 }
 
 /** The serving leader answers a read from its committed state. */

@@ -106,9 +106,9 @@ export class CommandLog {
   }
 
   append(command: Command): CommandLog {
-    const held = this.length - this.base;
-    const free = held > 0 && this.#shared.length === held;
-    const shared = free ? this.#shared : this.#shared.slice(0, held);
+    const storedCount = this.length - this.base;
+    const canShare = storedCount > 0 && this.#shared.length === storedCount;
+    const shared = canShare ? this.#shared : this.#shared.slice(0, storedCount);
     shared.push(command);
     return new CommandLog(shared, this.base, this.length + 1);
   }
@@ -141,8 +141,8 @@ export class CommandLog {
   replaceAfter(length: number, commands: readonly Command[]): CommandLog {
     const dropped = Math.max(0, this.base - length);
     if (dropped > commands.length) throw new RangeError(`slot ${this.base} was dropped`);
-    const kept = dropped > 0 ? [] : this.slice(this.base + 1, length);
-    return CommandLog.of([...kept, ...commands.slice(dropped)], this.base);
+    const prefix = dropped > 0 ? [] : this.slice(this.base + 1, length);
+    return CommandLog.of([...prefix, ...commands.slice(dropped)], this.base);
   }
 
   /** Returns this log without the slots up to `base`. */

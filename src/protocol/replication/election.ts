@@ -12,15 +12,15 @@ import { compareBallots, sameBallot } from './ballot.ts';
 import type { CommandLog } from './commandLog.ts';
 import { noop } from './commandLog.ts';
 import {
-  abandoned,
+  abortPendingCalls,
   better,
   durable,
   follow,
   isQuorum,
   isStorage,
   lead,
-  others,
-  owns,
+  otherMembers,
+  ownsBallot,
   write,
 } from './operators.ts';
 import type {
@@ -43,10 +43,14 @@ function sendTo(to: readonly string[], message: SendOutput['message']): SendOutp
 export function startElection(state: State, args: { ballot: Ballot }): Step | undefined {
   const { ballot } = args;
   if (!isStorage(state)) return undefined;
-  if (!owns(state, ballot) || compareBallots(ballot, state.promised) <= 0) return undefined;
+  if (!ownsBallot(state, ballot) || compareBallots(ballot, state.promised) <= 0) return undefined;
   const candidate = lead(state, { phase: 'candidate', ballot, barrier: 0, waits: [] });
-  const ask = sendTo(others(state), { type: 'prepare', ballot, commit: state.commit });
-  return write(candidate, { promised: ballot }, [ask], abandoned(state));
+  const sendPrepare = sendTo(otherMembers(state), {
+    type: 'prepare',
+    ballot,
+    commit: state.commit,
+  });
+  return write(candidate, { promised: ballot }, [sendPrepare], abortPendingCalls(state));
 }
 
 /**
@@ -60,13 +64,13 @@ export function startElection(state: State, args: { ballot: Ballot }): Step | un
 export function promise(state: State, args: { message: Prepare; nowMs: number }): Step | undefined {
   const { ballot } = args.message;
   const order = compareBallots(ballot, state.promised);
-  if (owns(state, ballot) || order < 0) return undefined;
+  if (ownsBallot(state, ballot) || order < 0) return undefined;
   if (compareBallots(state.logBallot, ballot) >= 0) return undefined;
   if (order === 0 && state.unsynced.length > 0) return undefined;
   // The sender's commit index alone is unsafe: TLC then chooses two commands for one slot in 20
   // steps.
   const start = Math.max(Math.min(args.message.commit, state.commit), state.log.base);
-  const answer = sendTo([ballot.replica], {
+  const sendPromise = sendTo([ballot.replica], {
     type: 'promise',
     ballot,
     from: state.group.id,
@@ -78,16 +82,21 @@ export function promise(state: State, args: { message: Prepare; nowMs: number })
       .map((grant) => ({ ballot: grant.ballot, leftMs: grant.untilMs - args.nowMs })),
   });
   const next = state.phase === 'candidate' ? follow(state) : state;
-  if (order === 0) return { state: next, outputs: [answer] };
-  return write(next, { promised: ballot }, [answer]);
+  if (order === 0) return { state: next, outputs: [sendPromise] };
+  return write(next, { promised: ballot }, [sendPromise]);
 }
 
 /**
  * Builds a `join` with the log after the slots that the member had committed when it promised. It
  * also omits slots that were truncated since, because every member has committed those.
  */
-function joinMessage(ballot: Ballot, member: string, known: number, log: CommandLog): SendOutput {
-  const start = Math.max(known, log.base);
+function joinMessage(
+  ballot: Ballot,
+  member: string,
+  committed: number,
+  log: CommandLog,
+): SendOutput {
+  const start = Math.max(committed, log.base);
   const message: Join = {
     type: 'join',
     ballot,
@@ -120,14 +129,14 @@ export function receivePromise(
   if (!isQuorum(voters.size, state.group.members.length)) {
     return { state: { ...state, votes }, outputs: [] };
   }
-  return win(state, votes, args.nowMs);
+  return becomeLeader(state, votes, args.nowMs);
 }
 
 /**
  * Becomes the leader: inherits the best log as a whole, and appends a no-op as the barrier. If the
  * log ends with the epoch's reconfiguration, that entry is the barrier instead (see Membership).
  */
-function win(state: State, votes: readonly PromiseMessage[], nowMs: number): Step {
+function becomeLeader(state: State, votes: readonly PromiseMessage[], nowMs: number): Step {
   const { base } = state.log;
   const own = { logBallot: state.logBallot, start: base, entries: state.log.slice(base + 1) };
   const best = votes.reduce((a, b) => (better(b, a) ? b : a));
@@ -152,13 +161,13 @@ function leasesToWaitOut(
   votes: readonly PromiseMessage[],
   nowMs: number,
 ): readonly Grant[] {
-  const given: Grant[] = state.grants.filter((grant) => grant.untilMs > nowMs);
+  const granted: Grant[] = state.grants.filter((grant) => grant.untilMs > nowMs);
   for (const vote of votes) {
     for (const grant of vote.grants) {
-      given.push({ ballot: grant.ballot, untilMs: nowMs + grant.leftMs });
+      granted.push({ ballot: grant.ballot, untilMs: nowMs + grant.leftMs });
     }
   }
-  return given.filter(
+  return granted.filter(
     (grant) => !sameBallot(grant.ballot, state.ballot) && !isRelinquished(state, grant.ballot),
   );
 }
@@ -199,12 +208,12 @@ export function join(state: State, args: { message: Join }): Step | undefined {
   }
   if (start > state.commit) return undefined;
   const log = state.log.replaceAfter(start, entries);
-  const left: readonly Output[] = abandoned(state);
+  const aborted: readonly Output[] = abortPendingCalls(state);
   const accepted = acceptedMessage(state, ballot, log.length);
-  return write(follow(state), { logBallot: ballot, log }, [accepted], left);
+  return write(follow(state), { logBallot: ballot, log }, [accepted], aborted);
 }
 
 /** Whether the candidate's or leader's promise of its own ballot is durable. */
-export function promisedDurably(state: State): boolean {
+export function isOwnPromiseDurable(state: State): boolean {
   return compareBallots(durable(state).promised, state.ballot) >= 0;
 }

@@ -19,7 +19,7 @@ export interface ObservedCall {
   readonly value: string | null;
 }
 
-export interface Observed {
+export interface ObservedGroup {
   readonly members: readonly {
     readonly state: State;
     readonly alive: boolean;
@@ -30,7 +30,7 @@ export interface Observed {
   readonly calls: readonly ObservedCall[];
 }
 
-function servingMembers(group: Observed): readonly State[] {
+function servingMembers(group: ObservedGroup): readonly State[] {
   return group.members
     .filter((member) => member.alive && serving(member.state, member.nowMs))
     .map((member) => member.state);
@@ -44,7 +44,7 @@ function startsWith(commands: readonly Command[], prefix: readonly Command[]): b
  * Whether two logs have different ballots or agree on all common slots. Truncated slots are
  * skipped.
  */
-export function agreeing(a: Image, b: Image): boolean {
+export function logsAgree(a: Image, b: Image): boolean {
   if (!sameBallot(a.logBallot, b.logBallot)) return true;
   const last = Math.min(a.log.length, b.log.length);
   let slot = Math.max(a.log.base, b.log.base) + 1;
@@ -52,7 +52,7 @@ export function agreeing(a: Image, b: Image): boolean {
   return slot > last;
 }
 
-function valueIn(commands: readonly Command[], key: string): string | null {
+function lastValueOf(commands: readonly Command[], key: string): string | null {
   for (let i = commands.length - 1; i >= 0; i -= 1) {
     const command = commands[i];
     if (command?.kind === 'write' && command.key === key) return command.value;
@@ -60,7 +60,7 @@ function valueIn(commands: readonly Command[], key: string): string | null {
   return null;
 }
 
-function places(commands: readonly Command[], call: string): readonly number[] {
+function indexesOfCall(commands: readonly Command[], call: string): readonly number[] {
   return commands.flatMap((command, index) =>
     command.kind === 'write' && command.call === call ? [index] : [],
   );
@@ -70,7 +70,7 @@ function isWrite(call: ObservedCall): boolean {
   return call.kind === 'put' || call.kind === 'cas' || call.kind === 'delete';
 }
 
-type Invariant = (group: Observed) => boolean;
+type Invariant = (group: ObservedGroup) => boolean;
 
 export const invariants: Readonly<Record<string, Invariant>> = {
   /** At most one leader serves. */
@@ -97,17 +97,17 @@ export const invariants: Readonly<Record<string, Invariant>> = {
 
   /** A quorum holds every chosen command durably. */
   DurableInv: (group) => {
-    const holding = group.members.filter(({ state }) => {
+    const holders = group.members.filter(({ state }) => {
       const { log } = durable(state);
       return log.length >= group.lin.length && startsWith(log.slice(1), group.lin);
     });
-    return isQuorum(holding.length, group.members.length);
+    return isQuorum(holders.length, group.members.length);
   },
 
   /** An acknowledged write was chosen, and no write was chosen twice. */
   AcknowledgedInv: (group) =>
     group.calls.filter(isWrite).every((call) => {
-      const count = places(group.lin, call.call).length;
+      const count = indexesOfCall(group.lin, call.call).length;
       return count <= 1 && (call.status !== 'ok' || count === 1);
     }),
 
@@ -118,8 +118,8 @@ export const invariants: Readonly<Record<string, Invariant>> = {
       .filter((call) => call.kind === 'cas')
       .every((call) =>
         logs.every((log) =>
-          places(log, call.call).every(
-            (index) => valueIn(log.slice(0, index), call.key) === call.expected,
+          indexesOfCall(log, call.call).every(
+            (index) => lastValueOf(log.slice(0, index), call.key) === call.expected,
           ),
         ),
       );
@@ -140,7 +140,7 @@ export const invariants: Readonly<Record<string, Invariant>> = {
   /** Of two logs with the same ballot, one is a prefix of the other. */
   OneLogInv: (group) => {
     const states = group.members.map(({ state }) => state);
-    return states.every((a, i) => states.slice(i + 1).every((b) => agreeing(a, b)));
+    return states.every((a, i) => states.slice(i + 1).every((b) => logsAgree(a, b)));
   },
 
   /** Every value that a client received comes from a chosen write, so it cannot be rolled back. */

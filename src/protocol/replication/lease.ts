@@ -6,16 +6,23 @@
  */
 import type { Ballot } from './ballot.ts';
 import { compareBallots, sameBallot } from './ballot.ts';
-import { abandoned, follow, isStorage, others, ownPromise, owns } from './operators.ts';
+import {
+  abortPendingCalls,
+  follow,
+  isStorage,
+  otherMembers,
+  hasPromisedOwnBallot,
+  ownsBallot,
+} from './operators.ts';
 import type { Grant, GrantMessage, Relinquish, Renew, State, Step } from './state.ts';
 
 /** Returns the unexpired grants, with a new one for this ballot that starts now. */
-function granted(state: State, ballot: Ballot, nowMs: number): readonly Grant[] {
-  const kept = state.grants.filter(
+function addGrant(state: State, ballot: Ballot, nowMs: number): readonly Grant[] {
+  const unexpired = state.grants.filter(
     (grant) => grant.untilMs > nowMs && !sameBallot(grant.ballot, ballot),
   );
   const { leaseMs, driftMs } = state.group;
-  return [...kept, { ballot, untilMs: nowMs + leaseMs + driftMs }];
+  return [...unexpired, { ballot, untilMs: nowMs + leaseMs + driftMs }];
 }
 
 /**
@@ -48,23 +55,23 @@ function withLeases(state: State, held: State['held'], grants: State['grants']):
 export function renew(state: State, args: { nowMs: number }): Step | undefined {
   const { nowMs } = args;
   const { id, leaseMs } = state.group;
-  if (leaseMs === 0 || state.phase !== 'leader' || !ownPromise(state)) return undefined;
+  if (leaseMs === 0 || state.phase !== 'leader' || !hasPromisedOwnBallot(state)) return undefined;
   if ((state.held[id] ?? 0) >= nowMs + leaseMs) return undefined;
   const message: Renew = { type: 'renew', ballot: state.ballot, sentAtMs: nowMs };
   const held = { ...state.held, [id]: nowMs + leaseMs };
   return {
-    state: withLeases(state, held, granted(state, state.ballot, nowMs)),
-    outputs: [{ kind: 'send', to: others(state), message }],
+    state: withLeases(state, held, addGrant(state, state.ballot, nowMs)),
+    outputs: [{ kind: 'send', to: otherMembers(state), message }],
   };
 }
 
 /** A member grants the lease, but only to the ballot that it has promised. */
 export function grant(state: State, args: { message: Renew; nowMs: number }): Step | undefined {
   const { ballot, sentAtMs } = args.message;
-  if (owns(state, ballot) || !sameBallot(state.promised, ballot)) return undefined;
+  if (ownsBallot(state, ballot) || !sameBallot(state.promised, ballot)) return undefined;
   const message: GrantMessage = { type: 'grant', ballot, from: state.group.id, sentAtMs };
   return {
-    state: withLeases(state, state.held, granted(state, ballot, args.nowMs)),
+    state: withLeases(state, state.held, addGrant(state, ballot, args.nowMs)),
     outputs: [{ kind: 'send', to: [ballot.replica], message }],
   };
 }
@@ -88,14 +95,14 @@ export function relinquish(state: State): Step | undefined {
   const message: Relinquish = { type: 'relinquish', ballot: state.ballot };
   return {
     state: follow(state),
-    outputs: [...abandoned(state), { kind: 'send', to: others(state), message }],
+    outputs: [...abortPendingCalls(state), { kind: 'send', to: otherMembers(state), message }],
   };
 }
 
 /** Records a relinquished ballot, so that a new leader need not wait for its leases to expire. */
 export function receiveRelinquish(state: State, args: { message: Relinquish }): Step | undefined {
   const { ballot } = args.message;
-  if (!isStorage(state) || owns(state, ballot)) return undefined;
+  if (!isStorage(state) || ownsBallot(state, ballot)) return undefined;
   if (compareBallots(state.relinquished, ballot) >= 0) return undefined;
   const waits = state.waits.filter((wait) => !sameBallot(wait.ballot, ballot));
   return { state: { ...state, relinquished: ballot, waits }, outputs: [] };

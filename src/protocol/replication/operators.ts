@@ -6,7 +6,15 @@
 import type { Ballot, ReplicaId } from './ballot.ts';
 import { compareBallots, noBallot, sameBallot } from './ballot.ts';
 import { sameCommand } from './commandLog.ts';
-import type { Image, Output, PromiseMessage, SendOutput, State, Step, Unsynced } from './state.ts';
+import type {
+  Image,
+  Output,
+  PromiseMessage,
+  SendOutput,
+  State,
+  Step,
+  UnsyncedWrite,
+} from './state.ts';
 import { valueIn } from './commandLog.ts';
 
 /** Whether `count` is a majority of the members. */
@@ -30,25 +38,25 @@ export function durable(state: State): Image {
  */
 export function keepable(state: State): number {
   const { log, commit } = state;
-  const own = durable(state).log;
-  const most = Math.min(commit, own.length);
-  if (log.extends(own)) return most;
-  let kept = Math.max(log.base, own.base);
-  while (kept < most && sameCommand(log.at(kept + 1), own.at(kept + 1))) kept += 1;
-  return kept;
+  const durableLog = durable(state).log;
+  const limit = Math.min(commit, durableLog.length);
+  if (log.extends(durableLog)) return limit;
+  let agreed = Math.max(log.base, durableLog.base);
+  while (agreed < limit && sameCommand(log.at(agreed + 1), durableLog.at(agreed + 1))) agreed += 1;
+  return agreed;
 }
 
 /** Whether a quorum's grants are unexpired at `nowMs`. */
 export function hasLease(state: State, nowMs: number): boolean {
-  let holding = 0;
+  let grantCount = 0;
   for (const member of state.group.members) {
-    if ((state.held[member] ?? 0) > nowMs) holding += 1;
+    if ((state.held[member] ?? 0) > nowMs) grantCount += 1;
   }
-  return isQuorum(holding, state.group.members.length);
+  return isQuorum(grantCount, state.group.members.length);
 }
 
 /** Whether all leases that were granted to other ballots have expired. */
-export function waited(state: State, nowMs: number): boolean {
+export function haveOldLeasesExpired(state: State, nowMs: number): boolean {
   return state.waits.every((grant) => grant.untilMs <= nowMs);
 }
 
@@ -56,7 +64,7 @@ export function waited(state: State, nowMs: number): boolean {
 export function serving(state: State, nowMs: number): boolean {
   return (
     state.phase === 'leader' &&
-    waited(state, nowMs) &&
+    haveOldLeasesExpired(state, nowMs) &&
     state.commit >= state.barrier &&
     hasLease(state, nowMs)
   );
@@ -64,14 +72,14 @@ export function serving(state: State, nowMs: number): boolean {
 
 /** The number of members that durably hold the first n slots of this leader's log. */
 export function holders(state: State, n: number): number {
-  return state.group.members.filter((member) => heldBy(state, member) >= n).length;
+  return state.group.members.filter((member) => durableLengthOf(state, member) >= n).length;
 }
 
 /** The number of slots of this leader's log that a member is known to hold durably. */
-function heldBy(state: State, member: ReplicaId): number {
+function durableLengthOf(state: State, member: ReplicaId): number {
   if (member !== state.group.id) return state.acked[member] ?? 0;
-  const own = durable(state);
-  return sameBallot(own.logBallot, state.ballot) ? own.log.length : 0;
+  const durableImage = durable(state);
+  return sameBallot(durableImage.logBallot, state.ballot) ? durableImage.log.length : 0;
 }
 
 /** The length of the longest prefix of this leader's log that a quorum holds durably. */
@@ -79,7 +87,7 @@ export function chosen(state: State): number {
   const { members } = state.group;
   let longest = 0;
   for (const member of members) {
-    const n = Math.min(heldBy(state, member), state.log.length);
+    const n = Math.min(durableLengthOf(state, member), state.log.length);
     if (n > longest && isQuorum(holders(state, n), members.length)) longest = n;
   }
   return longest;
@@ -118,7 +126,7 @@ export function valueAt(
 }
 
 /** The other members of the group. */
-export function others(state: State): readonly ReplicaId[] {
+export function otherMembers(state: State): readonly ReplicaId[] {
   return state.group.members.filter((member) => member !== state.group.id);
 }
 
@@ -127,14 +135,14 @@ export function isStorage(state: State): boolean {
 }
 
 /** The fields that change while a write is logged, chosen and answered. */
-type Progress = 'promised' | 'logBallot' | 'log' | 'unsynced' | 'acked' | 'commit' | 'waiting';
-type Changed = { readonly [K in Progress]?: State[K] | undefined };
+type ProgressField = 'promised' | 'logBallot' | 'log' | 'unsynced' | 'acked' | 'commit' | 'waiting';
+type ProgressUpdate = { readonly [K in ProgressField]?: State[K] | undefined };
 
 /**
  * Copies the state with some of these fields replaced. The fields are listed explicitly because
  * copying them with `...` is twenty times slower.
  */
-export function progressed(state: State, changed: Changed): State {
+export function withProgress(state: State, changed: ProgressUpdate): State {
   return {
     group: state.group,
     promised: changed.promised ?? state.promised,
@@ -165,10 +173,10 @@ export function write(
   send: readonly SendOutput[],
   now: readonly Output[] = [],
 ): Step {
-  const pending: Unsynced = { was: image(state), send };
+  const pending: UnsyncedWrite = { was: image(state), send };
   const unsynced = [...state.unsynced, pending];
   return {
-    state: progressed(state, { promised, logBallot, log, unsynced }),
+    state: withProgress(state, { promised, logBallot, log, unsynced }),
     outputs: [{ kind: 'persist' }, ...now],
   };
 }
@@ -189,7 +197,7 @@ export function follow(state: State): State {
 }
 
 /** The `unknown` replies that a leader sends to its pending calls when it steps down. */
-export function abandoned(state: State): readonly Output[] {
+export function abortPendingCalls(state: State): readonly Output[] {
   return state.waiting.map((waiting) => ({
     kind: 'reply',
     call: waiting.call,
@@ -199,11 +207,11 @@ export function abandoned(state: State): readonly Output[] {
 }
 
 /** Whether this candidate or leader has not promised a higher ballot than its own. */
-export function ownPromise(state: State): boolean {
+export function hasPromisedOwnBallot(state: State): boolean {
   return sameBallot(state.promised, state.ballot);
 }
 
 /** Whether a ballot belongs to this replica, which alone may lead under it. */
-export function owns(state: State, ballot: Ballot): boolean {
+export function ownsBallot(state: State, ballot: Ballot): boolean {
   return ballot.replica === state.group.id;
 }

@@ -20,7 +20,7 @@ export interface RestartArgs {
  * it behaves as if it had just granted one to an unknown leader.
  */
 export function restart({ group, image, kept, nowMs }: RestartArgs): Step {
-  const anybody: Grant = { ballot: noBallot, untilMs: nowMs + group.leaseMs + group.driftMs };
-  const grants = group.leaseMs === 0 ? [] : [anybody];
+  const assumedGrant: Grant = { ballot: noBallot, untilMs: nowMs + group.leaseMs + group.driftMs };
+  const grants = group.leaseMs === 0 ? [] : [assumedGrant];
   return { state: { ...init(group), ...image, commit: kept, grants }, outputs: [] };
 }

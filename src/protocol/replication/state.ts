@@ -147,7 +147,7 @@ export interface Image {
   readonly log: CommandLog;
 }
 
-export interface Unsynced {
+export interface UnsyncedWrite {
   /** The image before this write, to which a crash reverts. */
   readonly was: Image;
   /** The messages to send once this write is durable. */
@@ -157,7 +157,7 @@ export interface Unsynced {
 /**
  * A reply that the leader holds back until `slot` is chosen. `ok` is false for a failed condition.
  */
-export interface Waiting {
+export interface PendingReply {
   readonly call: string;
   readonly slot: number;
   readonly ok: boolean;
@@ -171,7 +171,7 @@ export interface State extends Image {
    * replaces a log suffix, so a durable length cannot describe what a crash loses. `Persisted`
    * completes any prefix of these writes, which models group commit.
    */
-  readonly unsynced: readonly Unsynced[];
+  readonly unsynced: readonly UnsyncedWrite[];
   readonly phase: 'follower' | 'candidate' | 'leader';
   /** The ballot under which this replica leads or campaigns; `noBallot` for a follower. */
   readonly ballot: Ballot;
@@ -184,7 +184,7 @@ export interface State extends Image {
   /** The commit index: the slots up to this one are known to be chosen. `commit <= log.length`. */
   readonly commit: number;
   /** The leader's pending replies, in slot order. */
-  readonly waiting: readonly Waiting[];
+  readonly waiting: readonly PendingReply[];
   /** The leases that this replica has granted. */
   readonly grants: readonly Grant[];
   /** The time until which the leader may rely on each member's grant. */

@@ -6,16 +6,16 @@
  */
 import { createRequire } from 'node:module';
 import { dirname, join } from 'node:path';
-import type { Taken } from './taken.ts';
+import type { ReplicaStep } from './replicaStep.ts';
 
 /** The specs are stored beside the sources, not in the build. */
-export const root = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
+export const packageRoot = dirname(createRequire(import.meta.url).resolve('bisim/package.json'));
 
 export const memberStep = {
-  spec: join(root, 'src/recorded/memberStep/MemberStep.tla'),
-  model: join(root, 'src/recorded/memberStep/MemberStep.cfg'),
+  spec: join(packageRoot, 'src/recorded/memberStep/MemberStep.tla'),
+  model: join(packageRoot, 'src/recorded/memberStep/MemberStep.cfg'),
   libraries: ['src/recorded/membershipTrace', 'specs/membership', 'specs/library'].map((each) =>
-    join(root, each),
+    join(packageRoot, each),
   ),
 };
 
@@ -23,9 +23,9 @@ export const memberStep = {
  * Membership does not model replies to clients, forced recovery or process startup. `Keep` changes
  * nothing in the replica's protocol state.
  */
-const leftOut = new Set(['Reply', 'Recognize', 'EventualRead', 'Force', 'Start', 'Keep']);
+const skippedActions = new Set(['Reply', 'Recognize', 'EventualRead', 'Force', 'Start', 'Keep']);
 
-export function isOfSpec({ action, before, after }: Taken): boolean {
+export function isCoveredBySpec({ action, before, after }: ReplicaStep): boolean {
   // A `Put` that leaves the log unchanged was rejected or was a duplicate.
-  return !leftOut.has(action) && !(action === 'Put' && after.log === before.log);
+  return !skippedActions.has(action) && !(action === 'Put' && after.log === before.log);
 }

@@ -12,7 +12,7 @@ import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 
 export const me = 'r';
-const others = ['a', 'b', 'c', 'd'];
+const otherNames = ['a', 'b', 'c', 'd'];
 /** The spec's `Rounds`. */
 const rounds = 100;
 /**
@@ -22,7 +22,7 @@ const rounds = 100;
 const epochMax = 2;
 
 /** Thrown if a step involves more members, ballots or writes than the spec has names for. */
-export class TooMany extends Error {}
+export class NameLimitExceeded extends Error {}
 
 export class MemberNames {
   /**
@@ -32,25 +32,29 @@ export class MemberNames {
   readonly from: number;
   readonly #epoch: number;
   readonly #id: string;
-  readonly #leads: boolean;
+  readonly #canLead: boolean;
   readonly #members = new Map<string, string>();
   readonly #ballots: readonly Ballot[];
   readonly #commands = new Map<string, TlaValue>();
-  readonly #taken: string | undefined;
+  readonly #putCall: string | undefined;
 
   /** `putCall` is the ID of the write that the leader logs in this step, if any. */
   constructor(
     { group, epoch }: State,
-    o: { readonly from: number; readonly ballots: readonly Ballot[]; readonly putCall?: string },
+    options: {
+      readonly from: number;
+      readonly ballots: readonly Ballot[];
+      readonly putCall?: string;
+    },
   ) {
-    this.from = o.from;
+    this.from = options.from;
     this.#epoch = epoch;
     this.#id = group.id;
-    this.#leads = group.storage.includes(group.id);
-    this.#taken = o.putCall;
-    const all = o.ballots.filter(({ replica }) => replica !== '').sort(compareBallots);
+    this.#canLead = group.storage.includes(group.id);
+    this.#putCall = options.putCall;
+    const all = options.ballots.filter(({ replica }) => replica !== '').sort(compareBallots);
     this.#ballots = all.filter((each, i) => i === 0 || !sameBallot(each, all[i - 1]!));
-    if (2 * this.#ballots.length >= rounds) throw new TooMany('ballots');
+    if (2 * this.#ballots.length >= rounds) throw new NameLimitExceeded('ballots');
   }
 
   epoch(epoch: number): number {
@@ -67,15 +71,15 @@ export class MemberNames {
     const base = rounds * this.epoch(epoch);
     if (replica === '') return base;
     const rank = 1 + this.#ballots.findIndex((each) => sameBallot(each, ballot));
-    return base + 2 * rank + (replica === this.#id && this.#leads ? 0 : 1);
+    return base + 2 * rank + (replica === this.#id && this.#canLead ? 0 : 1);
   }
 
   member(id: string): string {
     if (id === this.#id) return me;
     let name = this.#members.get(id);
     if (name === undefined) {
-      name = others[this.#members.size];
-      if (name === undefined) throw new TooMany('members');
+      name = otherNames[this.#members.size];
+      if (name === undefined) throw new NameLimitExceeded('members');
       this.#members.set(id, name);
     }
     return name;
@@ -105,7 +109,7 @@ export class MemberNames {
     }
     let name = this.#commands.get(command.call);
     if (name === undefined) {
-      name = new Set([command.call === this.#taken ? 'call' : `w${this.#commands.size}`]);
+      name = new Set([command.call === this.#putCall ? 'call' : `w${this.#commands.size}`]);
       this.#commands.set(command.call, name);
     }
     return name;

@@ -9,93 +9,104 @@ import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { CommandLog } from '../../protocol/replication/commandLog.ts';
 import type { Grant, Image } from '../../protocol/replication/state.ts';
 import { me, type MemberNames } from './names.ts';
-import { countsAlone, type Taken } from './taken.ts';
+import { onlyRecordsAck, type ReplicaStep } from './replicaStep.ts';
 
-export type View = Readonly<Record<string, TlaValue>>;
+export type StateView = Readonly<Record<string, TlaValue>>;
 
 /** The spec's `Lease`: the remaining time of a lease that was just granted. */
-const full = 1_000_000_000;
+const fullLease = 1_000_000_000;
 
 /** A placeholder for truncated commands, which only the archive still has. */
-const gone: TlaValue = new Set(['gone']);
+const truncatedCommand: TlaValue = new Set(['gone']);
 
-const nobody: Readonly<Record<string, number>> = { [me]: 0, a: 0, b: 0, c: 0, d: 0 };
+const zeroPerMember: Readonly<Record<string, number>> = { [me]: 0, a: 0, b: 0, c: 0, d: 0 };
 
 export class StepValues {
   readonly names: MemberNames;
-  protected readonly step: Taken;
+  protected readonly step: ReplicaStep;
   readonly #nowMs: number;
 
-  constructor(taken: Taken, names: MemberNames) {
-    this.step = taken;
+  constructor(step: ReplicaStep, names: MemberNames) {
+    this.step = step;
     this.names = names;
-    this.#nowMs = taken.args.nowMs ?? 0;
+    this.#nowMs = step.args.nowMs ?? 0;
   }
 
   /** The spec's remaining time for a lease with a total duration of `wholeMs`. */
-  #left(leftMs: number, wholeMs: number): number {
-    return leftMs === wholeMs ? full : Math.max(0, leftMs);
+  #remainingTime(leftMs: number, wholeMs: number): number {
+    return leftMs === wholeMs ? fullLease : Math.max(0, leftMs);
   }
 
   #grant(ballot: Ballot, leftMs: number): TlaValue {
     const { leaseMs, driftMs } = this.step.before.group;
-    return { bal: this.names.ballot(ballot), left: this.#left(leftMs, leaseMs + driftMs) };
+    return { bal: this.names.ballot(ballot), left: this.#remainingTime(leftMs, leaseMs + driftMs) };
   }
 
   /** Whether the leases that were granted to this ballot are hidden from the spec. */
-  isSpared(_ballot: Ballot): boolean {
+  isLeaseHidden(_ballot: Ballot): boolean {
     return false;
   }
 
   grants(all: readonly Grant[]): TlaValue {
-    const left = all.filter(
-      ({ ballot, untilMs }) => untilMs > this.#nowMs && !this.isSpared(ballot),
+    const unexpired = all.filter(
+      ({ ballot, untilMs }) => untilMs > this.#nowMs && !this.isLeaseHidden(ballot),
     );
-    return new Set(left.map(({ ballot, untilMs }) => this.#grant(ballot, untilMs - this.#nowMs)));
+    return new Set(
+      unexpired.map(({ ballot, untilMs }) => this.#grant(ballot, untilMs - this.#nowMs)),
+    );
   }
 
   message(message: Message): TlaValue {
     const { type } = message;
-    const n = this.names;
+    const names = this.names;
     if (type === 'epoch') {
       const { epoch, members, start, entries } = message;
-      const of = { type, epoch: n.epoch(epoch), members: n.members(members) };
-      return { ...of, start: n.slot(start), entries: n.commands(entries, start) };
+      const header = { type, epoch: names.epoch(epoch), members: names.members(members) };
+      return { ...header, start: names.slot(start), entries: names.commands(entries, start) };
     }
-    const bal = n.ballot(message.ballot);
+    const bal = names.ballot(message.ballot);
     switch (type) {
       case 'prepare':
-        return { type, bal, commit: n.slot(message.commit) };
+        return { type, bal, commit: names.slot(message.commit) };
       case 'promise': {
         const { from, logBallot, start, entries } = message;
-        const given = message.grants.filter(({ ballot }) => !this.isSpared(ballot));
-        const grants = new Set(given.map(({ ballot, leftMs }) => this.#grant(ballot, leftMs)));
-        const log = { start: n.slot(start), entries: n.commands(entries, start) };
-        return { type, bal, from: n.member(from), logBallot: n.ballot(logBallot), ...log, grants };
+        const visibleGrants = message.grants.filter(({ ballot }) => !this.isLeaseHidden(ballot));
+        const grants = new Set(
+          visibleGrants.map(({ ballot, leftMs }) => this.#grant(ballot, leftMs)),
+        );
+        const log = { start: names.slot(start), entries: names.commands(entries, start) };
+        return {
+          type,
+          bal,
+          from: names.member(from),
+          logBallot: names.ballot(logBallot),
+          ...log,
+          grants,
+        };
       }
       case 'join': {
         const { to, start, entries } = message;
-        const log = { start: n.slot(start), entries: n.commands(entries, start) };
-        return { type, bal, to: n.member(to), ...log };
+        const log = { start: names.slot(start), entries: names.commands(entries, start) };
+        return { type, bal, to: names.member(to), ...log };
       }
       case 'accept':
-        return { type, bal, slot: n.slot(message.slot), cmd: n.command(message.command) };
+        return { type, bal, slot: names.slot(message.slot), cmd: names.command(message.command) };
       case 'accepted': {
         // A replica that answers a repeated join or accept may have dropped all of its log by then.
         const isAnswer = this.step.action === 'Join' || this.step.action === 'Accept';
-        const length = isAnswer ? n.slot(message.length) : n.ackedLength(message.length);
-        return { type, bal, from: n.member(message.from), length };
+        const length = isAnswer ? names.slot(message.length) : names.ackedLength(message.length);
+        return { type, bal, from: names.member(message.from), length };
       }
       case 'commit':
-        return { type, bal, slot: n.slot(message.slot) };
+        return { type, bal, slot: names.slot(message.slot) };
       case 'renew':
-        return { type, bal, left: this.#ofRenewal(message.sentAtMs) };
+        return { type, bal, left: this.#renewalTimeLeft(message.sentAtMs) };
       case 'grant':
         return {
           type,
           bal,
-          from: n.member(message.from),
-          left: this.#ofRenewal(message.sentAtMs),
+          from: names.member(message.from),
+          left: this.#renewalTimeLeft(message.sentAtMs),
         };
       default:
         return { type, bal };
@@ -106,36 +117,39 @@ export class StepValues {
    * The remaining time in a `renew` or `grant` message. `sentAtMs` is on the leader's clock, so for
    * a grantor this only checks that the grant echoes the renewal.
    */
-  #ofRenewal(sentAtMs: number): number {
+  #renewalTimeLeft(sentAtMs: number): number {
     const { action, args, before } = this.step;
     const { message } = args;
     if (action === 'Grant' && message?.type === 'renew')
-      return sentAtMs === message.sentAtMs ? full : 1;
+      return sentAtMs === message.sentAtMs ? fullLease : 1;
     const { leaseMs } = before.group;
-    return this.#left(sentAtMs + leaseMs - this.#nowMs, leaseMs);
+    return this.#remainingTime(sentAtMs + leaseMs - this.#nowMs, leaseMs);
   }
 
-  said(outputs: readonly Output[]): TlaValue[] {
+  sentMessages(outputs: readonly Output[]): TlaValue[] {
     return outputs.flatMap((output) =>
       output.kind === 'send' ? [this.message(output.message)] : [],
     );
   }
 
   image({ promised, logBallot, log }: Image): TlaValue {
-    const n = this.names;
+    const names = this.names;
     return {
-      promised: n.ballot(promised),
-      logBallot: n.ballot(logBallot),
+      promised: names.ballot(promised),
+      logBallot: names.ballot(logBallot),
       log: this.log(log),
     };
   }
 
   log(log: CommandLog): TlaValue {
-    if (countsAlone(this.step)) return [];
+    if (onlyRecordsAck(this.step)) return [];
     const { from } = this.names;
     if (log.base <= from) return this.names.commands(log.slice(from + 1), from);
     if (this.step.action === 'Copy')
-      return [gone, ...(this.names.commands(log.slice(log.base + 1), log.base) as TlaValue[])];
+      return [
+        truncatedCommand,
+        ...(this.names.commands(log.slice(log.base + 1), log.base) as TlaValue[]),
+      ];
     // The spec keeps logs whole, so add back the slots that this step truncated.
     const dropped = this.step.before.log.slice(from + 1, log.base);
     return this.names.commands([...dropped, ...log.slice(log.base + 1)], from);
@@ -145,60 +159,68 @@ export class StepValues {
    * Converts a number per member to the spec's function over all members, with 0 as the default.
    */
   counts(values: Readonly<Record<string, number>>, count: (value: number) => number): TlaValue {
-    const counts = { ...nobody };
+    const counts = { ...zeroPerMember };
     for (const id of Object.keys(values)) counts[this.names.member(id)] = count(values[id]!);
     return counts;
   }
 
-  heldFor(untilMs: number): number {
-    return this.#left(untilMs - this.#nowMs, this.step.before.group.leaseMs);
+  leaseTimeLeft(untilMs: number): number {
+    return this.#remainingTime(untilMs - this.#nowMs, this.step.before.group.leaseMs);
   }
 }
 
 /**
  * A spec variable: its name, the state fields that it depends on, and a function that computes it.
  */
-export type Shown = readonly [
+export type VariableView = readonly [
   string,
   readonly (keyof State)[],
-  (at: StepValues, state: State) => TlaValue,
+  (values: StepValues, state: State) => TlaValue,
 ];
 
 /** The variables that both Replication and Membership have. */
-export const shownByBoth: readonly Shown[] = [
-  ['promised', ['promised'], (at, { promised }) => at.names.ballot(promised)],
-  ['logBallot', ['logBallot'], (at, { logBallot }) => at.names.ballot(logBallot)],
-  ['log', ['log'], (at, { log }) => at.log(log)],
+export const sharedVariableViews: readonly VariableView[] = [
+  ['promised', ['promised'], (values, { promised }) => values.names.ballot(promised)],
+  ['logBallot', ['logBallot'], (values, { logBallot }) => values.names.ballot(logBallot)],
+  ['log', ['log'], (values, { log }) => values.log(log)],
   ['phase', ['phase'], (_, { phase }) => phase],
-  ['ballot', ['ballot'], (at, { ballot }) => at.names.ballot(ballot)],
-  ['votes', ['votes'], (at, { votes }) => new Set(votes.map((vote) => at.message(vote)))],
-  ['barrier', ['barrier'], (at, { barrier }) => at.names.slot(barrier)],
-  ['acked', ['acked'], (at, { acked }) => at.counts(acked, (slots) => at.names.ackedLength(slots))],
-  ['commit', ['commit'], (at, { commit }) => at.names.slot(commit)],
-  ['grants', ['grants'], (at, { grants }) => at.grants(grants)],
-  ['held', ['held'], (at, { held }) => at.counts(held, (untilMs) => at.heldFor(untilMs))],
-  ['waits', ['waits'], (at, { waits }) => at.grants(waits)],
+  ['ballot', ['ballot'], (values, { ballot }) => values.names.ballot(ballot)],
+  ['votes', ['votes'], (values, { votes }) => new Set(votes.map((vote) => values.message(vote)))],
+  ['barrier', ['barrier'], (values, { barrier }) => values.names.slot(barrier)],
+  [
+    'acked',
+    ['acked'],
+    (values, { acked }) => values.counts(acked, (slots) => values.names.ackedLength(slots)),
+  ],
+  ['commit', ['commit'], (values, { commit }) => values.names.slot(commit)],
+  ['grants', ['grants'], (values, { grants }) => values.grants(grants)],
+  [
+    'held',
+    ['held'],
+    (values, { held }) => values.counts(held, (untilMs) => values.leaseTimeLeft(untilMs)),
+  ],
+  ['waits', ['waits'], (values, { waits }) => values.grants(waits)],
 ];
 
 /**
  * Builds the spec states before and after a step. An unchanged variable is converted once, and its
  * value is shared. The records are mutable so that callers can add variables without copying them.
  */
-export function shownStates(
-  at: StepValues,
-  { before, after }: Pick<Taken, 'before' | 'after'>,
-  variables: readonly Shown[],
+export function buildStateViews(
+  values: StepValues,
+  { before, after }: Pick<ReplicaStep, 'before' | 'after'>,
+  variables: readonly VariableView[],
 ): readonly [Record<string, TlaValue>, Record<string, TlaValue>] {
   const [now, next]: Record<string, TlaValue>[] = [{}, {}];
-  for (const [name, parts, show] of variables) {
-    now![name] = { [me]: show(at, before) };
-    const isSame = parts.every((part) => before[part] === after[part]);
-    next![name] = isSame ? now![name] : { [me]: show(at, after) };
+  for (const [name, fields, convert] of variables) {
+    now![name] = { [me]: convert(values, before) };
+    const isSame = fields.every((part) => before[part] === after[part]);
+    next![name] = isSame ? now![name] : { [me]: convert(values, after) };
   }
   return [now!, next!];
 }
 
 /** The spec's `lin` after a commit: the committed commands, without the omitted slots. */
-export function chosenIn(names: MemberNames, { log, commit }: State): TlaValue {
+export function committedCommands(names: MemberNames, { log, commit }: State): TlaValue {
   return names.commands(log.slice(names.from + 1, commit), names.from);
 }

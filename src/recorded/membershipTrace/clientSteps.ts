@@ -5,7 +5,7 @@ import type { LogEntries } from './logEntries.ts';
 import type { Fields, RawStep } from './rawSteps.ts';
 
 /** The replica's state before the step. */
-interface Server {
+interface ReplicaLog {
   readonly log: readonly string[];
   readonly commit: number;
 }
@@ -38,16 +38,16 @@ export class ClientSteps {
    * The action arguments for a value that was read, or undefined if the recording does not
    * determine it.
    */
-  #observed(key: string, value: string | null, log: readonly string[], slots = log.length) {
+  #readArgs(key: string, value: string | null, log: readonly string[], slots = log.length) {
     if (this.#entries.determines(key, log, slots))
       return { key: this.#entries.key(key), value: this.#entries.value(value) };
     this.counts.undeterminedValues += 1;
     return undefined;
   }
 
-  read({ action, r, args }: RawStep, { log, commit }: Server): void {
+  read({ action, r, args }: RawStep, { log, commit }: ReplicaLog): void {
     const [reply] = args['replies'] as unknown as readonly Fields[];
-    const read = this.#observed(String(args['key']), valueOf(reply!['value']), log, commit);
+    const read = this.#readArgs(String(args['key']), valueOf(reply!['value']), log, commit);
     if (read !== undefined) {
       this.counts.reads += 1;
       this.#emit(`${action}Returns`, { r, ...read });
@@ -57,7 +57,7 @@ export class ClientSteps {
   /**
    * Emits the reads and the comparison that the leader made before it logged or rejected a write.
    */
-  decide(step: RawStep, { log }: Server): void {
+  decide(step: RawStep, { log }: ReplicaLog): void {
     const { r, args } = step;
     const key = String(args['key']);
     const pending = pendingReply(step);
@@ -75,13 +75,13 @@ export class ClientSteps {
     if (isComputed) this.counts.computedWrites += 1;
     const distinct = new Map(reads.map((read) => [JSON.stringify(read), read]));
     for (const read of distinct.values()) {
-      const observed = this.#observed(read.key, read.value, log);
+      const observed = this.#readArgs(read.key, read.value, log);
       if (observed !== undefined) this.#emit('Sees', { r, ...observed });
     }
     if (isComputed) return;
     if (expected === undefined && !holds)
       throw new Error('a write without a condition was refused');
-    const compared = expected === undefined ? undefined : this.#observed(key, expected, log);
+    const compared = expected === undefined ? undefined : this.#readArgs(key, expected, log);
     if (compared !== undefined) this.#emit('Compares', { r, ...compared, holds });
   }
 

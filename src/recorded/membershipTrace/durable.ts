@@ -15,7 +15,7 @@ export function isSameImage(a: Image, b: Image): boolean {
   return a.log.length === b.log.length && a.log.every((name, i) => name === b.log[i]);
 }
 
-export class Writes {
+export class ImageHistory {
   /** The durable image, followed by the image after each write that may not be durable yet. */
   #images: Image[] = [emptyImage];
 
@@ -35,12 +35,12 @@ export class Writes {
    * The number of unsynced writes that survived a crash, given the recovered image. Undefined if
    * the replica never wrote that image.
    */
-  survived(found: Image): number | undefined {
-    const at = this.#images.findLastIndex((image) => isSameImage(image, found));
+  survivingWrites(recovered: Image): number | undefined {
+    const at = this.#images.findLastIndex((image) => isSameImage(image, recovered));
     return at < 0 ? undefined : at;
   }
 
-  restart(found: Image): void {
-    this.#images = [found];
+  restart(recovered: Image): void {
+    this.#images = [recovered];
   }
 }

@@ -6,7 +6,7 @@
 import type { RecordedValues, TlaValue } from 'bisim/recorder';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import { born, owns } from '../../protocol/split.ts';
-import { hasPlace, isGuard, itemMark, placeOfKey, rangeKey } from '../../storage/placement.ts';
+import { hasKeyHash, isGuard, itemMark, keyHashOfKey, rangeKey } from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
 import type { Fields } from './rawSteps.ts';
 
@@ -25,10 +25,10 @@ export interface Origin {
    * The parent's chosen log up to and including the split. Commands other than writes are
    * undefined.
    */
-  readonly log: readonly (Inherited | undefined)[];
+  readonly log: readonly (EntryWithWrites | undefined)[];
 }
 
-interface Inherited {
+interface EntryWithWrites {
   readonly entry: Entry;
   /** The entry's writes that belong to this group. */
   readonly writes: readonly KeyValue[];
@@ -68,13 +68,13 @@ class Names {
 const identityOf = ({ slot, token, key, value }: Entry): string =>
   JSON.stringify([slot, token, key, value]);
 
-const agree = ({ also: a }: Entry, { also: b }: Entry): boolean =>
+const haveSameAlso = ({ also: a }: Entry, { also: b }: Entry): boolean =>
   a === undefined || b === undefined || JSON.stringify(a) === JSON.stringify(b);
 
-const isItem = (key: string): boolean => hasPlace(key) && !isGuard(key);
+const isItem = (key: string): boolean => hasKeyHash(key) && !isGuard(key);
 
 export class LogEntries {
-  readonly #byName = new Map<string, Inherited>();
+  readonly #byName = new Map<string, EntryWithWrites>();
   readonly #byIdentity = new Map<string, string[]>();
   readonly #keys = new Names('key');
   readonly #values = new Names('value');
@@ -98,7 +98,7 @@ export class LogEntries {
   /** The name of an entry, if some leader has logged it. */
   find(entry: Entry): string | undefined {
     const names = this.#byIdentity.get(identityOf(entry));
-    return names?.find((name) => agree(this.#byName.get(name)!.entry, entry));
+    return names?.find((name) => haveSameAlso(this.#byName.get(name)!.entry, entry));
   }
 
   add(entry: Entry, writes: readonly KeyValue[] = [entry, ...(entry.also ?? [])]): string {
@@ -145,7 +145,8 @@ export class LogEntries {
       const { child: named } = readRange(range!);
       const child = born(readRange(before), readRange(range!), index + 1);
       if (child === undefined || named === null) continue;
-      const isMoved = ({ key }: KeyValue): boolean => hasPlace(key) && owns(child, placeOfKey(key));
+      const isMoved = ({ key }: KeyValue): boolean =>
+        hasKeyHash(key) && owns(child, keyHashOfKey(key));
       const moved = log
         .slice(0, index)
         .map((one) => one && { entry: one.entry, writes: one.writes.filter(isMoved) });
@@ -169,9 +170,10 @@ export class LogEntries {
         versions.get(key)?.push({ slot, call, value: this.value(value), moved: false });
       const range = last.get(rangeKey);
       if (range === undefined || range === null) continue;
-      const kept = readRange(range);
+      const newRange = readRange(range);
       for (const [key, all] of versions) {
-        const isMoved = kept.child !== null && hasPlace(key) && owns(kept.child, placeOfKey(key));
+        const isMoved =
+          newRange.child !== null && hasKeyHash(key) && owns(newRange.child, keyHashOfKey(key));
         if (isMoved) all.push({ slot, call, value: absent, moved: true });
       }
     }

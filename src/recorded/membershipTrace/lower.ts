@@ -16,7 +16,7 @@ import { change } from 'bisim/recorder';
 import type { Change, RecordedChanges, RecordedValues, TlaValue } from 'bisim/recorder';
 import { ClientSteps } from './clientSteps.ts';
 import type { ClientCounts } from './clientSteps.ts';
-import { isSameImage, Writes } from './durable.ts';
+import { isSameImage, ImageHistory } from './durable.ts';
 import type { Image } from './durable.ts';
 import { LogEntries, pairsOf, valueOf } from './logEntries.ts';
 import type { Entry, Origin } from './logEntries.ts';
@@ -45,8 +45,8 @@ export interface LoweredRun {
 }
 
 /** A replica's state, as far as the recording has revealed it. */
-class Known {
-  readonly writes = new Writes();
+class TrackedReplica {
+  readonly writes = new ImageHistory();
   /** The whole log, including truncated slots. */
   log: readonly string[] = [];
   /** The number of truncated slots. */
@@ -112,12 +112,15 @@ class Lowering {
   readonly #clients = new ClientSteps(this.#entries, (action, args) => this.#emit(action, args));
   readonly #ticks: Ticks;
   readonly #clock: TickClock;
-  readonly #first: { readonly members: readonly string[]; readonly storage: readonly string[] };
-  readonly #replicas = new Map<string, Known>();
-  readonly #withRecording: ReadonlySet<string>;
+  readonly #initialConfiguration: {
+    readonly members: readonly string[];
+    readonly storage: readonly string[];
+  };
+  readonly #replicas = new Map<string, TrackedReplica>();
+  readonly #recordedReplicas: ReadonlySet<string>;
   readonly #inherited: readonly string[];
   /** The tick of each lease renewal, keyed by the leader's ballot and local time. */
-  readonly #asked = new Map<string, number>();
+  readonly #renewalTicks = new Map<string, number>();
   /** The replica that announced each epoch last. */
   readonly #announcers = new Map<number, string>();
   readonly #starts = new Set<number>();
@@ -140,22 +143,23 @@ class Lowering {
     this.#ticks = longestTicks(Number(leaseMs), Number(driftMs));
     this.#clock = new TickClock(this.#ticks, first.atMs);
     const own = first.args as Readonly<Record<'members' | 'storage', readonly string[]>>;
-    this.#first = origin === undefined ? own : { members: origin.members, storage: origin.members };
+    this.#initialConfiguration =
+      origin === undefined ? own : { members: origin.members, storage: origin.members };
     this.#inherited = origin === undefined ? [] : this.#entries.inherit(origin);
     this.#lastSlot = this.#inherited.length;
-    this.#withRecording = new Set(steps.map(({ r }) => r));
+    this.#recordedReplicas = new Set(steps.map(({ r }) => r));
     const named = [...this.#plans.members, ...this.#ballots.owners.values()];
-    for (const r of [...this.#first.members, ...this.#withRecording, ...named])
-      this.#replicas.set(r, new Known());
-    for (const r of this.#first.members) this.#initialize(this.#of(r));
+    for (const r of [...this.#initialConfiguration.members, ...this.#recordedReplicas, ...named])
+      this.#replicas.set(r, new TrackedReplica());
+    for (const r of this.#initialConfiguration.members) this.#initialize(this.#replicaOf(r));
   }
 
-  #initialize(known: Known): void {
+  #initialize(replica: TrackedReplica): void {
     const log = this.#inherited;
     // The members of a split's child start out having joined the first ballot of the first epoch.
     const ballot = this.#ballots.rounds + (log.length > 0 ? 1 : 0);
-    Object.assign(known, { epoch: 1, log, base: log.length, commit: log.length });
-    known.writes.restart({ promised: ballot, logBallot: ballot, log });
+    Object.assign(replica, { epoch: 1, log, base: log.length, commit: log.length });
+    replica.writes.restart({ promised: ballot, logBallot: ballot, log });
   }
 
   run(): LoweredRun {
@@ -180,7 +184,7 @@ class Lowering {
         const ticks = this.#clock.advance(step.atMs);
         if (ticks > 0) this.#emit('Elapse', { ticks: Math.min(ticks, this.#ticks.lease) });
         this.#discard(needed[index]!);
-        this.#take(step, index);
+        this.#translateStep(step, index);
       } catch (error) {
         this.#steps.length = before;
         const reason = `${step.source}: ${(error as Error).message}`;
@@ -199,7 +203,7 @@ class Lowering {
   }
 
   #constants(): RecordedValues {
-    const { members, storage } = this.#first;
+    const { members, storage } = this.#initialConfiguration;
     const replicas = new Set(this.#replicas.keys());
     return {
       Replica: replicas,
@@ -224,7 +228,7 @@ class Lowering {
     };
   }
 
-  #of(r: string): Known {
+  #replicaOf(r: string): TrackedReplica {
     return this.#replicas.get(r)!;
   }
 
@@ -244,30 +248,30 @@ class Lowering {
     if (Object.keys(changed).length > 0) this.#emit('stutter', {}, changed);
   }
 
-  #take(step: RawStep, index: number): void {
+  #translateStep(step: RawStep, index: number): void {
     const { action, r } = step;
-    const known = this.#of(r);
-    if (action === 'Start') return this.#start(step, known, index);
-    if (!known.isStarted) throw new Error(`the recording of ${r} does not begin at startup`);
+    const replica = this.#replicaOf(r);
+    if (action === 'Start') return this.#start(step, replica, index);
+    if (!replica.isStarted) throw new Error(`the recording of ${r} does not begin at startup`);
     this.#checkSender(step);
-    if (action === 'Put') return this.#put(step, known);
-    if (action === 'Copy') return this.#copy(step, known);
+    if (action === 'Put') return this.#put(step, replica);
+    if (action === 'Copy') return this.#copy(step, replica);
     if (action === 'Force') throw new Error('the spec has no forced recovery');
-    const changed = this.#changed(step, known);
-    if (this.#takeWithChanges(step, known, changed)) return;
-    this.#takeWithoutChanges(step, known);
+    const changed = this.#applyChanges(step, replica);
+    if (this.#translateWithChanges(step, replica, changed)) return;
+    this.#translateWithoutChanges(step, replica);
     this.#expectUnchanged(changed);
   }
 
   #checkSender({ args }: RawStep): void {
     const { from, ballot } = (args['message'] ?? {}) as Fields;
     const sender = from ?? (ballot === undefined ? undefined : ballotOf(ballot).replica);
-    if (typeof sender === 'string' && !this.#withRecording.has(sender))
+    if (typeof sender === 'string' && !this.#recordedReplicas.has(sender))
       throw new Error(`the recording of ${sender} is missing`);
   }
 
   /** Emits an action that may change compared variables. Returns false for any other action. */
-  #takeWithChanges(step: RawStep, known: Known, changed: RecordedChanges): boolean {
+  #translateWithChanges(step: RawStep, replica: TrackedReplica, changed: RecordedChanges): boolean {
     const { action, r, args } = step;
     switch (action) {
       case 'StartElection':
@@ -283,7 +287,7 @@ class Lowering {
       case 'ReceivePromise':
         this.#emit(action, { r }, changed);
         // A new leader does not wait for the leases of a ballot that it knows to be relinquished.
-        if (step.changed.has('phase')) this.#receiveRelinquish(r, known.relinquished);
+        if (step.changed.has('phase')) this.#receiveRelinquish(r, replica.relinquished);
         return true;
       case 'Commit':
         this.#emit(action, { r }, changed);
@@ -296,13 +300,13 @@ class Lowering {
     }
   }
 
-  #takeWithoutChanges(step: RawStep, known: Known): void {
+  #translateWithoutChanges(step: RawStep, replica: TrackedReplica): void {
     const { action, r, args } = step;
     const message = args['message'] as Fields;
     switch (action) {
       case 'StrongRead':
       case 'EventualRead':
-        return this.#clients.read(step, known);
+        return this.#clients.read(step, replica);
       case 'Recognize':
         return this.#clients.expectReply(step);
       case 'Reply':
@@ -316,7 +320,7 @@ class Lowering {
       case 'ReceiveRelinquish':
         return this.#receiveRelinquish(r, this.#ballots.number(message['ballot']!));
       case 'Renew':
-        return this.#renew(step, known);
+        return this.#renew(step, replica);
       case 'Grant':
         return this.#grant(r, this.#leaseLeft(message));
       case 'ReceiveGrant':
@@ -329,11 +333,11 @@ class Lowering {
   /**
    * Updates the tracked state of the replica, and returns the step's changes in the spec's values.
    */
-  #changed({ r, changed: parts }: RawStep, known: Known): RecordedChanges {
+  #applyChanges({ r, changed: parts }: RawStep, replica: TrackedReplica): RecordedChanges {
     const changed: Record<string, Change> = {};
-    const numberOf = (name: string, otherwise: number): number => {
+    const numberOf = (name: string, fallback: number): number => {
       const value = parts.get(name)?.value;
-      if (value === undefined) return otherwise;
+      if (value === undefined) return fallback;
       return ballotVariables.has(name) ? this.#ballots.number(value) : Number(value);
     };
     for (const [name, { value }] of parts) {
@@ -341,29 +345,30 @@ class Lowering {
       else if (plainVariables.has(name)) changed[name] = change().put([r], value);
       else if (name === 'acked') changed[name] = change().put([r], this.#acked(value as Fields));
     }
-    known.base = numberOf('first', known.base);
-    known.commit = numberOf('commit', known.commit);
-    known.epoch = numberOf('epoch', known.epoch);
+    replica.base = numberOf('first', replica.base);
+    replica.commit = numberOf('commit', replica.commit);
+    replica.epoch = numberOf('epoch', replica.epoch);
     const part = parts.get('log');
     if (part !== undefined) {
       const isAppend = part.kind === 'append';
-      const before = isAppend ? known.log : known.log.slice(0, known.base);
-      const added = this.#names(part.value, before.length, known);
-      known.log = before.concat(added);
-      this.#lastSlot = Math.max(this.#lastSlot, known.log.length);
-      changed['log'] = isAppend ? change().append(added, [r]) : change().put([r], known.log);
+      const before = isAppend ? replica.log : replica.log.slice(0, replica.base);
+      const added = this.#commandNames(part.value, before.length, replica);
+      replica.log = before.concat(added);
+      this.#lastSlot = Math.max(this.#lastSlot, replica.log.length);
+      changed['log'] = isAppend ? change().append(added, [r]) : change().put([r], replica.log);
     }
     if (part ?? parts.get('promised') ?? parts.get('logBallot')) {
-      const { promised, logBallot } = known.writes.image;
-      known.writes.write({
+      const { promised, logBallot } = replica.writes.image;
+      replica.writes.write({
         promised: numberOf('promised', promised),
         logBallot: numberOf('logBallot', logBallot),
-        log: known.log,
+        log: replica.log,
       });
     }
-    known.writes.persisted(numberOf('unsynced', 0));
-    if (parts.has('phase')) known.renewed.clear();
-    if (known.commit > this.#chosen.slots) this.#chosen = { log: known.log, slots: known.commit };
+    replica.writes.persisted(numberOf('unsynced', 0));
+    if (parts.has('phase')) replica.renewed.clear();
+    if (replica.commit > this.#chosen.slots)
+      this.#chosen = { log: replica.log, slots: replica.commit };
     return changed;
   }
 
@@ -371,35 +376,35 @@ class Lowering {
     return Object.fromEntries([...this.#replicas.keys()].map((q) => [q, counts[q] ?? 0]));
   }
 
-  #entryOf(write: Fields, slot: number, { isComplete }: Known): Entry {
+  #entryOf(write: Fields, slot: number, { isComplete }: TrackedReplica): Entry {
     const [token, key] = [String(write['call']), String(write['key'])];
     const also = isComplete ? pairsOf(write['also']) : undefined;
     return { slot, token, key, value: valueOf(write['value']), also };
   }
 
   /** The spec's names for the commands that follow slot `after`. */
-  #names(commands: TlaValue, after: number, known: Known): string[] {
+  #commandNames(commands: TlaValue, after: number, replica: TrackedReplica): string[] {
     return (commands as unknown as readonly Fields[]).map((command, i) => {
       if (command['kind'] === 'noop') return 'noop';
       if (command['kind'] !== 'write') return this.#plans.nameOf(command);
-      const entry = this.#entryOf(command, after + i + 1, known);
+      const entry = this.#entryOf(command, after + i + 1, replica);
       return this.#entries.find(entry) ?? 'a write that no leader logged in this slot';
     });
   }
 
-  #put(step: RawStep, known: Known): void {
+  #put(step: RawStep, replica: TrackedReplica): void {
     const { r, args } = step;
-    this.#clients.decide(step, known);
+    this.#clients.decide(step, replica);
     const logged = step.changed.get('log')?.value as unknown as readonly Fields[] | undefined;
-    if (logged === undefined) this.#expectUnchanged(this.#changed(step, known));
+    if (logged === undefined) this.#expectUnchanged(this.#applyChanges(step, replica));
     else {
       // The entry is named after the request, so a leader that logs something else is rejected.
       const requested = { ...args, also: logged.at(-1)?.['also'] ?? [] };
-      const entry = this.#entryOf(requested, known.log.length + 1, known);
+      const entry = this.#entryOf(requested, replica.log.length + 1, replica);
       const earlier = this.#entries.find(entry);
       if (earlier !== undefined) this.#emit('Retry', { c: earlier });
       const c = earlier ?? this.#entries.add(entry);
-      this.#emit('Put', { r, c }, this.#changed(step, known));
+      this.#emit('Put', { r, c }, this.#applyChanges(step, replica));
     }
     this.#clients.expectReply(step);
   }
@@ -414,18 +419,18 @@ class Lowering {
     this.#emit(action, { r, n });
   }
 
-  #copy(step: RawStep, known: Known): void {
+  #copy(step: RawStep, replica: TrackedReplica): void {
     const { r, args } = step;
     const [start, epoch] = [Number(args['start']), Number(args['from'])];
     // The source is not recorded, and may have entered a later epoch since it answered.
     const candidates = [...this.#replicas].filter(([, q]) => q.base === start && q.epoch >= epoch);
     const [q = r, source] = candidates.sort(([, a], [, b]) => a.epoch - b.epoch)[0] ?? [];
-    if (source !== undefined) known.log = source.log.slice(0, start);
-    this.#emit('Copy', { r, q }, this.#changed(step, known));
+    if (source !== undefined) replica.log = source.log.slice(0, start);
+    this.#emit('Copy', { r, q }, this.#applyChanges(step, replica));
   }
 
   #announce(r: string, n: number): void {
-    this.#announcers.set(this.#of(r).epoch, r);
+    this.#announcers.set(this.#replicaOf(r).epoch, r);
     this.#starts.add(n);
     this.#emit('Announce', { r, n });
   }
@@ -433,51 +438,59 @@ class Lowering {
   #announceCopied({ epoch, start }: Fields): void {
     const announcer = this.#announcers.get(Number(epoch));
     if (announcer === undefined) return;
-    const members = [...this.#replicas.keys()].filter((q) => this.#of(q).epoch === Number(epoch));
-    const source = [announcer, ...members].find((q) => this.#of(q).base <= Number(start));
+    const members = [...this.#replicas.keys()].filter(
+      (q) => this.#replicaOf(q).epoch === Number(epoch),
+    );
+    const source = [announcer, ...members].find((q) => this.#replicaOf(q).base <= Number(start));
     this.#announce(source ?? announcer, Number(start));
   }
 
-  #start(step: RawStep, known: Known, index: number): void {
+  #start(step: RawStep, replica: TrackedReplica, index: number): void {
     const { r, args, changed } = step;
-    known.isComplete = Number(args['version'] ?? 1) >= 2;
+    replica.isComplete = Number(args['version'] ?? 1) >= 2;
     const base = Number(changed.get('first')?.value ?? 0);
-    const found = this.#names(changed.get('log')?.value ?? [], base, known);
+    const found = this.#commandNames(changed.get('log')?.value ?? [], base, replica);
     const image = {
       promised: this.#ballots.number(changed.get('promised')!.value),
       logBallot: this.#ballots.number(changed.get('logBallot')!.value),
       // Truncated slots were chosen, so they are in every log that the replica has had since.
-      log: [...known.log.slice(0, base), ...found],
+      log: [...replica.log.slice(0, base), ...found],
     };
-    const isInitial = isSameImage(image, known.writes.image) && base === known.base;
-    const isForked = this.#inherited.length > 0 && known.epoch > 0;
-    if (!known.isStarted && !isInitial && !isForked) {
+    const isInitial = isSameImage(image, replica.writes.image) && base === replica.base;
+    const isForked = this.#inherited.length > 0 && replica.epoch > 0;
+    if (!replica.isStarted && !isInitial && !isForked) {
       const cause =
         ballotOf(changed.get('promised')!.value).round === 1 && base > 0 && found.length === 0
           ? 'or its group split from one that is not recorded up to the split'
           : 'so its state is unknown';
       throw new Error(`${r} existed before its recording began, ${cause}`);
     }
-    const isRestart = known.isStarted || !isInitial || (isForked && this.#lostLead(r, index));
-    known.isStarted = true;
-    if (isRestart) this.#restart(step, known, image, base);
+    const isRestart =
+      replica.isStarted || !isInitial || (isForked && this.#hasLostLeadership(r, index));
+    replica.isStarted = true;
+    if (isRestart) this.#restart(step, replica, image, base);
   }
 
   /**
    * Whether the designated leader of a split's child crashed after the split. Otherwise its next
    * step renews its lease.
    */
-  #lostLead(r: string, index: number): boolean {
-    if (r !== this.#first.members[0]) return false;
+  #hasLostLeadership(r: string, index: number): boolean {
+    if (r !== this.#initialConfiguration.members[0]) return false;
     return this.#recorded.find((step, i) => i > index && step.r === r)?.action !== 'Renew';
   }
 
-  #restart({ r, args, changed }: RawStep, known: Known, image: Image, base: number): void {
-    const survived = known.writes.survived(image) ?? 0;
+  #restart(
+    { r, args, changed }: RawStep,
+    replica: TrackedReplica,
+    image: Image,
+    base: number,
+  ): void {
+    const survived = replica.writes.survivingWrites(image) ?? 0;
     const commit = Number(changed.get('commit')!.value);
     if (survived > 0) this.#persisted(r, survived);
     this.#keep('Kept', r, commit);
-    if (base > known.base) this.#emit('Truncate', { r }, { first: change().put([r], base) });
+    if (base > replica.base) this.#emit('Truncate', { r }, { first: change().put([r], base) });
     this.#keptSlots.add(base);
     this.#crashes += 1;
     this.#emit('Crash', { r }, {}, true);
@@ -485,27 +498,27 @@ class Lowering {
     const recovered = found.map(([name, value]) => [name, change().put([r], value)] as const);
     this.#emit('Lose', { r, n: base }, Object.fromEntries(recovered), true);
     this.#emit('Restart', { r });
-    Object.assign(known, { log: image.log, base, commit, epoch: Number(args['epoch']) });
-    known.relinquished = undefined;
-    known.writes.restart(image);
-    known.renewed.clear();
+    Object.assign(replica, { log: image.log, base, commit, epoch: Number(args['epoch']) });
+    replica.relinquished = undefined;
+    replica.writes.restart(image);
+    replica.renewed.clear();
   }
 
-  #renew({ r, args }: RawStep, known: Known): void {
+  #renew({ r, args }: RawStep, replica: TrackedReplica): void {
     const { now } = this.#clock;
-    this.#asked.set(`${known.writes.image.logBallot} ${String(args['nowMs'])}`, now);
-    if (known.renewed.get(r) !== now) this.#emit('Renew', { r });
-    known.renewed.set(r, now);
+    this.#renewalTicks.set(`${replica.writes.image.logBallot} ${String(args['nowMs'])}`, now);
+    if (replica.renewed.get(r) !== now) this.#emit('Renew', { r });
+    replica.renewed.set(r, now);
   }
 
   /** The tick in which the leader sent the renewal that a message refers to. */
-  #askedAt(message: Fields): number {
+  #renewalTick(message: Fields): number {
     const ballot = this.#ballots.number(message['ballot']!);
-    return this.#asked.get(`${ballot} ${String(message['sentAtMs'])}`) ?? this.#clock.now;
+    return this.#renewalTicks.get(`${ballot} ${String(message['sentAtMs'])}`) ?? this.#clock.now;
   }
 
   #leaseLeft(message: Fields): number {
-    return this.#ticks.lease - (this.#clock.now - this.#askedAt(message));
+    return this.#ticks.lease - (this.#clock.now - this.#renewalTick(message));
   }
 
   #grant(r: string, left: number): void {
@@ -514,16 +527,16 @@ class Lowering {
 
   #receiveGrant(r: string, message: Fields): void {
     const from = String(message['from']);
-    const { renewed } = this.#of(r);
-    const [askedAt, left] = [this.#askedAt(message), this.#leaseLeft(message)];
-    if (renewed.get(from) === askedAt || left <= 0) return;
-    renewed.set(from, askedAt);
+    const { renewed } = this.#replicaOf(r);
+    const [sentTick, left] = [this.#renewalTick(message), this.#leaseLeft(message)];
+    if (renewed.get(from) === sentTick || left <= 0) return;
+    renewed.set(from, sentTick);
     this.#emit('ReceiveGrant', { r }, { held: change().put([r, from], left) });
   }
 
   #receiveRelinquish(r: string, b: number | undefined): void {
     if (b === undefined) return;
-    this.#of(r).relinquished = b;
+    this.#replicaOf(r).relinquished = b;
     this.#emit('ReceiveRelinquish', { r, b });
   }
 }

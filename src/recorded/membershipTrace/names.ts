@@ -9,7 +9,7 @@ export function ballotOf(value: TlaValue): Ballot {
   return { epoch, round, replica };
 }
 
-const textOf = ({ epoch, round, replica }: Ballot): string => `${epoch} ${round} ${replica}`;
+const ballotKey = ({ epoch, round, replica }: Ballot): string => `${epoch} ${round} ${replica}`;
 
 /** Numbers ballots as Membership does: `epoch * rounds + rank`, where rank 0 has no leader. */
 export class Ballots {
@@ -19,7 +19,7 @@ export class Ballots {
   readonly #ranks = new Map<string, number>();
 
   constructor(steps: readonly RawStep[]) {
-    const led = new Map<string, Ballot>();
+    const leaderBallots = new Map<string, Ballot>();
     for (const { args, changed } of steps) {
       const message = args['message'] as Fields | undefined;
       const stored = ['promised', 'logBallot', 'ballot'].map((name) => changed.get(name)?.value);
@@ -30,23 +30,24 @@ export class Ballots {
         ...stored,
       ]) {
         const ballot = value === undefined ? undefined : ballotOf(value);
-        if (ballot !== undefined && ballot.replica !== '') led.set(textOf(ballot), ballot);
+        if (ballot !== undefined && ballot.replica !== '')
+          leaderBallots.set(ballotKey(ballot), ballot);
       }
     }
     const counts = new Map<number, number>();
-    for (const ballot of [...led.values()].sort(compareBallots)) {
+    for (const ballot of [...leaderBallots.values()].sort(compareBallots)) {
       const rank = 1 + (counts.get(ballot.epoch) ?? 0);
       counts.set(ballot.epoch, rank);
-      this.#ranks.set(textOf(ballot), rank);
+      this.#ranks.set(ballotKey(ballot), rank);
     }
     this.rounds = 1 + Math.max(1, ...counts.values());
-    for (const { epoch, round, replica } of led.values())
+    for (const { epoch, round, replica } of leaderBallots.values())
       this.owners.set(this.number([epoch, round, replica]), replica);
   }
 
   number(value: TlaValue): number {
     const ballot = ballotOf(value);
-    return ballot.epoch * this.rounds + (this.#ranks.get(textOf(ballot)) ?? 0);
+    return ballot.epoch * this.rounds + (this.#ranks.get(ballotKey(ballot)) ?? 0);
   }
 }
 

@@ -60,8 +60,8 @@ function stepOf(event: RecordedEvent): RawStep {
 }
 
 /** The last step that a node had taken when it sent a message with this logical timestamp. */
-function causeOf(steps: readonly RawStep[] | undefined, token: number): RawStep | undefined {
-  return steps?.findLast(({ clock }) => clock <= token);
+function causeOf(steps: readonly RawStep[] | undefined, timestamp: number): RawStep | undefined {
+  return steps?.findLast(({ clock }) => clock <= timestamp);
 }
 
 /**
@@ -70,17 +70,21 @@ function causeOf(steps: readonly RawStep[] | undefined, token: number): RawStep 
  * cause.
  */
 function inCausalTime(steps: readonly RawStep[]): RawStep[] {
-  const taken = new Map<string, RawStep[]>();
+  const stepsByProcess = new Map<string, RawStep[]>();
   const byClock = [...steps].sort((a, b) => a.clock - b.clock);
   return byClock.map((step) => {
-    const own = taken.get(step.process) ?? [];
-    const heard = Object.entries((step.args['heard'] ?? {}) as Readonly<Record<string, number>>);
-    const causes = heard.map(([node, token]) => causeOf(taken.get(node), token)?.atMs ?? 0);
+    const own = stepsByProcess.get(step.process) ?? [];
+    const receivedClocks = Object.entries(
+      (step.args['heard'] ?? {}) as Readonly<Record<string, number>>,
+    );
+    const causes = receivedClocks.map(
+      ([node, timestamp]) => causeOf(stepsByProcess.get(node), timestamp)?.atMs ?? 0,
+    );
     const atMs = Math.max(step.atMs, own.at(-1)?.atMs ?? 0, ...causes);
-    const settled = { ...step, atMs };
-    taken.set(step.process, own);
-    own.push(settled);
-    return settled;
+    const delayed = { ...step, atMs };
+    stepsByProcess.set(step.process, own);
+    own.push(delayed);
+    return delayed;
   });
 }
 
@@ -88,8 +92,8 @@ function inCausalTime(steps: readonly RawStep[]): RawStep[] {
 export async function readGroups(files: readonly string[]): Promise<Map<number, RawStep[]>> {
   const steps: RawStep[] = [];
   for (const file of files) {
-    const o = { name: basename(file), modelValues: new Set<string>() };
-    const { events, doubts = [] } = await readRecording(file, o);
+    const options = { name: basename(file), modelValues: new Set<string>() };
+    const { events, doubts = [] } = await readRecording(file, options);
     // An incomplete recording is refused, because the missing steps could be the faulty ones.
     if (doubts.length > 0) throw new Error(doubts.join('; '));
     for (const event of events) steps.push(stepOf(event));
@@ -99,9 +103,9 @@ export async function readGroups(files: readonly string[]): Promise<Map<number, 
   const groups = new Map<number, RawStep[]>();
   for (const step of inCausalTime(steps).sort(order)) {
     const group = Number(step.args['group']);
-    const known = groups.get(group);
-    if (known === undefined) groups.set(group, [step]);
-    else known.push(step);
+    const groupSteps = groups.get(group);
+    if (groupSteps === undefined) groups.set(group, [step]);
+    else groupSteps.push(step);
   }
   return groups;
 }

@@ -18,8 +18,8 @@ function ticksOf(leaseMs: number, driftMs: number, tickMs: number): Ticks {
   const lease = Math.ceil(leaseMs / tickMs) + 1;
   // Allows for rounding the instants between a grant and its expiry, which costs just under two
   // ticks, and for the code's own rounding to whole milliseconds.
-  const waited = Math.floor((leaseMs + driftMs - 2) / tickMs) - 1;
-  return { tickMs, lease, drift: waited - lease };
+  const waitTicks = Math.floor((leaseMs + driftMs - 2) / tickMs) - 1;
+  return { tickMs, lease, drift: waitTicks - lease };
 }
 
 /** The longest tick for which the drift is not negative. */
@@ -33,18 +33,18 @@ export function longestTicks(leaseMs: number, driftMs: number): Ticks {
 
 /** Counts ticks. A long idle period is cut short once all leases have expired. */
 export class TickClock {
-  readonly #o: Ticks;
+  readonly #ticks: Ticks;
   readonly #startMs: number;
   #skipped = 0;
   #now = 0;
 
-  constructor(o: Ticks, startMs: number) {
-    this.#o = o;
+  constructor(ticks: Ticks, startMs: number) {
+    this.#ticks = ticks;
     this.#startMs = startMs;
   }
 
   at(ms: number): number {
-    return Math.floor((ms - this.#startMs) / this.#o.tickMs) - this.#skipped;
+    return Math.floor((ms - this.#startMs) / this.#ticks.tickMs) - this.#skipped;
   }
 
   get now(): number {
@@ -53,10 +53,10 @@ export class TickClock {
 
   /** Advances the clock to `ms`, and returns the number of ticks that passed. */
   advance(ms: number): number {
-    const { lease, drift } = this.#o;
-    const past = this.at(ms) - this.#now;
-    const ticks = Math.min(past, 2 * (lease + drift) + 1);
-    this.#skipped += past - ticks;
+    const { lease, drift } = this.#ticks;
+    const elapsed = this.at(ms) - this.#now;
+    const ticks = Math.min(elapsed, 2 * (lease + drift) + 1);
+    this.#skipped += elapsed - ticks;
     this.#now += ticks;
     return ticks;
   }

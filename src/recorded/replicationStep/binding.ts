@@ -5,18 +5,18 @@
  * Invariant: A step is skipped only if it changes the membership or the spec does not model it.
  */
 import { join } from 'node:path';
-import { root } from '../memberStep/binding.ts';
-import type { Taken } from '../memberStep/taken.ts';
+import { packageRoot } from '../memberStep/binding.ts';
+import type { ReplicaStep } from '../memberStep/replicaStep.ts';
 import { slotOf } from './states.ts';
 
 export const replicationStep = {
-  spec: join(root, 'src/recorded/replicationStep/ReplicationStep.tla'),
-  model: join(root, 'src/recorded/replicationStep/ReplicationStep.cfg'),
-  libraries: ['specs/replication', 'specs/library'].map((each) => join(root, each)),
+  spec: join(packageRoot, 'src/recorded/replicationStep/ReplicationStep.tla'),
+  model: join(packageRoot, 'src/recorded/replicationStep/ReplicationStep.cfg'),
+  libraries: ['specs/replication', 'specs/library'].map((each) => join(packageRoot, each)),
 };
 
 /** The actions of Membership, forced recovery and process startup. */
-const leftOut = new Set([
+const skippedActions = new Set([
   'Reconfigure',
   'Announce',
   'Install',
@@ -28,8 +28,8 @@ const leftOut = new Set([
   'Restart',
 ]);
 
-export function isOfSpec({ action, args, before, after }: Taken): boolean {
-  if (leftOut.has(action) || after.epoch !== before.epoch) return false;
+export function isCoveredBySpec({ action, args, before, after }: ReplicaStep): boolean {
+  if (skippedActions.has(action) || after.epoch !== before.epoch) return false;
   // The deduplication table can remember a write whose slot is truncated, which the spec cannot.
   if (action === 'Recognize' && slotOf(before, args.call) === 0) return false;
   // A rejected write is checked only if its condition compares one value, which table expressions
@@ -38,6 +38,6 @@ export function isOfSpec({ action, args, before, after }: Taken): boolean {
   // A leader that inherits its epoch's reconfiguration appends no no-op, whereas in this spec it
   // must.
   const { log } = after;
-  const isClosed = log.length > log.base && log.at(log.length).kind === 'reconfigure';
-  return !(action === 'ReceivePromise' && isClosed);
+  const endsEpoch = log.length > log.base && log.at(log.length).kind === 'reconfigure';
+  return !(action === 'ReceivePromise' && endsEpoch);
 }

@@ -8,12 +8,12 @@ import type { TlaValue } from 'bisim/recorder';
 import type { State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Command, Write } from '../../protocol/replication/commandLog.ts';
-import { MemberNames, TooMany } from '../memberStep/names.ts';
+import { MemberNames, NameLimitExceeded } from '../memberStep/names.ts';
 
 /** The spec's `NamesMax`. */
 const namesMax = 500;
 
-export const writes = (command: Command, key: string): command is Write =>
+export const writesKey = (command: Command, key: string): command is Write =>
   command.kind === 'write' &&
   (command.key === key || command.also?.some((each) => each.key === key) === true);
 
@@ -30,17 +30,17 @@ export class CallNames extends MemberNames {
   readonly #key: string | undefined;
   readonly #names: Map<string, string>;
 
-  constructor(before: State, o: CallNamesOptions) {
-    super(before, o);
-    this.#key = o.key;
-    this.#names = new Map(o.fixedNames);
+  constructor(before: State, options: CallNamesOptions) {
+    super(before, options);
+    this.#key = options.key;
+    this.#names = new Map(options.fixedNames);
   }
 
   override command(command: Command): TlaValue {
     if (command.kind === 'noop') return 'noop';
     if (command.kind === 'reconfigure') return this.#name(`epoch ${command.epoch}`, 'o');
-    const isOfKey = this.#key !== undefined && writes(command, this.#key);
-    return this.#name(`call ${command.call}`, isOfKey ? 'k' : 'o');
+    const affectsKey = this.#key !== undefined && writesKey(command, this.#key);
+    return this.#name(`call ${command.call}`, affectsKey ? 'k' : 'o');
   }
 
   /** The name of a call, which need not be in the visible part of the log. */
@@ -48,12 +48,12 @@ export class CallNames extends MemberNames {
     return this.#name(`call ${token}`, 'o');
   }
 
-  #name(what: string, letter: 'k' | 'o'): string {
-    let name = this.#names.get(what);
+  #name(id: string, letter: 'k' | 'o'): string {
+    let name = this.#names.get(id);
     if (name === undefined) {
-      if (this.#names.size >= namesMax) throw new TooMany('writes');
+      if (this.#names.size >= namesMax) throw new NameLimitExceeded('writes');
       name = `${letter}${this.#names.size + 1}`;
-      this.#names.set(what, name);
+      this.#names.set(id, name);
     }
     return name;
   }

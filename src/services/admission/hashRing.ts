@@ -7,15 +7,18 @@
 import { crc32 } from 'node:zlib';
 
 /** The number of virtual nodes per server, which evens out the load. */
-const placesEach = 64;
+const pointsPerServer = 64;
 
 export class HashRing {
-  readonly #places: readonly { readonly at: number; readonly server: string }[];
+  readonly #points: readonly { readonly at: number; readonly server: string }[];
 
   constructor(servers: readonly string[]) {
-    this.#places = servers
+    this.#points = servers
       .flatMap((server) =>
-        Array.from({ length: placesEach }, (_, i) => ({ at: crc32(`${server}/${i}`), server })),
+        Array.from({ length: pointsPerServer }, (_, i) => ({
+          at: crc32(`${server}/${i}`),
+          server,
+        })),
       )
       .sort((a, b) => a.at - b.at || (a.server < b.server ? -1 : 1));
   }
@@ -23,8 +26,8 @@ export class HashRing {
   /** The server for an ID, followed by its fallbacks in order. */
   serversOf(id: string): readonly string[] {
     const at = crc32(id);
-    const first = this.#places.findIndex((place) => place.at >= at);
-    const inOrder = [...this.#places.slice(first), ...this.#places.slice(0, Math.max(0, first))];
+    const first = this.#points.findIndex((point) => point.at >= at);
+    const inOrder = [...this.#points.slice(first), ...this.#points.slice(0, Math.max(0, first))];
     return [...new Set(inOrder.map(({ server }) => server))];
   }
 }

@@ -26,9 +26,16 @@ import type {
   Setup,
   State,
   Tokens,
-  Total,
+  WriteTotal,
 } from '../../protocol/partitionAdmission.ts';
-import { limitsOf, nodeLimits, partitionMax, tickMs, ticksASecond, unitTokens } from './limits.ts';
+import {
+  partitionLimits,
+  nodeLimits,
+  partitionMax,
+  tickMs,
+  ticksPerSecond,
+  tokensPerUnit,
+} from './limits.ts';
 
 /** The most ticks for which a node may leave its buckets without a refill. */
 const lagMax = 10;
@@ -36,9 +43,9 @@ const lagMax = 10;
  * A higher share stays in force for this many ticks after a request last carried it, because
  * endpoints learn of a new share at different times.
  */
-const shareTicks = 20;
+const shareGraceTicks = 20;
 
-export interface Asked {
+export interface AdmissionRequest {
   /** Identifies the group, and whether this node serves it as leader or as follower. */
   readonly partition: string;
   /** Increases with each new leader. */
@@ -52,7 +59,7 @@ export interface Asked {
   readonly share: number;
 }
 
-export type Outcome = 'allocated' | 'burst' | 'throttled';
+export type AdmissionOutcome = 'allocated' | 'burst' | 'throttled';
 
 interface Partition {
   setup: Setup;
@@ -65,7 +72,7 @@ interface Partition {
   readonly owed: Record<Kind, number>;
 }
 
-const none: Tokens = { read: 0, write: 0 };
+const noTokens: Tokens = { read: 0, write: 0 };
 
 export interface PartitionBucketsOptions {
   readonly node: string;
@@ -77,7 +84,7 @@ export interface PartitionBucketsOptions {
 }
 
 export class PartitionBuckets {
-  readonly #o: PartitionBucketsOptions;
+  readonly #options: PartitionBucketsOptions;
   readonly #partitions = new Map<string, Partition>();
   /** Holds the node's own bucket. This state leads no partitions. */
   #node: State;
@@ -85,31 +92,31 @@ export class PartitionBuckets {
    * The write totals that leaders on other nodes have charged, by partition. They are stored
    * outside the protocol state, which would otherwise be copied whole for each charge.
    */
-  readonly #heard = new Map<string, Total>();
+  readonly #chargedTotals = new Map<string, WriteTotal>();
   #nodeSetup: Setup;
   #nodeTick: number;
   readonly #changed = new Set<string>();
 
-  constructor(o: PartitionBucketsOptions) {
-    this.#o = o;
+  constructor(options: PartitionBucketsOptions) {
+    this.#options = options;
     this.#nodeSetup = this.#setupOf({});
     this.#node = init(this.#nodeSetup);
     this.#nodeTick = this.#tick;
   }
 
   get #tick(): number {
-    return Math.floor(this.#o.nowMs() / tickMs);
+    return Math.floor(this.#options.nowMs() / tickMs);
   }
 
   #setupOf(led: Setup['led']): Setup {
-    const { node: self, startedMs: firstReport } = this.#o;
+    const { node: self, startedMs: firstReport } = this.#options;
     const { cap: nodeCap, rate: nodeRate } = nodeLimits(this.#allocated());
     return { self, nodeCap, nodeRate, lagMax, firstReport, led };
   }
 
   /** The sum of the shares of all partitions on this node, in units per second. */
   #allocated(): Tokens {
-    const sum = { ...none };
+    const sum = { ...noTokens };
     for (const { share } of this.#partitions.values()) {
       sum.read += share.read;
       sum.write += share.write;
@@ -121,58 +128,60 @@ export class PartitionBuckets {
     const elapsed = tick - this.#nodeTick;
     if (elapsed <= 0) return;
     this.#nodeTick = tick;
-    this.#node = refilled(this.#node, elapsed, this.#nodeSetup);
+    this.#node = advanceAndRefill(this.#node, elapsed, this.#nodeSetup);
   }
 
   /** The partition's state, refilled up to now and with the node's current bucket. */
-  #fresh(partition: Partition): State {
-    this.#payMeanwhile(partition);
-    return this.#at(partition, this.#tick);
+  #currentState(partition: Partition): State {
+    this.#repayOverElapsedTime(partition);
+    return this.#stateAt(partition, this.#tick);
   }
 
-  #at(partition: Partition, tick: number): State {
+  #stateAt(partition: Partition, tick: number): State {
     this.#refillNode(this.#tick);
     const elapsed = tick - partition.tick;
     if (elapsed > 0) {
-      partition.state = refilled(partition.state, elapsed, partition.setup);
+      partition.state = advanceAndRefill(partition.state, elapsed, partition.setup);
       partition.tick = tick;
     }
     const { node } = this.#node;
     return partition.state.node === node ? partition.state : { ...partition.state, node };
   }
 
-  #keep(partition: Partition, state: State): void {
+  #saveState(partition: Partition, state: State): void {
     partition.state = state;
     if (state.node !== this.#node.node) this.#node = { ...this.#node, node: state.node };
   }
 
-  #partitionOf(asked: Asked): Partition {
-    const { partition: name, term, followers, kind, share } = asked;
-    const known = this.#partitions.get(name);
+  #partitionOf(request: AdmissionRequest): Partition {
+    const { partition: name, term, followers, kind, share } = request;
+    const existing = this.#partitions.get(name);
     const tick = this.#tick;
-    if (known !== undefined) {
-      const { led } = known.setup;
-      const same = led[name]!.term === term && isSame(led[name]!.followers, followers);
-      const isLess = share < known.share[kind];
-      if (!isLess) known.shareSeenTick[kind] = tick;
-      const isOver = isLess && tick - known.shareSeenTick[kind] > shareTicks;
-      if (same && !isOver && share <= known.share[kind]) return known;
-      const shares = isLess && !isOver ? known.share : { ...known.share, [kind]: share };
-      return this.#set(asked, shares, known);
+    if (existing !== undefined) {
+      const { led } = existing.setup;
+      const hasSameReplicas =
+        led[name]!.term === term && isSameList(led[name]!.followers, followers);
+      const isShareLower = share < existing.share[kind];
+      if (!isShareLower) existing.shareSeenTick[kind] = tick;
+      const isGraceOver = isShareLower && tick - existing.shareSeenTick[kind] > shareGraceTicks;
+      if (hasSameReplicas && !isGraceOver && share <= existing.share[kind]) return existing;
+      const shares =
+        isShareLower && !isGraceOver ? existing.share : { ...existing.share, [kind]: share };
+      return this.#configure(request, shares, existing);
     }
-    return this.#set(asked, { ...none, [kind]: share }, undefined);
+    return this.#configure(request, { ...noTokens, [kind]: share }, undefined);
   }
 
-  #set(
-    { partition: name, term, followers, kind }: Asked,
+  #configure(
+    { partition: name, term, followers, kind }: AdmissionRequest,
     share: Tokens,
-    known: Partition | undefined,
+    existing: Partition | undefined,
   ): Partition {
-    const before = known && this.#fresh(known);
-    const setup = this.#setupOf({ [name]: { limits: limitsOf(share), followers, term } });
+    const before = existing && this.#currentState(existing);
+    const setup = this.#setupOf({ [name]: { limits: partitionLimits(share), followers, term } });
     const state = init(setup, before);
     const tick = this.#tick;
-    const partition = known ?? {
+    const partition = existing ?? {
       setup,
       state,
       tick,
@@ -181,9 +190,9 @@ export class PartitionBuckets {
       owed: { read: 0, write: 0 },
     };
     // A bucket that gets its first share starts full, like that of a new partition.
-    const isFirst = known === undefined || known.share[kind] === 0;
+    const isFirst = existing === undefined || existing.share[kind] === 0;
     partition.state =
-      isFirst && known !== undefined ? filled(state, init(setup), name, kind) : state;
+      isFirst && existing !== undefined ? withFullBuckets(state, init(setup), name, kind) : state;
     Object.assign(partition, { setup, share });
     partition.shareSeenTick[kind] = tick;
     this.#partitions.set(name, partition);
@@ -192,16 +201,16 @@ export class PartitionBuckets {
   }
 
   /** Admits or throttles a request, and charges for an admitted one. */
-  admit(asked: Asked): Outcome {
-    const partition = this.#partitionOf(asked);
-    const { partition: name, kind } = asked;
-    this.#payMeanwhile(partition);
+  admit(request: AdmissionRequest): AdmissionOutcome {
+    const partition = this.#partitionOf(request);
+    const { partition: name, kind } = request;
+    this.#repayOverElapsedTime(partition);
     const tick = this.#tick;
-    if (!this.#payOwed(partition, name, kind, tick)) return 'throttled';
+    if (!this.#repayDebt(partition, name, kind, tick)) return 'throttled';
     const full = partition.setup.led[name]!.limits.allocatedCap[kind];
-    const cost = Math.min(asked.cost, full);
+    const cost = Math.min(request.cost, full);
     const outcome = this.#charge(partition, { partition: name, kind, cost }, tick);
-    if (outcome !== 'throttled') partition.owed[kind] += asked.cost - cost;
+    if (outcome !== 'throttled') partition.owed[kind] += request.cost - cost;
     return outcome;
   }
 
@@ -209,9 +218,9 @@ export class PartitionBuckets {
     partition: Partition,
     request: { readonly partition: string; readonly kind: Kind; readonly cost: number },
     tick: number,
-  ): Outcome {
+  ): AdmissionOutcome {
     const { setup } = partition;
-    const state = this.#at(partition, tick);
+    const state = this.#stateAt(partition, tick);
     const step =
       admitAllocated(state, request, setup) ??
       admitBurst(state, request, setup) ??
@@ -219,7 +228,7 @@ export class PartitionBuckets {
     const reply = step?.outputs.at(-1);
     if (step === undefined || reply?.kind !== 'reply')
       throw new Error('partitionBuckets: a refilled partition must decide every request');
-    this.#keep(partition, step.state);
+    this.#saveState(partition, step.state);
     if (step.outputs.length > 1) this.#changed.add(request.partition);
     return reply.outcome;
   }
@@ -229,12 +238,12 @@ export class PartitionBuckets {
    * one second's tokens, so a single refill would repay no more after a long idle period than a
    * short one.
    */
-  #payMeanwhile(partition: Partition): void {
+  #repayOverElapsedTime(partition: Partition): void {
     const { owed, setup } = partition;
-    while (owed.read + owed.write > 0 && partition.tick + ticksASecond < this.#tick) {
-      const [before, tick] = [owed.read + owed.write, partition.tick + ticksASecond];
+    while (owed.read + owed.write > 0 && partition.tick + ticksPerSecond < this.#tick) {
+      const [before, tick] = [owed.read + owed.write, partition.tick + ticksPerSecond];
       for (const name of Object.keys(setup.led))
-        for (const kind of ['read', 'write'] as const) this.#payOwed(partition, name, kind, tick);
+        for (const kind of ['read', 'write'] as const) this.#repayDebt(partition, name, kind, tick);
       if (owed.read + owed.write === before) return;
     }
   }
@@ -243,11 +252,11 @@ export class PartitionBuckets {
    * Repays the debt of an earlier large request before the next is served. Returns false if debt
    * remains.
    */
-  #payOwed(partition: Partition, name: string, kind: Kind, tick: number): boolean {
+  #repayDebt(partition: Partition, name: string, kind: Kind, tick: number): boolean {
     const { owed, setup } = partition;
     const full = setup.led[name]!.limits.allocatedCap[kind];
     while (owed[kind] > 0) {
-      const { allocated } = this.#at(partition, tick);
+      const { allocated } = this.#stateAt(partition, tick);
       const covered = Math.min(owed[kind], allocated[name]![kind]);
       const cost = covered > 0 ? covered : Math.min(owed[kind], full);
       if (this.#charge(partition, { partition: name, kind, cost }, tick) === 'throttled')
@@ -258,9 +267,9 @@ export class PartitionBuckets {
   }
 
   /** The tokens that a partition has saved for bursts. */
-  kept(name: string, kind: Kind): number {
+  burstTokens(name: string, kind: Kind): number {
     const partition = this.#partitions.get(name);
-    return partition === undefined ? 0 : this.#fresh(partition).burst[name]![kind];
+    return partition === undefined ? 0 : this.#currentState(partition).burst[name]![kind];
   }
 
   /**
@@ -282,29 +291,29 @@ export class PartitionBuckets {
    * Handles a charge from a leader on another node. Returns the report of this node's tokens for
    * it.
    */
-  charged(message: ChargeMessage): ReportMessage | undefined {
+  handleCharge(message: ChargeMessage): ReportMessage | undefined {
     this.#refillNode(this.#tick);
     const { partition } = message;
-    const heard = this.#heard.get(partition) ?? lately(message);
-    const before = { ...this.#node, charged: { [partition]: heard } };
+    const previousTotal = this.#chargedTotals.get(partition) ?? initialTotal(message);
+    const before = { ...this.#node, charged: { [partition]: previousTotal } };
     const state = charge(before, message)?.state ?? before;
-    const told = report(state, message, this.#nodeSetup);
-    this.#heard.set(partition, state.charged[partition]!);
-    this.#node = { ...(told?.state ?? state), charged: {} };
-    return told?.message;
+    const reportStep = report(state, message, this.#nodeSetup);
+    this.#chargedTotals.set(partition, state.charged[partition]!);
+    this.#node = { ...(reportStep?.state ?? state), charged: {} };
+    return reportStep?.message;
   }
 
-  reported(message: ReportMessage): void {
+  handleReport(message: ReportMessage): void {
     const partition = this.#partitions.get(message.partition);
-    const step = partition && collect(this.#fresh(partition), message);
-    if (step !== undefined) this.#keep(partition!, step.state);
+    const step = partition && collect(this.#currentState(partition), message);
+    if (step !== undefined) this.#saveState(partition!, step.state);
   }
 
   /** Discards a partition that has left this node. */
   forget(partition: string): void {
     this.#partitions.delete(partition);
     this.#changed.delete(partition);
-    this.#heard.delete(partition);
+    this.#chargedTotals.delete(partition);
   }
 }
 
@@ -312,24 +321,24 @@ export class PartitionBuckets {
  * The assumed previous total on a partition's first charge. This node did not serve the partition's
  * old writes, so it is charged for at most one second's worth.
  */
-const lately = ({ term, total }: Total): Total => ({
+const initialTotal = ({ term, total }: WriteTotal): WriteTotal => ({
   term,
-  total: Math.max(0, total - partitionMax.write * unitTokens),
+  total: Math.max(0, total - partitionMax.write * tokensPerUnit),
 });
 
-const isSame = (a: readonly string[], b: readonly string[]): boolean =>
+const isSameList = (a: readonly string[], b: readonly string[]): boolean =>
   a === b || (a.length === b.length && a.every((each, i) => each === b[i]));
 
-function refilled(state: State, elapsed: number, setup: Setup): State {
-  const passed = advance(state, { elapsed }, setup);
-  return refill(passed!.state, setup)!.state;
+function advanceAndRefill(state: State, elapsed: number, setup: Setup): State {
+  const advanced = advance(state, { elapsed }, setup);
+  return refill(advanced!.state, setup)!.state;
 }
 
 /** Replaces a partition's read or write buckets with those of `full`. */
-function filled(state: State, full: State, name: string, kind: Kind): State {
-  const of = (bucket: 'allocated' | 'burst'): State['allocated'] => ({
+function withFullBuckets(state: State, full: State, name: string, kind: Kind): State {
+  const replaced = (bucket: 'allocated' | 'burst'): State['allocated'] => ({
     ...state[bucket],
     [name]: { ...state[bucket][name]!, [kind]: full[bucket][name]![kind] },
   });
-  return { ...state, allocated: of('allocated'), burst: of('burst') };
+  return { ...state, allocated: replaced('allocated'), burst: replaced('burst') };
 }

@@ -4,7 +4,7 @@
  *
  * Invariant: A table whose traffic at most doubles in half an hour is not throttled.
  */
-import { peakTimes } from './tableLimits.ts';
+import { peakMultiplier } from './tableLimits.ts';
 
 /** Rates are averaged over spans of at least this length. */
 const spanMs = 10_000;
@@ -14,48 +14,48 @@ const windowMs = 30 * 60_000;
  * The length of the first window on a server that takes over a table. It is short because the
  * previous server may have been near the end of its window.
  */
-const takenOverMs = 60_000;
+const takeoverWindowMs = 60_000;
 
-export class Peak {
+export class PeakTracker {
   /** The peak of all earlier windows, in units per second. */
-  #earlier = 0;
+  #earlierPeak = 0;
   /** The peak of the current window. */
-  #highest = 0;
+  #currentPeak = 0;
   #windowAtMs: number;
   #spanAtMs: number;
   #units = 0;
 
   constructor(nowMs: number, isTakenOver: boolean) {
-    this.#windowAtMs = isTakenOver ? nowMs + takenOverMs - windowMs : nowMs;
+    this.#windowAtMs = isTakenOver ? nowMs + takeoverWindowMs - windowMs : nowMs;
     this.#spanAtMs = nowMs;
   }
 
-  #pass(nowMs: number): void {
+  #advance(nowMs: number): void {
     const elapsedMs = nowMs - this.#spanAtMs;
     if (elapsedMs < spanMs) return;
-    this.#highest = Math.max(this.#highest, (this.#units * 1_000) / elapsedMs);
+    this.#currentPeak = Math.max(this.#currentPeak, (this.#units * 1_000) / elapsedMs);
     this.#units = 0;
     this.#spanAtMs = nowMs;
     if (nowMs - this.#windowAtMs < windowMs) return;
-    this.#earlier = Math.max(this.#earlier, this.#highest);
-    this.#highest = 0;
+    this.#earlierPeak = Math.max(this.#earlierPeak, this.#currentPeak);
+    this.#currentPeak = 0;
     this.#windowAtMs = nowMs;
   }
 
-  note(units: number, nowMs: number): void {
-    this.#pass(nowMs);
+  record(units: number, nowMs: number): void {
+    this.#advance(nowMs);
     this.#units += units;
   }
 
   /** The highest rate of any completed span, in units per second. */
-  highest(nowMs: number): number {
-    this.#pass(nowMs);
-    return Math.max(this.#earlier, this.#highest);
+  highestRate(nowMs: number): number {
+    this.#advance(nowMs);
+    return Math.max(this.#earlierPeak, this.#currentPeak);
   }
 
   /** The rate that the earlier peak entitles the table to, in units per second. */
-  allowed(nowMs: number): number {
-    this.#pass(nowMs);
-    return this.#earlier * peakTimes;
+  allowedRate(nowMs: number): number {
+    this.#advance(nowMs);
+    return this.#earlierPeak * peakMultiplier;
   }
 }

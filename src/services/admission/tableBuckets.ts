@@ -11,19 +11,19 @@
  */
 import { advance, grant, init, restart } from '../../protocol/globalAdmission.ts';
 import type { Server } from '../../protocol/globalAdmission.ts';
-import { unitTokens } from './limits.ts';
-import { Peak } from './peak.ts';
+import { tokensPerUnit } from './limits.ts';
+import { PeakTracker } from './peak.ts';
 import { restartBudget, setupOf } from './tableLimits.ts';
 import type { TableRate } from './tableLimits.ts';
 
 /** The level of a server's bucket when a router last contacted it. */
-export interface BucketSeen {
+export interface BucketObservation {
   readonly run: string;
   readonly left: number;
   readonly agoMs: number;
 }
 
-export interface TokensAsk extends TableRate {
+export interface TokenRequest extends TableRate {
   /** Identifies the table or index, and whether the tokens are for reads or writes. */
   readonly bucket: string;
   readonly router: string;
@@ -37,10 +37,10 @@ export interface TokensAsk extends TableRate {
    * reached a server.
    */
   readonly restarts: number | undefined;
-  readonly seen?: BucketSeen | undefined;
+  readonly seen?: BucketObservation | undefined;
 }
 
-export interface TokensAnswer {
+export interface TokenResponse {
   /** Identifies this run of the server; it changes with every restart. */
   readonly run: string;
   /** The tokens granted; 0 if none are available yet. */
@@ -57,7 +57,7 @@ interface Bucket {
   state: Server;
   rate: TableRate;
   atMs: number;
-  readonly peak: Peak;
+  readonly peak: PeakTracker;
 }
 
 const bucketsMax = 100_000;
@@ -68,9 +68,9 @@ const laterMsMax = 1_000;
  * Lowers a bucket to the most that the other server's bucket can hold by now. Otherwise each server
  * would accumulate tokens while routers draw on the other.
  */
-function lower(bucket: Bucket, { left, agoMs }: BucketSeen): void {
-  const most = left + setupOf(bucket.rate).rate * agoMs;
-  if (most < bucket.state.bucket) bucket.state = { ...bucket.state, bucket: most };
+function lowerToObserved(bucket: Bucket, { left, agoMs }: BucketObservation): void {
+  const upperBound = left + setupOf(bucket.rate).rate * agoMs;
+  if (upperBound < bucket.state.bucket) bucket.state = { ...bucket.state, bucket: upperBound };
 }
 
 export class TableBuckets {
@@ -83,74 +83,81 @@ export class TableBuckets {
     this.#nowMs = nowMs;
   }
 
-  answer(asked: TokensAsk): TokensAnswer {
-    const bucket = this.#of(asked);
+  answer(request: TokenRequest): TokenResponse {
+    const bucket = this.#bucketFor(request);
     const { units } = bucket.rate;
     const setup = setupOf(bucket.rate);
     // Grant whole units only: a router cannot use a fraction of a unit, and would let it expire.
-    const whole = Math.floor(bucket.state.bucket / unitTokens) * unitTokens;
-    const wanted = Math.max(setup.lowWater, Math.ceil(asked.wanted / unitTokens) * unitTokens);
-    const chunk = Math.min(setup.chunk, whole, wanted);
-    const { router, number } = asked;
+    const wholeUnitTokens = Math.floor(bucket.state.bucket / tokensPerUnit) * tokensPerUnit;
+    const wanted = Math.max(
+      setup.lowWater,
+      Math.ceil(request.wanted / tokensPerUnit) * tokensPerUnit,
+    );
+    const chunk = Math.min(setup.chunk, wholeUnitTokens, wanted);
+    const { router, number } = request;
     const message = { type: 'Request', router, number } as const;
     const step = chunk === 0 ? undefined : grant(bucket.state, { message }, { ...setup, chunk });
     const [output] = step?.outputs ?? [];
     if (step === undefined || output?.kind !== 'send' || output.message.type !== 'Grant') {
-      const missingMs = (unitTokens - bucket.state.bucket) / setup.rate;
+      const missingMs = (tokensPerUnit - bucket.state.bucket) / setup.rate;
       const laterMs = Math.ceil(Math.min(laterMsMax, Math.max(laterMsMin, missingMs)));
       return { run: this.#run, tokens: 0, laterMs, units, left: bucket.state.bucket };
     }
     bucket.state = step.state;
     const { tokens } = output.message;
-    bucket.peak.note(tokens / unitTokens, this.#nowMs());
+    bucket.peak.record(tokens / tokensPerUnit, this.#nowMs());
     return { run: this.#run, tokens, units, left: bucket.state.bucket };
   }
 
-  #of(asked: TokensAsk): Bucket {
+  #bucketFor(request: TokenRequest): Bucket {
     const nowMs = this.#nowMs();
-    const known = this.#buckets.get(asked.bucket);
-    const bucket = known ?? this.#begin(asked, nowMs);
+    const existing = this.#buckets.get(request.bucket);
+    const bucket = existing ?? this.#createBucket(request, nowMs);
     const elapsed = Math.floor(nowMs) - bucket.atMs;
     if (elapsed > 0) {
       bucket.state = advance(bucket.state, { elapsed }, setupOf(bucket.rate)).state;
       bucket.atMs += elapsed;
     }
-    const { isOnDemand } = asked;
+    const { isOnDemand } = request;
     // Only some routers know the rate that an on-demand table reached under another server, so keep
     // the maximum.
     const grown = bucket.rate.isOnDemand ? bucket.rate.units : 0;
     const units = isOnDemand
-      ? Math.max(asked.units, grown, bucket.peak.allowed(nowMs))
-      : asked.units;
+      ? Math.max(request.units, grown, bucket.peak.allowedRate(nowMs))
+      : request.units;
     if (units !== bucket.rate.units || isOnDemand !== bucket.rate.isOnDemand) {
       bucket.rate = { units, isOnDemand };
       const { bucketCap } = setupOf(bucket.rate);
       if (bucket.state.bucket > bucketCap) bucket.state = { ...bucket.state, bucket: bucketCap };
     }
-    if (asked.seen !== undefined && asked.seen.run !== this.#run) lower(bucket, asked.seen);
+    if (request.seen !== undefined && request.seen.run !== this.#run)
+      lowerToObserved(bucket, request.seen);
     return bucket;
   }
 
-  #begin({ bucket: id, units, isOnDemand, restarts, seen }: TokensAsk, nowMs: number): Bucket {
+  #createBucket(
+    { bucket: id, units, isOnDemand, restarts, seen }: TokenRequest,
+    nowMs: number,
+  ): Bucket {
     const rate = { units, isOnDemand };
     const setup = setupOf(rate);
     const restartsLeft = Math.max(0, restartBudget - (restarts ?? 0));
     // A bucket that the router saw on another server continues, and does not count as a restart.
     // The caller lowers it to the reported level.
-    const goesOn = seen !== undefined && seen.run !== this.#run;
+    const isContinued = seen !== undefined && seen.run !== this.#run;
     const state =
-      restarts === undefined || goesOn
+      restarts === undefined || isContinued
         ? init('server', setup)
         : restart({ restartsLeft }, setup).state;
-    const peak = new Peak(nowMs, restarts !== undefined);
+    const peak = new PeakTracker(nowMs, restarts !== undefined);
     const bucket = { state, rate, atMs: Math.floor(nowMs), peak };
-    if (this.#buckets.size >= bucketsMax) this.#forgetOne();
+    if (this.#buckets.size >= bucketsMax) this.#evictOldest();
     this.#buckets.set(id, bucket);
     return bucket;
   }
 
   /** Evicts the oldest bucket. If it is still in use, the next request creates it again. */
-  #forgetOne(): void {
+  #evictOldest(): void {
     for (const id of this.#buckets.keys()) {
       this.#buckets.delete(id);
       return;

@@ -6,7 +6,7 @@
  */
 import type { Setup } from '../../protocol/globalAdmission.ts';
 import type { Kind } from '../../protocol/partitionAdmission.ts';
-import { burstSeconds, unitTokens } from './limits.ts';
+import { burstSeconds, tokensPerUnit } from './limits.ts';
 
 export interface TableRate {
   /** Capacity units per second. */
@@ -18,30 +18,30 @@ export interface TableRate {
 /** The initial rate of an on-demand table, in units per second. */
 export const onDemandUnits: Readonly<Record<Kind, number>> = { read: 12_000, write: 4_000 };
 /** An on-demand table may consume this multiple of its earlier peak at once. */
-export const peakTimes = 2;
+export const peakMultiplier = 2;
 
-const lifetimeMs = 4_000;
+const tokenLifetimeMs = 4_000;
 /** The minimum interval between a router's requests for tokens. */
-export const askMs = 5;
+export const requestIntervalMs = 5;
 /** A grant should last about this long. Tokens that expire unspent are lost to the table. */
 export const chunkMs = 250;
 /** A router asks for more tokens when those that it has would last less than this long. */
-const lowMs = 2;
+const lowWaterMs = 2;
 const onDemandSeconds = 5;
 /** How often within one burst period a restarted server may start with a full bucket. */
 export const restartBudget = 1;
 
 export function setupOf({ units, isOnDemand }: TableRate): Setup {
   const rate = Math.max(1, Math.ceil(units));
-  const lowWater = Math.max(unitTokens, rate * lowMs);
-  const fullSeconds = isOnDemand ? onDemandSeconds : burstSeconds;
+  const lowWater = Math.max(tokensPerUnit, rate * lowWaterMs);
+  const bucketSeconds = isOnDemand ? onDemandSeconds : burstSeconds;
   return {
     rate,
-    bucketCap: rate * fullSeconds * 1_000,
-    chunk: rate * fullSeconds * 1_000,
+    bucketCap: rate * bucketSeconds * 1_000,
+    chunk: rate * bucketSeconds * 1_000,
     lowWater,
-    lifetime: lifetimeMs,
-    askInterval: askMs,
+    lifetime: tokenLifetimeMs,
+    askInterval: requestIntervalMs,
     restartBudget,
     // A router has a new name each time it starts, so its request numbers can start from 0.
     lastNumber: 0,

@@ -6,17 +6,17 @@
  * Alarms use a sliding window to fire promptly, and a 99% threshold so that a three-second failover
  * pages no one.
  */
-import { availabilityOf, kinds, percent } from './counts.ts';
+import { availabilityOf, kinds, formatPercent } from './counts.ts';
 import type { Counts, Kind } from './counts.ts';
-import type { RegionTrouble } from './report.ts';
+import type { RegionProblem } from './report.ts';
 
 /** A failover stops a group for less than 1% of five minutes. */
 export const availabilityMin = 0.99;
 /** Fewer failures than this raise no alarm, however few requests there were. */
 const failedMin = 5;
-export const silentMs = 60_000;
+export const canarySilenceMaxMs = 60_000;
 /** An alarm clears once its rule has not held for this long. */
-export const calmMs = 60_000;
+export const clearAfterMs = 60_000;
 const endedMax = 20;
 
 /**
@@ -42,7 +42,7 @@ export interface Alarm extends Finding {
   readonly untilMs?: number;
 }
 
-const whose: Record<Exclude<Rule, 'silent' | 'region'>, (subject: string) => string> = {
+const describeSubject: Record<Exclude<Rule, 'silent' | 'region'>, (subject: string) => string> = {
   service: () => 'of the service',
   table: (table) => `of the table ${table}`,
   clients: (table) => `of the table ${table}, as its clients see them,`,
@@ -50,23 +50,27 @@ const whose: Record<Exclude<Rule, 'silent' | 'region'>, (subject: string) => str
 };
 
 /** Returns a finding for reads or writes whose availability in the last five minutes is too low. */
-export function failing(rule: keyof typeof whose, subject: string, lately: Counts): Finding[] {
+export function findLowAvailability(
+  rule: keyof typeof describeSubject,
+  subject: string,
+  recent: Counts,
+): Finding[] {
   return kinds.flatMap((kind) => {
-    const { requests, failed } = lately[kind];
-    const share = availabilityOf(lately[kind]);
-    if (failed < failedMin || share >= availabilityMin) return [];
-    const text = `${kind}s ${whose[rule](subject)} are at ${percent(share)}: ${failed} of ${requests} failed in 5 min`;
+    const { requests, failed } = recent[kind];
+    const availability = availabilityOf(recent[kind]);
+    if (failed < failedMin || availability >= availabilityMin) return [];
+    const text = `${kind}s ${describeSubject[rule](subject)} are at ${formatPercent(availability)}: ${failed} of ${requests} failed in 5 min`;
     return { rule, subject, kind, text };
   });
 }
 
-export const silent = (zone: string): Finding => ({
+export const silentCanaryFinding = (zone: string): Finding => ({
   rule: 'silent',
   subject: zone,
   text: `the canary in ${zone} has stopped reporting`,
 });
 
-export function regionFailing({ region, lagMs, why }: RegionTrouble): Finding {
+export function regionFinding({ region, lagMs, why }: RegionProblem): Finding {
   const behind = `replication to it is ${Math.round(lagMs / 1_000)} s behind`;
   const state =
     why === undefined ? `responds, but ${behind}` : `is unreachable, and ${behind}: ${why}`;
@@ -76,36 +80,36 @@ export function regionFailing({ region, lagMs, why }: RegionTrouble): Finding {
 export class Alarms {
   /** Recently cleared alarms, newest first. */
   ended: readonly Alarm[] = [];
-  readonly #standing = new Map<string, { readonly alarm: Alarm; readonly lastFoundMs: number }>();
-  readonly #changed: (alarm: Alarm) => void;
+  readonly #active = new Map<string, { readonly alarm: Alarm; readonly lastFoundMs: number }>();
+  readonly #onChange: (alarm: Alarm) => void;
 
   /** The callback is invoked whenever an alarm is raised or cleared. */
-  constructor(changed: (alarm: Alarm) => void) {
-    this.#changed = changed;
+  constructor(onChange: (alarm: Alarm) => void) {
+    this.#onChange = onChange;
   }
 
   /** The active alarms, those with the widest scope first. */
-  get standing(): readonly Alarm[] {
-    const all = [...this.#standing.values()].map(({ alarm }) => alarm);
+  get active(): readonly Alarm[] {
+    const all = [...this.#active.values()].map(({ alarm }) => alarm);
     return all.sort((a, b) => rules.indexOf(a.rule) - rules.indexOf(b.rule));
   }
 
   /** Raises and clears alarms, given the findings of all rules that hold now. */
-  look(found: readonly Finding[], nowMs: number): void {
-    for (const finding of found) {
+  evaluate(findings: readonly Finding[], nowMs: number): void {
+    for (const finding of findings) {
       const key = `${finding.rule} ${finding.subject} ${finding.kind}`;
-      const before = this.#standing.get(key)?.alarm;
+      const before = this.#active.get(key)?.alarm;
       const alarm = { ...finding, sinceMs: before?.sinceMs ?? nowMs };
-      this.#standing.set(key, { alarm, lastFoundMs: nowMs });
-      if (before === undefined) this.#changed(alarm);
+      this.#active.set(key, { alarm, lastFoundMs: nowMs });
+      if (before === undefined) this.#onChange(alarm);
     }
-    for (const [key, { alarm, lastFoundMs }] of this.#standing) {
+    for (const [key, { alarm, lastFoundMs }] of this.#active) {
       // The clock may have been set back.
-      if (Math.abs(nowMs - lastFoundMs) < calmMs) continue;
+      if (Math.abs(nowMs - lastFoundMs) < clearAfterMs) continue;
       const ended = { ...alarm, untilMs: nowMs };
-      this.#standing.delete(key);
+      this.#active.delete(key);
       this.ended = [ended, ...this.ended].slice(0, endedMax);
-      this.#changed(ended);
+      this.#onChange(ended);
     }
   }
 }

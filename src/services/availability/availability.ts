@@ -9,14 +9,20 @@
  * Reports are numbered and dated to tolerate duplicates and delay. They are aggregated in memory,
  * because a table would share the outage.
  */
-import type { Clock, Timer } from '../../world/clock.ts';
-import { Alarms, failing, regionFailing, silent, silentMs } from './alarms.ts';
+import type { Clock, Timer } from '../../platform/clock.ts';
+import {
+  Alarms,
+  findLowAvailability,
+  regionFinding,
+  silentCanaryFinding,
+  canarySilenceMaxMs,
+} from './alarms.ts';
 import type { Alarm, Finding } from './alarms.ts';
-import { availabilityOf, together, wholeService } from './counts.ts';
+import { availabilityOf, sumKinds, wholeService } from './counts.ts';
 import type { Counts, Kind } from './counts.ts';
 import { BadReport, readSentReport } from './readReport.ts';
 import { regionsMax } from './report.ts';
-import type { Batch, CanaryReport, RegionTrouble, SentReport } from './report.ts';
+import type { Batch, CanaryReport, RegionProblem, SentReport } from './report.ts';
 import { Series, windowMs } from './series.ts';
 
 /** One day of five-minute windows. */
@@ -33,9 +39,9 @@ export const tablesMax = 2_500;
  * twice.
  */
 const reportersMax = 20_000;
-const lookMs = 5_000;
+const evaluationIntervalMs = 5_000;
 
-export interface Figures {
+export interface AvailabilityStats {
   /** The counts of the last five minutes. */
   readonly lately: Counts;
   /** The mean availability over the retained windows, since the control plane started. */
@@ -48,12 +54,12 @@ export interface Figures {
 }
 
 /** Availability as the endpoints count it (`served`), and as clients do, if any of them report. */
-export interface Seen {
-  readonly served?: Figures | undefined;
-  readonly clients?: Figures | undefined;
+export interface AvailabilityViews {
+  readonly served?: AvailabilityStats | undefined;
+  readonly clients?: AvailabilityStats | undefined;
 }
 
-export interface CanaryStatus extends Figures {
+export interface CanaryStatus extends AvailabilityStats {
   readonly zone: string;
   /** The time since the canary's last report, or since the control plane started. */
   readonly silentMs: number;
@@ -66,9 +72,9 @@ export interface CanaryStatus extends Figures {
 export interface AvailabilityStatus {
   /** Wall-clock time. */
   readonly nowMs: number;
-  readonly service: Seen;
+  readonly service: AvailabilityViews;
   /** Sorted with the least available table first. */
-  readonly tables: readonly (Seen & { readonly table: string })[];
+  readonly tables: readonly (AvailabilityViews & { readonly table: string })[];
   readonly canaries: readonly CanaryStatus[];
   readonly alarms: readonly Alarm[];
   /** Recently cleared alarms, newest first. */
@@ -87,10 +93,10 @@ export interface AvailabilityOptions {
    */
   readonly canaries: readonly string[];
   /** Called whenever an alarm is raised or cleared. */
-  readonly changed: (alarm: Alarm) => void;
+  readonly onAlarmChange: (alarm: Alarm) => void;
 }
 
-interface Canary {
+interface CanaryState {
   readonly series: Series;
   lastReportMs: number;
   isHeard: boolean;
@@ -98,62 +104,62 @@ interface Canary {
 }
 
 /** The lower of the endpoints' and the clients' availability in the last five minutes. */
-export const worstOf = ({ served, clients }: Seen): number =>
-  Math.min(...[served, clients].map((each) => (each ? availabilityOf(together(each.lately)) : 1)));
+export const worstAvailability = ({ served, clients }: AvailabilityViews): number =>
+  Math.min(...[served, clients].map((each) => (each ? availabilityOf(sumKinds(each.lately)) : 1)));
 
 export class Availability {
-  readonly #o: AvailabilityOptions;
+  readonly #options: AvailabilityOptions;
   readonly #startedMs: number;
   /** Both maps are keyed by table name or `wholeService`. */
   readonly #served = new Map<string, Series>();
   readonly #clients = new Map<string, Series>();
-  readonly #canaries = new Map<string, Canary>();
+  readonly #canaries = new Map<string, CanaryState>();
   /** The number of each reporter's last batch. */
   readonly #reporters = new Map<string, number>();
   /**
    * Problems reported since the last evaluation. Endpoints repeat them while they last, well within
    * the time after which an alarm clears.
    */
-  readonly #regions = new Map<string, RegionTrouble>();
+  readonly #regions = new Map<string, RegionProblem>();
   readonly #alarms: Alarms;
   readonly #timer: Timer;
 
-  constructor(o: AvailabilityOptions) {
-    this.#o = o;
-    this.#startedMs = o.nowMs();
-    this.#alarms = new Alarms(o.changed);
-    for (const zone of o.canaries) this.#canaryOf(zone);
-    this.#timer = o.clock.every(lookMs, () => this.#look());
+  constructor(options: AvailabilityOptions) {
+    this.#options = options;
+    this.#startedMs = options.nowMs();
+    this.#alarms = new Alarms(options.onAlarmChange);
+    for (const zone of options.canaries) this.#canaryOf(zone);
+    this.#timer = options.clock.every(evaluationIntervalMs, () => this.#evaluate());
   }
 
   /** Validates and counts a report. Throws `BadReport`. */
-  take(json: unknown): void {
+  addReport(json: unknown): void {
     const report = readSentReport(json);
-    if (report.by === 'canary') return this.#takeOfCanary(report);
-    for (const trouble of (report.by === 'endpoint' && report.regions) || [])
-      if (this.#regions.size < regionsMax) this.#regions.set(trouble.region, trouble);
+    if (report.by === 'canary') return this.#addCanaryReport(report);
+    for (const problem of (report.by === 'endpoint' && report.regions) || [])
+      if (this.#regions.size < regionsMax) this.#regions.set(problem.region, problem);
     const all = report.by === 'endpoint' ? this.#served : this.#clients;
-    const nowMs = this.#o.nowMs();
-    for (const { ageMs, rows } of this.#newIn(report))
-      for (const row of rows) seriesIn(all, row.table)?.add(row, nowMs - ageMs);
+    const nowMs = this.#options.nowMs();
+    for (const { ageMs, rows } of this.#unseenBatches(report))
+      for (const row of rows) getOrCreateSeries(all, row.table)?.add(row, nowMs - ageMs);
   }
 
-  #takeOfCanary(report: CanaryReport): void {
-    const { zones, canaries, clock } = this.#o;
+  #addCanaryReport(report: CanaryReport): void {
+    const { zones, canaries, clock } = this.#options;
     if (!zones.includes(report.zone)) throw new BadReport(`the zones are ${zones.join(', ')}`);
     const canary = this.#canaryOf(report.zone);
     canary.lastReportMs = clock.nowMs();
     canary.isHeard = true;
     canary.why = report.why;
-    for (const { ageMs, rows } of this.#newIn(report))
-      for (const row of rows) canary.series.add(row, this.#o.nowMs() - ageMs);
+    for (const { ageMs, rows } of this.#unseenBatches(report))
+      for (const row of rows) canary.series.add(row, this.#options.nowMs() - ageMs);
     if (report.isLast && !canaries.includes(report.zone)) this.#canaries.delete(report.zone);
   }
 
-  #canaryOf(zone: string): Canary {
+  #canaryOf(zone: string): CanaryState {
     const canary = this.#canaries.get(zone) ?? {
       series: new Series(serviceWindows),
-      lastReportMs: this.#o.clock.nowMs(),
+      lastReportMs: this.#options.clock.nowMs(),
       isHeard: false,
       why: '',
     };
@@ -161,7 +167,7 @@ export class Availability {
     return canary;
   }
 
-  #newIn({ by, reporter, batches }: SentReport): readonly Batch[] {
+  #unseenBatches({ by, reporter, batches }: SentReport): readonly Batch[] {
     const key = `${by} ${reporter}`;
     const last = this.#reporters.get(key) ?? -1;
     this.#reporters.delete(key);
@@ -172,53 +178,65 @@ export class Availability {
     return [...byNumber.values()].filter(({ number }) => number > last);
   }
 
-  #look(): void {
-    const nowMs = this.#o.nowMs();
-    for (const { series } of this.#canaries.values()) series.forget(nowMs);
+  #evaluate(): void {
+    const nowMs = this.#options.nowMs();
+    for (const { series } of this.#canaries.values()) series.evict(nowMs);
     for (const all of [this.#served, this.#clients]) {
       for (const [table, series] of all) {
-        series.forget(nowMs);
+        series.evict(nowMs);
         if (series.isEmpty) all.delete(table);
       }
     }
-    this.#alarms.look([...this.#findings(nowMs)], nowMs);
+    this.#alarms.evaluate([...this.#findings(nowMs)], nowMs);
     this.#regions.clear();
   }
 
   *#findings(nowMs: number): Iterable<Finding> {
     for (const [table, series] of this.#served)
-      yield* failing(table === wholeService ? 'service' : 'table', table, series.lately(nowMs));
+      yield* findLowAvailability(
+        table === wholeService ? 'service' : 'table',
+        table,
+        series.recentCounts(nowMs),
+      );
     // A client's report can raise alarms for its own tables, but never for the service.
     for (const [table, series] of this.#clients)
-      if (table !== wholeService) yield* failing('clients', table, series.lately(nowMs));
+      if (table !== wholeService)
+        yield* findLowAvailability('clients', table, series.recentCounts(nowMs));
     for (const [zone, { series, lastReportMs }] of this.#canaries) {
-      yield* failing('canary', zone, series.lately(nowMs));
-      if (this.#o.clock.nowMs() - lastReportMs > silentMs) yield silent(zone);
+      yield* findLowAvailability('canary', zone, series.recentCounts(nowMs));
+      if (this.#options.clock.nowMs() - lastReportMs > canarySilenceMaxMs)
+        yield silentCanaryFinding(zone);
     }
-    for (const trouble of this.#regions.values()) yield regionFailing(trouble);
+    for (const problem of this.#regions.values()) yield regionFinding(problem);
   }
 
   status({ withWindows = false } = {}): AvailabilityStatus {
-    this.#look();
-    const nowMs = this.#o.nowMs();
-    const figures = (series: Series): Figures =>
-      figuresOf(series, { nowMs, startedMs: this.#startedMs, withWindows });
-    const seen = (table: string): Seen => {
+    this.#evaluate();
+    const nowMs = this.#options.nowMs();
+    const statsOf = (series: Series): AvailabilityStats =>
+      computeStats(series, { nowMs, startedMs: this.#startedMs, withWindows });
+    const viewsOf = (table: string): AvailabilityViews => {
       const [served, clients] = [this.#served.get(table), this.#clients.get(table)];
-      return { served: served && figures(served), clients: clients && figures(clients) };
+      return { served: served && statsOf(served), clients: clients && statsOf(clients) };
     };
     const names = new Set([...this.#served.keys(), ...this.#clients.keys()]);
     names.delete(wholeService);
-    const tables = [...names].sort().map((table) => ({ table, ...seen(table) }));
+    const tables = [...names].sort().map((table) => ({ table, ...viewsOf(table) }));
     const canaries = [...this.#canaries].map(([zone, { series, lastReportMs, isHeard, why }]) => {
-      return { zone, silentMs: this.#o.clock.nowMs() - lastReportMs, isHeard, why, ...figures(series) };
+      return {
+        zone,
+        silentMs: this.#options.clock.nowMs() - lastReportMs,
+        isHeard,
+        why,
+        ...statsOf(series),
+      };
     });
     return {
       nowMs,
-      service: seen(wholeService),
-      tables: tables.sort((a, b) => worstOf(a) - worstOf(b)),
+      service: viewsOf(wholeService),
+      tables: tables.sort((a, b) => worstAvailability(a) - worstAvailability(b)),
       canaries: canaries.sort((a, b) => (a.zone < b.zone ? -1 : 1)),
-      alarms: this.#alarms.standing,
+      alarms: this.#alarms.active,
       ended: this.#alarms.ended,
     };
   }
@@ -228,26 +246,31 @@ export class Availability {
   }
 }
 
-function seriesIn(all: Map<string, Series>, table: string): Series | undefined {
+function getOrCreateSeries(all: Map<string, Series>, table: string): Series | undefined {
   if (table === wholeService && !all.has(table)) all.set(table, new Series(serviceWindows));
   if (!all.has(table) && all.size <= tablesMax) all.set(table, new Series(tableWindows));
   return all.get(table);
 }
 
-function figuresOf(
+function computeStats(
   series: Series,
-  o: { readonly nowMs: number; readonly startedMs: number; readonly withWindows: boolean },
-): Figures {
-  const windows = series.windows(o.nowMs);
-  const watched = Math.floor(o.nowMs / windowMs) - Math.floor(o.startedMs / windowMs) + 1;
-  const known = windows.filter((counts, i) => counts !== null || i >= windows.length - watched);
+  options: { readonly nowMs: number; readonly startedMs: number; readonly withWindows: boolean },
+): AvailabilityStats {
+  const windows = series.windows(options.nowMs);
+  const windowsSinceStart =
+    Math.floor(options.nowMs / windowMs) - Math.floor(options.startedMs / windowMs) + 1;
+  const known = windows.filter(
+    (counts, i) => counts !== null || i >= windows.length - windowsSinceStart,
+  );
   const meanOf = (kind: Kind): number => {
-    const lost = known.map((counts) => (counts === null ? 0 : 1 - availabilityOf(counts[kind])));
-    return 1 - lost.reduce((sum, each) => sum + each, 0) / Math.max(1, known.length);
+    const failureRates = known.map((counts) =>
+      counts === null ? 0 : 1 - availabilityOf(counts[kind]),
+    );
+    return 1 - failureRates.reduce((sum, each) => sum + each, 0) / Math.max(1, known.length);
   };
   return {
-    lately: series.lately(o.nowMs),
+    lately: series.recentCounts(options.nowMs),
     mean: { read: meanOf('read'), write: meanOf('write') },
-    ...(o.withWindows && { windows }),
+    ...(options.withWindows && { windows }),
   };
 }

@@ -5,26 +5,26 @@
  */
 import { Gauge } from 'prom-client';
 import type { Registry } from 'prom-client';
-import type { AvailabilityStatus, Figures, Seen } from './availability.ts';
+import type { AvailabilityStatus, AvailabilityStats, AvailabilityViews } from './availability.ts';
 import { availabilityOf, kinds } from './counts.ts';
 
 export function availabilityMetrics(registry: Registry): (status: AvailabilityStatus) => void {
   const gauge = (name: string, help: string, labelNames: readonly string[]): Gauge =>
     new Gauge({ name, help, labelNames, registers: [registry] });
-  const share = 'Fraction of requests in the last 5 minutes that did not fail';
-  const service = gauge('triad_availability', share, ['by', 'op']);
-  const tables = gauge('triad_table_availability', share, ['table', 'by', 'op']);
-  const canaries = gauge('triad_canary_availability', share, ['zone', 'op']);
+  const availabilityHelp = 'Fraction of requests in the last 5 minutes that did not fail';
+  const service = gauge('triad_availability', availabilityHelp, ['by', 'op']);
+  const tables = gauge('triad_table_availability', availabilityHelp, ['table', 'by', 'op']);
+  const canaries = gauge('triad_canary_availability', availabilityHelp, ['zone', 'op']);
   const silent = gauge('triad_canary_silent_seconds', 'Seconds since the canary last reported', [
     'zone',
   ]);
   const alarms = gauge('triad_alarm', '1 for each active alarm', ['rule', 'subject', 'op']);
   return (status) => {
     for (const each of [service, tables, canaries, silent, alarms]) each.reset();
-    setSeen(service, {}, status.service);
-    for (const { table, ...seen } of status.tables) setSeen(tables, { table }, seen);
-    for (const { zone, silentMs, ...figures } of status.canaries) {
-      set(canaries, { zone }, figures);
+    setViews(service, {}, status.service);
+    for (const { table, ...views } of status.tables) setViews(tables, { table }, views);
+    for (const { zone, silentMs, ...stats } of status.canaries) {
+      setAvailability(canaries, { zone }, stats);
       silent.set({ zone }, silentMs / 1_000);
     }
     for (const { rule, subject, kind = '' } of status.alarms)
@@ -34,11 +34,11 @@ export function availabilityMetrics(registry: Registry): (status: AvailabilitySt
 
 type Labels = Readonly<Record<string, string>>;
 
-function setSeen(gauge: Gauge, labels: Labels, { served, clients }: Seen): void {
-  if (served !== undefined) set(gauge, { ...labels, by: 'endpoints' }, served);
-  if (clients !== undefined) set(gauge, { ...labels, by: 'clients' }, clients);
+function setViews(gauge: Gauge, labels: Labels, { served, clients }: AvailabilityViews): void {
+  if (served !== undefined) setAvailability(gauge, { ...labels, by: 'endpoints' }, served);
+  if (clients !== undefined) setAvailability(gauge, { ...labels, by: 'clients' }, clients);
 }
 
-function set(gauge: Gauge, labels: Labels, { lately }: Figures): void {
+function setAvailability(gauge: Gauge, labels: Labels, { lately }: AvailabilityStats): void {
   for (const op of kinds) gauge.set({ ...labels, op }, availabilityOf(lately[op]));
 }

@@ -1,66 +1,68 @@
 /** Formats alarms and availability for `triad status`. */
-import type { AvailabilityStatus, Figures } from './availability.ts';
-import { worstOf } from './availability.ts';
-import { silentMs } from './alarms.ts';
-import { availabilityOf, kinds, percent, together } from './counts.ts';
+import type { AvailabilityStatus, AvailabilityStats } from './availability.ts';
+import { worstAvailability } from './availability.ts';
+import { canarySilenceMaxMs } from './alarms.ts';
+import { availabilityOf, kinds, formatPercent, sumKinds } from './counts.ts';
 import type { Count } from './counts.ts';
 
 const shownMax = 20;
 const width = 10;
 
-export function span(ms: number): string {
+export function formatDuration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1_000));
   if (seconds < 60) return `${seconds} s`;
   return seconds < 7_200 ? `${Math.floor(seconds / 60)} min` : `${Math.floor(seconds / 3_600)} h`;
 }
 
-const shortened = (lines: readonly string[], what: string): readonly string[] =>
+const truncateLines = (lines: readonly string[], noun: string): readonly string[] =>
   lines.length > shownMax
-    ? [...lines.slice(0, shownMax), `  … and ${lines.length - shownMax} more ${what}`]
+    ? [...lines.slice(0, shownMax), `  … and ${lines.length - shownMax} more ${noun}`]
     : lines;
 
 export function alarmLines({ alarms, nowMs }: AvailabilityStatus): readonly string[] {
-  const lines = alarms.map(({ text, sinceMs }) => `  ALARM for ${span(nowMs - sinceMs)}: ${text}`);
-  return lines.length === 0 ? [] : [...shortened(lines, 'alarms'), ''];
+  const lines = alarms.map(
+    ({ text, sinceMs }) => `  ALARM for ${formatDuration(nowMs - sinceMs)}: ${text}`,
+  );
+  return lines.length === 0 ? [] : [...truncateLines(lines, 'alarms'), ''];
 }
 
-const shown = (count: Count): string =>
-  count.requests === 0 ? '-' : percent(availabilityOf(count));
+const formatAvailability = (count: Count): string =>
+  count.requests === 0 ? '-' : formatPercent(availabilityOf(count));
 
-const row = (cells: readonly string[], about: string): string =>
-  `  ${cells.map((cell) => cell.padEnd(width)).join('')}${about}`;
+const formatRow = (cells: readonly string[], label: string): string =>
+  `  ${cells.map((cell) => cell.padEnd(width)).join('')}${label}`;
 
-const rowOf = (figures: Figures | undefined, about: string): readonly string[] =>
-  figures === undefined
+const statsRow = (stats: AvailabilityStats | undefined, label: string): readonly string[] =>
+  stats === undefined
     ? []
     : [
-        row(
-          kinds.map((kind) => shown(figures.lately[kind])),
-          about,
+        formatRow(
+          kinds.map((kind) => formatAvailability(stats.lately[kind])),
+          label,
         ),
       ];
 
 /** The availability table. It lists only those tables that had failures. */
 export function availabilityLines(status: AvailabilityStatus): readonly string[] {
   const { service, tables, canaries } = status;
-  const ofCanaries = canaries.flatMap((canary) => {
-    const isSilent = canary.silentMs > silentMs;
-    const why = together(canary.lately).failed > 0 ? `; last failure: ${canary.why}` : '';
-    const more = isSilent ? `; silent for ${span(canary.silentMs)}` : why;
-    return rowOf(canary, `the canary in ${canary.zone}${more}`);
+  const canaryLines = canaries.flatMap((canary) => {
+    const isSilent = canary.silentMs > canarySilenceMaxMs;
+    const lastFailure = sumKinds(canary.lately).failed > 0 ? `; last failure: ${canary.why}` : '';
+    const suffix = isSilent ? `; silent for ${formatDuration(canary.silentMs)}` : lastFailure;
+    return statsRow(canary, `the canary in ${canary.zone}${suffix}`);
   });
-  const ofTables = tables
-    .filter((seen) => worstOf(seen) < 1)
+  const tableLines = tables
+    .filter((views) => worstAvailability(views) < 1)
     .flatMap(({ table, served, clients }) => [
-      ...rowOf(served, `the table ${table}`),
-      ...rowOf(clients, `the table ${table}, as its clients report`),
+      ...statsRow(served, `the table ${table}`),
+      ...statsRow(clients, `the table ${table}, as its clients report`),
     ]);
   const lines = [
-    ...rowOf(service.served, 'the service'),
-    ...rowOf(service.clients, 'the service, as clients report'),
-    ...ofCanaries,
-    ...shortened(ofTables, 'lines'),
+    ...statsRow(service.served, 'the service'),
+    ...statsRow(service.clients, 'the service, as clients report'),
+    ...canaryLines,
+    ...truncateLines(tableLines, 'lines'),
   ];
-  const head = row(['reads', 'writes'], 'availability in the last 5 min');
+  const head = formatRow(['reads', 'writes'], 'availability in the last 5 min');
   return lines.length === 0 ? [] : ['', head, ...lines];
 }

@@ -6,23 +6,23 @@
  * - The canary probes at the same rate during an outage as at any other time.
  * - A wrong value counts as a failure.
  */
-import type { Clock, Timer } from '../../world/clock.ts';
+import type { Clock, Timer } from '../../platform/clock.ts';
 import type { Kind } from './counts.ts';
-import { printable } from './report.ts';
+import { toPrintable } from './report.ts';
 import type { CanaryReport, Report } from './report.ts';
 import { Reporter } from './reporter.ts';
 
 export const canaryTable = 'triad-canary';
 /** The request timeout, which is twice as long as a failover takes. */
-export const patienceMs = 5_000;
-const probeMs = 1_000;
-const reportMs = 5_000;
+export const requestTimeoutMs = 5_000;
+const probeIntervalMs = 1_000;
+const reportIntervalMs = 5_000;
 /** Several keys spread the probes over partitions, and each probe ends before its key is reused. */
-const keys = 16;
+const keyCount = 16;
 /** The time allowed for creating the canary's table. */
-const makingMs = 60_000;
+const tableCreationMs = 60_000;
 
-export interface Answer {
+export interface ApiResponse {
   /** The error's name without `Exception`, or the reason why no response came. */
   readonly error?: string;
   readonly json: Readonly<Record<string, unknown>>;
@@ -32,59 +32,69 @@ export interface CanaryOptions {
   readonly zone: string;
   readonly clock: Clock;
   /** Calls a DynamoDB operation. Rejects if no readable response arrives. */
-  readonly ask: (operation: string, request: object) => Promise<Answer>;
+  readonly callApi: (operation: string, request: object) => Promise<ApiResponse>;
   /** Sends a report directly to the control plane, because the endpoint may be what is failing. */
   readonly send: (report: CanaryReport) => Promise<void>;
   /**
    * Called with the reason when probes start to fail, and with undefined when they succeed again.
    */
-  readonly changed: (why: string | undefined) => void;
+  readonly onChange: (why: string | undefined) => void;
 }
 
-const table = {
+const tableDefinition = {
   TableName: canaryTable,
   BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: [{ AttributeName: 'key', AttributeType: 'S' }],
   KeySchema: [{ AttributeName: 'key', KeyType: 'HASH' }],
 };
 
-const throttlings = ['ProvisionedThroughputExceeded', 'Throttling'];
+const throttlingErrors = ['ProvisionedThroughputExceeded', 'Throttling'];
 
 type Item = Readonly<Record<string, { readonly S?: string } | undefined>>;
 
 const probeOf = ({ by, probe }: Item): string => `${by?.S} ${probe?.S}`;
 
 export class Canary {
-  readonly #o: CanaryOptions;
+  readonly #options: CanaryOptions;
   readonly #reporter: Reporter;
   readonly #timer: Timer;
   /** For each key, the last probe of another canary that was read in place of this canary's own. */
   readonly #foreign = new Map<string | undefined, string>();
   #probes = 0;
-  #why = '';
+  #lastFailure = '';
   #isFailing = false;
-  #missedMs: number | undefined;
+  #tableMissingSinceMs: number | undefined;
   #isClosed = false;
 
-  constructor(o: CanaryOptions) {
-    this.#o = o;
+  constructor(options: CanaryOptions) {
+    this.#options = options;
     const send = (report: Report): Promise<void> =>
-      o.send({ ...report, by: 'canary', zone: o.zone, why: this.#why, isLast: this.#isClosed });
-    this.#reporter = new Reporter({ clock: o.clock, everyMs: reportMs, send });
-    this.#timer = o.clock.every(probeMs, () => {
-      this.#probe().catch((error: unknown) => o.changed(String(error)));
+      options.send({
+        ...report,
+        by: 'canary',
+        zone: options.zone,
+        why: this.#lastFailure,
+        isLast: this.#isClosed,
+      });
+    this.#reporter = new Reporter({ clock: options.clock, everyMs: reportIntervalMs, send });
+    this.#timer = options.clock.every(probeIntervalMs, () => {
+      this.#probe().catch((error: unknown) => options.onChange(String(error)));
     });
   }
 
   async #probe(): Promise<void> {
-    this.#reporter.wake();
+    this.#reporter.scheduleReport();
     this.#probes += 1;
-    const Key = { key: { S: `${this.#o.zone} ${this.#probes % keys}` } };
+    const Key = { key: { S: `${this.#options.zone} ${this.#probes % keyCount}` } };
     const Item = { ...Key, by: { S: this.#reporter.name }, probe: { S: String(this.#probes) } };
-    const put = await this.#ask('PutItem', { TableName: canaryTable, Item });
-    if (await this.#makesTable(put)) return;
+    const put = await this.#request('PutItem', { TableName: canaryTable, Item });
+    if (await this.#createTableIfMissing(put)) return;
     const isWritten = this.#count('write', put.error);
-    const got = await this.#ask('GetItem', { TableName: canaryTable, Key, ConsistentRead: true });
+    const got = await this.#request('GetItem', {
+      TableName: canaryTable,
+      Key,
+      ConsistentRead: true,
+    });
     const isWrong = put.error === undefined && !this.#isAsWritten(got.json['Item'] as Item, Item);
     const isRead = this.#count(
       'read',
@@ -93,7 +103,7 @@ export class Canary {
     const isFailing = !isWritten || !isRead;
     if (isFailing === this.#isFailing || this.#isClosed) return;
     this.#isFailing = isFailing;
-    this.#o.changed(isFailing ? this.#why : undefined);
+    this.#options.onChange(isFailing ? this.#lastFailure : undefined);
   }
 
   /**
@@ -113,28 +123,30 @@ export class Canary {
    * Creates the table if it is missing. Returns true while its absence does not yet count as a
    * failure.
    */
-  async #makesTable({ error }: Answer): Promise<boolean> {
-    if (error === undefined) this.#missedMs = undefined;
+  async #createTableIfMissing({ error }: ApiResponse): Promise<boolean> {
+    if (error === undefined) this.#tableMissingSinceMs = undefined;
     if (error !== 'ResourceNotFound') return false;
-    const nowMs = this.#o.clock.nowMs();
-    const isEarly = nowMs - (this.#missedMs ??= nowMs) < makingMs;
-    await this.#ask('CreateTable', table);
+    const nowMs = this.#options.clock.nowMs();
+    const isEarly = nowMs - (this.#tableMissingSinceMs ??= nowMs) < tableCreationMs;
+    await this.#request('CreateTable', tableDefinition);
     return isEarly;
   }
 
-  #ask(operation: string, request: object): Promise<Answer> {
+  #request(operation: string, request: object): Promise<ApiResponse> {
     if (this.#isClosed) return Promise.resolve({ error: 'ended', json: {} });
-    return new Promise((done) => {
-      const error = `no answer in ${patienceMs / 1_000} s`;
-      const late = this.#o.clock.after(patienceMs, () => done({ error, json: {} }));
-      const answered = (answer: Answer): void => {
-        late.cancel();
-        done(answer);
+    return new Promise((resolve) => {
+      const error = `no answer in ${requestTimeoutMs / 1_000} s`;
+      const timeout = this.#options.clock.after(requestTimeoutMs, () =>
+        resolve({ error, json: {} }),
+      );
+      const settle = (response: ApiResponse): void => {
+        timeout.cancel();
+        resolve(response);
       };
-      this.#o
-        .ask(operation, request)
-        .then(answered, (thrown: NodeJS.ErrnoException) =>
-          answered({ error: thrown.message || String(thrown.code), json: {} }),
+      this.#options
+        .callApi(operation, request)
+        .then(settle, (thrown: NodeJS.ErrnoException) =>
+          settle({ error: thrown.message || String(thrown.code), json: {} }),
         );
     });
   }
@@ -145,8 +157,8 @@ export class Canary {
    */
   #count(kind: Kind, error: string | undefined): boolean {
     if (this.#isClosed) return true;
-    const hasFailed = error !== undefined && !throttlings.includes(error);
-    if (hasFailed) this.#why = printable(`a ${kind}: ${error}`);
+    const hasFailed = error !== undefined && !throttlingErrors.includes(error);
+    if (hasFailed) this.#lastFailure = toPrintable(`a ${kind}: ${error}`);
     this.#reporter.count({ kind, tables: [] }, hasFailed);
     return !hasFailed;
   }
@@ -155,7 +167,7 @@ export class Canary {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer.cancel();
-    this.#reporter.wake();
+    this.#reporter.scheduleReport();
     await this.#reporter.close();
   }
 }

@@ -15,7 +15,7 @@ export type Counts = Record<Kind, Count>;
 /** The pseudo table name under which all requests are counted. */
 export const wholeService = '';
 
-export const noCounts = (): Counts => ({
+export const zeroCounts = (): Counts => ({
   read: { requests: 0, failed: 0 },
   write: { requests: 0, failed: 0 },
 });
@@ -27,7 +27,7 @@ export function addTo(sum: Counts, more: Counts): void {
   }
 }
 
-export const together = ({ read, write }: Counts): Count => ({
+export const sumKinds = ({ read, write }: Counts): Count => ({
   requests: read.requests + write.requests,
   failed: read.failed + write.failed,
 });
@@ -39,7 +39,7 @@ export const availabilityOf = ({ requests, failed }: Count): number =>
   requests === 0 ? 1 : (requests - failed) / requests;
 
 /** Rounds down, so that 100 % appears only if nothing has failed. */
-export function percent(share: number): string {
-  const steps = share < 0.999 ? 100 : 1_000;
-  return `${Math.floor(share * 100 * steps + 1e-7) / steps} %`;
+export function formatPercent(fraction: number): string {
+  const steps = fraction < 0.999 ? 100 : 1_000;
+  return `${Math.floor(fraction * 100 * steps + 1e-7) / steps} %`;
 }

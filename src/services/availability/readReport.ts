@@ -5,7 +5,14 @@
  */
 import { z } from 'zod/v3';
 import { wholeService } from './counts.ts';
-import { ageMsMax, batchesMax, regionsMax, rowsMax, tableName, whyLengthMax } from './report.ts';
+import {
+  ageMsMax,
+  batchesMax,
+  regionsMax,
+  rowsMax,
+  tableNamePattern,
+  whyLengthMax,
+} from './report.ts';
 import type { Report, SentReport } from './report.ts';
 
 export class BadReport extends Error {
@@ -15,36 +22,39 @@ export class BadReport extends Error {
 /** The limit for one batch, which is more than any process serves in a reporting interval. */
 const requestsMax = 10_000_000;
 
-const whole = (max: number): z.ZodNumber => z.number().int().min(0).max(max);
+const integerUpTo = (max: number): z.ZodNumber => z.number().int().min(0).max(max);
 const count = z
-  .object({ requests: whole(requestsMax), failed: whole(requestsMax) })
+  .object({ requests: integerUpTo(requestsMax), failed: integerUpTo(requestsMax) })
   .refine(({ requests, failed }) => failed <= requests, 'more failures than requests');
 const table = z
   .string()
-  .refine((name) => name === wholeService || tableName.test(name), 'invalid table name');
-const batch = z.object({
-  number: whole(Number.MAX_SAFE_INTEGER),
-  ageMs: whole(ageMsMax),
+  .refine((name) => name === wholeService || tableNamePattern.test(name), 'invalid table name');
+const batchSchema = z.object({
+  number: integerUpTo(Number.MAX_SAFE_INTEGER),
+  ageMs: integerUpTo(ageMsMax),
   rows: z.array(z.object({ table, read: count, write: count })),
 });
-const report = z.object({ reporter: z.string().regex(/^[\w-]{1,64}$/), batches: z.array(batch) });
+const reportSchema = z.object({
+  reporter: z.string().regex(/^[\w-]{1,64}$/),
+  batches: z.array(batchSchema),
+});
 // Reasons are shown in terminals, so they must be printable.
 const why = z
   .string()
   .max(whyLengthMax)
   .regex(/^[ -~]*$/);
-const trouble = z.object({
+const regionProblemSchema = z.object({
   region: z.string().regex(/^[\w-]{1,64}$/),
-  lagMs: whole(Number.MAX_SAFE_INTEGER),
+  lagMs: integerUpTo(Number.MAX_SAFE_INTEGER),
   why: why.optional(),
 });
-const sent = z.discriminatedUnion('by', [
-  report.extend({
+const sentReportSchema = z.discriminatedUnion('by', [
+  reportSchema.extend({
     by: z.literal('endpoint'),
-    regions: z.array(trouble).max(regionsMax).optional(),
+    regions: z.array(regionProblemSchema).max(regionsMax).optional(),
   }),
-  report.extend({ by: z.literal('client') }),
-  report.extend({
+  reportSchema.extend({ by: z.literal('client') }),
+  reportSchema.extend({
     by: z.literal('canary'),
     zone: z.string().max(64),
     why,
@@ -64,7 +74,7 @@ function checkSize(json: unknown, rows: number): void {
     throw new BadReport(`more than ${rows} rows`);
 }
 
-function read<T>(schema: z.ZodType<T>, json: unknown, rows: number): T {
+function parse<T>(schema: z.ZodType<T>, json: unknown, rows: number): T {
   checkSize(json, rows);
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
@@ -73,6 +83,7 @@ function read<T>(schema: z.ZodType<T>, json: unknown, rows: number): T {
 }
 
 /** This function and the next throw `BadReport`. */
-export const readReport = (json: unknown): Report => read(report, json, rowsMax);
+export const readReport = (json: unknown): Report => parse(reportSchema, json, rowsMax);
 /** Allows one more row per batch, because an endpoint adds a total to each batch of a client. */
-export const readSentReport = (json: unknown): SentReport => read(sent, json, rowsMax + batchesMax);
+export const readSentReport = (json: unknown): SentReport =>
+  parse(sentReportSchema, json, rowsMax + batchesMax);

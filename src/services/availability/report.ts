@@ -6,7 +6,7 @@ export const reportsPage = '/reports';
 /** The `X-Amz-Target` with which clients send their reports to an endpoint. */
 export const reportTarget = 'Triad_1.ReportAvailability';
 
-export const tableName = /^[\w.-]{3,255}$/;
+export const tableNamePattern = /^[\w.-]{3,255}$/;
 /** The limit for one report, which keeps it below a megabyte even with the longest table names. */
 export const rowsMax = 2_000;
 export const batchesMax = 360;
@@ -16,7 +16,7 @@ export const whyLengthMax = 200;
 export const regionsMax = 100;
 
 /** Sanitizes a reason, because it is shown in terminals. */
-export const printable = (why: string): string =>
+export const toPrintable = (why: string): string =>
   why.replace(/[^ -~]/g, '?').slice(0, whyLengthMax);
 
 export interface Row extends Counts {
@@ -50,7 +50,7 @@ export interface CanaryReport extends Report {
 }
 
 /** Another region of a global table, which an endpoint cannot reach or keep up to date. */
-export interface RegionTrouble {
+export interface RegionProblem {
   readonly region: string;
   /** The replication lag of the table that is furthest behind. */
   readonly lagMs: number;
@@ -60,7 +60,7 @@ export interface RegionTrouble {
 
 interface EndpointReport extends Report {
   readonly by: 'endpoint';
-  readonly regions?: readonly RegionTrouble[] | undefined;
+  readonly regions?: readonly RegionProblem[] | undefined;
 }
 
 /**

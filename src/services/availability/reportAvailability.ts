@@ -4,7 +4,7 @@
  *
  * @module bisim/availability
  */
-import { realClock } from '../../world/clock.ts';
+import { realClock } from '../../platform/clock.ts';
 import { reportTarget } from './report.ts';
 import type { Report } from './report.ts';
 import { Reporter } from './reporter.ts';
@@ -40,7 +40,7 @@ type Middleware = (next: Handler, context: { readonly commandName?: string }) =>
 /**
  * The parts of an SDK client that this module uses, declared here to avoid a dependency on the SDK.
  */
-interface Parts {
+interface ClientInternals {
   readonly middlewareStack: {
     add(middleware: Middleware, place: { step: string; priority: 'high'; name: string }): void;
     remove(name: string): boolean;
@@ -58,9 +58,9 @@ interface Parts {
 
 /** The interval between reports, in milliseconds. */
 export const clientReportMs = 10_000;
-const sendMs = 5_000;
-const counting = 'triadAvailability';
-const noting = 'triadAvailabilityAttempts';
+const sendTimeoutMs = 5_000;
+const countMiddlewareName = 'triadAvailability';
+const attemptMiddlewareName = 'triadAvailabilityAttempts';
 
 const clock: ReporterOptions['clock'] = {
   nowMs: () => realClock.nowMs(),
@@ -86,7 +86,7 @@ function isFailure(
 /**
  * Signs and sends a report like the client's own requests, to the destination of the latest one.
  */
-async function send({ config }: Parts, to: Destination, report: Report): Promise<void> {
+async function send({ config }: ClientInternals, to: Destination, report: Report): Promise<void> {
   const { protocol, hostname, port, path } = to;
   const body = JSON.stringify(report);
   const headers = {
@@ -97,7 +97,7 @@ async function send({ config }: Parts, to: Destination, report: Report): Promise
   };
   const request = { method: 'POST', protocol, hostname, port, path, query: {}, headers, body };
   const signed = await (await config.signer()).sign(request);
-  const abortSignal = AbortSignal.timeout(sendMs);
+  const abortSignal = AbortSignal.timeout(sendTimeoutMs);
   const { response } = await config.requestHandler.handle(signed, { abortSignal });
   response.body?.resume?.();
   // Only a 5xx status causes a retry: a rejected report would be rejected again.
@@ -112,19 +112,19 @@ async function send({ config }: Parts, to: Destination, report: Report): Promise
  * @throws If reporting is already enabled on this client.
  */
 export function reportAvailability(client: AwsClient): Reporting {
-  const parts = client as Parts;
-  const met = new WeakSet<Error>();
+  const internals = client as ClientInternals;
+  const attemptErrors = new WeakSet<Error>();
   let destination: Destination | undefined;
   const reporter = new Reporter({
     clock,
     everyMs: clientReportMs,
-    send: async (report) => destination && send(parts, destination, report),
+    send: async (report) => destination && send(internals, destination, report),
   });
-  const note: Middleware = (next) => (call) => {
+  const observeAttempt: Middleware = (next) => (call) => {
     const { protocol, hostname, port, path, headers } = call.request;
     destination = { protocol, hostname, port, path, headers };
     return next(call).catch((error: unknown) => {
-      if (error instanceof Error) met.add(error);
+      if (error instanceof Error) attemptErrors.add(error);
       throw error;
     });
   };
@@ -136,16 +136,26 @@ export function reportAvailability(client: AwsClient): Reporting {
       reporter.count(subject, hasFailedPart((output as { readonly output?: unknown }).output));
       return output;
     } catch (error) {
-      const hasFailed = error instanceof Error && met.has(error) ? isFailure(error) : undefined;
+      const hasFailed =
+        error instanceof Error && attemptErrors.has(error) ? isFailure(error) : undefined;
       if (hasFailed !== undefined) reporter.count(subject, hasFailed);
       throw error;
     }
   };
-  parts.middlewareStack.add(count, { step: 'initialize', priority: 'high', name: counting });
-  parts.middlewareStack.add(note, { step: 'deserialize', priority: 'high', name: noting });
+  internals.middlewareStack.add(count, {
+    step: 'initialize',
+    priority: 'high',
+    name: countMiddlewareName,
+  });
+  internals.middlewareStack.add(observeAttempt, {
+    step: 'deserialize',
+    priority: 'high',
+    name: attemptMiddlewareName,
+  });
   return {
     close() {
-      for (const name of [counting, noting]) parts.middlewareStack.remove(name);
+      for (const name of [countMiddlewareName, attemptMiddlewareName])
+        internals.middlewareStack.remove(name);
       return reporter.close();
     },
   };

@@ -11,18 +11,18 @@ import type { SentReport } from './report.ts';
  */
 export function sendReports(
   { control }: RegionConfig,
-  o: FetchOptions,
+  options: FetchOptions,
   warn: (details: { readonly err: unknown }, message: string) => void,
 ): (report: SentReport) => Promise<void> {
-  let isHeard = true;
+  let wasDelivered = true;
   return async (report) => {
     try {
-      await postPage(control, reportsPage, report, o);
-      isHeard = true;
+      await postPage(control, reportsPage, report, options);
+      wasDelivered = true;
     } catch (err) {
-      if (isHeard)
+      if (wasDelivered)
         warn({ err }, 'cannot send the availability report to the control plane; will retry');
-      isHeard = false;
+      wasDelivered = false;
       throw err;
     }
   };

@@ -5,7 +5,7 @@
  * Invariant: After old counts are evicted, no more than the configured number of windows remain,
  * whatever timestamps were added.
  */
-import { addTo, noCounts } from './counts.ts';
+import { addTo, zeroCounts } from './counts.ts';
 import type { Counts } from './counts.ts';
 
 export const windowMs = 300_000;
@@ -20,20 +20,20 @@ class Spans {
   readonly #length: number;
   readonly #counts = new Map<number, Counts>();
 
-  constructor(o: { readonly spanMs: number; readonly length: number }) {
-    this.#spanMs = o.spanMs;
-    this.#length = o.length;
+  constructor(options: { readonly spanMs: number; readonly length: number }) {
+    this.#spanMs = options.spanMs;
+    this.#length = options.length;
   }
 
   add(counts: Counts, atMs: number): void {
     const number = Math.floor(atMs / this.#spanMs);
-    const sum = this.#counts.get(number) ?? noCounts();
+    const sum = this.#counts.get(number) ?? zeroCounts();
     addTo(sum, counts);
     this.#counts.set(number, sum);
   }
 
   /** Evicts old spans, and also future ones, which exist if the clock was set back. */
-  forget(nowMs: number): void {
+  evict(nowMs: number): void {
     const last = Math.floor(nowMs / this.#spanMs);
     for (const number of this.#counts.keys())
       if (number <= last - this.#length || number > last) this.#counts.delete(number);
@@ -46,7 +46,7 @@ class Spans {
   }
 
   get sum(): Counts {
-    const sum = noCounts();
+    const sum = zeroCounts();
     for (const counts of this.#counts.values()) addTo(sum, counts);
     return sum;
   }
@@ -69,14 +69,14 @@ export class Series {
     this.#windows.add(counts, atMs);
   }
 
-  forget(nowMs: number): void {
-    this.#steps.forget(nowMs);
-    this.#windows.forget(nowMs);
+  evict(nowMs: number): void {
+    this.#steps.evict(nowMs);
+    this.#windows.evict(nowMs);
   }
 
   /** The counts of the last five minutes. */
-  lately(nowMs: number): Counts {
-    this.#steps.forget(nowMs);
+  recentCounts(nowMs: number): Counts {
+    this.#steps.evict(nowMs);
     return this.#steps.sum;
   }
 

@@ -10,15 +10,15 @@ import { request } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { request as requestSecurely } from 'node:https';
 import { crc32 } from 'node:zlib';
-import { patienceMs } from './canary.ts';
-import type { Answer, CanaryOptions } from './canary.ts';
+import { requestTimeoutMs } from './canary.ts';
+import type { ApiResponse, CanaryOptions } from './canary.ts';
 
-export interface Key {
+export interface CanaryAccessKey {
   readonly keyId: string;
   readonly secret: string;
 }
 
-const answerBytesMax = 1 << 16;
+const responseBytesMax = 1 << 16;
 
 /** SHA-256 and its HMAC, with the interface that the AWS signer expects. */
 export class Sha256 {
@@ -38,22 +38,22 @@ export class Sha256 {
   }
 }
 
-async function answerIn(response: IncomingMessage): Promise<Answer> {
+async function readResponse(response: IncomingMessage): Promise<ApiResponse> {
   let body = Buffer.alloc(0);
   for await (const chunk of response) {
     body = Buffer.concat([body, chunk as Buffer]);
-    if (body.length > answerBytesMax) throw new Error('response too large');
+    if (body.length > responseBytesMax) throw new Error('response too large');
   }
   const { statusCode: status, headers } = response;
   if (headers['x-amz-crc32'] !== String(crc32(body)))
     throw new Error(status === 200 ? 'checksum mismatch' : `status ${status}`);
-  const json = { ...(JSON.parse(body.toString()) as Answer['json']) };
+  const json = { ...(JSON.parse(body.toString()) as ApiResponse['json']) };
   if (status === 200) return { json };
   return { json, error: String(json['__type']).replace(/^.*#|Exception$/g, '') };
 }
 
 /** `key` is called for each request, because the key may have been rotated. */
-export function signedHttp(endpoint: URL, key: () => Key): CanaryOptions['ask'] {
+export function signedHttp(endpoint: URL, key: () => CanaryAccessKey): CanaryOptions['callApi'] {
   const { protocol, hostname, host, pathname: path } = endpoint;
   const signer = new SignatureV4({
     region: 'local',
@@ -64,16 +64,32 @@ export function signedHttp(endpoint: URL, key: () => Key): CanaryOptions['ask'] 
   return async (operation, json) => {
     const body = JSON.stringify(json);
     const target = `DynamoDB_20120810.${operation}`;
-    const own = { host, 'content-type': 'application/x-amz-json-1.0', 'x-amz-target': target };
+    const unsignedHeaders = {
+      host,
+      'content-type': 'application/x-amz-json-1.0',
+      'x-amz-target': target,
+    };
     const method = 'POST';
-    const { headers } = await signer.sign({ method, protocol, hostname, path, headers: own, body });
+    const { headers } = await signer.sign({
+      method,
+      protocol,
+      hostname,
+      path,
+      headers: unsignedHeaders,
+      body,
+    });
     // The canary has timed out by then; this only releases the connection.
-    const options = { method, headers, agent: false, signal: AbortSignal.timeout(2 * patienceMs) };
+    const options = {
+      method,
+      headers,
+      agent: false,
+      signal: AbortSignal.timeout(2 * requestTimeoutMs),
+    };
     const send = protocol === 'https:' ? requestSecurely : request;
-    return new Promise((done, failed) => {
-      send(endpoint, options, (response) => done(answerIn(response)))
+    return new Promise((resolve, reject) => {
+      send(endpoint, options, (response) => resolve(readResponse(response)))
         .on('socket', (socket) => socket.unref())
-        .on('error', failed)
+        .on('error', reject)
         .end(body);
     });
   };

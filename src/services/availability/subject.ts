@@ -6,7 +6,7 @@
  */
 import type { Kind } from './counts.ts';
 
-export interface Subject {
+export interface RequestSubject {
   readonly kind: Kind;
   readonly tables: readonly string[];
 }
@@ -17,38 +17,38 @@ type Json = Readonly<Record<string, unknown>>;
 const partsMax = 100;
 const statementLengthMax = 8_192;
 
-const objectIn = (value: unknown): Json =>
+const asObject = (value: unknown): Json =>
   typeof value === 'object' && value !== null ? (value as Json) : {};
-const partsIn = (value: unknown): readonly Json[] =>
-  Array.isArray(value) ? value.slice(0, partsMax).map(objectIn) : [];
+const asObjects = (value: unknown): readonly Json[] =>
+  Array.isArray(value) ? value.slice(0, partsMax).map(asObject) : [];
 
 /** A table may be identified by its ARN. */
-const nameIn = (name: string): string =>
+const tableNameOf = (name: string): string =>
   name.startsWith('arn:') ? name.slice(name.indexOf('/') + 1) : name;
 
-const namesIn = (values: readonly unknown[]): readonly string[] => [
-  ...new Set(values.filter((value) => typeof value === 'string').map(nameIn)),
+const distinctTableNames = (values: readonly unknown[]): readonly string[] => [
+  ...new Set(values.filter((value) => typeof value === 'string').map(tableNameOf)),
 ];
 
-const ofItem =
+const itemSubject =
   (kind: Kind) =>
-  ({ TableName }: Json): Subject => ({
+  ({ TableName }: Json): RequestSubject => ({
     kind,
-    tables: typeof TableName === 'string' ? [nameIn(TableName)] : [],
+    tables: typeof TableName === 'string' ? [tableNameOf(TableName)] : [],
   });
 
-const ofBatch =
+const batchSubject =
   (kind: Kind) =>
-  ({ RequestItems }: Json): Subject => ({
+  ({ RequestItems }: Json): RequestSubject => ({
     kind,
-    tables: namesIn(Object.keys(objectIn(RequestItems)).slice(0, partsMax)),
+    tables: distinctTableNames(Object.keys(asObject(RequestItems)).slice(0, partsMax)),
   });
 
-const ofTransaction =
+const transactionSubject =
   (kind: Kind) =>
-  ({ TransactItems }: Json): Subject => {
-    const actions = partsIn(TransactItems).map((item) => objectIn(Object.values(item)[0]));
-    return { kind, tables: namesIn(actions.map(({ TableName }) => TableName)) };
+  ({ TransactItems }: Json): RequestSubject => {
+    const actions = asObjects(TransactItems).map((item) => asObject(Object.values(item)[0]));
+    return { kind, tables: distinctTableNames(actions.map(({ TableName }) => TableName)) };
   };
 
 /**
@@ -56,37 +56,42 @@ const ofTransaction =
  */
 const tableOfStatement = /\b(?:from|into|update)\s+(?:"([^"]{1,300})"|(\w+))/i;
 
-function ofStatements(statements: readonly Json[]): Subject {
+function statementsSubject(statements: readonly Json[]): RequestSubject {
   const texts = statements.map(({ Statement }) =>
     typeof Statement === 'string' ? Statement.slice(0, statementLengthMax) : '',
   );
-  const tables = texts.map((text) => tableOfStatement.exec(text)).map((at) => at?.[1] ?? at?.[2]);
+  const tables = texts
+    .map((text) => tableOfStatement.exec(text))
+    .map((match) => match?.[1] ?? match?.[2]);
   const isRead = texts.every((text) => /^\s*select\b/i.test(text));
-  return { kind: isRead ? 'read' : 'write', tables: namesIn(tables) };
+  return { kind: isRead ? 'read' : 'write', tables: distinctTableNames(tables) };
 }
 
-const subjects = new Map<string, (request: Json) => Subject>([
-  ['GetItem', ofItem('read')],
-  ['Query', ofItem('read')],
-  ['Scan', ofItem('read')],
-  ['PutItem', ofItem('write')],
-  ['UpdateItem', ofItem('write')],
-  ['DeleteItem', ofItem('write')],
-  ['BatchGetItem', ofBatch('read')],
-  ['BatchWriteItem', ofBatch('write')],
-  ['TransactGetItems', ofTransaction('read')],
-  ['TransactWriteItems', ofTransaction('write')],
-  ['ExecuteStatement', (request) => ofStatements([request])],
-  ['BatchExecuteStatement', ({ Statements }) => ofStatements(partsIn(Statements))],
-  ['ExecuteTransaction', ({ TransactStatements }) => ofStatements(partsIn(TransactStatements))],
+const subjects = new Map<string, (request: Json) => RequestSubject>([
+  ['GetItem', itemSubject('read')],
+  ['Query', itemSubject('read')],
+  ['Scan', itemSubject('read')],
+  ['PutItem', itemSubject('write')],
+  ['UpdateItem', itemSubject('write')],
+  ['DeleteItem', itemSubject('write')],
+  ['BatchGetItem', batchSubject('read')],
+  ['BatchWriteItem', batchSubject('write')],
+  ['TransactGetItems', transactionSubject('read')],
+  ['TransactWriteItems', transactionSubject('write')],
+  ['ExecuteStatement', (request) => statementsSubject([request])],
+  ['BatchExecuteStatement', ({ Statements }) => statementsSubject(asObjects(Statements))],
+  [
+    'ExecuteTransaction',
+    ({ TransactStatements }) => statementsSubject(asObjects(TransactStatements)),
+  ],
 ]);
 
 /** Returns undefined for an operation that does not access items, which is not counted. */
-export const subjectOf = (operation: string, request: unknown): Subject | undefined =>
-  subjects.get(operation)?.(objectIn(request));
+export const subjectOf = (operation: string, request: unknown): RequestSubject | undefined =>
+  subjects.get(operation)?.(asObject(request));
 
 /** A batch of statements returns status 200 even if some of them failed, so check each result. */
-export const hasFailedPart = (answer: unknown): boolean =>
-  partsIn(objectIn(answer)['Responses']).some(
-    (part) => objectIn(part['Error'])['Code'] === 'InternalServerError',
+export const hasFailedPart = (response: unknown): boolean =>
+  asObjects(asObject(response)['Responses']).some(
+    (part) => asObject(part['Error'])['Code'] === 'InternalServerError',
   );

@@ -3,9 +3,9 @@ import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import { scratchEngine } from '../../storage/items/scratchEngine.ts';
 import type { Scratch } from '../../storage/items/scratchEngine.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
-import { usualBackupDays } from '../node/archiving/archiving.ts';
+import { defaultBackupDays } from '../node/archiving/createArchiver.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { bucketsBeside } from './buckets.ts';
+import { openBuckets } from './buckets.ts';
 import type { Buckets } from './buckets.ts';
 
 /** What an endpoint needs to read a region's archive. */
@@ -18,14 +18,14 @@ export interface ArchiveAccess {
 }
 
 /** Returns undefined if the region has no archive. */
-export async function archiveAccess({
+export async function openArchiveAccess({
   archive,
-  backupDays = usualBackupDays,
+  backupDays = defaultBackupDays,
 }: RegionConfig): Promise<ArchiveAccess | undefined> {
   return (
     archive && {
       store: await archiveStore(archive),
-      buckets: await bucketsBeside(archive),
+      buckets: await openBuckets(archive),
       scratch: () => scratchEngine('backup'),
       days: backupDays,
     }

@@ -9,25 +9,25 @@ import { readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join, relative, resolve } from 'node:path';
 import { directoryStore } from '../../storage/archive/directoryStore.ts';
 import { writeWhole } from '../../storage/wholeFile.ts';
-import { realDisk } from '../../world/disk.ts';
-import { lockFile } from '../../world/lockFile.ts';
-import { makeFolder, unmakeFolders } from '../../world/makeFolder.ts';
+import { realDisk } from '../../platform/disk.ts';
+import { lockFile } from '../../platform/lockFile.ts';
+import { makeFolder, removeCreatedFolders } from '../../platform/makeFolder.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
 import { BadConfig, readRegion } from '../region/regionConfig.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { archivedNames, copyObject } from './archiveCopy.ts';
-import { BackupDamaged, copyFiles, filesBelow, regionFile, writePart } from './parts.ts';
+import { BackupDamaged, copyFiles, listFilesRecursively, regionFile, writePart } from './parts.ts';
 import type { CopiedFile } from './parts.ts';
 
 export const archivePart = 'archive';
 
-export interface Folders {
+export interface BackupFolders {
   /** The region's data folder, which holds `region.json` and a folder for each node. */
   readonly data: string;
   readonly backup: string;
 }
 
-export interface BackedUp {
+export interface BackupResult {
   readonly nodes: readonly string[];
   /** The region's nodes that have no folder here, perhaps because they run on other machines. */
   readonly missing: readonly string[];
@@ -36,7 +36,7 @@ export interface BackedUp {
 export const digestOf = (config: string): string =>
   createHash('sha256').update(config).digest('hex');
 
-async function namesIn(folder: string): Promise<string[]> {
+async function listFolder(folder: string): Promise<string[]> {
   return readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw error;
@@ -47,35 +47,35 @@ async function namesIn(folder: string): Promise<string[]> {
  * A marker file that exists while a folder is being filled. A file lock would not work, because a
  * backup may go to a network file system.
  */
-const claimName = 'being-filled';
+const markerName = 'being-filled';
 
-const notEmpty = (folder: string): BadConfig =>
+const notEmptyError = (folder: string): BadConfig =>
   new BadConfig(`${folder} is not empty. Choose a new or empty folder.`);
 
 /**
  * Creates a folder and fills it, or empties it again if that fails. Of two concurrent calls for the
  * same folder, one is refused.
  */
-export async function filling<T>(folder: string, fill: () => Promise<T>): Promise<T> {
-  if ((await namesIn(folder)).length > 0) throw notEmpty(folder);
-  const made = await makeFolder(folder);
-  const claim = join(folder, claimName);
+export async function fillEmptyFolder<T>(folder: string, fill: () => Promise<T>): Promise<T> {
+  if ((await listFolder(folder)).length > 0) throw notEmptyError(folder);
+  const createdFolders = await makeFolder(folder);
+  const marker = join(folder, markerName);
   try {
-    await writeFile(claim, '', { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'EEXIST' ? notEmpty(folder) : error;
+    await writeFile(marker, '', { flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
+      throw error.code === 'EEXIST' ? notEmptyError(folder) : error;
     });
-    return await fillClaimed(folder, fill).finally(() => rm(claim, { force: true }));
+    return await fillMarkedFolder(folder, fill).finally(() => rm(marker, { force: true }));
   } catch (error) {
-    await unmakeFolders(made);
+    await removeCreatedFolders(createdFolders);
     throw error;
   }
 }
 
-async function fillClaimed<T>(folder: string, fill: () => Promise<T>): Promise<T> {
+async function fillMarkedFolder<T>(folder: string, fill: () => Promise<T>): Promise<T> {
   const content = async (): Promise<string[]> =>
-    (await namesIn(folder)).filter((name) => name !== claimName);
+    (await listFolder(folder)).filter((name) => name !== markerName);
   // Another process may have filled the folder and removed its marker since the first check.
-  if ((await content()).length > 0) throw notEmpty(folder);
+  if ((await content()).length > 0) throw notEmptyError(folder);
   try {
     return await fill();
   } catch (error) {
@@ -89,7 +89,7 @@ async function fillClaimed<T>(folder: string, fill: () => Promise<T>): Promise<T
  */
 const isNeeded = (name: string): boolean => !/^lock(\.|$)|^items\/(LOCK|LOG|LOG\.old)$/.test(name);
 
-export async function backUp({ data, backup }: Folders): Promise<BackedUp> {
+export async function backUp({ data, backup }: BackupFolders): Promise<BackupResult> {
   const region = await readRegion(regionFile(data));
   if (region.inMemory)
     throw new BadConfig(`${data}: this is an in-memory region, with no data on disk`);
@@ -98,12 +98,12 @@ export async function backUp({ data, backup }: Folders): Promise<BackedUp> {
       `${backup} is inside the region's data folder. Choose a folder outside it.`,
     );
   }
-  const there = await namesIn(data);
-  const nodes = region.nodes.map(({ id }) => id).filter((id) => there.includes(id));
+  const present = await listFolder(data);
+  const nodes = region.nodes.map(({ id }) => id).filter((id) => present.includes(id));
   if (nodes.length === 0) throw new BadConfig(`${data} contains no node data`);
-  const release = await stopped(data, nodes);
+  const release = await lockFolders(data, nodes);
   try {
-    await filling(backup, () => copy({ data, backup }, region, nodes));
+    await fillEmptyFolder(backup, () => copyRegion({ data, backup }, region, nodes));
   } finally {
     await release();
   }
@@ -115,10 +115,10 @@ export async function backUp({ data, backup }: Folders): Promise<BackedUp> {
  * Locks the folders, so that no node starts during the backup. Returns a function that unlocks
  * them.
  */
-async function stopped(data: string, nodes: readonly string[]): Promise<() => Promise<void>> {
-  const taken: (() => Promise<void>)[] = [];
+async function lockFolders(data: string, nodes: readonly string[]): Promise<() => Promise<void>> {
+  const unlockers: (() => Promise<void>)[] = [];
   const release = async (): Promise<void> => {
-    for (const each of taken) await each();
+    for (const each of unlockers) await each();
   };
   try {
     for (const path of ['region.lock', ...nodes.map((id) => join(id, 'lock'))]) {
@@ -128,7 +128,7 @@ async function stopped(data: string, nodes: readonly string[]): Promise<() => Pr
           `${data}: the region is running. Stop all its nodes, and restart them after the backup.`,
         );
       }
-      taken.push(lock);
+      unlockers.push(lock);
     }
   } catch (error) {
     await release();
@@ -137,8 +137,8 @@ async function stopped(data: string, nodes: readonly string[]): Promise<() => Pr
   return release;
 }
 
-async function copy(
-  { data, backup }: Folders,
+async function copyRegion(
+  { data, backup }: BackupFolders,
   region: RegionConfig,
   nodes: readonly string[],
 ): Promise<void> {
@@ -146,7 +146,7 @@ async function copy(
   const config = digestOf(text.toString());
   await writeWhole(await realDisk(backup), 'region.json', text);
   for (const id of nodes) {
-    const names = (await filesBelow(join(data, id))).filter(isNeeded);
+    const names = (await listFilesRecursively(join(data, id))).filter(isNeeded);
     const files = await copyFiles(join(data, id), join(backup, id), names);
     await writePart(backup, id, { config, files });
   }

@@ -6,11 +6,11 @@ import { diskEngine } from '../../storage/items/itemEngine.ts';
 import { ItemStore } from '../../storage/items/itemStore.ts';
 import type { Engine } from '../../storage/items/itemStore.ts';
 import { LogFile } from '../../storage/log/logFile.ts';
-import { realDisk } from '../../world/disk.ts';
-import type { Disk } from '../../world/disk.ts';
-import { usualLimits } from '../replica/limits.ts';
-import { makeFolder } from '../../world/makeFolder.ts';
-import { filesBelow } from './parts.ts';
+import { realDisk } from '../../platform/disk.ts';
+import type { Disk } from '../../platform/disk.ts';
+import { defaultLimits } from '../replica/limits.ts';
+import { makeFolder } from '../../platform/makeFolder.ts';
+import { listFilesRecursively } from './parts.ts';
 
 const pendingMax = 65_536;
 const pendingBytesMax = 32 << 20;
@@ -30,13 +30,16 @@ export class FilledNode {
   static async open(folder: string, holdsItems = true): Promise<FilledNode> {
     const disk = await realDisk(folder);
     const engine = (): Promise<Engine> => diskEngine(disk, join(folder, 'items'));
-    return FilledNode.on(disk, holdsItems ? engine : undefined);
+    return FilledNode.openOnDisk(disk, holdsItems ? engine : undefined);
   }
 
   /** `engine` opens the item store. It is undefined if the items are copied in afterwards. */
-  static async on(disk: Disk, engine: (() => Promise<Engine>) | undefined): Promise<FilledNode> {
+  static async openOnDisk(
+    disk: Disk,
+    engine: (() => Promise<Engine>) | undefined,
+  ): Promise<FilledNode> {
     const log = await LogFile.open(disk, {
-      segmentBytesMax: usualLimits.segmentBytes,
+      segmentBytesMax: defaultLimits.segmentBytes,
       pendingMax,
     });
     try {
@@ -59,7 +62,9 @@ export class FilledNode {
  * data does not pass through this process.
  */
 export async function copyItems(from: string, to: string): Promise<void> {
-  const names = (await filesBelow(from)).filter((name) => /^items(-format$|\/(?!LO))/.test(name));
+  const names = (await listFilesRecursively(from)).filter((name) =>
+    /^items(-format$|\/(?!LO))/.test(name),
+  );
   const folders = [to, join(to, 'items')];
   await makeFolder(folders[1]!);
   for (const name of names) {

@@ -9,10 +9,10 @@ import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 import type { Archive } from '../../storage/archive/archive.ts';
 import type { ArchivedEntry } from '../../storage/archive/archiveSegment.ts';
 import { indexMarksPrefix, isGuard } from '../../storage/placement.ts';
-import { commandOf } from '../node/archiving/archivedCommand.ts';
-import { lockIn } from '../transactions/guards.ts';
+import { decodeArchivedCommand } from '../node/archiving/archivedCommand.ts';
+import { parseLockStamp } from '../transactions/guards.ts';
 import { runningPrefix } from '../transactions/ledgerSteps.ts';
-import type { Listed } from '../transactions/steps.ts';
+import type { LedgerEntry } from '../transactions/steps.ts';
 
 const phases = { begin: 1, prepare: 2, decide: 3, release: 4, finish: 5 } as const;
 /** A search for a key's earlier value first goes back this many slots. */
@@ -29,7 +29,7 @@ interface Write extends KeyValue {
 }
 
 function writesIn(entry: ArchivedEntry): readonly KeyValue[] {
-  const command = commandOf(entry);
+  const command = decodeArchivedCommand(entry);
   return command?.kind === 'write' ? [command, ...(command.also ?? [])] : [];
 }
 
@@ -40,8 +40,8 @@ const isWatched = (key: string): boolean =>
  * Reduces a guard (an item's transaction record) to its lock. Its staged item is irrelevant and may
  * be large.
  */
-const reduced = (key: string, value: string | null): string | null =>
-  isGuard(key) ? (lockIn(value) ?? null) : value;
+const reduceValue = (key: string, value: string | null): string | null =>
+  isGuard(key) ? (parseLockStamp(value) ?? null) : value;
 
 export class LogWindow {
   readonly updates: QueuedUpdate[] = [];
@@ -72,18 +72,18 @@ export class LogWindow {
     const writes: Write[] = [];
     for await (const entry of this.#archive.entries(group, after + 1, last))
       for (const { key, value } of writesIn(entry))
-        if (isWatched(key)) writes.push({ slot: entry.slot, key, value: reduced(key, value) });
+        if (isWatched(key)) writes.push({ slot: entry.slot, key, value: reduceValue(key, value) });
     // A deletion does not say which transaction or update it ends, so look up the value before it.
-    const firsts: Values = new Map(writes.toReversed().map(({ key, value }) => [key, value]));
-    const unknown = [...firsts].flatMap(([key, value]) => (value === null ? [key] : []));
+    const firstValues: Values = new Map(writes.toReversed().map(({ key, value }) => [key, value]));
+    const unknown = [...firstValues].flatMap(([key, value]) => (value === null ? [key] : []));
     const values = await this.#valuesAt(group, after, new Set(unknown));
     for (const write of writes) {
-      this.#note(group, write, values.get(write.key) ?? null);
+      this.#recordWrite(group, write, values.get(write.key) ?? null);
       values.set(write.key, write.value);
     }
   }
 
-  #note(group: number, { slot, key, value }: Write, before: string | null): void {
+  #recordWrite(group: number, { slot, key, value }: Write, before: string | null): void {
     const text = value ?? before;
     if (text === null) return;
     if (key.startsWith(indexMarksPrefix)) {
@@ -91,16 +91,16 @@ export class LogWindow {
       this.updates.push({ group, slot, isDequeued: value === null, update });
     } else if (isGuard(key)) {
       if (value === before) return;
-      this.#add(text, { group, slot, phase: value === null ? phases.release : phases.prepare });
+      this.#addStep(text, { group, slot, phase: value === null ? phases.release : phases.prepare });
     } else {
-      const { stamp, state } = JSON.parse(text) as Listed;
+      const { stamp, state } = JSON.parse(text) as LedgerEntry;
       if (state === 'commit') this.#committed.add(stamp);
       const written = state === 'open' ? phases.begin : phases.decide;
-      this.#add(stamp, { group, slot, phase: value === null ? phases.finish : written });
+      this.#addStep(stamp, { group, slot, phase: value === null ? phases.finish : written });
     }
   }
 
-  #add(stamp: string, step: Step): void {
+  #addStep(stamp: string, step: Step): void {
     const steps = this.#steps.get(stamp);
     if (steps === undefined) this.#steps.set(stamp, [step]);
     else steps.push(step);
@@ -118,13 +118,13 @@ export class LogWindow {
     for (let [to, span] = [slot, firstSpan]; to > base && keys.size > 0; to -= span, span *= 4) {
       for await (const entry of this.#archive.entries(group, Math.max(base, to - span) + 1, to))
         for (const { key, value } of writesIn(entry))
-          if (keys.has(key)) values.set(key, reduced(key, value));
+          if (keys.has(key)) values.set(key, reduceValue(key, value));
       for (const key of values.keys()) keys.delete(key);
     }
     if (base === 0 || keys.size === 0) return values;
     for await (const item of snapshots.items(base)) {
       const key = Buffer.from(item.key).toString();
-      if (keys.has(key)) values.set(key, reduced(key, Buffer.from(item.value).toString()));
+      if (keys.has(key)) values.set(key, reduceValue(key, Buffer.from(item.value).toString()));
     }
     return values;
   }

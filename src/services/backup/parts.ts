@@ -13,13 +13,13 @@ import { dirname, join, relative } from 'node:path';
 import type { FileKind } from '../../storage/fileFormat.ts';
 import { openJson, sealJson } from '../../storage/sealedJson.ts';
 import { readWhole, writeWhole } from '../../storage/wholeFile.ts';
-import { realDisk } from '../../world/disk.ts';
-import { makeFolder } from '../../world/makeFolder.ts';
+import { realDisk } from '../../platform/disk.ts';
+import { makeFolder } from '../../platform/makeFolder.ts';
 
 const partKind: FileKind = { magic: 'triadbak', format: 1 };
 /** The path of the region's config, in its data folder or in a backup. */
 export const regionFile = (folder: string): string => join(folder, 'region.json');
-export const manifestOf = (part: string): string => `${part}.manifest`;
+export const manifestName = (part: string): string => `${part}.manifest`;
 
 export interface CopiedFile {
   /** The path relative to the part's folder. */
@@ -28,7 +28,7 @@ export interface CopiedFile {
   readonly sha256: string;
 }
 
-export interface Part {
+export interface PartManifest {
   /** A digest of the region's config, which is the same in all parts of one backup. */
   readonly config: string;
   readonly files: readonly CopiedFile[];
@@ -39,7 +39,7 @@ export class BackupDamaged extends Error {
   override readonly name = 'BackupDamaged';
 }
 
-const pieceBytes = 1 << 20;
+const chunkBytes = 1 << 20;
 
 async function writeAll(to: FileHandle, bytes: Buffer): Promise<void> {
   for (let at = 0; at < bytes.length;) at += (await to.write(bytes, at)).bytesWritten;
@@ -54,12 +54,12 @@ async function copyFile(from: string, to: string): Promise<Omit<CopiedFile, 'nam
     const target = await open(to, 'wx', 0o600);
     try {
       const hash = createHash('sha256');
-      const piece = Buffer.alloc(pieceBytes);
+      const chunk = Buffer.alloc(chunkBytes);
       let bytes = 0;
       for (;;) {
-        const { bytesRead } = await source.read(piece, 0, pieceBytes);
+        const { bytesRead } = await source.read(chunk, 0, chunkBytes);
         if (bytesRead === 0) break;
-        const read = piece.subarray(0, bytesRead);
+        const read = chunk.subarray(0, bytesRead);
         hash.update(read);
         await writeAll(target, read);
         bytes += bytesRead;
@@ -75,7 +75,7 @@ async function copyFile(from: string, to: string): Promise<Omit<CopiedFile, 'nam
 }
 
 /** Lists the files of a folder recursively, sorted. */
-export async function filesBelow(folder: string): Promise<string[]> {
+export async function listFilesRecursively(folder: string): Promise<string[]> {
   const found = await readdir(folder, { recursive: true, withFileTypes: true });
   const files = found.filter((each) => each.isFile());
   return files.map((file) => relative(folder, join(file.parentPath, file.name))).sort();
@@ -100,18 +100,18 @@ export async function copyFiles(
   return copied;
 }
 
-export async function writePart(backup: string, name: string, part: Part): Promise<void> {
+export async function writePart(backup: string, name: string, part: PartManifest): Promise<void> {
   const disk = await realDisk(backup);
   await disk.syncFolder();
-  await writeWhole(disk, manifestOf(name), sealJson(partKind, part));
+  await writeWhole(disk, manifestName(name), sealJson(partKind, part));
   await disk.syncFolder();
 }
 
 /** Reads a part's manifest. Returns undefined if the backup has no such part. */
-export async function readPart(backup: string, name: string): Promise<Part | undefined> {
-  const file = manifestOf(name);
+export async function readPart(backup: string, name: string): Promise<PartManifest | undefined> {
+  const file = manifestName(name);
   const bytes = await readWhole(await realDisk(backup), file);
-  const part = bytes && (openJson(partKind, bytes, file) as Part | undefined);
+  const part = bytes && (openJson(partKind, bytes, file) as PartManifest | undefined);
   if (bytes !== undefined && part === undefined) {
     throw new BackupDamaged(`${join(backup, file)} is damaged. Use another backup.`);
   }
@@ -122,7 +122,7 @@ export async function readPart(backup: string, name: string): Promise<Part | und
 export async function copyPart(
   backup: string,
   name: string,
-  part: Part,
+  part: PartManifest,
   to: string,
 ): Promise<void> {
   const from = join(backup, name);
@@ -131,10 +131,10 @@ export async function copyPart(
     if (error.code !== 'ENOENT') throw error;
     throw new BackupDamaged(`${error.path ?? from} is missing. Use another backup.`);
   });
-  const wrong = copied.find(({ bytes, sha256 }, i) => {
+  const corrupted = copied.find(({ bytes, sha256 }, i) => {
     const listed = part.files[i];
     return listed?.bytes !== bytes || listed.sha256 !== sha256;
   });
-  if (wrong === undefined) return;
-  throw new BackupDamaged(`${join(from, wrong.name)} is damaged. Use another backup.`);
+  if (corrupted === undefined) return;
+  throw new BackupDamaged(`${join(from, corrupted.name)} is damaged. Use another backup.`);
 }

@@ -3,8 +3,8 @@ import type { Mark as IndexUpdate } from '../../item/indexes.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import { owns } from '../../protocol/split.ts';
 import type { Range } from '../../protocol/split.ts';
-import { indexMarksPrefix, placeOfKey, tableOfKey } from '../../storage/placement.ts';
-import { randomName } from '../../world/random.ts';
+import { indexMarksPrefix, keyHashOfKey, tableOfKey } from '../../storage/placement.ts';
+import { randomName } from '../../platform/random.ts';
 import type { RestorePlan } from './restorePlan.ts';
 
 const updatesPerEntry = 50;
@@ -25,7 +25,7 @@ export class RequeuedUpdates {
 
   commandsOf(group: number, range: Range | undefined): readonly Command[] {
     const adopted = this.#orphans.filter(
-      ({ key }) => range?.table === tableOfKey(key) && owns(range, placeOfKey(key)),
+      ({ key }) => range?.table === tableOfKey(key) && owns(range, keyHashOfKey(key)),
     );
     // The updates get new keys, which sort first. Their old keys contain slot numbers that the
     // restored group will use again.
@@ -37,8 +37,8 @@ export class RequeuedUpdates {
     const commands: Command[] = [];
     for (let from = 0; from < writes.length; from += updatesPerEntry) {
       const [first, ...also] = writes.slice(from, from + updatesPerEntry);
-      const own = { kind: 'write', call: randomName(), ...first! } as const;
-      commands.push(also.length === 0 ? own : { ...own, also });
+      const command = { kind: 'write', call: randomName(), ...first! } as const;
+      commands.push(also.length === 0 ? command : { ...command, also });
     }
     return commands;
   }

@@ -9,40 +9,42 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { directoryStore } from '../../storage/archive/directoryStore.ts';
-import { newHistory, readIdentity, writeIdentity } from '../../storage/identity.ts';
+import { newHistoryId, readIdentity, writeIdentity } from '../../storage/identity.ts';
 import { replaceFile } from '../../storage/wholeFile.ts';
-import { realDisk } from '../../world/disk.ts';
+import { realDisk } from '../../platform/disk.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
 import { BadConfig, readRegion } from '../region/regionConfig.ts';
 import type { ArchiveConfig, GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { copyObject } from './archiveCopy.ts';
-import { archivePart, digestOf, filling } from './backup.ts';
-import type { BackedUp, Folders } from './backup.ts';
-import { BackupDamaged, copyPart, manifestOf, readPart, regionFile } from './parts.ts';
-import type { Part } from './parts.ts';
-import { withoutLeavers } from './withoutLeavers.ts';
+import { archivePart, digestOf, fillEmptyFolder } from './backup.ts';
+import type { BackupResult, BackupFolders } from './backup.ts';
+import { BackupDamaged, copyPart, manifestName, readPart, regionFile } from './parts.ts';
+import type { PartManifest } from './parts.ts';
+import { replaceLeavingMembers } from './leavingMembers.ts';
 
-export async function restore({ data, backup }: Folders): Promise<BackedUp> {
+export async function restore({ data, backup }: BackupFolders): Promise<BackupResult> {
   const region = await readRegion(regionFile(backup));
   const config = await readFile(regionFile(backup), 'utf8');
-  const parts = new Map<string, Part>();
+  const parts = new Map<string, PartManifest>();
   for (const name of [...region.nodes.map(({ id }) => id), archivePart]) {
     const part = await readPart(backup, name);
     if (part === undefined) continue;
     if (part.config !== digestOf(config)) {
-      throw new BackupDamaged(`${backup}: ${manifestOf(name)} belongs to a different region.json`);
+      throw new BackupDamaged(
+        `${backup}: ${manifestName(name)} belongs to a different region.json`,
+      );
     }
     parts.set(name, part);
   }
   const missing = region.nodes.map(({ id }) => id).filter((id) => !parts.has(id));
-  refuseTooFew(region, missing, backup);
+  requireMajorities(region, missing, backup);
   if (region.archive !== undefined && !parts.has(archivePart)) {
     throw new BackupDamaged(
-      `${backup} lacks ${manifestOf(archivePart)}: the backup is incomplete, or was ` +
+      `${backup} lacks ${manifestName(archivePart)}: the backup is incomplete, or was ` +
         'interrupted before the archive was copied. Use another backup.',
     );
   }
-  await filling(data, () => make({ data, backup }, parts));
+  await fillEmptyFolder(data, () => writeRegion({ data, backup }, parts));
   const nodes = region.nodes.map(({ id }) => id).filter((id) => parts.has(id));
   return { nodes, missing };
 }
@@ -52,11 +54,11 @@ export async function restore({ data, backup }: Folders): Promise<BackedUp> {
  * write. The config lists each group's original members, and other nodes may have replaced those
  * that are leaving.
  */
-function refuseTooFew(region: RegionConfig, missing: readonly string[], backup: string): void {
-  const isShort = ({ members }: GroupConfig): boolean =>
+function requireMajorities(region: RegionConfig, missing: readonly string[], backup: string): void {
+  const lacksMajority = ({ members }: GroupConfig): boolean =>
     2 * members.filter(({ node }) => !missing.includes(node)).length <= members.length;
   const lacking = region.groups.find(
-    (group) => isShort(group) && isShort(withoutLeavers(group, region.nodes)),
+    (group) => lacksMajority(group) && lacksMajority(replaceLeavingMembers(group, region.nodes)),
   );
   if (lacking === undefined) return;
   throw new BadConfig(
@@ -66,8 +68,11 @@ function refuseTooFew(region: RegionConfig, missing: readonly string[], backup: 
   );
 }
 
-async function make({ data, backup }: Folders, parts: ReadonlyMap<string, Part>): Promise<void> {
-  const history = newHistory();
+async function writeRegion(
+  { data, backup }: BackupFolders,
+  parts: ReadonlyMap<string, PartManifest>,
+): Promise<void> {
+  const history = newHistoryId();
   for (const [name, part] of parts) {
     if (name === archivePart) continue;
     await copyPart(backup, name, part, join(data, name));
@@ -76,10 +81,10 @@ async function make({ data, backup }: Folders, parts: ReadonlyMap<string, Part>)
     // A folder from a version without identities gets the history ID when the nodes first connect.
     if (identity !== undefined) await writeIdentity(disk, { ...identity, history });
   }
-  const { archive: before, ...rest } = JSON.parse(
+  const { archive: sourceArchive, ...rest } = JSON.parse(
     await readFile(regionFile(backup), 'utf8'),
   ) as RegionConfig;
-  const archive = before && placeOf(before, history);
+  const archive = sourceArchive && newArchiveLocation(sourceArchive, history);
   if (archive !== undefined) {
     const isFolder = archive.kind === 'directory';
     const store = await archiveStore(
@@ -107,7 +112,7 @@ async function make({ data, backup }: Folders, parts: ReadonlyMap<string, Part>)
  * The location of a restored region's archive. The old one belongs to the source region, which may
  * still use it.
  */
-export function placeOf(archive: ArchiveConfig, history: string): ArchiveConfig {
+export function newArchiveLocation(archive: ArchiveConfig, history: string): ArchiveConfig {
   if (archive.kind === 'directory') return { kind: 'directory', path: 'archive' };
   return { ...archive, prefix: `${archive.prefix ?? ''}${history}/` };
 }

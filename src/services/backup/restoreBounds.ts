@@ -5,7 +5,7 @@ import { sameSlots } from '../../storage/archive/completeMarks.ts';
 import type { CompleteMarks, StoredMark } from '../../storage/archive/completeMarks.ts';
 
 /** The completeness marks before and after a restore's time; see src/protocol/regionRestore.ts. */
-export interface Bounds {
+export interface RestoreBounds {
   /** The requested time, or an earlier one if the archive is not complete that far. */
   readonly atMs: number;
   /** Undefined if the time is before the end of the first mark. */
@@ -16,7 +16,7 @@ export interface Bounds {
 /** The most marks to search for one whose slots a damaged archive still holds. */
 const searchedMax = 1_000;
 
-async function first(
+async function findFirst(
   marks: AsyncIterable<StoredMark>,
   isWanted: (mark: StoredMark) => boolean = () => true,
 ): Promise<StoredMark | undefined> {
@@ -25,18 +25,21 @@ async function first(
 }
 
 /** Returns undefined if the archive has no marks. */
-export async function boundsOf(marks: CompleteMarks, atMs: number): Promise<Bounds | undefined> {
+export async function findBounds(
+  marks: CompleteMarks,
+  atMs: number,
+): Promise<RestoreBounds | undefined> {
   // Read the head first: a running region may advance it past the marks that are listed below.
   const head = await marks.head();
-  const lower = await first(marks.upTo(atMs), ({ reachMs }) => reachMs <= atMs);
-  const upper = await first(marks.from(atMs), (mark) => !lower || precedes(lower, mark));
+  const lower = await findFirst(marks.upTo(atMs), ({ reachMs }) => reachMs <= atMs);
+  const upper = await findFirst(marks.from(atMs), (mark) => !lower || precedes(lower, mark));
   if (upper !== undefined) return { atMs, lower, upper };
-  const newest = await first(marks.upTo(atMs));
+  const newest = await findFirst(marks.upTo(atMs));
   if (newest === undefined) return undefined;
   const throughMs = head?.mark === newest.name ? head.throughMs : newest.atMs;
   const before = sameSlots(newest.slots, newest.reach)
     ? newest
-    : await first(marks.upTo(newest.atMs), (mark) => precedes(mark, newest));
+    : await findFirst(marks.upTo(newest.atMs), (mark) => precedes(mark, newest));
   return { atMs: Math.min(atMs, throughMs), lower: before, upper: newest };
 }
 
@@ -47,7 +50,7 @@ export async function boundsOf(marks: CompleteMarks, atMs: number): Promise<Boun
  */
 export async function provenMsOf(
   marks: CompleteMarks,
-  { atMs, lower, upper }: Bounds,
+  { atMs, lower, upper }: RestoreBounds,
   cut: Slots,
 ): Promise<number> {
   const isCovered = ({ slots }: StoredMark): boolean =>
@@ -69,7 +72,7 @@ export async function provenMsOf(
  * The time of the latest mark up to `atMs` whose slots the archive still holds, or undefined if
  * none was found.
  */
-export async function lastHeldMs(
+export async function lastRestorableMs(
   marks: CompleteMarks,
   atMs: number,
   archived: Slots,

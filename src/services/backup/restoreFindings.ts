@@ -17,10 +17,10 @@ export class RestoreRefused extends BadConfig {
 
 const listedMax = 20;
 
-export const timeText = (atMs: number): string => new Date(atMs).toISOString();
+export const formatTime = (atMs: number): string => new Date(atMs).toISOString();
 
 /** Formats a list with one entry per line, and truncates a long one. */
-export function listText(all: readonly string[]): string {
+export function formatList(all: readonly string[]): string {
   const more = all.length > listedMax ? [`and ${all.length - listedMax} more`] : [];
   return [...all.slice(0, listedMax), ...more].map((each) => `  - ${each}\n`).join('');
 }
@@ -44,17 +44,17 @@ export class RestoreFindings {
   }
 
   /** Records missing data. The description completes the sentence "the archive lacks ...". */
-  lacks(what: string): void {
-    this.#missing.add(what);
+  addMissing(description: string): void {
+    this.#missing.add(description);
   }
 
   /**
    * Records an ArchiveDamaged error, and refuses at once unless a partial restore is allowed.
    * Rethrows any other error.
    */
-  damaged(error: unknown): void {
+  addDamage(error: unknown): void {
     if (!(error instanceof ArchiveDamaged)) throw error;
-    this.lacks(`intact data: ${error.message}`);
+    this.addMissing(`intact data: ${error.message}`);
     this.refuseIfMissing();
   }
 
@@ -78,13 +78,13 @@ export class RestoreFindings {
 
   refuseIfMissing(): void {
     if (this.#missing.size === 0 || this.#allowPartial) return;
-    const other =
+    const advice =
       this.#suggestedMs === undefined
         ? 'Choose another time, bring back the missing objects'
-        : `It is complete through ${timeText(this.#suggestedMs)}. Restore to that time`;
+        : `It is complete through ${formatTime(this.#suggestedMs)}. Restore to that time`;
     throw new RestoreRefused(
-      `nothing was restored, because the archive lacks:\n${listText(this.missing)}` +
-        `${other}, or pass --allow-partial to restore what there is.`,
+      `nothing was restored, because the archive lacks:\n${formatList(this.missing)}` +
+        `${advice}, or pass --allow-partial to restore what there is.`,
       this.missing,
     );
   }

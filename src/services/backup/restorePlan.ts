@@ -12,16 +12,16 @@ import { Archive, ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { ArchiveOwner } from '../../storage/archive/archiveOwner.ts';
 import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
-import { placedAfter } from '../../storage/placement.ts';
-import { placeOf } from '../node/archiving/archiveStore.ts';
+import { configuredGroupsMax } from '../../storage/placement.ts';
+import { archiveLocation } from '../node/archiving/archiveStore.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
 import { LogWindow } from './logWindow.ts';
-import { PlacedAt } from './placedAt.ts';
-import { boundsOf, lastHeldMs, provenMsOf } from './restoreBounds.ts';
-import type { Bounds } from './restoreBounds.ts';
-import { RestoreFindings, timeText } from './restoreFindings.ts';
-import { withoutLeavers } from './withoutLeavers.ts';
+import { PlacedGroupFinder } from './placedGroupFinder.ts';
+import { findBounds, lastRestorableMs, provenMsOf } from './restoreBounds.ts';
+import type { RestoreBounds } from './restoreBounds.ts';
+import { RestoreFindings, formatTime } from './restoreFindings.ts';
+import { replaceLeavingMembers } from './leavingMembers.ts';
 
 export interface RestoreRequest {
   /** Infinity selects the latest time through which the archive is complete. */
@@ -50,7 +50,7 @@ export interface RestorePlan {
  * The archive normally lags by less than this. A time this soon after its end is treated as its
  * end.
  */
-export const archivedMs = 15_000;
+export const archiveLagMs = 15_000;
 /**
  * If marks cannot bound the window, clocks and timestamps are assumed to be accurate to within
  * this.
@@ -77,7 +77,7 @@ class Planner {
   readonly #request: RestoreRequest;
   readonly #findings: RestoreFindings;
   #atMs: number;
-  #bounds: Bounds | undefined;
+  #bounds: RestoreBounds | undefined;
   /** A cache of the last slot that the archive holds of each group. */
   readonly #archived = new Map<number, number>();
   /**
@@ -96,24 +96,27 @@ class Planner {
   }
 
   async plan(): Promise<RestorePlan> {
-    await this.#bound();
+    await this.#resolveBounds();
     const { group: only } = this.#request;
-    if (only === undefined) await this.#checkHeld([...(this.#bounds?.upper.reach.keys() ?? [])]);
+    if (only === undefined)
+      await this.#checkArchived([...(this.#bounds?.upper.reach.keys() ?? [])]);
     const { groups, records } = await this.#groups();
     const numbers = groups.map(({ number }) => number);
     if (only !== undefined && !numbers.includes(only))
       throw new BadConfig(`the region has no group ${only}`);
     // A table's own group can only be found through the groups that hold its placement records.
-    const wanted = only === undefined ? numbers : [only, ...(only > placedAfter ? records : [])];
-    if (only !== undefined) await this.#checkHeld(wanted);
+    const wanted =
+      only === undefined ? numbers : [only, ...(only > configuredGroupsMax ? records : [])];
+    if (only !== undefined) await this.#checkArchived(wanted);
     const start = new Map<number, number>();
-    for (const group of wanted) start.set(group, await this.#restorable(group));
+    for (const group of wanted) start.set(group, await this.#restorableSlot(group));
     this.#findings.refuseIfMissing();
     if (this.#bounds === undefined) await this.#warnUnmarked(wanted);
-    const cut = only === undefined ? await this.#consistent(start) : { slots: start, requeued: [] };
+    const cut =
+      only === undefined ? await this.#makeConsistent(start) : { slots: start, requeued: [] };
     this.#findings.refuseIfMissing();
     const provenMs = await this.#prove(cut.slots);
-    if (this.#request.atMs === Infinity) await this.#warnOfNewer(wanted);
+    if (this.#request.atMs === Infinity) await this.#warnOfNewerWrites(wanted);
     if ([...cut.slots.values()].every((slot) => slot === 0))
       this.#findings.warn('the archive has no write from before this time: the region is empty.');
     return { atMs: this.#atMs, provenMs, groups, ...cut, findings: this.#findings };
@@ -123,10 +126,10 @@ class Planner {
     if (this.#bounds === undefined || this.#findings.missing.length > 0) return 0;
     const provenMs = await provenMsOf(this.#marks, this.#bounds, cut);
     const { lower, upper } = this.#bounds;
-    const isGap = upper.atMs - (provenMs || this.#atMs) > archivedMs;
+    const isGap = upper.atMs - (provenMs || this.#atMs) > archiveLagMs;
     if (provenMs < this.#atMs && isGap) {
       this.#findings.warn(
-        `the archive has no completeness mark between this time and ${timeText(upper.atMs)}` +
+        `the archive has no completeness mark between this time and ${formatTime(upper.atMs)}` +
           (lower === undefined ? ', and none before it. ' : ', which may mean an outage. ') +
           'Writes that were not yet archived when all their nodes restarted count as later ' +
           'ones, and are left out.',
@@ -139,11 +142,11 @@ class Planner {
    * Warns of writes after the last mark. One group without a leader, or a control plane that is
    * down, stops the marks for all groups.
    */
-  async #warnOfNewer(groups: readonly number[]): Promise<void> {
+  async #warnOfNewerWrites(groups: readonly number[]): Promise<void> {
     const newestMs = await this.#newestMs(groups);
-    if (newestMs - this.#atMs <= 2 * archivedMs) return;
+    if (newestMs - this.#atMs <= 2 * archiveLagMs) return;
     this.#findings.warn(
-      `some groups have writes up to ${timeText(newestMs)}, but the archive is not complete that ` +
+      `some groups have writes up to ${formatTime(newestMs)}, but the archive is not complete that ` +
         'far. To include them, at the risk of incomplete transactions, restore to that time with ' +
         '--allow-partial.',
     );
@@ -158,13 +161,13 @@ class Planner {
   }
 
   /** Determines the time to restore to, and the marks on either side of it. */
-  async #bound(): Promise<void> {
+  async #resolveBounds(): Promise<void> {
     const findings = this.#findings;
     const owner = await this.#archive.owner();
-    const bounds = await boundsOf(this.#marks, this.#atMs);
+    const bounds = await findBounds(this.#marks, this.#atMs);
     if (bounds === undefined && (await this.#archive.isEmpty())) {
       throw new BadConfig(
-        `the archive at ${placeOf(this.#region.archive)} is empty or absent: it has no data of any ` +
+        `the archive at ${archiveLocation(this.#region.archive)} is empty or absent: it has no data of any ` +
           'group. Check that it is mounted, and that `archive` in region.json names it.',
       );
     }
@@ -172,14 +175,16 @@ class Planner {
     const isBeforeMarks = owner?.sinceMs !== undefined && bounds?.lower === undefined;
     const firstMs = isBeforeMarks ? (bounds?.upper.atMs ?? owner.sinceMs) : -Infinity;
     if (this.#atMs < firstMs) {
-      findings.lacks(`the history before ${timeText(firstMs)}, when it was started from empty`);
+      findings.addMissing(
+        `the history before ${formatTime(firstMs)}, when it was started from empty`,
+      );
     } else if (bounds === undefined) {
       await this.#checkPredatesMarks(owner);
-    } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archivedMs) {
+    } else if (this.#atMs === Infinity || this.#atMs - bounds.atMs <= archiveLagMs) {
       this.#bounds = bounds;
       this.#atMs = bounds.atMs;
     } else {
-      findings.lacks(`proof that it has all writes after ${timeText(bounds.atMs)}`);
+      findings.addMissing(`proof that it has all writes after ${formatTime(bounds.atMs)}`);
       findings.suggest(bounds.atMs);
     }
     findings.refuseIfMissing();
@@ -188,50 +193,52 @@ class Planner {
   /** Only an archive from a version that published no marks may be restored without a mark. */
   async #checkPredatesMarks(owner: ArchiveOwner | undefined): Promise<void> {
     if (owner?.marked === true || (await this.#marks.head()) !== undefined) {
-      this.#findings.lacks('its completeness marks (complete-*)');
+      this.#findings.addMissing('its completeness marks (complete-*)');
     } else if (owner?.needsMarks === true || owner?.sinceMs !== undefined) {
-      this.#findings.lacks(
+      this.#findings.addMissing(
         'a first completeness mark, which the control plane publishes once every group is archived',
       );
     }
   }
 
-  async #lastOf(group: number): Promise<number> {
-    const last = this.#archived.get(group) ?? (await this.#archive.lastHeld(group));
+  async #lastArchivedSlot(group: number): Promise<number> {
+    const last = this.#archived.get(group) ?? (await this.#archive.lastArchivedSlot(group));
     this.#archived.set(group, last);
     return last;
   }
 
-  async #checkHeld(groups: readonly number[]): Promise<void> {
+  async #checkArchived(groups: readonly number[]): Promise<void> {
     const upper = this.#bounds?.upper;
     if (upper === undefined) return;
-    for (const group of groups) await this.#lastOf(group);
+    for (const group of groups) await this.#lastArchivedSlot(group);
     const lost = protocol.missing(upper, this.#archived).filter((group) => groups.includes(group));
     if (lost.length === 0) return;
     for (const group of lost) {
       const [first, last] = [this.#archived.get(group)! + 1, upper.reach.get(group)];
-      this.#findings.lacks(`slots ${first} to ${last} of group ${group}`);
+      this.#findings.addMissing(`slots ${first} to ${last} of group ${group}`);
     }
-    this.#findings.suggest(await lastHeldMs(this.#marks, this.#atMs, this.#archived));
+    this.#findings.suggest(await lastRestorableMs(this.#marks, this.#atMs, this.#archived));
     this.#findings.refuseIfMissing();
   }
 
   async #groups(): Promise<{ groups: readonly GroupConfig[]; records: readonly number[] }> {
     const region = this.#region;
-    const at = new PlacedAt(
+    const finder = new PlacedGroupFinder(
       this.#archive,
-      (group) => this.#restorable(group),
-      (error) => this.#findings.damaged(error),
+      (group) => this.#restorableSlot(group),
+      (error) => this.#findings.addDamage(error),
     );
-    const { placed, records } = await at.find(region.groups.length);
+    const { placed, records } = await finder.find(region.groups.length);
     // If groups of tables were archived, the groups that hold their placement records cannot be
     // empty.
     for (const group of this.#bounds === undefined ? records : []) {
-      const isLost = (await this.#lastOf(group)) === 0;
-      if (isLost && (await this.#archive.hasGroupAfter(Math.max(group, placedAfter))))
-        this.#findings.lacks(`all of group ${group}, which says where tables are stored`);
+      const isLost = (await this.#lastArchivedSlot(group)) === 0;
+      if (isLost && (await this.#archive.hasGroupAfter(Math.max(group, configuredGroupsMax))))
+        this.#findings.addMissing(`all of group ${group}, which says where tables are stored`);
     }
-    const groups = [...region.groups, ...placed].map((each) => withoutLeavers(each, region.nodes));
+    const groups = [...region.groups, ...placed].map((each) =>
+      replaceLeavingMembers(each, region.nodes),
+    );
     return { groups, records };
   }
 
@@ -243,59 +250,60 @@ class Planner {
   async #findStart(group: number): Promise<number | undefined> {
     if (this.#bounds === undefined) return this.#unmarkedStart(group);
     const { lower = protocol.origin, upper } = this.#bounds;
-    const [least, most] = [lower.reach.get(group) ?? 0, upper.slots.get(group) ?? 0];
-    const isKnown = least === most || this.#atMs >= upper.atMs;
-    const byClock = isKnown ? most : await this.#archive.slotAt(group, this.#atMs);
+    const [lowest, highest] = [lower.reach.get(group) ?? 0, upper.slots.get(group) ?? 0];
+    const isKnown = lowest === highest || this.#atMs >= upper.atMs;
+    const byClock = isKnown ? highest : await this.#archive.slotAt(group, this.#atMs);
     return byClock === undefined ? undefined : protocol.bounded(group, byClock, { lower, upper });
   }
 
   async #unmarkedStart(group: number): Promise<number | undefined> {
     const slot = await this.#archive.slotAt(group, this.#atMs);
-    if (slot !== undefined || !(await this.#archive.isUntimed(group))) return slot;
+    if (slot !== undefined || !(await this.#archive.lacksTimestamps(group))) return slot;
     this.#findings.warn(
       'the archive is from a version without timestamps. Groups that have none were restored ' +
         'to their last archived write, even if that is later than the requested time.',
     );
-    return this.#lastOf(group);
+    return this.#lastArchivedSlot(group);
   }
 
   /**
    * The slot to which a group is restored. If the archive cannot rebuild it, records why and
    * returns 0.
    */
-  async #restorable(group: number): Promise<number> {
-    if (this.#bounds?.upper.reach.has(group) === false) await this.#unlisted(group, this.#bounds);
+  async #restorableSlot(group: number): Promise<number> {
+    if (this.#bounds?.upper.reach.has(group) === false)
+      await this.#handleUnlistedGroup(group, this.#bounds);
     const start = await this.#startOf(group);
-    const slot = Math.min(start ?? 0, await this.#lastOf(group));
+    const slot = Math.min(start ?? 0, await this.#lastArchivedSlot(group));
     if (start !== undefined && (await this.#archive.canBuild(group, slot))) return slot;
-    this.#findings.lacks(await this.#whyNot(group, start));
+    this.#findings.addMissing(await this.#describeMissing(group, start));
     return 0;
   }
 
   /** Handles a group that the upper mark does not list. */
-  async #unlisted(group: number, { lower, upper }: Bounds): Promise<void> {
+  async #handleUnlistedGroup(group: number, { lower, upper }: RestoreBounds): Promise<void> {
     // The group's table may have been deleted under a version that published no marks.
     const isBeforeMarks = lower === undefined && upper.previous === undefined;
-    if (isBeforeMarks && (await this.#lastOf(group)) > 0) {
+    if (isBeforeMarks && (await this.#lastArchivedSlot(group)) > 0) {
       this.#findings.warn(
         'the archive cannot prove that it has all of the tables that were deleted before its ' +
           'first completeness mark.',
       );
     } else {
-      this.#findings.lacks(
+      this.#findings.addMissing(
         `proof that it has all of group ${group}, which was being created or deleted`,
       );
     }
     this.#start.set(group, await this.#archive.slotAt(group, this.#atMs));
   }
 
-  async #whyNot(group: number, slot: number | undefined): Promise<string> {
-    const born = (await this.#archive.snapshots(group).births()).at(-1);
-    if (born !== undefined && born.slot <= (slot ?? 0))
+  async #describeMissing(group: number, slot: number | undefined): Promise<string> {
+    const birth = (await this.#archive.snapshots(group).births()).at(-1);
+    if (birth !== undefined && birth.slot <= (slot ?? 0))
       return `the base snapshot of group ${group} (triad scrub --mend takes a new one)`;
-    const sinceMs = born?.atMs ?? (await this.#archive.keptSinceMs(group));
+    const sinceMs = birth?.atMs ?? (await this.#archive.earliestRestoreMs(group));
     if (sinceMs !== undefined && sinceMs > this.#atMs)
-      return `the history of group ${group} before ${timeText(sinceMs)}, its earliest restorable time`;
+      return `the history of group ${group} before ${formatTime(sinceMs)}, its earliest restorable time`;
     return slot === undefined
       ? `timestamps for the entries of group ${group} around that time (choose a later one)`
       : `a snapshot of group ${group} from before that time (choose a later one)`;
@@ -304,7 +312,7 @@ class Planner {
   async #warnUnmarked(groups: readonly number[]): Promise<void> {
     const newestMs = await this.#newestMs(groups);
     if (this.#atMs === Infinity) this.#atMs = Math.max(0, newestMs);
-    const newest = newestMs > -Infinity ? ` Its newest write is from ${timeText(newestMs)}.` : '';
+    const newest = newestMs > -Infinity ? ` Its newest write is from ${formatTime(newestMs)}.` : '';
     this.#findings.warn(
       'the archive has no completeness mark for this time, so it cannot prove that every group ' +
         `is complete. Transactions and global indexes near its end may be inconsistent.${newest}`,
@@ -316,36 +324,38 @@ class Planner {
    * Extends the cut until its transactions are consistent, and finds the index updates to queue
    * again.
    */
-  async #consistent(restored: Slots): Promise<Pick<RestorePlan, 'slots' | 'requeued'>> {
+  async #makeConsistent(restored: Slots): Promise<Pick<RestorePlan, 'slots' | 'requeued'>> {
     const start = new Map(restored);
     // Groups that were created or deleted around that time take part in transactions too.
     for (const group of this.#bounds?.upper.reach.keys() ?? [])
       if (!start.has(group)) start.set(group, (await this.#startOf(group)) ?? 0);
     if (this.#bounds !== undefined && protocol.isSettled(start, this.#bounds.upper))
       return { slots: restored, requeued: [] };
-    const window = await this.#read(start, restored);
+    const window = await this.#readWindow(start, restored);
     const cut = protocol.closed(start, window.transactions);
     for (const [group, slot] of cut) {
       if (restored.has(group) || slot === start.get(group)) continue;
-      this.#findings.lacks(`a consistent state of group ${group}, which was being created then`);
+      this.#findings.addMissing(
+        `a consistent state of group ${group}, which was being created then`,
+      );
     }
     const slots = new Map([...cut].filter(([group]) => restored.has(group)));
     return { slots, requeued: window.updates.filter((step) => protocol.isRequeued(step, cut)) };
   }
 
-  async #read(start: Slots, restored: Slots): Promise<LogWindow> {
+  async #readWindow(start: Slots, restored: Slots): Promise<LogWindow> {
     const window = new LogWindow(this.#archive);
-    const { lower, upper, warning } = await this.#window(start);
+    const { lower, upper, warning } = await this.#windowMarks(start);
     const hidden: number[] = [];
     for (const group of start.keys()) {
       const { after, last } = protocol.window(group, { lower, upper });
       if (last <= after) continue;
-      const until = Math.min(last, await this.#lastOf(group));
-      const from = Math.max(after, await this.#archive.logBegins(group, until));
+      const until = Math.min(last, await this.#lastArchivedSlot(group));
+      const from = Math.max(after, await this.#archive.logBaseSlot(group, until));
       if (from > after) hidden.push(group);
       await window.read(group, from, until).catch((error: unknown) => {
         // An archive without marks guarantees nothing beyond the cut itself.
-        if (this.#bounds !== undefined) this.#findings.damaged(error);
+        if (this.#bounds !== undefined) this.#findings.addDamage(error);
         else if (!(error instanceof ArchiveDamaged)) throw error;
       });
     }
@@ -361,9 +371,9 @@ class Planner {
   async #checkHidden(groups: readonly number[], restored: Slots): Promise<void> {
     for (const group of groups) {
       const births = await this.#archive.snapshots(group).births();
-      const born = births.find(({ slot }) => slot === restored.get(group));
-      if (born !== undefined && born.atMs > this.#atMs)
-        this.#findings.lacks(`the history of group ${group} before ${timeText(born.atMs)}`);
+      const birth = births.find(({ slot }) => slot === restored.get(group));
+      if (birth !== undefined && birth.atMs > this.#atMs)
+        this.#findings.addMissing(`the history of group ${group} before ${formatTime(birth.atMs)}`);
       this.#findings.warn(
         `the archive of group ${group} begins within seconds of this time, after a split or a ` +
           "loss. Its transactions and index updates from then are aligned by the nodes' clocks alone.",
@@ -375,7 +385,7 @@ class Planner {
    * The marks around the cut. If none is near enough, slots that are chosen by timestamp replace
    * them.
    */
-  async #window(start: Slots): Promise<{ lower: Mark; upper: Mark; warning?: string }> {
+  async #windowMarks(start: Slots): Promise<{ lower: Mark; upper: Mark; warning?: string }> {
     const byClock = async (offsetMs: number): Promise<Mark> => {
       const slots = new Map<number, number>();
       for (const [group, slot] of start) {

@@ -8,14 +8,14 @@ import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import { writeIdentity } from '../../storage/identity.ts';
 import { placement } from '../../storage/placement.ts';
-import { bornWith } from '../region/formats.ts';
+import { newRegionFormats } from '../region/formats.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { beginningsOf } from '../region/terms.ts';
+import { initialMemberships } from '../region/handshakeInfo.ts';
 import type { FilledNode } from './filledNode.ts';
-import { GroupFilling } from './groupFilling.ts';
+import { GroupRestorer } from './groupRestorer.ts';
 import { RequeuedUpdates } from './requeuedUpdates.ts';
 import { RestoredRanges } from './restoredRanges.ts';
-import { timeText } from './restoreFindings.ts';
+import { formatTime } from './restoreFindings.ts';
 import type { RestorePlan } from './restorePlan.ts';
 
 export interface RestoreTarget {
@@ -25,7 +25,7 @@ export interface RestoreTarget {
   readonly from: ObjectStore;
   /** The new region's archive, which must be empty. */
   readonly to: ObjectStore;
-  /** The new region's history ID; see `newHistory`. */
+  /** The new region's history ID; see `newHistoryId`. */
   readonly history: string;
   /** Opens an empty node. The restore closes it. */
   readonly open: (node: string) => Promise<FilledNode>;
@@ -38,7 +38,7 @@ export interface RestoredGroup {
   readonly slot: number;
 }
 
-export interface Restored {
+export interface RestoreResult {
   /** The time to which the region was restored. */
   readonly atMs: number;
   /**
@@ -55,7 +55,10 @@ export interface Restored {
 }
 
 /** Throws RestoreRefused if the archive turns out to be damaged; the caller discards the target. */
-export async function restoreRegion(plan: RestorePlan, target: RestoreTarget): Promise<Restored> {
+export async function restoreRegion(
+  plan: RestorePlan,
+  target: RestoreTarget,
+): Promise<RestoreResult> {
   const { atMs, findings } = plan;
   const { history } = target;
   const region = { ...target.region, groups: plan.groups.slice(0, target.region.groups.length) };
@@ -66,8 +69,16 @@ export async function restoreRegion(plan: RestorePlan, target: RestoreTarget): P
   try {
     for (const { id } of region.nodes) nodes.set(id, await target.open(id));
     for (const group of plan.groups) {
-      const filling = new GroupFilling(group, { from, to, nodes, ranges, updates, findings, atMs });
-      const slot = await filling.fill(plan.slots.get(group.number) ?? 0);
+      const restorer = new GroupRestorer(group, {
+        from,
+        to,
+        nodes,
+        ranges,
+        updates,
+        findings,
+        atMs,
+      });
+      const slot = await restorer.restore(plan.slots.get(group.number) ?? 0);
       groups.push({ group: group.number, slot });
       target.progress?.(group.number);
     }
@@ -75,9 +86,9 @@ export async function restoreRegion(plan: RestorePlan, target: RestoreTarget): P
     for (const node of nodes.values()) await node.close();
   }
   const isWhole = plan.slots.size === plan.groups.length;
-  for (const each of isWhole ? ranges.halfSplit() : []) {
-    findings.lacks(
-      `both halves of a split among groups ${each.join(', ')} at ${timeText(atMs)} (choose a ` +
+  for (const each of isWhole ? ranges.incompleteSplits() : []) {
+    findings.addMissing(
+      `both halves of a split among groups ${each.join(', ')} at ${formatTime(atMs)} (choose a ` +
         'time a few seconds earlier or later)',
     );
   }
@@ -85,14 +96,14 @@ export async function restoreRegion(plan: RestorePlan, target: RestoreTarget): P
   const slots = new Map(groups.map(({ group, slot }) => [group, slot]));
   const { sinceMs } = (await from.owner()) ?? {};
   await new CompleteMarks(target.to).add({ slots, reach: slots, atMs, reachMs: atMs });
-  await to.own({ region: region.region, history, marked: true, ...(sinceMs && { sinceMs }) });
+  await to.setOwner({ region: region.region, history, marked: true, ...(sinceMs && { sinceMs }) });
   const identity = {
     region: region.region,
     history,
     placement,
     grantMs: 0,
-    formats: bornWith,
-    groups: beginningsOf(region.groups),
+    formats: newRegionFormats,
+    groups: initialMemberships(region.groups),
     bears: plan.groups.length > region.groups.length,
   };
   for (const [node, { disk }] of nodes) await writeIdentity(disk, { ...identity, node });

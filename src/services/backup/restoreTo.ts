@@ -4,67 +4,71 @@
  */
 import { join } from 'node:path';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
-import { newHistory } from '../../storage/identity.ts';
+import { newHistoryId } from '../../storage/identity.ts';
 import { replaceFile } from '../../storage/wholeFile.ts';
-import { realDisk } from '../../world/disk.ts';
+import { realDisk } from '../../platform/disk.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
 import { BadConfig, readRegion } from '../region/regionConfig.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
-import { filling } from './backup.ts';
+import { fillEmptyFolder } from './backup.ts';
 import { copyItems, FilledNode } from './filledNode.ts';
 import { regionFile } from './parts.ts';
-import { placeOf } from './restore.ts';
+import { newArchiveLocation } from './restore.ts';
 import { planRestore } from './restorePlan.ts';
 import type { RestorePlan, RestoreRequest } from './restorePlan.ts';
 import { restoreRegion } from './restoreRegion.ts';
-import type { Restored } from './restoreRegion.ts';
+import type { RestoreResult } from './restoreRegion.ts';
 
 export interface RestoreToOptions extends RestoreRequest {
   /** The source region's folder, or any other folder with its `region.json`. */
   readonly from: string;
   readonly data: string;
   /** Assigns the new region's listen addresses. */
-  readonly placed: (region: RegionConfig) => Promise<RegionConfig>;
+  readonly assignAddresses: (region: RegionConfig) => Promise<RegionConfig>;
   readonly progress?: (group: number) => void;
 }
 
-export async function restoreTo(o: RestoreToOptions): Promise<Restored> {
-  const region = await readRegion(regionFile(o.from));
+export async function restoreTo(options: RestoreToOptions): Promise<RestoreResult> {
+  const region = await readRegion(regionFile(options.from));
   if (region.archive === undefined) {
     throw new BadConfig(
-      `${regionFile(o.from)} configures no archive: there is nothing to restore from`,
+      `${regionFile(options.from)} configures no archive: there is nothing to restore from`,
     );
   }
   const from = await archiveStore(region.archive);
   try {
-    const plan = await planRestore(from, region, o);
-    return await filling(o.data, () => make(plan, { region, from }, o));
+    const plan = await planRestore(from, region, options);
+    return await fillEmptyFolder(options.data, () => writeRegion(plan, { region, from }, options));
   } finally {
     from.close?.();
   }
 }
 
-async function make(
+async function writeRegion(
   plan: RestorePlan,
   source: { readonly region: RegionConfig; readonly from: ObjectStore },
-  { data, progress, placed }: RestoreToOptions,
-): Promise<Restored> {
-  const history = newHistory();
-  const place = placeOf(source.region.archive!, history);
+  { data, progress, assignAddresses }: RestoreToOptions,
+): Promise<RestoreResult> {
+  const history = newHistoryId();
+  const archiveLocation = newArchiveLocation(source.region.archive!, history);
   const to = await archiveStore(
-    place.kind === 'directory' ? { ...place, path: join(data, place.path) } : place,
+    archiveLocation.kind === 'directory'
+      ? { ...archiveLocation, path: join(data, archiveLocation.path) }
+      : archiveLocation,
   );
-  const twins = twinsOf(source.region.nodes, plan.groups);
-  const open = (id: string): Promise<FilledNode> => FilledNode.open(join(data, id), !twins.has(id));
+  const copySources = findCopySources(source.region.nodes, plan.groups);
+  const open = (id: string): Promise<FilledNode> =>
+    FilledNode.open(join(data, id), !copySources.has(id));
   const target = { ...source, to, history, open, progress };
   const restored = await restoreRegion(plan, target).finally(() => to.close?.());
-  for (const [twin, of] of twins) await copyItems(join(data, of), join(data, twin));
+  for (const [node, sourceNode] of copySources)
+    await copyItems(join(data, sourceNode), join(data, node));
   // The config is written last, because without it the folder is not a region.
   const disk = await realDisk(data);
   // Drop the Kinesis settings: the source region may still run, and its consumers must not receive
   // changes to the copy.
-  const { kinesis: _, ...config } = await placed(restored.region);
-  const text = JSON.stringify({ ...config, archive: place }, null, 2);
+  const { kinesis: _, ...config } = await assignAddresses(restored.region);
+  const text = JSON.stringify({ ...config, archive: archiveLocation }, null, 2);
   await replaceFile(disk, 'region.json', Buffer.from(`${text}\n`));
   await disk.syncFolder();
   return restored;
@@ -74,19 +78,19 @@ async function make(
  * Maps each node that stores the same groups as an earlier node to that node, whose items it can
  * copy.
  */
-function twinsOf(
+function findCopySources(
   nodes: RegionConfig['nodes'],
   groups: readonly GroupConfig[],
 ): ReadonlyMap<string, string> {
-  const firsts = new Map<string, string>();
-  const twins = new Map<string, string>();
+  const firstNodeByGroups = new Map<string, string>();
+  const copySources = new Map<string, string>();
   for (const { id } of nodes) {
-    const held = groups.flatMap(({ number, members }) => {
+    const storedGroups = groups.flatMap(({ number, members }) => {
       return members.some(({ node, role }) => node === id && role === 'storage') ? [number] : [];
     });
-    const first = firsts.get(held.join());
-    if (first === undefined) firsts.set(held.join(), id);
-    else twins.set(id, first);
+    const first = firstNodeByGroups.get(storedGroups.join());
+    if (first === undefined) firstNodeByGroups.set(storedGroups.join(), id);
+    else copySources.set(id, first);
   }
-  return twins;
+  return copySources;
 }

@@ -19,7 +19,7 @@ async function* ownItems(items: AsyncIterable<Item>, range: Range): AsyncGenerat
     if (isWithin(range, Buffer.from(item.key).toString('latin1'))) yield item;
 }
 
-export function rangeIn(store: ItemStore, group: number): Range | undefined {
+export function readGroupRange(store: ItemStore, group: number): Range | undefined {
   const text = store.get(group, Buffer.from(rangeKey));
   return text && readRange(Buffer.from(text).toString());
 }
@@ -31,11 +31,11 @@ export class RestoredRanges {
    * Records the range of a group whose log has been applied. Returns a filter that keeps only the
    * items in that range, or undefined if the group owns all its items.
    */
-  note(
+  recordRange(
     store: ItemStore,
     group: number,
   ): ((items: AsyncIterable<Item>) => AsyncIterable<Item>) | undefined {
-    const range = rangeIn(store, group);
+    const range = readGroupRange(store, group);
     if (range === undefined) return undefined;
     this.#tables.set(range.table, [...(this.#tables.get(range.table) ?? []), range]);
     return range.generation === 1 ? undefined : (items) => ownItems(items, range);
@@ -45,7 +45,7 @@ export class RestoredRanges {
    * The groups of each table whose split is incomplete: parent and child disagree about their
    * ranges.
    */
-  halfSplit(): readonly (readonly number[])[] {
+  incompleteSplits(): readonly (readonly number[])[] {
     return [...this.#tables.values()].flatMap((ranges) => {
       const owners = ranges.toSorted((a, b) => (a.from < b.from ? -1 : 1));
       const hasSplit = ranges.some(({ generation }) => generation > 1);

@@ -7,12 +7,12 @@
  * - A read returns exactly what was written, or fails.
  */
 import { attributesBytes } from '../../item/size.ts';
-import { readStored } from '../../item/storedText.ts';
+import { decodeStoredItem } from '../../item/storedText.ts';
 import { ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
 import type { FileKind } from '../../storage/fileFormat.ts';
 import { openJson, sealJson } from '../../storage/sealedJson.ts';
-import { randomName } from '../../world/random.ts';
+import { randomName } from '../../platform/random.ts';
 
 const kind: FileKind = { magic: 'triadtbk', format: 1 };
 const partLength = 1 << 20;
@@ -21,9 +21,9 @@ export const backupsPrefix = 'table-backup';
 const listPrefix = `${backupsPrefix}-list-`;
 const partsPrefix = (id: string): string => `${backupsPrefix}-part-${id}-`;
 /** The prefix of a marker object that exists while a backup is being removed. */
-const leavingPrefix = `${backupsPrefix}-leaving-`;
+const removalMarkerPrefix = `${backupsPrefix}-leaving-`;
 
-export interface Content {
+export interface BackupContent {
   /** The names of the objects that hold the items. */
   readonly parts: readonly string[];
   readonly items: number;
@@ -31,7 +31,7 @@ export interface Content {
 }
 
 /** Stores JSON values as archive objects, each with a checksum. */
-export class SealedObjects {
+export class ChecksummedObjects {
   readonly #store: ObjectStore;
 
   constructor(store: ObjectStore) {
@@ -57,25 +57,25 @@ export class SealedObjects {
   }
 }
 
-/** `Facts` is the metadata that is stored with each backup. */
-export class TableBackups<Facts extends { readonly id: string }> {
+/** `Metadata` is the metadata that is stored with each backup. */
+export class TableBackups<Metadata extends { readonly id: string }> {
   readonly #store: ObjectStore;
-  readonly #objects: SealedObjects;
+  readonly #objects: ChecksummedObjects;
 
   constructor(store: ObjectStore) {
     this.#store = store;
-    this.#objects = new SealedObjects(store);
+    this.#objects = new ChecksummedObjects(store);
   }
 
   /**
    * Writes items in their stored text form. The backup exists only once `list` has published it.
    */
-  async write(id: string, texts: AsyncIterable<string>): Promise<Content> {
+  async write(id: string, texts: AsyncIterable<string>): Promise<BackupContent> {
     // The name is random because another endpoint may be writing the same backup.
     const prefix = partsPrefix(id) + randomName();
     const content = { parts: [] as string[], items: 0, bytes: 0 };
     let [part, length]: [string[], number] = [[], 0];
-    const end = async (): Promise<void> => {
+    const flushPart = async (): Promise<void> => {
       const name = `${prefix}-${content.parts.length}`;
       await this.#objects.put(name, part);
       content.parts.push(name);
@@ -84,19 +84,19 @@ export class TableBackups<Facts extends { readonly id: string }> {
     for await (const text of texts) {
       part.push(text);
       content.items += 1;
-      content.bytes += attributesBytes(readStored(text));
-      if ((length += text.length) >= partLength) await end();
+      content.bytes += attributesBytes(decodeStoredItem(text));
+      if ((length += text.length) >= partLength) await flushPart();
     }
-    if (part.length > 0) await end();
+    if (part.length > 0) await flushPart();
     return content;
   }
 
-  list(backup: Facts & Content): Promise<void> {
+  publish(backup: Metadata & BackupContent): Promise<void> {
     return this.#objects.put(listPrefix + backup.id, backup);
   }
 
   /** Deletes parts that were written but will never be listed. */
-  async discard({ parts }: Content): Promise<void> {
+  async discard({ parts }: BackupContent): Promise<void> {
     for (const name of parts) await this.#store.delete(name);
   }
 
@@ -110,7 +110,7 @@ export class TableBackups<Facts extends { readonly id: string }> {
   }
 
   /** Throws `ArchiveDamaged`. */
-  find(id: string): Promise<(Facts & Content) | undefined> {
+  find(id: string): Promise<(Metadata & BackupContent) | undefined> {
     return this.#objects.get(listPrefix + id);
   }
 
@@ -129,20 +129,20 @@ export class TableBackups<Facts extends { readonly id: string }> {
   async remove(id: string): Promise<void> {
     // Ignore a failure to write the marker: a full archive has no space for it, yet needs the
     // removal most.
-    await this.#objects.put(leavingPrefix + id, { id }).catch(() => undefined);
+    await this.#objects.put(removalMarkerPrefix + id, { id }).catch(() => undefined);
     await this.#store.delete(listPrefix + id);
     await this.removeParts(id);
-    await this.#store.delete(leavingPrefix + id);
+    await this.#store.delete(removalMarkerPrefix + id);
   }
 
   /**
    * Finishes interrupted removals. Unlisted parts without a marker are left alone, because another
    * endpoint may still be writing them.
    */
-  async removeLeft(failed: (error: unknown) => void): Promise<void> {
-    for (const name of await this.#store.list(leavingPrefix)) {
-      const id = name.slice(leavingPrefix.length);
-      if (!(await this.isListed(id))) await this.remove(id).catch(failed);
+  async finishInterruptedRemovals(onError: (error: unknown) => void): Promise<void> {
+    for (const name of await this.#store.list(removalMarkerPrefix)) {
+      const id = name.slice(removalMarkerPrefix.length);
+      if (!(await this.isListed(id))) await this.remove(id).catch(onError);
     }
   }
 

@@ -9,11 +9,11 @@ import type { Group } from '../../protocol/streams.ts';
 import { Archive, ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { Scratch } from '../../storage/items/scratchEngine.ts';
 import { RebuiltCopy } from '../../storage/log/rebuild.ts';
-import { inTable } from '../../storage/placement.ts';
-import { writesOf } from '../node/archiving/archivedCommand.ts';
+import { keyInTable } from '../../storage/placement.ts';
+import { archivedItemWrites } from '../node/archiving/archivedCommand.ts';
 import type { ArchiveAccess } from './archiveAccess.ts';
 
-export interface Point {
+export interface TableRestorePoint {
   /** The table's ID. */
   readonly table: string;
   /** The groups with which the table was created. */
@@ -27,7 +27,7 @@ export interface Point {
   readonly atMs?: number;
 }
 
-export interface HeldItem {
+export interface KeyedItem {
   /** The index of the root from which the item's group descends. */
   readonly root: number;
   readonly key: Uint8Array;
@@ -41,8 +41,8 @@ export interface WriteTimes {
 }
 
 /** Creates the error for data that the archive has lost, for which a retry is pointless. */
-export const lost = (why: string): Error => new ArchiveDamaged(why);
-export const isLost = (error: unknown): boolean => error instanceof ArchiveDamaged;
+export const archiveLossError = (reason: string): Error => new ArchiveDamaged(reason);
+export const isArchiveLoss = (error: unknown): boolean => error instanceof ArchiveDamaged;
 
 export class TableHistory {
   readonly #archive: Archive;
@@ -57,7 +57,7 @@ export class TableHistory {
    * Whether the archive has reached a point. It lags by a few seconds, and the timestamps of its
    * last segment may arrive only with the next segment.
    */
-  async reaches({ slots }: Point): Promise<boolean> {
+  async hasArchived({ slots }: TableRestorePoint): Promise<boolean> {
     for (const [group, slot] of Object.entries(slots))
       if (((await this.#archive.slotAt(Number(group), Infinity)) ?? 0) < slot) return false;
     return true;
@@ -67,14 +67,14 @@ export class TableHistory {
    * The first slot of a group's archive. A split's child is archived only from shortly after the
    * split.
    */
-  async #bornAt(group: number): Promise<number> {
+  async #firstSlot(group: number): Promise<number> {
     return (await this.#archive.snapshots(group).births()).at(-1)?.slot ?? 0;
   }
 
-  async #slotOf(group: number, { slots, atMs }: Point): Promise<number> {
+  async #slotOf(group: number, { slots, atMs }: TableRestorePoint): Promise<number> {
     const slot =
       atMs === undefined
-        ? Math.max(slots[group] ?? 0, await this.#bornAt(group))
+        ? Math.max(slots[group] ?? 0, await this.#firstSlot(group))
         : await this.#archive.slotAt(group, atMs);
     if (slot === undefined)
       throw new ArchiveDamaged(`the archive cannot restore group ${group} to that time`);
@@ -85,7 +85,7 @@ export class TableHistory {
    * Whether the archive can restore a table to a time, as far as is known so far. `groups` lists
    * all of the table's current groups.
    */
-  async tells(groups: readonly Group[], atMs: number): Promise<boolean> {
+  async canRestoreTo(groups: readonly Group[], atMs: number): Promise<boolean> {
     if (atMs < ((await this.#archive.owner())?.sinceMs ?? 0)) return false;
     const slots = new Map<Group, number>();
     for (const each of groups) {
@@ -104,12 +104,12 @@ export class TableHistory {
   /**
    * Yields the items' stored texts. Throws `ArchiveDamaged` if they are permanently unavailable.
    */
-  async *items(point: Point, signal: AbortSignal): AsyncGenerator<string> {
-    for await (const { text } of this.held(point, signal)) yield text;
+  async *items(point: TableRestorePoint, signal: AbortSignal): AsyncGenerator<string> {
+    for await (const { text } of this.keyedItems(point, signal)) yield text;
   }
 
   /** Yields the items with their keys, ordered by root and then by key. */
-  async *held(point: Point, signal: AbortSignal): AsyncGenerator<HeldItem> {
+  async *keyedItems(point: TableRestorePoint, signal: AbortSignal): AsyncGenerator<KeyedItem> {
     const { engine, close } = await this.#scratch();
     try {
       for (const [root, first] of point.roots.entries())
@@ -120,11 +120,11 @@ export class TableHistory {
           const copy: RebuiltCopy = new RebuiltCopy(this.#archive, engine, {
             group,
             upTo,
-            writesOf,
+            writesOf: archivedItemWrites,
             signal,
           });
           await copy.build();
-          for await (const { key, value } of copy.under(inTable('', point.table)))
+          for await (const { key, value } of copy.itemsWithPrefix(keyInTable('', point.table)))
             yield { root, key, text: Buffer.from(value).toString() };
           await copy.close();
           group = copy.range?.child?.group;
@@ -140,17 +140,17 @@ export class TableHistory {
    */
   async *#writes(
     group: number,
-    point: Required<Point>,
+    point: Required<TableRestorePoint>,
     fromMs: number,
   ): AsyncGenerator<readonly { readonly key: Buffer; readonly atMs: number }[]> {
-    const prefix = Buffer.from(inTable('', point.table));
-    const after = (await this.#archive.slotAt(group, fromMs)) ?? (await this.#bornAt(group));
+    const prefix = Buffer.from(keyInTable('', point.table));
+    const after = (await this.#archive.slotAt(group, fromMs)) ?? (await this.#firstSlot(group));
     const upTo = (await this.#archive.slotAt(group, point.atMs)) ?? 0;
     if (upTo <= after) return;
     for await (const { entries, marks } of this.#archive.parts(group, after + 1, upTo))
       yield entries.flatMap((entry) => {
         const { atMs } = marks.find(({ slot }) => slot >= entry.slot) ?? marks.at(-1) ?? point;
-        return writesOf(entry)
+        return archivedItemWrites(entry)
           .filter(({ key }) => prefix.equals(key.subarray(0, prefix.length)))
           .map(({ key }) => ({ key: Buffer.from(key), atMs }));
       });
@@ -158,7 +158,7 @@ export class TableHistory {
 
   /** Indexes, in a temporary folder, the time of each item's last write after `fromMs`. */
   async writeTimes(
-    point: Required<Point>,
+    point: Required<TableRestorePoint>,
     fromMs: number,
     signal: AbortSignal,
   ): Promise<WriteTimes> {

@@ -6,135 +6,157 @@
  */
 import type { Logger } from 'pino';
 import { program } from '../region/formats.ts';
-import { realClock, wallMs } from '../../world/clock.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import { securedWire } from '../../world/wire.ts';
-import type { Address } from '../../world/wire.ts';
+import { realClock, wallMs } from '../../platform/clock.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { securedWire } from '../../platform/wire.ts';
+import type { Address } from '../../platform/wire.ts';
 import { consumptionPage } from '../admission/consumption.ts';
 import { Availability } from '../availability/availability.ts';
 import { reportsPage } from '../availability/report.ts';
 import { ArchiveMarker } from './archiveMarker.ts';
-import { GroupWrites } from './groupWrites.ts';
-import { Consumers } from './consumers.ts';
+import { GroupWriteRates } from './groupWrites.ts';
+import { ConsumptionMonitor } from './consumers.ts';
 import { controlMetrics } from './controlMetrics.ts';
-import { certificateLeftMs, keysHealth } from '../region/certificates.ts';
-import { dateAt, fetchPage, keptAgents } from '../region/fetchPage.ts';
+import { certificateLeftMs, keysHealth } from '../region/certificateHealth.ts';
+import { fetchServerTime, fetchPage, createKeepAliveAgents } from '../region/fetchPage.ts';
 import type { Agents, FetchOptions } from '../region/fetchPage.ts';
-import { EndedArchives } from './endedArchives.ts';
+import { ArchiveCleaner } from './endedArchives.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
-import { usualBackupDays } from '../node/archiving/archiving.ts';
+import { defaultBackupDays } from '../node/archiving/createArchiver.ts';
 import { Healer } from './healer.ts';
 import type { HealerOptions } from './healer.ts';
-import { accessPage, clientKeyFile } from '../region/clientKeys.ts';
+import { accessKeysPath, clientKeyFile } from '../region/clientKeys.ts';
 import { jsonPage, startHttpServer } from '../region/httpServer.ts';
-import type { PageMaker } from '../region/httpServer.ts';
+import type { GetHandler } from '../region/httpServer.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { zonesOf } from '../region/regionFaults.ts';
-import { nodeStatuses, withoutLeft } from '../node/status/nodeStatus.ts';
+import { zonesOf } from '../region/configValidation.ts';
+import { fetchNodeStatuses, withoutDepartedNodes } from '../node/status/nodeStatus.ts';
 import { spacePage } from '../node/status/nodePages.ts';
-import type { Space } from '../../world/freeSpace.ts';
+import type { Space } from '../../platform/freeSpace.ts';
 import { operatorsPage } from './page/operatorsPage.ts';
-import { overviewPage, Overviews } from './page/overview.ts';
-import { Placing } from './placing.ts';
-import { NodeAsks } from './nodeAsks.ts';
+import { overviewPage, OverviewCache } from './page/overview.ts';
+import { GroupPlacer } from './groupPlacer.ts';
+import { NodeControlClient } from './nodeControlClient.ts';
 import { Splitter } from './splitter.ts';
-import { Splitting, usualSplitBytes } from './splitting.ts';
+import { AutoSplitter, defaultSplitBytes } from './autoSplitter.ts';
 import { ItemClient } from '../requests/itemClient.ts';
-import { portsFree } from '../region/portsFree.ts';
+import { checkPortsFree } from '../region/portCheck.ts';
 import { connect } from '../requests/client.ts';
-import { regionTime } from '../requests/regionTime.ts';
+import { createRegionClock } from '../requests/regionTime.ts';
 import { regionStatus } from './regionStatus.ts';
 import type { RegionStatus } from './regionStatus.ts';
 import { archiveStatus } from './storageStatus.ts';
 import { instanceStatuses, tableStatuses } from './tableStatus.ts';
 import { scrub } from '../scrub/scrub.ts';
-import type { SeenArchive } from '../scrub/scrub.ts';
-import { dayMs, Scrubbing } from '../scrub/scrubbing.ts';
+import type { ArchiveCheckpoint } from '../scrub/scrub.ts';
+import { dayMs, ScrubScheduler } from '../scrub/scrubScheduler.ts';
 
-interface Control {
+interface ControlPlane {
   close(): Promise<void>;
 }
 
 /** A node that takes longer is shown as down, so that it cannot delay the region's status. */
-const nodeAskMs = 500;
+const nodeStatusTimeoutMs = 500;
 const hourMs = 3_600_000;
 
 /**
  * Returns a fetch function for polling. It caches pages by ETag, so that unchanged ones are not
  * sent again.
  */
-function fetchKept(agents: Agents, keys: KeyRing | undefined): HealerOptions['fetchPage'] {
-  const kept: FetchOptions['kept'] = new Map();
-  return (address, path) => fetchPage(address, path, { agents, keys, kept });
+function createCachingFetch(agents: Agents, keys: KeyRing | undefined): HealerOptions['fetchPage'] {
+  const cache: FetchOptions['cache'] = new Map();
+  return (address, path) => fetchPage(address, path, { agents, keys, cache });
 }
 
-function scrubbingOf(
+function startScrubbing(
   region: () => RegionConfig,
   logger: Logger,
   keys: KeyRing | undefined,
-): Scrubbing {
+): ScrubScheduler {
   const { scrubHours, archive } = region();
-  const seen = new Map<number, SeenArchive>();
-  const unsaved = (group: number, err: unknown): void =>
+  const seenArchives = new Map<number, ArchiveCheckpoint>();
+  const onSnapshotFailed = (group: number, err: unknown): void =>
     logger.warn({ group, err }, 'cannot archive a snapshot of a group; the next scrub will retry');
-  return new Scrubbing({
+  return new ScrubScheduler({
     groups: () => region().groups.map(({ number }) => number),
     everyMs: scrubHours === undefined ? dayMs : scrubHours * hourMs,
     clock: realClock,
     wallMs,
-    archives: archive !== undefined,
+    hasArchive: archive !== undefined,
     scrubGroup: async (group, signal) =>
-      (await scrub({ region: region(), groups: [group], signal, keys, seen, unsaved })).groups[0]!,
-    found: (group, told) => logger.error({ group, told }, 'replicas of a group differ'),
-    failed: (group, err) => logger.warn({ group, err }, 'scrub failed; will retry'),
+      (
+        await scrub({
+          region: region(),
+          groups: [group],
+          signal,
+          keys,
+          checkpoints: seenArchives,
+          onSaveFailed: onSnapshotFailed,
+        })
+      ).groups[0]!,
+    onFinding: (group, differences) =>
+      logger.error({ group, told: differences }, 'replicas of a group differ'),
+    onFailure: (group, err) => logger.warn({ group, err }, 'scrub failed; will retry'),
   });
 }
 
 /** Starts creating and dropping the groups of tables. The result owns the client and closes it. */
-function placingOf(
+function startGroupPlacer(
   region: RegionConfig,
   logger: Logger,
-  o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
-): Placing {
-  const wire = securedWire(o.keys);
+  options: { readonly keys: KeyRing | undefined; readonly fetchCached: HealerOptions['fetchPage'] },
+): GroupPlacer {
+  const wire = securedWire(options.keys);
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { region: region.region, wire });
-  return new Placing({
+  return new GroupPlacer({
     region,
     wire,
     logger,
     clock: realClock,
     client,
-    statuses: () => nodeStatuses(region, o.keys, o.fetchLast),
+    statuses: () => fetchNodeStatuses(region, options.keys, options.fetchCached),
   });
 }
 
-function splittingOf(
+function startAutoSplitter(
   region: RegionConfig,
   logger: Logger,
-  o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
+  options: { readonly keys: KeyRing | undefined; readonly fetchCached: HealerOptions['fetchPage'] },
 ): {
-  readonly tables: Splitting['tables'];
-  readonly bytesOf: Splitting['bytesOf'];
-  readonly consumers: Consumers;
+  readonly tables: AutoSplitter['tables'];
+  readonly bytesOf: AutoSplitter['bytesOf'];
+  readonly consumers: ConsumptionMonitor;
   close(): Promise<void>;
 } {
-  const to = { region, wire: securedWire(o.keys), clock: realClock };
-  const client = connect(region.nodes, region.groups.length, { ...to, region: region.region });
+  const connection = { region, wire: securedWire(options.keys), clock: realClock };
+  const client = connect(region.nodes, region.groups.length, {
+    ...connection,
+    region: region.region,
+  });
   const items = new ItemClient(client, region.groups.length);
-  const nodes = new NodeAsks(to);
-  const statuses = async () => withoutLeft(region, await nodeStatuses(region, o.keys, o.fetchLast));
+  const nodes = new NodeControlClient(connection);
+  const statuses = async () =>
+    withoutDepartedNodes(
+      region,
+      await fetchNodeStatuses(region, options.keys, options.fetchCached),
+    );
   const splitter = new Splitter({ items, nodes, statuses, clock: realClock });
-  const enough = region.splitBytes ?? usualSplitBytes;
-  const autoSplitter = new Splitting({ items, splitter, enough, logger, clock: realClock });
+  const splitBytes = region.splitBytes ?? defaultSplitBytes;
+  const autoSplitter = new AutoSplitter({ items, splitter, splitBytes, logger, clock: realClock });
   return {
     get tables() {
       return autoSplitter.tables;
     },
     // The in-memory engine cannot estimate sizes.
     bytesOf: (table, group) => (region.inMemory ? undefined : autoSplitter.bytesOf(table, group)),
-    consumers: new Consumers({ region, items, clock: realClock, fetchPage: o.fetchLast }),
+    consumers: new ConsumptionMonitor({
+      region,
+      items,
+      clock: realClock,
+      fetchPage: options.fetchCached,
+    }),
     async close() {
       client.close();
       nodes.close();
@@ -143,49 +165,55 @@ function splittingOf(
   };
 }
 
-function endedOf(
+function startArchiveCleaner(
   region: RegionConfig,
   logger: Logger,
-  { keys, placer }: Pick<Shown, 'keys'> & { readonly placer: Placing },
-): EndedArchives | undefined {
-  const { archive, control: own, backupDays = usualBackupDays } = region;
+  { keys, placer }: Pick<StatusSources, 'keys'> & { readonly placer: GroupPlacer },
+): ArchiveCleaner | undefined {
+  const { archive, control: controlAddress, backupDays = defaultBackupDays } = region;
   if (archive === undefined) return undefined;
-  return new EndedArchives({
+  return new ArchiveCleaner({
     store: () => archiveStore(archive),
-    there: () => placer.there,
+    existingGroups: () => placer.existingGroups,
     keepMs: backupDays * dayMs,
-    regionMs: regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) }),
+    regionMs: createRegionClock({
+      region,
+      own: controlAddress,
+      clock: realClock,
+      fetchTime: (at) => fetchServerTime(at, { keys }),
+    }),
     clock: realClock,
     nowMs: wallMs,
     logger,
   });
 }
 
-async function markerOf(
-  { fullRegion, placer }: { readonly fullRegion: () => RegionConfig; readonly placer: Placing },
+async function startArchiveMarker(
+  { fullRegion, placer }: { readonly fullRegion: () => RegionConfig; readonly placer: GroupPlacer },
   logger: Logger,
-  o: { readonly keys: KeyRing | undefined; readonly fetchLast: HealerOptions['fetchPage'] },
+  options: { readonly keys: KeyRing | undefined; readonly fetchCached: HealerOptions['fetchPage'] },
 ): Promise<ArchiveMarker | undefined> {
   const region = fullRegion();
   if (region.archive === undefined) return undefined;
   return new ArchiveMarker({
     store: await archiveStore(region.archive),
-    nodes: new NodeAsks({ region, wire: securedWire(o.keys), clock: realClock }),
-    groups: () => (placer.hasLooked ? fullRegion().groups.map(({ number }) => number) : undefined),
-    statuses: () => nodeStatuses(region, o.keys, o.fetchLast),
+    nodes: new NodeControlClient({ region, wire: securedWire(options.keys), clock: realClock }),
+    groups: () =>
+      placer.hasReadRecords ? fullRegion().groups.map(({ number }) => number) : undefined,
+    statuses: () => fetchNodeStatuses(region, options.keys, options.fetchCached),
     clock: realClock,
     wallMs,
     logger,
   });
 }
 
-function availabilityOf(region: RegionConfig, logger: Logger): Availability {
+function startAvailabilityMonitor(region: RegionConfig, logger: Logger): Availability {
   return new Availability({
     clock: realClock,
     nowMs: wallMs,
     zones: zonesOf(region),
     canaries: region.canaries ?? [],
-    changed: (alarm) =>
+    onAlarmChange: (alarm) =>
       alarm.untilMs === undefined
         ? logger.error({ alarm }, 'alarm raised')
         : logger.warn({ alarm }, 'alarm cleared'),
@@ -200,83 +228,91 @@ function accessPages(
   credentials: string,
   keys: KeyRing | undefined,
   logger: Logger,
-): Readonly<Record<string, PageMaker>> {
-  if (keys?.isOffered !== false)
+): Readonly<Record<string, GetHandler>> {
+  if (keys?.isOptional !== false)
     throw new BadConfig(
       'Distributing access keys requires mTLS: run `triad keys` and set `"keys": ' +
         '"required"`, or pass --credentials to each endpoint instead.',
     );
   const file = clientKeyFile(credentials, (message) => logger.warn(message));
-  return { [accessPage]: () => jsonPage(file.current) };
+  return { [accessKeysPath]: () => jsonPage(file.current) };
 }
 
-interface Shown {
+interface StatusSources {
   readonly region: RegionConfig;
   readonly keys: KeyRing | undefined;
   readonly agents: Agents;
   /** The region's config, extended with the groups of tables. */
   readonly fullRegion: () => RegionConfig;
-  readonly autoSplitter: Pick<Splitting, 'tables' | 'bytesOf'>;
+  readonly autoSplitter: Pick<AutoSplitter, 'tables' | 'bytesOf'>;
   readonly marker: Pick<ArchiveMarker, 'throughMs'> | undefined;
-  readonly scrubbing: Scrubbing;
+  readonly scrubbing: ScrubScheduler;
   readonly availability: Availability;
-  readonly placer: Pick<Placing, 'splitsOf'>;
+  readonly placer: Pick<GroupPlacer, 'splitsOf'>;
 }
 
 /**
  * Fetches each node's disk space. Omits nodes that are down, run in memory or run an earlier
  * version.
  */
-async function disksOf(
+async function fetchDiskSpace(
   { nodes }: RegionConfig,
-  ask: (http: Address, path: string) => Promise<unknown>,
+  fetchJson: (http: Address, path: string) => Promise<unknown>,
 ): Promise<ReadonlyMap<string, Space>> {
   const disks = new Map<string, Space>();
   await Promise.all(
     nodes.map(async ({ id, http }) => {
-      const space = (await ask(http, spacePage).catch(() => undefined)) as Space | undefined;
+      const space = (await fetchJson(http, spacePage).catch(() => undefined)) as Space | undefined;
       if (space !== undefined && space.sizeBytes > 0) disks.set(id, space);
     }),
   );
   return disks;
 }
 
-function statusOf({ region, keys, agents, ...o }: Shown): () => Promise<RegionStatus> {
-  const ask = (http: Address, path: string): Promise<unknown> =>
-    fetchPage(http, path, { agents, keys, timeoutMs: nodeAskMs });
+function createStatusFetcher({
+  region,
+  keys,
+  agents,
+  ...sources
+}: StatusSources): () => Promise<RegionStatus> {
+  const fetchJson = (http: Address, path: string): Promise<unknown> =>
+    fetchPage(http, path, { agents, keys, timeoutMs: nodeStatusTimeoutMs });
   const startedMs = wallMs();
   return async () => {
-    const [seen, metadata, disks] = await Promise.all([
-      nodeStatuses(region, keys, ask),
-      instanceStatuses(region, ask),
-      disksOf(region, ask),
+    const [statuses, metadata, disks] = await Promise.all([
+      fetchNodeStatuses(region, keys, fetchJson),
+      instanceStatuses(region, fetchJson),
+      fetchDiskSpace(region, fetchJson),
     ]);
     const leftMs = certificateLeftMs(keys);
     const certificate = leftMs === undefined ? {} : { certificateLeftMs: leftMs };
-    const shown = regionStatus(o.fullRegion(), seen, disks);
-    const leaders = new Map(shown.groups.map(({ group, leader }) => [group, leader]));
+    const baseStatus = regionStatus(sources.fullRegion(), statuses, disks);
+    const leaders = new Map(baseStatus.groups.map(({ group, leader }) => [group, leader]));
     const tables = tableStatuses(
-      o.autoSplitter.tables,
+      sources.autoSplitter.tables,
       (group) => leaders.get(group) ?? '',
-      (id) => o.placer.splitsOf(id),
-      (id, group) => o.autoSplitter.bytesOf(id, group),
+      (id) => sources.placer.splitsOf(id),
+      (id, group) => sources.autoSplitter.bytesOf(id, group),
     );
-    const availability = o.availability.status();
+    const availability = sources.availability.status();
     const archive = region.archive && {
-      archive: archiveStatus(o.marker?.throughMs, startedMs, wallMs()),
+      archive: archiveStatus(sources.marker?.throughMs, startedMs, wallMs()),
     };
-    const scrub = o.scrubbing.status;
-    return { ...shown, tables, metadata, availability, scrub, ...archive, ...certificate };
+    const scrub = sources.scrubbing.status;
+    return { ...baseStatus, tables, metadata, availability, scrub, ...archive, ...certificate };
   };
 }
 
 /** The pages that report the region's status. */
-function shownPages(shown: Shown, consumers: Consumers): Readonly<Record<string, PageMaker>> {
-  const status = statusOf(shown);
+function statusPages(
+  sources: StatusSources,
+  consumers: ConsumptionMonitor,
+): Readonly<Record<string, GetHandler>> {
+  const status = createStatusFetcher(sources);
   const metrics = controlMetrics();
-  const overviews = new Overviews({
+  const overviews = new OverviewCache({
     status,
-    availability: () => shown.availability.status({ withWindows: true }),
+    availability: () => sources.availability.status({ withWindows: true }),
     consumers: () => consumers.page(),
     clock: realClock,
   });
@@ -296,21 +332,33 @@ export async function startControl(
   logger: Logger,
   keys?: KeyRing,
   credentials?: string,
-): Promise<Control> {
+): Promise<ControlPlane> {
   const access = credentials === undefined ? {} : accessPages(credentials, keys, logger);
-  const wanted = [{ whose: 'the control plane', address: region.control }];
-  await portsFree(wanted, 'Stop the process that uses the port, or change the config.');
-  const agents = keptAgents();
-  const fetchLast = fetchKept(agents, keys);
-  const placer = placingOf(region, logger, { keys, fetchLast });
-  const autoSplitter = splittingOf(region, logger, { keys, fetchLast });
+  const requiredPorts = [{ whose: 'the control plane', address: region.control }];
+  await checkPortsFree(requiredPorts, 'Stop the process that uses the port, or change the config.');
+  const agents = createKeepAliveAgents();
+  const fetchCached = createCachingFetch(agents, keys);
+  const placer = startGroupPlacer(region, logger, { keys, fetchCached });
+  const autoSplitter = startAutoSplitter(region, logger, { keys, fetchCached });
   /** The region's config, extended with the groups that are dedicated to tables. */
-  const fullRegion = (): RegionConfig => ({ ...region, groups: [...region.groups, ...placer.groups] });
-  const ended = endedOf(region, logger, { keys, placer });
-  const scrubbing = scrubbingOf(fullRegion, logger, keys);
-  const availability = availabilityOf(region, logger);
-  const marker = await markerOf({ fullRegion, placer }, logger, { keys, fetchLast });
-  const shown = { region, keys, agents, fullRegion, autoSplitter, scrubbing, placer, availability };
+  const fullRegion = (): RegionConfig => ({
+    ...region,
+    groups: [...region.groups, ...placer.groups],
+  });
+  const archiveCleaner = startArchiveCleaner(region, logger, { keys, placer });
+  const scrubbing = startScrubbing(fullRegion, logger, keys);
+  const availability = startAvailabilityMonitor(region, logger);
+  const marker = await startArchiveMarker({ fullRegion, placer }, logger, { keys, fetchCached });
+  const sources = {
+    region,
+    keys,
+    agents,
+    fullRegion,
+    autoSplitter,
+    scrubbing,
+    placer,
+    availability,
+  };
   const pages = {
     ...access,
     '/health': () => jsonPage({ ...keysHealth(keys), program }),
@@ -321,27 +369,32 @@ export async function startControl(
       placer.wake();
       return jsonPage({});
     },
-    [reportsPage]: availability,
-    ...shownPages({ ...shown, marker }, autoSplitter.consumers),
+    [reportsPage]: { handle: (json: unknown) => availability.addReport(json) },
+    ...statusPages({ ...sources, marker }, autoSplitter.consumers),
   };
   const httpServer = await startHttpServer(region.control, pages, keys);
-  const written = new GroupWrites(autoSplitter.consumers, realClock);
+  const writeRates = new GroupWriteRates(autoSplitter.consumers, realClock);
   const healer = new Healer({
-    written: () => written.current,
+    writeRates: () => writeRates.current,
     region,
     logger,
     wire: securedWire(keys),
     clock: realClock,
-    fetchPage: fetchLast,
-    placed: () => placer.groups,
+    fetchPage: fetchCached,
+    placedGroups: () => placer.groups,
   });
   logger.info({ address: region.control }, 'ready');
   return {
     async close() {
       healer.close();
-      written.close();
+      writeRates.close();
       availability.close();
-      await Promise.all([placer.close(), autoSplitter.close(), ended?.close(), marker?.close()]);
+      await Promise.all([
+        placer.close(),
+        autoSplitter.close(),
+        archiveCleaner?.close(),
+        marker?.close(),
+      ]);
       await scrubbing.close();
       await httpServer.close();
       agents.destroy();

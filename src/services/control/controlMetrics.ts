@@ -57,10 +57,10 @@ const gauges: Readonly<Record<string, readonly [string, (status: RegionStatus) =
 /** Returns a function that renders a region's status in the Prometheus text format. */
 export function controlMetrics(): (status: RegionStatus) => Promise<string> {
   const registry = processRegistry();
-  const all = Object.entries(gauges).map(([name, [help, valueOf]]) => {
+  const simpleGauges = Object.entries(gauges).map(([name, [help, valueOf]]) => {
     return { gauge: new Gauge({ name, help, registers: [registry] }), valueOf };
   });
-  const inOneZone = new Gauge({
+  const majorityInZone = new Gauge({
     name: 'triad_group_majority_in_zone',
     help: '1 for each group with a majority of its members in one zone',
     labelNames: ['group', 'zone'],
@@ -72,15 +72,15 @@ export function controlMetrics(): (status: RegionStatus) => Promise<string> {
     labelNames: ['node'],
     registers: [registry],
   });
-  const showAvailability = availabilityMetrics(registry);
+  const updateAvailability = availabilityMetrics(registry);
   return (status) => {
-    if (status.availability !== undefined) showAvailability(status.availability);
-    for (const { gauge, valueOf } of all) gauge.set(valueOf(status));
+    if (status.availability !== undefined) updateAvailability(status.availability);
+    for (const { gauge, valueOf } of simpleGauges) gauge.set(valueOf(status));
     metadataUp.reset();
     for (const { node, up } of status.metadata ?? []) metadataUp.set({ node }, Number(up));
-    inOneZone.reset();
+    majorityInZone.reset();
     for (const { group, majorityZone: zone } of status.groups) {
-      if (zone !== undefined) inOneZone.set({ group, zone }, 1);
+      if (zone !== undefined) majorityInZone.set({ group, zone }, 1);
     }
     return registry.metrics();
   };

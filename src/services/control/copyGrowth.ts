@@ -8,27 +8,27 @@ import type { NodeStatus } from '../node/status/nodeStatus.ts';
 
 export class CopyGrowth {
   /** The highest count of slots, and of snapshot pieces, that each copy has reached. */
-  readonly #most = new Map<string, number>();
-  #grownMs = -Infinity;
+  readonly #highWaterMarks = new Map<string, number>();
+  #lastProgressMs = -Infinity;
 
   /** When any copy last made progress. */
-  get grownMs(): number {
-    return this.#grownMs;
+  get lastProgressMs(): number {
+    return this.#lastProgressMs;
   }
 
   /**
-   * Records the progress of a node's copies. Slots count only for the `awaited` group, because a
+   * Records the progress of a node's copies. Slots count only for the `awaitedGroup` group, because a
    * serving group gains slots indefinitely.
    */
-  see({ node, groups }: NodeStatus, awaited: number, nowMs: number): void {
-    const note = (what: string, count: number): void => {
-      if (count <= (this.#most.get(what) ?? 0)) return;
-      this.#most.set(what, count);
-      this.#grownMs = nowMs;
+  observe({ node, groups }: NodeStatus, awaitedGroup: number, nowMs: number): void {
+    const recordCount = (counter: string, count: number): void => {
+      if (count <= (this.#highWaterMarks.get(counter) ?? 0)) return;
+      this.#highWaterMarks.set(counter, count);
+      this.#lastProgressMs = nowMs;
     };
     for (const { group, copied, pieces } of groups) {
-      if (pieces !== undefined) note(`pieces ${node} ${group}`, pieces);
-      if (group === awaited) note(`slots ${node} ${group}`, copied);
+      if (pieces !== undefined) recordCount(`pieces ${node} ${group}`, pieces);
+      if (group === awaitedGroup) recordCount(`slots ${node} ${group}`, copied);
     }
   }
 }

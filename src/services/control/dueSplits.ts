@@ -3,42 +3,44 @@
  *
  * Invariant: a group never splits because of traffic that it served before its last split.
  */
-import { heatMs } from '../admission/consumption.ts';
-import type { Loaded } from './splitter.ts';
+import { loadWindowMs } from '../admission/consumption.ts';
+import type { MeasuredGroup } from './splitter.ts';
 
 export interface DueSplit {
-  readonly range: Loaded['range'];
+  readonly range: MeasuredGroup['range'];
   readonly at: string;
   readonly why: 'size' | 'consumption';
 }
 
-const nameOf = ({ range }: Loaded): string => `${range.group} ${range.generation}`;
+const rangeId = ({ range }: MeasuredGroup): string => `${range.group} ${range.generation}`;
 
 export class DueSplits {
-  readonly #enough: number;
+  readonly #splitBytes: number;
   /** For each table, when each group was first seen with its current key range. */
   #sinceMs = new Map<string, ReadonlyMap<string, number> | undefined>();
 
-  /** `enough` is the size in bytes at which a group splits. */
-  constructor(enough: number) {
-    this.#enough = enough;
+  /** `splitBytes` is the size in bytes at which a group splits. */
+  constructor(splitBytes: number) {
+    this.#splitBytes = splitBytes;
   }
 
-  of(table: string, loads: readonly Loaded[], nowMs: number): DueSplit[] {
-    const known = this.#sinceMs.get(table);
-    const sinceMs = (load: Loaded): number => known?.get(nameOf(load)) ?? nowMs;
-    this.#sinceMs.set(table, new Map(loads.map((load) => [nameOf(load), sinceMs(load)])));
+  find(table: string, loads: readonly MeasuredGroup[], nowMs: number): DueSplit[] {
+    const firstSeenMs = this.#sinceMs.get(table);
+    const sinceMs = (load: MeasuredGroup): number => firstSeenMs?.get(rangeId(load)) ?? nowMs;
+    this.#sinceMs.set(table, new Map(loads.map((load) => [rangeId(load), sinceMs(load)])));
     return loads.flatMap((load): DueSplit[] => {
       const { range, bytes, middle, hot } = load;
-      if (bytes >= this.#enough && middle !== undefined)
+      if (bytes >= this.#splitBytes && middle !== undefined)
         return [{ range, at: middle, why: 'size' }];
-      const isOwn = nowMs - sinceMs(load) >= heatMs;
-      return hot !== undefined && isOwn ? [{ range, at: hot, why: 'consumption' }] : [];
+      const isHeatFromThisRange = nowMs - sinceMs(load) >= loadWindowMs;
+      return hot !== undefined && isHeatFromThisRange
+        ? [{ range, at: hot, why: 'consumption' }]
+        : [];
     });
   }
 
   /** Forgets all tables except these, because the others have been deleted. */
-  keep(tables: readonly string[]): void {
+  retainOnly(tables: readonly string[]): void {
     this.#sinceMs = new Map(tables.map((table) => [table, this.#sinceMs.get(table)]));
   }
 }

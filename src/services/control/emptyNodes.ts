@@ -9,7 +9,7 @@ import type { GroupStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 
-interface Seen {
+interface NodeReport {
   readonly node: string;
   readonly groups: readonly Pick<GroupStatus, 'group' | 'epoch' | 'members'>[];
 }
@@ -21,19 +21,21 @@ interface Seen {
  */
 export function emptyNodes(
   nodes: readonly Pick<NodeEntry, 'id' | 'leaving'>[],
-  seen: readonly (Seen | undefined)[],
-  number: number,
+  statuses: readonly (NodeReport | undefined)[],
+  groupNumber: number,
 ): readonly string[] | undefined {
-  const [newest] = seen
-    .flatMap((status) => status?.groups.filter(({ group }) => group === number) ?? [])
+  const [newest] = statuses
+    .flatMap((status) => status?.groups.filter(({ group }) => group === groupNumber) ?? [])
     .sort((a, b) => b.epoch - a.epoch);
-  const holders = newest?.members.map((member) => nodeOf(undefined, member)) ?? [];
-  const silent = nodes.filter(({ id }) => !seen.some((status) => status?.node === id));
+  const memberNodes = newest?.members.map((member) => nodeOf(undefined, member)) ?? [];
+  const unreachable = nodes.filter(({ id }) => !statuses.some((status) => status?.node === id));
   // The membership is unknown: the replica that reported it may have been dropped already, and the
   // others may be unreachable.
-  if ((newest?.epoch ?? 0) === 0 && silent.some(({ leaving }) => leaving !== true)) return [];
-  const empty = silent.filter(({ id, leaving }) => leaving === true && !holders.includes(id));
-  const awaited = silent.filter((node) => !empty.includes(node));
+  if ((newest?.epoch ?? 0) === 0 && unreachable.some(({ leaving }) => leaving !== true)) return [];
+  const empty = unreachable.filter(
+    ({ id, leaving }) => leaving === true && !memberNodes.includes(id),
+  );
+  const awaited = unreachable.filter((node) => !empty.includes(node));
   if (awaited.length > 1 && awaited.some(({ leaving }) => leaving === true)) return undefined;
   return empty.map(({ id }) => id);
 }

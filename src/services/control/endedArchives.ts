@@ -5,28 +5,28 @@
  * Invariant: the data of an existing group is never removed.
  */
 import type { Logger } from 'pino';
-import { groupName, groupsPrefix, padded } from '../../storage/archive/archiveManifest.ts';
+import { groupName, groupsPrefix, zeroPad } from '../../storage/archive/archiveManifest.ts';
 import { CompleteMarks } from '../../storage/archive/completeMarks.ts';
 import type { ObjectStore } from '../../storage/archive/objectStore.ts';
-import { placedAfter } from '../../storage/placement.ts';
-import type { Clock, Timer } from '../../world/clock.ts';
+import { configuredGroupsMax } from '../../storage/placement.ts';
+import type { Clock, Timer } from '../../platform/clock.ts';
 
 const dayMs = 86_400_000;
 /** The first cleanup is delayed, because a process that has just started is busy. */
-const firstMs = 600_000;
+const initialDelayMs = 600_000;
 /** The number of digits that a group's number has in an object name. */
-const numberLetters = 10;
-const endedMark = '.ended-';
-const namesAtOnce = 1_000;
-const nothing = new Uint8Array();
+const groupNumberDigits = 10;
+const endedMarkerInfix = '.ended-';
+const listPageSize = 1_000;
+const emptyBody = new Uint8Array();
 
-export interface EndedArchivesOptions {
+export interface ArchiveCleanerOptions {
   readonly store: () => Promise<ObjectStore>;
   /**
    * Returns the numbers of all groups that exist or are being dropped, or undefined if they are not
    * known at present.
    */
-  readonly there: () => ReadonlySet<number> | undefined;
+  readonly existingGroups: () => ReadonlySet<number> | undefined;
   readonly keepMs: number;
   readonly clock: Clock;
   /** Reads the wall clock. */
@@ -43,55 +43,57 @@ export interface EndedArchivesOptions {
  * Yields the table groups that have objects in the store. Skips most object names of a large group
  * instead of listing them.
  */
-async function* groupsIn(store: ObjectStore): AsyncGenerator<number> {
-  for (let next = placedAfter + 1, more = true; more;) {
-    more = false;
-    for (const name of await store.list(groupsPrefix, namesAtOnce, groupName(next))) {
-      const group = Number(name.slice(groupsPrefix.length, groupsPrefix.length + numberLetters));
+async function* listArchivedGroups(store: ObjectStore): AsyncGenerator<number> {
+  for (let next = configuredGroupsMax + 1, hasMore = true; hasMore;) {
+    hasMore = false;
+    for (const name of await store.list(groupsPrefix, listPageSize, groupName(next))) {
+      const group = Number(
+        name.slice(groupsPrefix.length, groupsPrefix.length + groupNumberDigits),
+      );
       if (!(group >= next)) continue;
       yield group;
-      [next, more] = [group + 1, true];
+      [next, hasMore] = [group + 1, true];
     }
   }
 }
 
-type Times = Pick<EndedArchivesOptions, 'nowMs' | 'regionMs' | 'keepMs'>;
+type Retention = Pick<ArchiveCleanerOptions, 'nowMs' | 'regionMs' | 'keepMs'>;
 
 /**
  * Removes a deleted group's objects once its retention period has passed. A marker object next to
  * them records when the group was first seen to be gone. The period starts by the later of this
  * machine's clock and the region's, and ends by the earlier.
  */
-async function removeIfEnded(
+async function removeIfExpired(
   store: ObjectStore,
-  { group, isThere }: { readonly group: number; readonly isThere: boolean },
-  { nowMs, regionMs, keepMs }: Times,
+  { group, exists }: { readonly group: number; readonly exists: boolean },
+  { nowMs, regionMs, keepMs }: Retention,
 ): Promise<void> {
-  const marks = `${groupName(group)}${endedMark}`;
-  const [mark] = await store.list(marks);
-  if (isThere) return mark === undefined ? undefined : store.delete(mark);
-  if (mark === undefined)
-    return store.put(marks + padded(Math.max(nowMs(), await regionMs()), 16), nothing);
-  const lastMs = Number(mark.split(endedMark)[1]) + keepMs;
-  if (!(nowMs() > lastMs && (await regionMs()) > lastMs)) return;
+  const markerPrefix = `${groupName(group)}${endedMarkerInfix}`;
+  const [marker] = await store.list(markerPrefix);
+  if (exists) return marker === undefined ? undefined : store.delete(marker);
+  if (marker === undefined)
+    return store.put(markerPrefix + zeroPad(Math.max(nowMs(), await regionMs()), 16), emptyBody);
+  const expiresMs = Number(marker.split(endedMarkerInfix)[1]) + keepMs;
+  if (!(nowMs() > expiresMs && (await regionMs()) > expiresMs)) return;
   // Delete the marker last, so that an interrupted removal resumes.
   for (const name of await store.list(groupName(group)))
-    if (name !== mark) await store.delete(name);
-  await store.delete(mark);
+    if (name !== marker) await store.delete(name);
+  await store.delete(marker);
 }
 
 /**
  * A failure in one group does not stop the removal of the others. The first error is thrown at the
  * end.
  */
-export async function removeEnded(
+export async function removeExpiredGroups(
   store: ObjectStore,
-  there: ReadonlySet<number>,
-  times: Times,
+  existingGroups: ReadonlySet<number>,
+  retention: Retention,
 ): Promise<void> {
   const errors: unknown[] = [];
-  for await (const group of groupsIn(store))
-    await removeIfEnded(store, { group, isThere: there.has(group) }, times).catch(
+  for await (const group of listArchivedGroups(store))
+    await removeIfExpired(store, { group, exists: existingGroups.has(group) }, retention).catch(
       (error: unknown) => errors.push(error),
     );
   if (errors.length > 0) throw errors[0];
@@ -101,46 +103,46 @@ export async function removeEnded(
  * Removes expired completeness marks. Queries the region's time only if a mark has expired by this
  * machine's clock.
  */
-async function removeOldMarks(store: ObjectStore, times: Times): Promise<void> {
-  const { nowMs, regionMs, keepMs } = times;
+async function removeOldMarks(store: ObjectStore, retention: Retention): Promise<void> {
+  const { nowMs, regionMs, keepMs } = retention;
   const marks = new CompleteMarks(store);
   if ((await marks.upTo(nowMs() - keepMs).next()).done === true) return;
   await marks.removeBefore(Math.min(nowMs(), await regionMs()) - keepMs);
 }
 
 /** Runs the cleanup once a day. */
-export class EndedArchives {
-  readonly #o: EndedArchivesOptions;
+export class ArchiveCleaner {
+  readonly #options: ArchiveCleanerOptions;
   #timer: Timer;
-  #last: Promise<void> = Promise.resolve();
+  #currentRun: Promise<void> = Promise.resolve();
 
-  constructor(o: EndedArchivesOptions) {
-    this.#o = o;
-    this.#timer = o.clock.after(firstMs, () => this.#look());
+  constructor(options: ArchiveCleanerOptions) {
+    this.#options = options;
+    this.#timer = options.clock.after(initialDelayMs, () => this.#run());
   }
 
-  #look(): void {
-    const { clock, logger } = this.#o;
-    this.#timer = clock.after(dayMs, () => this.#look());
-    this.#last = this.#remove().catch((err: unknown) =>
+  #run(): void {
+    const { clock, logger } = this.#options;
+    this.#timer = clock.after(dayMs, () => this.#run());
+    this.#currentRun = this.#removeExpired().catch((err: unknown) =>
       logger.warn({ err }, 'cannot remove archived data of deleted tables; will retry'),
     );
   }
 
-  async #remove(): Promise<void> {
-    const { store, there } = this.#o;
-    const opened = await store();
+  async #removeExpired(): Promise<void> {
+    const { store, existingGroups } = this.#options;
+    const objectStore = await store();
     try {
-      const groups = there();
-      if (groups !== undefined) await removeEnded(opened, groups, this.#o);
-      await removeOldMarks(opened, this.#o);
+      const groups = existingGroups();
+      if (groups !== undefined) await removeExpiredGroups(objectStore, groups, this.#options);
+      await removeOldMarks(objectStore, this.#options);
     } finally {
-      opened.close?.();
+      objectStore.close?.();
     }
   }
 
   async close(): Promise<void> {
     this.#timer.cancel();
-    await this.#last;
+    await this.#currentRun;
   }
 }

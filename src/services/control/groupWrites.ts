@@ -4,22 +4,25 @@
  * Invariant: the rates change rarely, so that a move that has started is still wanted in the
  * healer's next pass.
  */
-import type { Clock, Timer } from '../../world/clock.ts';
-import type { Consumers } from './consumers.ts';
+import type { Clock, Timer } from '../../platform/clock.ts';
+import type { ConsumptionMonitor } from './consumers.ts';
 
-const lookMs = 60_000;
+const sampleIntervalMs = 60_000;
 
-export class GroupWrites {
+export class GroupWriteRates {
   /** Write units per second, by group number. */
   current: ReadonlyMap<number, number> = new Map();
   readonly #timer: Timer;
 
-  constructor(consumers: Pick<Consumers, 'page'>, clock: Clock) {
+  constructor(consumers: Pick<ConsumptionMonitor, 'page'>, clock: Clock) {
     // If a sample fails, the previous rates stay in effect.
-    this.#timer = clock.every(lookMs, () => void this.#look(consumers).catch(() => undefined));
+    this.#timer = clock.every(
+      sampleIntervalMs,
+      () => void this.#sample(consumers).catch(() => undefined),
+    );
   }
 
-  async #look(consumers: Pick<Consumers, 'page'>): Promise<void> {
+  async #sample(consumers: Pick<ConsumptionMonitor, 'page'>): Promise<void> {
     const writes = new Map<number, number>();
     for (const { partitions } of (await consumers.page()).tables)
       for (const { group, write } of partitions)

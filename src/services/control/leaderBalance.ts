@@ -31,16 +31,16 @@ export interface LeaderMove {
 export const settleMs = 30_000;
 /** That time doubles, up to this limit, whenever a node fails or loses a leader soon after it received one. */
 const settleMsMax = 3_600_000;
-const soonMs = 600_000;
+const probationMs = 600_000;
 /**
  * Balancing starts when two nodes differ by this many groups led, or by this fraction of them,
  * whichever is larger.
  */
 const startGap = 3;
-const startShare = 0.1;
+const startFraction = 0.1;
 
 /** The state that is retained for a node between observations. */
-interface History {
+interface NodeHistory {
   run: unknown;
   /** The groups that the node is expected to lead. */
   led: Set<number>;
@@ -55,7 +55,7 @@ interface Member {
   readonly replica: GroupStatus;
 }
 
-const ledBy = (status: NodeStatus | undefined): Set<number> =>
+const groupsLedBy = (status: NodeStatus | undefined): Set<number> =>
   new Set(status?.groups.filter(({ serving }) => serving).map(({ group }) => group));
 
 /**
@@ -88,8 +88,8 @@ function canHandOver(leader: GroupStatus, members: readonly Member[]): boolean {
   });
 }
 
-export class LeaderBalance {
-  readonly #history = new Map<string, History>();
+export class LeaderBalancer {
+  readonly #history = new Map<string, NodeHistory>();
   #nodes: readonly ObservedNode[] = [];
   #isBalancing = false;
   /** Groups take turns, so that one whose follower lags does not block the others. */
@@ -100,7 +100,7 @@ export class LeaderBalance {
     this.#nodes = nodes;
     for (const node of nodes) {
       const { entry, status, run } = node;
-      const led = ledBy(status);
+      const led = groupsLedBy(status);
       const history = this.#history.get(entry.id);
       if (history === undefined) {
         const first = { run, led, stableSinceMs: nowMs, waitMs: settleMs, receivedMs: undefined };
@@ -109,7 +109,8 @@ export class LeaderBalance {
       }
       // The groups of a deleted table are not lost: the node no longer holds them.
       const hasLost = status?.groups.some(({ group }) => history.led.has(group) && !led.has(group));
-      if (!isHealthy(node) || run !== history.run || hasLost === true) setBack(history, nowMs);
+      if (!isHealthy(node) || run !== history.run || hasLost === true)
+        restartSettling(history, nowMs);
       history.run = run;
       history.led = led;
     }
@@ -120,7 +121,7 @@ export class LeaderBalance {
    * heal.
    */
   next(nowMs: number): LeaderMove | undefined {
-    const leads = ({ node }: Member): number => this.#history.get(node.node)!.led.size;
+    const leaderCount = ({ node }: Member): number => this.#history.get(node.node)!.led.size;
     const isSettled = ({ node }: Member): boolean => {
       const { stableSinceMs, waitMs } = this.#history.get(node.node)!;
       return nowMs - stableSinceMs >= waitMs;
@@ -128,9 +129,9 @@ export class LeaderBalance {
     const choices = [...membersByGroup(this.#nodes)].flatMap(([group, members]) => {
       const from = members.find(({ replica }) => replica.serving);
       if (from === undefined) return [];
-      const gapMin = this.#isBalancing ? 2 : Math.max(startGap, startShare * leads(from));
+      const gapMin = this.#isBalancing ? 2 : Math.max(startGap, startFraction * leaderCount(from));
       return members
-        .map((to) => ({ group, members, from, to, gap: leads(from) - leads(to) }))
+        .map((to) => ({ group, members, from, to, gap: leaderCount(from) - leaderCount(to) }))
         .filter(({ to, gap }) => gap >= gapMin && isSettled(to))
         .filter(() => canHandOver(from.replica, members));
     });
@@ -154,7 +155,7 @@ export class LeaderBalance {
    * Records that the leader has accepted the move. A successor that does not take over counts as
    * having lost the group.
    */
-  moved({ group, op }: LeaderMove, nowMs: number): void {
+  recordMove({ group, op }: LeaderMove, nowMs: number): void {
     for (const { node, replica } of membersByGroup(this.#nodes).get(group) ?? []) {
       const history = this.#history.get(node.node)!;
       history.led.delete(group);
@@ -165,11 +166,11 @@ export class LeaderBalance {
   }
 }
 
-function setBack(history: History, nowMs: number): void {
+function restartSettling(history: NodeHistory, nowMs: number): void {
   const { receivedMs, stableSinceMs, waitMs } = history;
-  if (receivedMs !== undefined && nowMs - receivedMs < soonMs)
+  if (receivedMs !== undefined && nowMs - receivedMs < probationMs)
     history.waitMs = Math.min(2 * waitMs, settleMsMax);
-  else if (nowMs - stableSinceMs >= waitMs + soonMs) history.waitMs = settleMs;
+  else if (nowMs - stableSinceMs >= waitMs + probationMs) history.waitMs = settleMs;
   history.stableSinceMs = nowMs;
   history.receivedMs = undefined;
 }

@@ -10,8 +10,8 @@ import { mayGiveUp } from '../../protocol/doubt.ts';
 import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import type { GroupConfig, RegionConfig } from '../region/regionConfig.ts';
-import { canBegin, nodeOf } from '../region/replicaNames.ts';
-import type { Deed } from './healing.ts';
+import { hasDisk, nodeOf } from '../region/replicaNames.ts';
+import type { ChangeRequest } from './healing.ts';
 
 export interface LostMembers {
   readonly group: number;
@@ -28,45 +28,56 @@ export interface LostMembers {
   readonly left: readonly string[];
 }
 
-interface Here {
+interface HostedReplica {
   readonly node: string;
   readonly status: GroupStatus;
-  readonly isSure: boolean;
+  readonly isTrusted: boolean;
 }
 
-export function lostMembers(
+export function findLostMembers(
   { groups }: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
+  statuses: readonly (NodeStatus | undefined)[],
 ): readonly LostMembers[] {
-  const answering = seen.filter((each) => each !== undefined);
-  return groups.flatMap((group) => lostOf(group, answering) ?? []);
+  const responding = statuses.filter((each) => each !== undefined);
+  return groups.flatMap((group) => lostMembersOf(group, responding) ?? []);
 }
 
-function replicasOf(group: number, seen: readonly NodeStatus[]): Here[] {
-  return seen.flatMap(({ node, groups, doubtful = [], overdue = [] }): Here[] => {
-    const isMeant = (status: GroupStatus): boolean => status.group === group;
-    const listed = groups.find(isMeant);
-    const status = listed ?? overdue.find(isMeant);
-    const isSure = listed !== undefined && !doubtful.includes(group);
-    return status === undefined ? [] : [{ node, status, isSure }];
+function replicasOf(group: number, statuses: readonly NodeStatus[]): HostedReplica[] {
+  return statuses.flatMap(({ node, groups, doubtful = [], overdue = [] }): HostedReplica[] => {
+    const isThisGroup = (status: GroupStatus): boolean => status.group === group;
+    const listed = groups.find(isThisGroup);
+    const status = listed ?? overdue.find(isThisGroup);
+    const isTrusted = listed !== undefined && !doubtful.includes(group);
+    return status === undefined ? [] : [{ node, status, isTrusted }];
   });
 }
 
-function lostOf(group: GroupConfig, seen: readonly NodeStatus[]): LostMembers | undefined {
-  const here = replicasOf(group.number, seen);
-  const [newest] = here.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
+function lostMembersOf(
+  group: GroupConfig,
+  statuses: readonly NodeStatus[],
+): LostMembers | undefined {
+  const replicas = replicasOf(group.number, statuses);
+  const [newest] = replicas.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
   if (newest === undefined || newest.epoch === 0) return undefined;
-  const left = here.filter(({ status }) => newest.members.includes(status.replica));
-  if (isQuorum(left.filter(({ isSure }) => isSure).length, newest.members.length)) return undefined;
-  const absent = newest.members.filter((id) => left.every(({ status }) => status.replica !== id));
-  const members = absent.filter(canBegin);
+  const survivors = replicas.filter(({ status }) => newest.members.includes(status.replica));
+  if (isQuorum(survivors.filter(({ isTrusted }) => isTrusted).length, newest.members.length))
+    return undefined;
+  const absent = newest.members.filter((id) =>
+    survivors.every(({ status }) => status.replica !== id),
+  );
+  const members = absent.filter(hasDisk);
   if (members.length === 0 || !mayGiveUp(newest.members, absent)) return undefined;
   const lost = members.map((member) => nodeOf(group, member));
-  const silent = lost.filter((node) => seen.every((each) => each.node !== node));
-  return { group: group.number, members, lost, silent, left: left.map(({ node }) => node) };
+  const silent = lost.filter((node) => statuses.every((each) => each.node !== node));
+  return { group: group.number, members, lost, silent, left: survivors.map(({ node }) => node) };
 }
 
 /** The requests that make each surviving member continue without the lost ones. */
-export function deedsOf({ group, members, silent, left }: LostMembers): readonly Deed[] {
-  return left.map((node) => ({ node, group, op: { kind: 'without', members, lost: silent } }));
+export function proceedWithoutRequests({
+  group,
+  members,
+  silent,
+  left: survivors,
+}: LostMembers): readonly ChangeRequest[] {
+  return survivors.map((node) => ({ node, group, op: { kind: 'without', members, lost: silent } }));
 }

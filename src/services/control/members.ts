@@ -9,11 +9,11 @@
 import { isQuorum } from '../../protocol/replication/operators.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
-import { canBegin, noDisk, replicaOn } from '../region/replicaNames.ts';
+import { hasDisk, noDisk, replicaNameOn } from '../region/replicaNames.ts';
 
-export const membersOfGroup = 3;
+export const membersPerGroup = 3;
 
-interface Place {
+interface Candidate {
   readonly node: NodeEntry;
   readonly disk: string;
   /** Only the reserve is left on the disk. */
@@ -26,14 +26,14 @@ interface Place {
  * A node that is down or runs too old a version is still a candidate, because there may be too few
  * others.
  */
-function placesOf(
+function candidatesOf(
   nodes: readonly NodeEntry[],
-  seen: readonly (NodeStatus | undefined)[],
-): readonly Place[] {
+  statuses: readonly (NodeStatus | undefined)[],
+): readonly Candidate[] {
   return nodes
     .filter(({ role, leaving }) => role === 'storage' && leaving !== true)
     .map((node) => {
-      const status = seen.find((each) => each?.node === node.id);
+      const status = statuses.find((each) => each?.node === node.id);
       const disk = status?.mode === 'up' ? status.disk : undefined;
       const groups = status?.groups ?? [];
       const leads = groups.filter(({ phase }) => phase === 'leader').length;
@@ -46,32 +46,34 @@ function placesOf(
  * Returns the member names for `count` new groups, each list starting with the intended leader.
  * Returns undefined if too few nodes are up.
  */
-export function newMembers(
+export function chooseNewMembers(
   nodes: readonly NodeEntry[],
-  seen: readonly (NodeStatus | undefined)[],
+  statuses: readonly (NodeStatus | undefined)[],
   count: number,
 ): readonly (readonly string[])[] | undefined {
-  const places = placesOf(nodes, seen);
-  const isUp = ({ disk }: Place): boolean => disk !== noDisk;
-  if (places.length === 0) return undefined;
+  const candidates = candidatesOf(nodes, statuses);
+  const isUp = ({ disk }: Candidate): boolean => disk !== noDisk;
+  if (candidates.length === 0) return undefined;
   const groups = Array.from({ length: count }, () => {
-    const chosen: Place[] = [];
-    while (chosen.length < Math.min(membersOfGroup, places.length)) {
+    const chosen: Candidate[] = [];
+    while (chosen.length < Math.min(membersPerGroup, candidates.length)) {
       const zones = new Set(chosen.map(({ node }) => node.zone));
       // A second member in one zone would let that zone acknowledge writes alone.
-      const rank = (place: Place): number =>
-        (zones.has(place.node.zone) ? 4 : 0) + (isUp(place) ? 0 : 2) + Number(place.isLow);
-      const [next] = places
-        .filter((place) => !chosen.includes(place))
+      const rank = (candidate: Candidate): number =>
+        (zones.has(candidate.node.zone) ? 4 : 0) +
+        (isUp(candidate) ? 0 : 2) +
+        Number(candidate.isLow);
+      const [next] = candidates
+        .filter((candidate) => !chosen.includes(candidate))
         .sort((a, b) => rank(a) - rank(b) || a.replicas - b.replicas);
       chosen.push(next!);
     }
     chosen.sort((a, b) => Number(isUp(b)) - Number(isUp(a)) || a.leads - b.leads);
-    for (const place of chosen) place.replicas += 1;
+    for (const candidate of chosen) candidate.replicas += 1;
     chosen[0]!.leads += 1;
-    return chosen.map(({ node, disk }) => replicaOn(node.id, disk));
+    return chosen.map(({ node, disk }) => replicaNameOn(node.id, disk));
   });
   const canElect = (members: readonly string[]): boolean =>
-    isQuorum(members.filter(canBegin).length, members.length);
+    isQuorum(members.filter(hasDisk).length, members.length);
   return groups.every(canElect) ? groups : undefined;
 }

@@ -14,7 +14,7 @@ import { zoneOfNode } from '../region/nodeZones.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 
 /** A group and the nodes of its members. */
-export interface Placed {
+export interface GroupPlacement {
   readonly number: number;
   readonly nodes: readonly string[];
   /** Write units per second. Every member has to apply them. */
@@ -37,11 +37,11 @@ export interface Move {
 export const movesMax = 4;
 
 /** The default limit on write units per second, summed over all groups of a node. */
-const usualWritesMax = 5_000;
+const defaultWritesMax = 5_000;
 /** A group with less than this fraction of the limit is not worth moving to relieve a node. */
-const shareMin = 0.02;
+const writesFractionMin = 0.02;
 
-interface Choice extends Move {
+interface CandidateMove extends Move {
   /** How many more replicas the source has than the target. Infinity if the move is required. */
   readonly gain: number;
   /** The number of zones that the group spans after the move. */
@@ -52,73 +52,81 @@ interface Choice extends Move {
  * Returns the groups that can move, with moves in progress first, so that a partial copy is not
  * abandoned for a move that is no better.
  */
-function begunFirst(groups: readonly Placed[]): readonly Placed[] {
-  const begun = ({ copying = [] }: Placed): number => Number(copying.length > 0);
-  return groups.filter(({ isStuck }) => !isStuck).sort((a, b) => begun(b) - begun(a));
+function movableGroups(groups: readonly GroupPlacement[]): readonly GroupPlacement[] {
+  const inProgress = ({ copying = [] }: GroupPlacement): number => Number(copying.length > 0);
+  return groups.filter(({ isStuck }) => !isStuck).sort((a, b) => inProgress(b) - inProgress(a));
 }
 
 /**
- * Returns the moves by group number. `takes` returns whether a node is writable and reachable from
+ * Returns the moves by group number. `canHost` returns whether a node is writable and reachable from
  * the nodes of the remaining members.
  */
-export function moves(
+export function planMoves(
   nodes: readonly NodeEntry[],
-  groups: readonly Placed[],
-  takes: (node: NodeEntry, kept: readonly string[]) => boolean,
-  writesMax = usualWritesMax,
+  groups: readonly GroupPlacement[],
+  canHost: (node: NodeEntry, remainingNodes: readonly string[]) => boolean,
+  writesMax = defaultWritesMax,
 ): ReadonlyMap<number, Move> {
-  const storage = nodes.filter(({ role }) => role === 'storage');
-  const shares = new Map(storage.map(({ id }) => [id, 0]));
-  const loads = new Map(shares);
-  const add = (node: string, count: number, { writes = 0 }: Placed): void => {
-    loads.set(node, (loads.get(node) ?? 0) + count * writes);
-    const share = shares.get(node);
-    if (share !== undefined) shares.set(node, share + count);
+  const storageNodes = nodes.filter(({ role }) => role === 'storage');
+  const replicaCounts = new Map(storageNodes.map(({ id }) => [id, 0]));
+  const writeLoads = new Map(replicaCounts);
+  const adjustCounts = (node: string, count: number, { writes = 0 }: GroupPlacement): void => {
+    writeLoads.set(node, (writeLoads.get(node) ?? 0) + count * writes);
+    const share = replicaCounts.get(node);
+    if (share !== undefined) replicaCounts.set(node, share + count);
   };
-  for (const group of groups) for (const node of group.nodes) add(node, 1, group);
+  for (const group of groups) for (const node of group.nodes) adjustCounts(node, 1, group);
   // Cap a node at twice the average share, because the first node of a new zone cannot hold every
   // group.
-  const staying = storage.filter(({ leaving }) => leaving !== true).length;
-  const shareMax = (2 * [...shares.values()].reduce((sum, share) => sum + share, 0)) / staying;
+  const stayingCount = storageNodes.filter(({ leaving }) => leaving !== true).length;
+  const replicasMax =
+    (2 * [...replicaCounts.values()].reduce((sum, share) => sum + share, 0)) / stayingCount;
   const zoneOf = zoneOfNode(nodes);
-  const zonesOf = (ids: readonly string[]): number => new Set(ids.map(zoneOf)).size;
-  const choices = ({ nodes: held, writes = 0 }: Placed): Choice[] =>
-    storage
-      .filter(({ id }) => held.includes(id))
+  const countZones = (ids: readonly string[]): number => new Set(ids.map(zoneOf)).size;
+  const candidateMoves = ({ nodes: memberNodes, writes = 0 }: GroupPlacement): CandidateMove[] =>
+    storageNodes
+      .filter(({ id }) => memberNodes.includes(id))
       .flatMap((from) => {
-        const kept = held.filter((id) => id !== from.id);
-        const isOver = loads.get(from.id)! > writesMax && writes >= shareMin * writesMax;
+        const remainingNodes = memberNodes.filter((id) => id !== from.id);
+        const isOverloaded =
+          writeLoads.get(from.id)! > writesMax && writes >= writesFractionMin * writesMax;
         return (
-          storage
-            .filter((to) => to.leaving !== true && !held.includes(to.id))
-            .map((to): Choice => {
-              const zones = zonesOf([...kept, to.id]);
-              const gainsZone = zones > zonesOf(held) && shares.get(to.id)! < shareMax;
-              const isNeeded = from.leaving === true || isOver || gainsZone;
-              const apart = shares.get(from.id)! - shares.get(to.id)!;
-              return { from: from.id, to, zones, gain: isNeeded ? Infinity : apart };
+          storageNodes
+            .filter((to) => to.leaving !== true && !memberNodes.includes(to.id))
+            .map((to): CandidateMove => {
+              const zones = countZones([...remainingNodes, to.id]);
+              const gainsZone =
+                zones > countZones(memberNodes) && replicaCounts.get(to.id)! < replicasMax;
+              const isNeeded = from.leaving === true || isOverloaded || gainsZone;
+              const imbalance = replicaCounts.get(from.id)! - replicaCounts.get(to.id)!;
+              return { from: from.id, to, zones, gain: isNeeded ? Infinity : imbalance };
             })
             // With a difference of one replica, a move would only reverse the imbalance.
-            .filter(({ to, gain }) => gain >= 2 && takes(to, kept))
-            .filter(({ to }) => keepsSpread(held, [...kept, to.id], zoneOf))
-            .filter(({ zones }) => from.leaving === true || zones >= zonesOf(held))
-            .filter(({ to }) => from.leaving === true || loads.get(to.id)! + writes <= writesMax)
+            .filter(({ to, gain }) => gain >= 2 && canHost(to, remainingNodes))
+            .filter(({ to }) => keepsSpread(memberNodes, [...remainingNodes, to.id], zoneOf))
+            .filter(({ zones }) => from.leaving === true || zones >= countZones(memberNodes))
+            .filter(
+              ({ to }) => from.leaving === true || writeLoads.get(to.id)! + writes <= writesMax,
+            )
         );
       });
-  const found = new Map<number, Move>();
-  for (const group of begunFirst(groups)) {
-    if (found.size >= movesMax) break;
-    const begun = ({ to }: Choice): number => Number(group.copying?.includes(to.id) === true);
-    const [best] = choices(group).sort(
+  const planned = new Map<number, Move>();
+  for (const group of movableGroups(groups)) {
+    if (planned.size >= movesMax) break;
+    const inProgress = ({ to }: CandidateMove): number =>
+      Number(group.copying?.includes(to.id) === true);
+    const [best] = candidateMoves(group).sort(
       (a, b) =>
         b.zones - a.zones ||
-        begun(b) - begun(a) ||
-        (a.gain === b.gain ? shares.get(a.to.id)! - shares.get(b.to.id)! : b.gain - a.gain),
+        inProgress(b) - inProgress(a) ||
+        (a.gain === b.gain
+          ? replicaCounts.get(a.to.id)! - replicaCounts.get(b.to.id)!
+          : b.gain - a.gain),
     );
     if (best === undefined) continue;
-    found.set(group.number, best);
-    add(best.from, -1, group);
-    add(best.to.id, 1, group);
+    planned.set(group.number, best);
+    adjustCounts(best.from, -1, group);
+    adjustCounts(best.to.id, 1, group);
   }
-  return found;
+  return planned;
 }

@@ -6,53 +6,53 @@
  * Invariant: nothing is forced before the copy is complete, because a group needs two members to
  * elect a leader and to write.
  */
-import { realClock, sleep } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import { securedWire } from '../../world/wire.ts';
-import type { Address, Wire } from '../../world/wire.ts';
-import { nodeStatuses } from '../node/status/nodeStatus.ts';
+import { realClock, sleep } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { securedWire } from '../../platform/wire.ts';
+import type { Address, Wire } from '../../platform/wire.ts';
+import { fetchNodeStatuses } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import { fetchPage } from '../region/fetchPage.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import type { Change } from '../requests/requestCodec.ts';
+import type { ControlOp } from '../requests/requestCodec.ts';
 import { CopyGrowth } from './copyGrowth.ts';
-import { deedsOf } from './lostMembers.ts';
+import { proceedWithoutRequests } from './lostMembers.ts';
 import type { LostMembers } from './lostMembers.ts';
-import { NodeAsks } from './nodeAsks.ts';
-import type { Recovery } from './recovery.ts';
+import { NodeControlClient } from './nodeControlClient.ts';
+import type { RecoveryPlan } from './recovery.ts';
 
 /** The network and clock that a recovery uses, which the simulator replaces. */
-export interface RecoveryWorld {
+export interface RecoveryPlatform {
   readonly wire: Wire;
   readonly clock: Clock;
   readonly fetchPage: (address: Address, path: string) => Promise<unknown>;
 }
 
-export const realWorld = (keys?: KeyRing): RecoveryWorld => ({
+export const realRecoveryPlatform = (keys?: KeyRing): RecoveryPlatform => ({
   wire: securedWire(keys),
   clock: realClock,
   fetchPage: (address, path) => fetchPage(address, path, { keys }),
 });
 
-export interface Recovered {
+export interface RecoveryResult {
   readonly group: number;
   /** The reason that the group was not recovered, or undefined if it was. */
   readonly why?: string;
 }
 
-const askMs = 10_000;
-const lookMs = 200;
+const requestTimeoutMs = 10_000;
+const pollIntervalMs = 200;
 /** A recovery gives up after this long without progress. */
-const stillMs = 60_000;
+const noProgressTimeoutMs = 60_000;
 /** After this long without progress, the source is checked. */
-const stalledMs = 3_000;
-const groupsMax = 8;
+const checkSourceAfterMs = 3_000;
+const concurrentGroupsMax = 8;
 
-type Ask = (node: string, group: number, op: Change) => Promise<string | undefined>;
+type SendChange = (node: string, group: number, op: ControlOp) => Promise<string | undefined>;
 
 /** The state that all groups of one recovery share. */
-interface Shared extends RecoveryWorld {
+interface RecoveryContext extends RecoveryPlatform {
   readonly leaseMs: number;
   readonly nodes: RegionConfig['nodes'];
   readonly growth: CopyGrowth;
@@ -60,16 +60,16 @@ interface Shared extends RecoveryWorld {
 
 export function recover(
   region: RegionConfig,
-  plans: readonly Recovery[],
-  world: RecoveryWorld = realWorld(),
-): Promise<readonly Recovered[]> {
-  const shared = {
-    ...world,
+  plans: readonly RecoveryPlan[],
+  platform: RecoveryPlatform = realRecoveryPlatform(),
+): Promise<readonly RecoveryResult[]> {
+  const context = {
+    ...platform,
     leaseMs: region.leaseMs,
     nodes: region.nodes,
     growth: new CopyGrowth(),
   };
-  return each(region, world, plans, (plan, ask) => recoverOne(plan, ask, shared));
+  return runPlans(region, platform, plans, (plan, send) => recoverOne(plan, send, context));
 }
 
 /**
@@ -79,88 +79,93 @@ export function recover(
 export async function proceedWithout(
   region: RegionConfig,
   plans: readonly LostMembers[],
-  world: RecoveryWorld = realWorld(),
-): Promise<readonly Recovered[]> {
-  const told = await each(region, world, plans, async (plan, ask) => {
-    for (const { node, group, op } of deedsOf(plan)) await ask(node, group, op);
+  platform: RecoveryPlatform = realRecoveryPlatform(),
+): Promise<readonly RecoveryResult[]> {
+  const results = await runPlans(region, platform, plans, async (plan, send) => {
+    for (const { node, group, op } of proceedWithoutRequests(plan)) await send(node, group, op);
   });
-  const groups = told.flatMap(({ group, why }) => (why === undefined ? group : []));
-  const open = await leaderless(region, groups, world);
+  const groups = results.flatMap(({ group, why }) => (why === undefined ? group : []));
+  const pending = await waitForLeaders(region, groups, platform);
   const why = 'no leader was elected: check triad status and try again';
-  return told.map((one) => (open.has(one.group) ? { ...one, why } : one));
+  return results.map((result) => (pending.has(result.group) ? { ...result, why } : result));
 }
 
 /**
  * Waits for the groups to elect leaders, for as long as more of them keep doing so. Returns the
  * groups that still have none.
  */
-async function leaderless(
+async function waitForLeaders(
   region: RegionConfig,
   groups: readonly number[],
-  { clock, fetchPage: ask }: RecoveryWorld,
+  { clock, fetchPage: fetchJson }: RecoveryPlatform,
 ): Promise<ReadonlySet<number>> {
-  const open = new Set(groups);
-  let atMs = clock.nowMs();
-  while (open.size > 0 && clock.nowMs() - atMs < stillMs) {
-    await sleep(clock, lookMs);
-    const all = (await nodeStatuses(region, undefined, ask)).flatMap(
+  const pending = new Set(groups);
+  let lastProgressMs = clock.nowMs();
+  while (pending.size > 0 && clock.nowMs() - lastProgressMs < noProgressTimeoutMs) {
+    await sleep(clock, pollIntervalMs);
+    const replicas = (await fetchNodeStatuses(region, undefined, fetchJson)).flatMap(
       (status) => status?.groups ?? [],
     );
-    for (const { group, serving } of all) if (serving && open.delete(group)) atMs = clock.nowMs();
+    for (const { group, serving } of replicas)
+      if (serving && pending.delete(group)) lastProgressMs = clock.nowMs();
   }
-  return open;
+  return pending;
 }
 
 /** Carries out the plans, a few at a time. */
-async function each<Plan extends { readonly group: number }>(
+async function runPlans<Plan extends { readonly group: number }>(
   region: RegionConfig,
-  { wire, clock }: RecoveryWorld,
+  { wire, clock }: RecoveryPlatform,
   plans: readonly Plan[],
-  carryOut: (plan: Plan, ask: Ask) => Promise<void>,
-): Promise<readonly Recovered[]> {
-  const nodes = new NodeAsks({ region, wire, clock });
-  const ask: Ask = async (node, group, op) => {
-    const answer = await nodes.ask(node, group, op, askMs);
+  carryOut: (plan: Plan, send: SendChange) => Promise<void>,
+): Promise<readonly RecoveryResult[]> {
+  const nodes = new NodeControlClient({ region, wire, clock });
+  const send: SendChange = async (node, group, op) => {
+    const answer = await nodes.ask(node, group, op, requestTimeoutMs);
     if (typeof answer === 'string') throw new Error(`${node} does not answer`);
     if (answer.status !== 'ok') throw new Error(`${node} refused: ${answer.value ?? 'try again'}`);
     return answer.value ?? undefined;
   };
-  const done: Recovered[] = [];
-  const left = [...plans];
-  const work = async (): Promise<void> => {
-    for (let plan = left.shift(); plan !== undefined; plan = left.shift()) {
+  const results: RecoveryResult[] = [];
+  const queue = [...plans];
+  const runWorker = async (): Promise<void> => {
+    for (let plan = queue.shift(); plan !== undefined; plan = queue.shift()) {
       const { group } = plan;
-      const why = await carryOut(plan, ask).then(
+      const why = await carryOut(plan, send).then(
         () => undefined,
         (error: Error) => error.message,
       );
-      done.push({ group, ...(why !== undefined && { why }) });
+      results.push({ group, ...(why !== undefined && { why }) });
     }
   };
   try {
-    await Promise.all(Array.from({ length: groupsMax }, work));
+    await Promise.all(Array.from({ length: concurrentGroupsMax }, runWorker));
   } finally {
     nodes.close();
   }
-  return done.sort((a, b) => a.group - b.group);
+  return results.sort((a, b) => a.group - b.group);
 }
 
-async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<void> {
+async function recoverOne(
+  plan: RecoveryPlan,
+  send: SendChange,
+  context: RecoveryContext,
+): Promise<void> {
   const { group, from, to, out, epoch, silent, outdated } = plan;
-  const { clock } = shared;
+  const { clock } = context;
   // The healer would retire the outdated replica, but only in a group that has a leader.
-  if (outdated !== undefined) await ask(to.id, group, { kind: 'retire', ...outdated });
-  const replica = await copied(
+  if (outdated !== undefined) await send(to.id, group, { kind: 'retire', ...outdated });
+  const replica = await waitForCopy(
     plan,
-    () => ask(to.id, group, { kind: 'build', source: from }),
-    shared,
+    () => send(to.id, group, { kind: 'build', source: from }),
+    context,
   );
   // Retire the damaged replicas, which could otherwise repair each other's logs later and form a
   // second quorum.
   for (const node of plan.damaged)
-    await ask(node, group, { kind: 'retire', replica: '', epoch: 0 });
+    await send(node, group, { kind: 'retire', replica: '', epoch: 0 });
   const storage = plan.storage.filter((member) => member !== out);
-  const force: Change = {
+  const force: ControlOp = {
     kind: 'force',
     epoch,
     lost: silent,
@@ -168,14 +173,14 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
     storage: to.role === 'storage' ? [...storage, replica] : storage,
   };
   // Retry for a while, because leases from before the recovery may still be valid.
-  const untilMs = clock.nowMs() + 3 * shared.leaseMs;
+  const deadlineMs = clock.nowMs() + 3 * context.leaseMs;
   for (;;) {
     try {
-      await ask(from, group, force);
+      await send(from, group, force);
       return;
     } catch (error) {
-      if (clock.nowMs() > untilMs) throw error;
-      await sleep(clock, lookMs);
+      if (clock.nowMs() > deadlineMs) throw error;
+      await sleep(clock, pollIntervalMs);
     }
   }
 }
@@ -184,36 +189,43 @@ async function recoverOne(plan: Recovery, ask: Ask, shared: Shared): Promise<voi
  * Whether the source has restarted and forgotten part of its commit index, which the copy would
  * then never reach.
  */
-async function isOutdated({ group, commit, from }: Recovery, shared: Shared): Promise<boolean> {
-  const { http } = shared.nodes.find(({ id }) => id === from)!;
-  const page = (await shared.fetchPage(http, '/status').catch(() => undefined)) as
+async function isPlanOutdated(
+  { group, commit, from }: RecoveryPlan,
+  context: RecoveryContext,
+): Promise<boolean> {
+  const { http } = context.nodes.find(({ id }) => id === from)!;
+  const page = (await context.fetchPage(http, '/status').catch(() => undefined)) as
     NodeStatus | undefined;
-  return page?.groups.some((each) => each.group === group && each.commit < commit) === true;
+  return (
+    page?.groups.some((replica) => replica.group === group && replica.commit < commit) === true
+  );
 }
 
 /**
  * Waits until the copy has every slot that the source knows to be chosen. Returns the new replica's
  * name.
  */
-async function copied(
-  plan: Recovery,
+async function waitForCopy(
+  plan: RecoveryPlan,
   build: () => Promise<string | undefined>,
-  shared: Shared,
+  context: RecoveryContext,
 ): Promise<string> {
   const { group, commit, from, to } = plan;
-  const { clock, fetchPage: ask, growth } = shared;
-  const beganMs = clock.nowMs();
+  const { clock, fetchPage: fetchJson, growth } = context;
+  const startedMs = clock.nowMs();
   for (;;) {
     const replica = await build();
-    const page = (await ask(to.http, '/status')) as NodeStatus;
-    const copy = page.groups.find((each) => each.group === group && each.replica === replica);
-    growth.see(page, group, clock.nowMs());
+    const page = (await fetchJson(to.http, '/status')) as NodeStatus;
+    const copy = page.groups.find(
+      (candidate) => candidate.group === group && candidate.replica === replica,
+    );
+    growth.observe(page, group, clock.nowMs());
     if (replica !== undefined && copy !== undefined && copy.copied >= commit) return replica;
-    const waitedMs = clock.nowMs() - Math.max(beganMs, growth.grownMs);
-    if (waitedMs > stalledMs && (await isOutdated(plan, shared)))
+    const waitedMs = clock.nowMs() - Math.max(startedMs, growth.lastProgressMs);
+    if (waitedMs > checkSourceAfterMs && (await isPlanOutdated(plan, context)))
       throw new Error(`${from} restarted after this recovery was planned: run it again`);
-    if (waitedMs > stillMs)
+    if (waitedMs > noProgressTimeoutMs)
       throw new Error(`${to.id} did not receive a copy of the group from ${from}`);
-    await sleep(clock, lookMs);
+    await sleep(clock, pollIntervalMs);
   }
 }

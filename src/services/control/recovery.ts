@@ -12,7 +12,7 @@ import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
 import type { GroupConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 
-export interface Recovery {
+export interface RecoveryPlan {
   readonly group: number;
   /** The node whose replica the group continues from. */
   readonly from: string;
@@ -41,65 +41,69 @@ export interface Recovery {
 }
 
 /** A group that cannot be recovered, and the reason. */
-export interface Stuck {
+export interface UnrecoverableGroup {
   readonly group: number;
   readonly why: string;
 }
 
-interface Here {
+interface HostedReplica {
   readonly node: string;
   readonly status: GroupStatus;
 }
 
-type Place = Pick<Recovery, 'to' | 'outdated'>;
+type RecoveryTarget = Pick<RecoveryPlan, 'to' | 'outdated'>;
 
-export const noCopy = 'no replica is reachable: restore it from the archive';
+export const noReplicaReason = 'no replica is reachable: restore it from the archive';
 
-const isStuck = (plan: Recovery | Stuck): plan is Stuck => 'why' in plan;
+const isUnrecoverable = (plan: RecoveryPlan | UnrecoverableGroup): plan is UnrecoverableGroup =>
+  'why' in plan;
 
 /** Plans a recovery for each group that has lost its majority. */
-export function recoveries(
+export function planRecoveries(
   region: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
-): { readonly possible: readonly Recovery[]; readonly stuck: readonly Stuck[] } {
-  const plans = region.groups.flatMap((group) => recoveryOf(region, group, seen) ?? []);
+  statuses: readonly (NodeStatus | undefined)[],
+): { readonly possible: readonly RecoveryPlan[]; readonly stuck: readonly UnrecoverableGroup[] } {
+  const plans = region.groups.flatMap((group) => planGroupRecovery(region, group, statuses) ?? []);
   return {
-    possible: plans.flatMap((plan) => (isStuck(plan) ? [] : [plan])),
-    stuck: plans.filter(isStuck),
+    possible: plans.flatMap((plan) => (isUnrecoverable(plan) ? [] : [plan])),
+    stuck: plans.filter(isUnrecoverable),
   };
 }
 
-function recoveryOf(
+function planGroupRecovery(
   region: RegionConfig,
   group: GroupConfig,
-  seen: readonly (NodeStatus | undefined)[],
-): Recovery | Stuck | undefined {
+  statuses: readonly (NodeStatus | undefined)[],
+): RecoveryPlan | UnrecoverableGroup | undefined {
   const { number } = group;
-  const here = seen.flatMap((each): Here[] => {
-    const status = each?.groups.find((one) => one.group === number && one.epoch > 0);
-    const isDamaged = each?.damaged?.includes(number) === true;
-    return each === undefined || status === undefined || isDamaged
+  const replicas = statuses.flatMap((nodeStatus): HostedReplica[] => {
+    const status = nodeStatus?.groups.find(
+      (replica) => replica.group === number && replica.epoch > 0,
+    );
+    const isDamaged = nodeStatus?.damaged?.includes(number) === true;
+    return nodeStatus === undefined || status === undefined || isDamaged
       ? []
-      : [{ node: each.node, status }];
+      : [{ node: nodeStatus.node, status }];
   });
-  const [newest] = here.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
-  if (newest === undefined) return { group: number, why: noCopy };
+  const [newest] = replicas.map(({ status }) => status).sort((a, b) => b.epoch - a.epoch);
+  if (newest === undefined) return { group: number, why: noReplicaReason };
   const { epoch, members, storage } = newest;
-  const left = here.filter(({ status }) => {
+  const surviving = replicas.filter(({ status }) => {
     return status.epoch === epoch && members.includes(status.replica);
   });
-  if (2 * left.length > members.length) return undefined;
-  const best = bestOf(left.filter(({ status }) => storage.includes(status.replica)));
-  if (best === undefined) return { group: number, why: whyNoSource(seen, newest) };
-  const names = left.map(({ status }) => status.replica);
-  const gone = members.filter((member) => !names.includes(member));
-  const lost = gone.map((member) => nodeOf(group, member));
-  const place = placeOf(region, seen, left, newest);
-  if (place === undefined) {
-    const next = `start ${lost.join(' and ')} with an empty folder, or another node`;
-    return { group: number, why: `no other node can host a replica: ${next}` };
+  if (2 * surviving.length > members.length) return undefined;
+  const best = chooseSource(surviving.filter(({ status }) => storage.includes(status.replica)));
+  if (best === undefined) return { group: number, why: explainMissingSource(statuses, newest) };
+  const survivingMembers = surviving.map(({ status }) => status.replica);
+  const lostMembers = members.filter((member) => !survivingMembers.includes(member));
+  const lost = lostMembers.map((member) => nodeOf(group, member));
+  const target = chooseTarget(region, statuses, surviving, newest);
+  if (target === undefined) {
+    const advice = `start ${lost.join(' and ')} with an empty folder, or another node`;
+    return { group: number, why: `no other node can host a replica: ${advice}` };
   }
-  const out = gone.find((member) => nodeOf(group, member) === place.to.id) ?? gone[0]!;
+  const out =
+    lostMembers.find((member) => nodeOf(group, member) === target.to.id) ?? lostMembers[0]!;
   return {
     group: number,
     from: best.node,
@@ -107,15 +111,15 @@ function recoveryOf(
     slot: best.status.log,
     commit: best.status.commit,
     out,
-    ...place,
+    ...target,
     epoch,
     members,
     storage,
     lost,
-    silent: lost.filter((node) => !seen.some((each) => each?.node === node)),
+    silent: lost.filter((node) => !statuses.some((nodeStatus) => nodeStatus?.node === node)),
     damaged: lost.filter((node) => {
-      const status = seen.find((each) => each?.node === node);
-      return node !== place.to.id && status?.remains?.includes(number) === true;
+      const status = statuses.find((nodeStatus) => nodeStatus?.node === node);
+      return node !== target.to.id && status?.remains?.includes(number) === true;
     }),
   };
 }
@@ -124,14 +128,16 @@ function recoveryOf(
  * Explains why no storage member is in the newest epoch. One that is merely behind will learn the
  * epoch from the log replica.
  */
-function whyNoSource(
-  seen: readonly (NodeStatus | undefined)[],
+function explainMissingSource(
+  statuses: readonly (NodeStatus | undefined)[],
   { group, storage }: GroupStatus,
 ): string {
-  const behind = seen.find(
-    (each) =>
-      each?.damaged?.includes(group) !== true &&
-      each?.groups.some((one) => one.group === group && storage.includes(one.replica)),
+  const behind = statuses.find(
+    (nodeStatus) =>
+      nodeStatus?.damaged?.includes(group) !== true &&
+      nodeStatus?.groups.some(
+        (replica) => replica.group === group && storage.includes(replica.replica),
+      ),
   );
   if (behind === undefined) return 'only a log replica survives: restore it from the archive';
   return (
@@ -145,36 +151,38 @@ function whyNoSource(
  * leader's log may be long with entries that were never chosen. If any replica does not report its
  * ballot, chooses the one with the highest commit index.
  */
-function bestOf(copies: readonly Here[]): Here | undefined {
-  const allTell = copies.every(({ status }) => status.logBallot !== undefined);
-  const lead = (a: GroupStatus, b: GroupStatus): number =>
-    allTell ? compareBallots(a.logBallot!, b.logBallot!) : a.commit - b.commit;
-  return copies.toSorted(({ status: a }, { status: b }) => lead(b, a) || b.log - a.log)[0];
+function chooseSource(copies: readonly HostedReplica[]): HostedReplica | undefined {
+  const allReportBallot = copies.every(({ status }) => status.logBallot !== undefined);
+  const compareRecency = (a: GroupStatus, b: GroupStatus): number =>
+    allReportBallot ? compareBallots(a.logBallot!, b.logBallot!) : a.commit - b.commit;
+  return copies.toSorted(
+    ({ status: a }, { status: b }) => compareRecency(b, a) || b.log - a.log,
+  )[0];
 }
 
 /**
  * Chooses a writable node that holds no surviving member. It prefers, in this order, a different
  * zone from the survivors', a storage node, and a node on which nothing has to be retired first.
  */
-function placeOf(
+function chooseTarget(
   { nodes }: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
-  left: readonly Here[],
+  statuses: readonly (NodeStatus | undefined)[],
+  surviving: readonly HostedReplica[],
   { group, epoch }: GroupStatus,
-): Place | undefined {
-  const survivors = nodes.filter(({ id }) => left.some(({ node }) => node === id));
-  const places = nodes.flatMap((to): Place[] => {
-    const status = seen.find((each) => each?.node === to.id);
+): RecoveryTarget | undefined {
+  const survivors = nodes.filter(({ id }) => surviving.some(({ node }) => node === id));
+  const targets = nodes.flatMap((to): RecoveryTarget[] => {
+    const status = statuses.find((entry) => entry?.node === to.id);
     if (status?.mode !== 'up' || to.leaving === true || survivors.includes(to)) return [];
-    const held = status.groups.find((each) => each.group === group && each.epoch > 0);
-    if (held === undefined) return [{ to }];
+    const existing = status.groups.find((entry) => entry.group === group && entry.epoch > 0);
+    if (existing === undefined) return [{ to }];
     // A damaged replica of a later epoch may hold writes that the survivors lack.
-    if (held.epoch > epoch) return [];
-    return [{ to, outdated: { replica: held.replica, epoch: held.epoch } }];
+    if (existing.epoch > epoch) return [];
+    return [{ to, outdated: { replica: existing.replica, epoch: existing.epoch } }];
   });
-  const rank = ({ to, outdated }: Place): number =>
+  const rank = ({ to, outdated }: RecoveryTarget): number =>
     (survivors.some(({ zone }) => zone === to.zone) ? 4 : 0) +
     (to.role === 'storage' ? 0 : 2) +
     (outdated === undefined ? 0 : 1);
-  return places.toSorted((a, b) => rank(a) - rank(b))[0];
+  return targets.toSorted((a, b) => rank(a) - rank(b))[0];
 }

@@ -4,14 +4,14 @@ import type { AvailabilityStatus } from '../availability/availability.ts';
 import { alarmLines, availabilityLines } from '../availability/availabilityText.ts';
 import type { GroupConfig, Member, RegionConfig } from '../region/regionConfig.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
-import { certificateEnds } from '../region/certificates.ts';
+import { certificateExpiryWarning } from '../region/certificateHealth.ts';
 import { majorityZone, zoneOfNode } from '../region/nodeZones.ts';
-import { misjudged } from '../region/terms.ts';
+import { findControlPlaneMismatch } from '../region/handshakeInfo.ts';
 import { nodeOf } from '../region/replicaNames.ts';
 import { instanceLines, tableLines } from './tableStatus.ts';
 import type { InstanceStatus, TableStatus } from './tableStatus.ts';
-import type { ScrubStatus } from '../scrub/scrubbing.ts';
-import type { Space } from '../../world/freeSpace.ts';
+import type { ScrubStatus } from '../scrub/scrubScheduler.ts';
+import type { Space } from '../../platform/freeSpace.ts';
 import { archiveText } from './storageStatus.ts';
 import type { ArchiveStatus } from './storageStatus.ts';
 import { zoneWarnings } from './zoneWarnings.ts';
@@ -77,37 +77,54 @@ export interface RegionStatus {
 
 export function regionStatus(
   region: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
+  statuses: readonly (NodeStatus | undefined)[],
   disks: ReadonlyMap<string, Space> = new Map(),
 ): RegionStatus {
-  const at = (node: string): NodeStatus | undefined => seen.find((each) => each?.node === node);
+  const statusOfNode = (node: string): NodeStatus | undefined =>
+    statuses.find((each) => each?.node === node);
   // A leaving node that has stopped responding is no longer part of the region.
-  const there = region.nodes.filter(({ id, leaving }) => leaving !== true || at(id) !== undefined);
-  const nodes = there.map(({ id, zone }) => {
-    const { groups = [], mode = 'down', reasons: said = [], terms } = at(id) ?? {};
-    const reasons = [...said, ...[terms && misjudged(region, terms)].flatMap((why) => why ?? [])];
+  const currentNodes = region.nodes.filter(
+    ({ id, leaving }) => leaving !== true || statusOfNode(id) !== undefined,
+  );
+  const nodes = currentNodes.map(({ id, zone }) => {
+    const {
+      groups = [],
+      mode = 'down',
+      reasons: reportedReasons = [],
+      terms,
+    } = statusOfNode(id) ?? {};
+    const reasons = [
+      ...reportedReasons,
+      ...[terms && findControlPlaneMismatch(region, terms)].flatMap((why) => why ?? []),
+    ];
     const leads = groups.filter(({ phase }) => phase === 'leader').length;
-    const up = at(id) !== undefined;
+    const up = statusOfNode(id) !== undefined;
     const disk = disks.has(id) && { disk: disks.get(id)! };
     return { node: id, zone, up, mode, replicas: groups.length, leads, reasons, ...disk };
   });
   const zoneOf = zoneOfNode(region.nodes);
   const groups = region.groups.map((config) => {
     const { number } = config;
-    const all = seen.flatMap((each) => each?.groups.filter(({ group }) => group === number) ?? []);
-    const members = membersOf(config, all);
-    const known = members.map(({ replica }) => all.find((each) => each.replica === replica));
-    const commit = Math.max(0, ...known.map((each) => each?.commit ?? 0));
-    const leader = members.find((_, i) => known[i]?.serving === true)?.node ?? '';
+    const replicas = statuses.flatMap(
+      (each) => each?.groups.filter(({ group }) => group === number) ?? [],
+    );
+    const members = membersOf(config, replicas);
+    const memberStatuses = members.map(({ replica }) =>
+      replicas.find((each) => each.replica === replica),
+    );
+    const commit = Math.max(0, ...memberStatuses.map((each) => each?.commit ?? 0));
+    const leader = members.find((_, i) => memberStatuses[i]?.serving === true)?.node ?? '';
     const phaseOf = (
       node: string,
-      of: GroupStatus | undefined,
+      replicaStatus: GroupStatus | undefined,
     ): GroupStatus['phase'] | 'down' | 'damaged' =>
-      at(node)?.damaged?.includes(number) === true ? 'damaged' : (of?.phase ?? 'down');
-    const copying = seen.flatMap((each) => {
-      const waiting = each?.groups.find(({ group, epoch }) => group === number && epoch === 0);
-      if (each === undefined || waiting === undefined) return [];
-      return [{ node: each.node, replica: waiting.replica, copied: waiting.copied }];
+      statusOfNode(node)?.damaged?.includes(number) === true
+        ? 'damaged'
+        : (replicaStatus?.phase ?? 'down');
+    const copying = statuses.flatMap((each) => {
+      const pending = each?.groups.find(({ group, epoch }) => group === number && epoch === 0);
+      if (each === undefined || pending === undefined) return [];
+      return [{ node: each.node, replica: pending.replica, copied: pending.copied }];
     });
     const zone = majorityZone(
       members.map(({ node }) => node),
@@ -122,9 +139,9 @@ export function regionStatus(
         node,
         replica,
         role,
-        phase: phaseOf(node, known[i]),
-        readOnly: known[i] !== undefined && at(node)?.mode === 'readOnly',
-        lag: commit - (known[i]?.commit ?? 0),
+        phase: phaseOf(node, memberStatuses[i]),
+        readOnly: memberStatuses[i] !== undefined && statusOfNode(node)?.mode === 'readOnly',
+        lag: commit - (memberStatuses[i]?.commit ?? 0),
       })),
       copying,
     };
@@ -139,8 +156,8 @@ export function regionStatus(
 }
 
 /** The members of the newest epoch that any replica reports. */
-function membersOf(config: GroupConfig, all: readonly GroupStatus[]): readonly Member[] {
-  const newest = [...all].sort((a, b) => b.epoch - a.epoch)[0];
+function membersOf(config: GroupConfig, replicas: readonly GroupStatus[]): readonly Member[] {
+  const newest = [...replicas].sort((a, b) => b.epoch - a.epoch)[0];
   if (newest === undefined || newest.epoch === 0) return config.members;
   return newest.members.map((replica) => ({
     replica,
@@ -157,57 +174,69 @@ export const stateText = {
   down: 'stopped',
 };
 
-const span = (seconds: number): string =>
+const formatDuration = (seconds: number): string =>
   seconds < 3_600 ? `${Math.ceil(seconds / 60)} min` : `${Math.ceil(seconds / 3_600)} h`;
 
 /** Formats the progress and findings of the scrubs. */
 function scrubLines({ compared, oldestSeconds, findings }: ScrubStatus, groups: number): string[] {
-  const within = span(oldestSeconds);
-  const come =
+  const within = formatDuration(oldestSeconds);
+  const progressLine =
     compared === groups
       ? `  scrubbed: all groups within ${within}`
       : `  scrubbed: ${compared} of ${groups} groups since the control plane started ${within} ago`;
-  const found = findings.slice(0, shownMax).flatMap(({ group, seconds, told }) => {
-    return [
-      `  group ${group} DIFFERS, seen ${span(seconds)} ago:`,
-      ...told.map((line) => `    ${line}`),
-    ];
-  });
-  return ['', come, ...found];
+  const findingLines = findings
+    .slice(0, shownMax)
+    .flatMap(({ group, seconds, told: differences }) => {
+      return [
+        `  group ${group} DIFFERS, seen ${formatDuration(seconds)} ago:`,
+        ...differences.map((line) => `    ${line}`),
+      ];
+    });
+  return ['', progressLine, ...findingLines];
 }
 
 export function statusText(status: RegionStatus): string {
   const { region, nodes, groups, scrub, availability } = status;
   const lines = [`region ${region}`, ''];
   if (availability !== undefined) lines.push(...alarmLines(availability));
-  lines.push(row(['node', 'zone', 'state', 'replicas', 'leads']));
+  lines.push(formatRow(['node', 'zone', 'state', 'replicas', 'leads']));
   for (const { node, zone, up, mode, replicas, leads } of nodes) {
-    lines.push(row([node, zone, up ? stateText[mode] : 'down', String(replicas), String(leads)]));
+    lines.push(
+      formatRow([node, zone, up ? stateText[mode] : 'down', String(replicas), String(leads)]),
+    );
   }
-  const unwell = nodes.flatMap(({ node, reasons }) => reasons.map((why) => `  ${node}: ${why}`));
-  const short = groups.filter(({ members }) => members.some(({ role }) => role === 'log'));
-  if (short.length > 0) {
-    const groupsOf = short.length === 1 ? 'a group' : `${short.length} groups`;
-    unwell.push(`  a replica of ${groupsOf} is missing: do not wipe any node until it is rebuilt`);
+  const warnings = nodes.flatMap(({ node, reasons }) => reasons.map((why) => `  ${node}: ${why}`));
+  const underReplicated = groups.filter(({ members }) =>
+    members.some(({ role }) => role === 'log'),
+  );
+  if (underReplicated.length > 0) {
+    const groupCount =
+      underReplicated.length === 1 ? 'a group' : `${underReplicated.length} groups`;
+    warnings.push(
+      `  a replica of ${groupCount} is missing: do not wipe any node until it is rebuilt`,
+    );
   }
-  unwell.push(...(status.zoneWarnings ?? []).map((warning) => `  ${warning}`));
-  const ends = certificateEnds(status.certificateLeftMs);
-  if (ends !== undefined) unwell.push(`  the control plane: ${ends}`);
-  if (unwell.length > 0) lines.push('', ...unwell);
-  lines.push('', row(['group', 'leader', 'commit', 'members']));
+  warnings.push(...(status.zoneWarnings ?? []).map((warning) => `  ${warning}`));
+  const expiryWarning = certificateExpiryWarning(status.certificateLeftMs);
+  if (expiryWarning !== undefined) warnings.push(`  the control plane: ${expiryWarning}`);
+  if (warnings.length > 0) lines.push('', ...warnings);
+  lines.push('', formatRow(['group', 'leader', 'commit', 'members']));
   // Groups without a leader need attention, so they come first.
-  const order = [...groups].sort((a, b) => Number(a.leader !== '') - Number(b.leader !== ''));
-  for (const { group, leader, commit, members, copying } of order.slice(0, shownMax)) {
-    const shown = members.map(({ node, role, phase, readOnly, lag }) => {
+  const sortedGroups = [...groups].sort(
+    (a, b) => Number(a.leader !== '') - Number(b.leader !== ''),
+  );
+  for (const { group, leader, commit, members, copying } of sortedGroups.slice(0, shownMax)) {
+    const memberTexts = members.map(({ node, role, phase, readOnly, lag }) => {
       const behind = phase !== 'down' && phase !== 'damaged' && lag > 0 ? ` ${lag} behind` : '';
       const full = readOnly ? ' read-only' : '';
       return `${node} ${role === 'log' ? 'log ' : ''}${phase}${full}${behind}`;
     });
     const copies = copying.map(({ node, copied }) => `${node} copying, ${copied} so far`);
-    const all = [...shown, ...copies].join(', ');
-    lines.push(row([String(group), leader || 'none', String(commit), all]));
+    const memberList = [...memberTexts, ...copies].join(', ');
+    lines.push(formatRow([String(group), leader || 'none', String(commit), memberList]));
   }
-  if (order.length > shownMax) lines.push(`  … and ${order.length - shownMax} more groups`);
+  if (sortedGroups.length > shownMax)
+    lines.push(`  … and ${sortedGroups.length - shownMax} more groups`);
   lines.push(...tableLines(status.tables ?? []), ...instanceLines(status.metadata ?? []));
   if (availability !== undefined) lines.push(...availabilityLines(availability));
   if (status.archive !== undefined) lines.push('', `  archive: ${archiveText(status.archive)}`);
@@ -215,6 +244,6 @@ export function statusText(status: RegionStatus): string {
   return `${[...lines, ...scrubbed].join('\n')}\n`;
 }
 
-const width = 10;
-const row = (cells: readonly string[]): string =>
-  `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(width) : cell)).join('')}`;
+const columnWidth = 10;
+const formatRow = (cells: readonly string[]): string =>
+  `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(columnWidth) : cell)).join('')}`;

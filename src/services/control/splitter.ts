@@ -10,48 +10,48 @@
  * splits resumable and late requests harmless. The parent keeps its members until a majority of the
  * child's exist. Child replicas are later moved like any others.
  */
-import { severalText } from '../../item/change.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
 import { owns } from '../../protocol/split.ts';
 import type { Range } from '../../protocol/split.ts';
-import { middlePlace, placedAfter, rangeKey } from '../../storage/placement.ts';
+import { middleKeyHash, configuredGroupsMax, rangeKey } from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
-import { sleep } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
+import { sleep } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import {
-  childIsBorn,
-  childIsRefused,
-  generationToAsk,
-  openChildren,
+  confirmChild,
+  refuseChild,
+  generationForSplit,
+  pendingChildren,
   reserveChild,
   splitOutcome,
-} from '../metadata/children.ts';
+} from '../metadata/childGroups.ts';
 import { Metadata } from '../metadata/metadata.ts';
 import { TableRecords } from '../metadata/tableRecords.ts';
-import type { PlacedRecord } from '../metadata/tableRecords.ts';
+import type { TableRoutingRecord } from '../metadata/tableRecords.ts';
 import type { GroupLoad } from '../node/serving/groupLoad.ts';
-import { numbersOn } from '../node/status/nodeStatus.ts';
+import { groupNumbersOn } from '../node/status/nodeStatus.ts';
 import type { GroupStatus, NodeStatus } from '../node/status/nodeStatus.ts';
-import { copyMissing } from '../node/serving/splitting.ts';
-import { formatOf, toldIn } from '../region/formats.ts';
+import { replicaMissingMessage } from '../node/serving/splitting.ts';
+import { formatOf, advertisedFormats } from '../region/formats.ts';
 import { outcomeOf } from '../requests/attempts.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import type { Answer } from '../requests/nodeLink.ts';
-import { ownersOf } from '../requests/placedTables.ts';
-import { sayFirst } from './firstRanges.ts';
-import type { NodeAsks } from './nodeAsks.ts';
+import { ownersOf } from '../requests/routeCache.ts';
+import { writeInitialRange } from './initialRanges.ts';
+import type { NodeControlClient } from './nodeControlClient.ts';
 
 /** The status of every node, with undefined for a node that does not respond. */
-export type Seen = readonly (NodeStatus | undefined)[];
+export type PolledStatuses = readonly (NodeStatus | undefined)[];
 
 export interface SplitterOptions {
   readonly items: ItemClient;
   readonly clock: Clock;
   /** Polls all nodes for their current status. */
-  readonly statuses: () => Promise<Seen>;
-  readonly nodes: Pick<NodeAsks, 'ask'>;
+  readonly statuses: () => Promise<PolledStatuses>;
+  readonly nodes: Pick<NodeControlClient, 'ask'>;
 }
 
-export interface SplitDone {
+export interface SplitResult {
   readonly table: string;
   readonly group: number;
   readonly child: number;
@@ -65,26 +65,26 @@ export class SplitRefused extends Error {
 }
 
 /** A group's key range, with the size and load that its leader reports. */
-export interface Loaded extends GroupLoad {
+export interface MeasuredGroup extends GroupLoad {
   readonly range: Range;
 }
 
-function refusedOnly(error: unknown): void {
+function ignoreRefusal(error: unknown): void {
   if (!(error instanceof SplitRefused)) throw error;
 }
 
-export function leaderOf(seen: Seen, group: number): string | undefined {
+export function leaderOf(polled: PolledStatuses, group: number): string | undefined {
   const leads = (each: GroupStatus): boolean => each.group === group && each.serving;
-  return seen.find((status) => status?.groups.some(leads))?.node;
+  return polled.find((status) => status?.groups.some(leads))?.node;
 }
 
 /** Returns the reason for a refusal, or '' if the group has split or may do so on a retry. */
-function refusalIn(answer: Answer, seen: Seen): string {
+function refusalReason(answer: Answer, polled: PolledStatuses): string {
   if (typeof answer === 'string') return '';
   if (answer.status === 'failed') return answer.value ?? 'later';
   // An unknown outcome with a reason means that the split format is not in use yet. That normally
   // takes only a moment, but cannot happen while a node is down.
-  return answer.status === 'unknown' && seen.includes(undefined) ? (answer.value ?? '') : '';
+  return answer.status === 'unknown' && polled.includes(undefined) ? (answer.value ?? '') : '';
 }
 
 /**
@@ -92,75 +92,85 @@ function refusalIn(answer: Answer, seen: Seen): string {
  * child's items for its parent's. A node with a damaged log does not know which group numbers it
  * has used, so it would refuse to create a child.
  */
-export function whyNone(
-  seen: readonly (Pick<NodeStatus, 'node' | 'mode' | 'terms'> | undefined)[],
+export function splitBlocker(
+  polled: readonly (Pick<NodeStatus, 'node' | 'mode' | 'terms'> | undefined)[],
 ): string | undefined {
-  const there = seen.filter((status) => status !== undefined);
-  const those = (all: typeof there): string => all.map(({ node }) => node).join(' and ');
-  const old = there.filter(({ terms }) => toldIn(terms).reads < formatOf('splits'));
-  if (old.length > 0) return `${those(old)} cannot split groups: upgrade to this version`;
-  const damaged = there.filter(({ mode }) => mode === 'quarantined');
+  const responding = polled.filter((status) => status !== undefined);
+  const formatNodes = (nodes: typeof responding): string =>
+    nodes.map(({ node }) => node).join(' and ');
+  const old = responding.filter(({ terms }) => advertisedFormats(terms).reads < formatOf('splits'));
+  if (old.length > 0) return `${formatNodes(old)} cannot split groups: upgrade to this version`;
+  const damaged = responding.filter(({ mode }) => mode === 'quarantined');
   if (damaged.length === 0) return undefined;
-  return `the log of ${those(damaged)} is damaged: try again once triad status shows no damage`;
+  return `the log of ${formatNodes(damaged)} is damaged: try again once triad status shows no damage`;
 }
 
 /** A group below this size that reports no middle key is split in the middle of its key range. */
-const littleBytes = 1 << 20;
-const triesMs = 20_000;
-const againMs = 100;
+const smallGroupBytes = 1 << 20;
+const retryLimitMs = 20_000;
+const retryDelayMs = 100;
 
 export class Splitter {
-  readonly #o: SplitterOptions;
+  readonly #options: SplitterOptions;
   readonly #metadata: Metadata;
   readonly #tables: TableRecords;
 
-  constructor(o: SplitterOptions) {
-    this.#o = o;
-    this.#metadata = new Metadata(o.items);
-    this.#tables = new TableRecords(o.items);
+  constructor(options: SplitterOptions) {
+    this.#options = options;
+    this.#metadata = new Metadata(options.items);
+    this.#tables = new TableRecords(options.items);
   }
 
   /**
    * Splits at the key hash `at`, which defaults to the middle of the table's largest group. Pass
-   * recent statuses as `lately` to avoid another poll, since each poll waits for unresponsive
+   * recent statuses as `recentStatuses` to avoid another poll, since each poll waits for unresponsive
    * nodes.
    */
-  async split(name: string, at?: string, lately?: Seen): Promise<SplitDone> {
+  async split(name: string, at?: string, recentStatuses?: PolledStatuses): Promise<SplitResult> {
     const record = (await this.#metadata.find()) ? await this.#tables.find(name) : undefined;
     if (record === undefined)
       throw new SplitRefused(`there is no table ${name} with dedicated partitions`);
     if (record.status !== 'ACTIVE') throw new SplitRefused(`table ${name} is ${record.status}`);
-    await this.goOn(record);
-    const seen = lately ?? (await this.#o.statuses());
-    if (at !== undefined) return this.#splitAt(record, { at }, seen);
-    return this.#splitLargest(record, seen, this.#o.clock.nowMs() + triesMs);
+    await this.resumeSplits(record);
+    const polled = recentStatuses ?? (await this.#options.statuses());
+    if (at !== undefined) return this.#splitAt(record, { at }, polled);
+    return this.#splitLargest(record, polled, this.#options.clock.nowMs() + retryLimitMs);
   }
 
-  async #splitLargest(record: PlacedRecord, seen: Seen, untilMs: number): Promise<SplitDone> {
-    const loads = await this.loads(record, 0, seen);
-    const [largest] = loads.sort((a, b) => b.bytes - a.bytes);
+  async #splitLargest(
+    record: TableRoutingRecord,
+    polled: PolledStatuses,
+    deadlineMs: number,
+  ): Promise<SplitResult> {
+    const measuredGroups = await this.loads(record, 0, polled);
+    const [largest] = measuredGroups.sort((a, b) => b.bytes - a.bytes);
     if (largest === undefined) {
-      if (this.#o.clock.nowMs() > untilMs)
+      if (this.#options.clock.nowMs() > deadlineMs)
         throw new SplitRefused("none of the table's groups has a reachable leader");
       // An election may be in progress.
-      await sleep(this.#o.clock, againMs);
-      return this.#splitLargest(record, await this.#o.statuses(), untilMs);
+      await sleep(this.#options.clock, retryDelayMs);
+      return this.#splitLargest(record, await this.#options.statuses(), deadlineMs);
     }
     const { range, bytes } = largest;
     const middle =
-      largest.middle ?? (bytes < littleBytes ? middlePlace(range.from, range.until) : undefined);
-    if (middle !== undefined) return this.#splitAt(record, { at: middle }, seen);
+      largest.middle ??
+      (bytes < smallGroupBytes ? middleKeyHash(range.from, range.until) : undefined);
+    if (middle !== undefined) return this.#splitAt(record, { at: middle }, polled);
     throw new SplitRefused(
       `a single partition key holds nearly all the data of group ${range.group}`,
     );
   }
 
-  statuses(): Promise<Seen> {
-    return this.#o.statuses();
+  statuses(): Promise<PolledStatuses> {
+    return this.#options.statuses();
   }
 
   /** Splits a group, unless another process has split it since it was measured. */
-  async splitMeasured(record: PlacedRecord, measured: Range, at: string): Promise<SplitDone> {
+  async splitMeasured(
+    record: TableRoutingRecord,
+    measured: Range,
+    at: string,
+  ): Promise<SplitResult> {
     await this.#metadata.find();
     return this.#splitAt(record, { at, measured }, await this.statuses());
   }
@@ -169,83 +179,94 @@ export class Splitter {
    * Whether the group that owns a key hash has a leader. A request to a group without one would
    * block until the client's timeout.
    */
-  #isLed({ id, parts = [], owners }: PlacedRecord, place: string, seen: Seen): boolean {
-    const { items } = this.#o;
-    items.place([id], parts, owners);
-    return leaderOf(seen, items.ownerAt(id, place)) !== undefined;
+  #ownerHasLeader(
+    { id, parts = [], owners }: TableRoutingRecord,
+    keyHash: string,
+    polled: PolledStatuses,
+  ): boolean {
+    const { items } = this.#options;
+    items.registerTable([id], parts, owners);
+    return leaderOf(polled, items.ownerAt(id, keyHash)) !== undefined;
   }
 
-  async #ledRanges(record: PlacedRecord, seen: Seen): Promise<readonly Range[]> {
-    const after = (place: string): string | null =>
-      this.#o.items.boundsOf(record.id).find((bound) => bound > place) ?? null;
+  async #rangesWithLeader(
+    record: TableRoutingRecord,
+    polled: PolledStatuses,
+  ): Promise<readonly Range[]> {
+    const nextBound = (keyHash: string): string | null =>
+      this.#options.items.boundsOf(record.id).find((bound) => bound > keyHash) ?? null;
     const ranges: Range[] = [];
-    for (let place: string | null = ''; place !== null;) {
-      if (!this.#isLed(record, place, seen)) place = after(place);
+    for (let keyHash: string | null = ''; keyHash !== null;) {
+      if (!this.#ownerHasLeader(record, keyHash, polled)) keyHash = nextBound(keyHash);
       else {
-        ranges.push(await this.#rangeAt(record, place));
-        place = ranges.at(-1)!.until;
+        ranges.push(await this.#rangeAt(record, keyHash));
+        keyHash = ranges.at(-1)!.until;
       }
     }
     return ranges;
   }
 
   /** Measures each group of a table, except those that have no leader at present. */
-  async loads(record: PlacedRecord, enough: number, seen: Seen): Promise<Loaded[]> {
-    this.#checkAll(seen);
-    const ranges = await this.#ledRanges(record, seen);
-    const found = ranges.map(async (range): Promise<readonly Loaded[]> => {
-      const leader = leaderOf(seen, range.group);
-      const op = { kind: 'load', enough } as const;
+  async loads(
+    record: TableRoutingRecord,
+    splitBytes: number,
+    polled: PolledStatuses,
+  ): Promise<MeasuredGroup[]> {
+    this.#checkNodesCanSplit(polled);
+    const ranges = await this.#rangesWithLeader(record, polled);
+    const measurements = ranges.map(async (range): Promise<readonly MeasuredGroup[]> => {
+      const leader = leaderOf(polled, range.group);
+      const op = { kind: 'load', enough: splitBytes } as const;
       const answer =
-        leader === undefined ? 'unsent' : await this.#o.nodes.ask(leader, range.group, op);
+        leader === undefined ? 'unsent' : await this.#options.nodes.ask(leader, range.group, op);
       if (typeof answer === 'string' || answer.status !== 'ok') return [];
       return [{ range, ...(JSON.parse(answer.value ?? '{}') as GroupLoad) }];
     });
-    return (await Promise.all(found)).flat();
+    return (await Promise.all(measurements)).flat();
   }
 
   /**
    * Finishes splits that were started but not completed, since the process that started them may
-   * have exited. If `seen` is given, skips groups that have no leader in it.
+   * have exited. If `polled` is given, skips groups that have no leader in it.
    */
-  async goOn(record: PlacedRecord, seen?: Seen): Promise<void> {
+  async resumeSplits(record: TableRoutingRecord, polled?: PolledStatuses): Promise<void> {
     const state = await this.#metadata.placements.find(record.id);
-    for (const open of state === undefined ? [] : openChildren(state)) {
-      const { number: child, from: at } = open;
-      if (seen !== undefined && !this.#isLed(record, at, seen)) continue;
-      const now = await this.#rangeAt(record, at);
-      const range = { ...now, generation: generationToAsk(open, now) };
-      if (now.group === child) await this.#born(record, child, now);
-      else await this.#finish(record, { range, child, at }).catch(refusedOnly);
+    for (const openChild of state === undefined ? [] : pendingChildren(state)) {
+      const { number: child, from: at } = openChild;
+      if (polled !== undefined && !this.#ownerHasLeader(record, at, polled)) continue;
+      const current = await this.#rangeAt(record, at);
+      const range = { ...current, generation: generationForSplit(openChild, current) };
+      if (current.group === child) await this.#recordSplit(record, child, current);
+      else await this.#finish(record, { range, child, at }).catch(ignoreRefusal);
     }
   }
 
   async #splitAt(
-    record: PlacedRecord,
+    record: TableRoutingRecord,
     { at, measured }: { readonly at: string; readonly measured?: Range },
-    seen: Seen,
-  ): Promise<SplitDone> {
+    polled: PolledStatuses,
+  ): Promise<SplitResult> {
     const range = await this.#rangeAt(record, at);
     const { group, generation } = measured ?? range;
     if (group !== range.group || generation !== range.generation)
       throw new SplitRefused(`group ${group} has split already`);
     if (at === range.from)
       throw new SplitRefused(`group ${range.group} already starts at that key hash`);
-    const child = await this.#reserve(range, at, seen);
+    const child = await this.#reserve(range, at, polled);
     return this.#finish(record, { range, child, at });
   }
 
   /** Reads the key range of the group that currently owns a key hash. */
-  async #rangeAt({ id, parts = [], owners }: PlacedRecord, place: string): Promise<Range> {
-    const { items } = this.#o;
-    items.place([id], parts, owners);
+  async #rangeAt({ id, parts = [], owners }: TableRoutingRecord, keyHash: string): Promise<Range> {
+    const { items } = this.#options;
+    items.registerTable([id], parts, owners);
     for (;;) {
-      const group = items.ownerAt(id, place);
+      const group = items.ownerAt(id, keyHash);
       const text = await items.get(rangeKey, false, group);
-      if (text === null) await this.#describe(id, parts, group);
+      if (text === null) await this.#initializeRange(id, parts, group);
       else {
         const range = readRange(text);
-        if (owns(range, place)) return range;
+        if (owns(range, keyHash)) return range;
         items.learn(range);
       }
     }
@@ -255,24 +276,36 @@ export class Splitter {
    * Groups that earlier versions created do not store their key range, so write it from the table's
    * record.
    */
-  async #describe(table: string, parts: PlacedRecord['parts'], group: number): Promise<void> {
-    const own = ownersOf(parts ?? []).find((each) => each.group === group);
-    if (own === undefined) throw new SplitRefused(`group ${group} did not report its contents`);
-    await sayFirst(this.#o.items, table, own);
+  async #initializeRange(
+    table: string,
+    parts: TableRoutingRecord['parts'],
+    group: number,
+  ): Promise<void> {
+    const owner = ownersOf(parts ?? []).find((each) => each.group === group);
+    if (owner === undefined) throw new SplitRefused(`group ${group} did not report its contents`);
+    await writeInitialRange(this.#options.items, table, owner);
   }
 
-  async #reserve({ table, group, generation }: Range, from: string, seen: Seen): Promise<number> {
-    this.#checkAll(seen);
-    const all = seen.flatMap((status) => status?.groups ?? []);
-    const [newest] = all.filter((each) => each.group === group).sort((a, b) => b.epoch - a.epoch);
+  async #reserve(
+    { table, group, generation }: Range,
+    from: string,
+    polled: PolledStatuses,
+  ): Promise<number> {
+    this.#checkNodesCanSplit(polled);
+    const replicas = polled.flatMap((status) => status?.groups ?? []);
+    const [newest] = replicas
+      .filter((each) => each.group === group)
+      .sort((a, b) => b.epoch - a.epoch);
     const { members = [], storage = [] } = newest ?? {};
     // The leader would also refuse, but only after a group number and a generation had been used
     // up.
     if (storage.length < members.length)
-      throw new SplitRefused(`group ${group} cannot split: ${copyMissing}`);
+      throw new SplitRefused(`group ${group} cannot split: ${replicaMissingMessage}`);
     const { placements } = this.#metadata;
-    const last = seen.flatMap(numbersOn).reduce((a, b) => Math.max(a, b), placedAfter);
-    const number = await placements.numbers(1, last);
+    const highestNumber = polled
+      .flatMap(groupNumbersOn)
+      .reduce((a, b) => Math.max(a, b), configuredGroupsMax);
+    const number = await placements.allocateNumbers(1, highestNumber);
     const reserved = await placements.change(table, (state) =>
       reserveChild(state, { number, from, members, generation }),
     );
@@ -280,42 +313,42 @@ export class Splitter {
     return number;
   }
 
-  #checkAll(seen: Seen): void {
-    const why = whyNone(seen);
+  #checkNodesCanSplit(polled: PolledStatuses): void {
+    const why = splitBlocker(polled);
     if (why !== undefined) throw new SplitRefused(why);
   }
 
   async #finish(
-    record: PlacedRecord,
+    record: TableRoutingRecord,
     { range, child, at }: { readonly range: Range; readonly child: number; readonly at: string },
-  ): Promise<SplitDone> {
+  ): Promise<SplitResult> {
     const { placements } = this.#metadata;
-    const after = await this.#asked(range, child, at).catch(async (error: unknown) => {
+    const after = await this.#requestSplit(range, child, at).catch(async (error: unknown) => {
       // Unless the split was refused, it may still happen.
       if (!(error instanceof SplitRefused)) throw error;
       // The split may have happened after all, if the parent has split again since.
-      const now = await this.#rangeAt(record, at);
-      if (now.group === child) return now;
-      await placements.change(record.id, (state) => childIsRefused(state, child));
+      const current = await this.#rangeAt(record, at);
+      if (current.group === child) return current;
+      await placements.change(record.id, (state) => refuseChild(state, child));
       throw error;
     });
-    await this.#born(record, child, after);
+    await this.#recordSplit(record, child, after);
     return { table: record.name, group: range.group, child, at };
   }
 
   /** Records a completed split. `range` is either the child's or the parent's. */
-  async #born({ id, name }: PlacedRecord, child: number, range: Range): Promise<void> {
-    this.#o.items.learn(range);
-    await this.#tables.learn(name, range);
+  async #recordSplit({ id, name }: TableRoutingRecord, child: number, range: Range): Promise<void> {
+    this.#options.items.learn(range);
+    await this.#tables.recordRange(name, range);
     // This comes last, because no process resumes the split afterwards.
-    await this.#metadata.placements.change(id, (state) => childIsBorn(state, child));
+    await this.#metadata.placements.change(id, (state) => confirmChild(state, child));
   }
 
   /** Asks the parent to split until the outcome is known, and returns the parent's new range. */
-  async #asked({ group, generation }: Range, child: number, at: string): Promise<Range> {
-    const { items, clock, nodes, statuses } = this.#o;
-    const untilMs = clock.nowMs() + triesMs;
-    for (let refused = ''; ;) {
+  async #requestSplit({ group, generation }: Range, child: number, at: string): Promise<Range> {
+    const { items, clock, nodes, statuses } = this.#options;
+    const deadlineMs = clock.nowMs() + retryLimitMs;
+    for (let refusal = ''; ;) {
       const text = await items.get(rangeKey, false, group);
       if (text === null) throw new SplitRefused(`group ${group} is gone`);
       const range = readRange(text);
@@ -323,27 +356,28 @@ export class Splitter {
       if (outcome === 'born') return range;
       // The generation has changed, so no earlier request for this split can still be chosen.
       if (outcome === 'over') {
-        const why = refused === '' ? 'has split already' : `cannot split: ${refused}`;
+        const why = refusal === '' ? 'has split already' : `cannot split: ${refusal}`;
         throw new SplitRefused(`group ${group} ${why}`);
       }
-      if (clock.nowMs() > untilMs)
+      if (clock.nowMs() > deadlineMs)
         throw new Error(
           `group ${group} was asked to split but has no reachable leader: the ` +
             'split may still happen; see triad status',
         );
-      if (refused !== '') {
+      if (refusal !== '') {
         // An earlier request, or another process's, could still take effect. Advance the generation
         // to fence it off.
         const value = rangeText({ ...range, generation: generation + 1 });
-        await items.change(rangeKey, severalText({ expected: text, value, also: [] }), group);
+        await items.change(rangeKey, encodeMultiWrite({ expected: text, value, also: [] }), group);
         continue;
       }
-      const seen = await statuses();
-      const leader = leaderOf(seen, group);
+      const polled = await statuses();
+      const leader = leaderOf(polled, group);
       const op = { kind: 'split', generation, at, child } as const;
       const answer = leader === undefined ? 'unsent' : await nodes.ask(leader, group, op);
-      refused = refusalIn(answer, seen);
-      if (refused === '' && outcomeOf(answer) !== 'ok') await sleep(this.#o.clock, againMs);
+      refusal = refusalReason(answer, polled);
+      if (refusal === '' && outcomeOf(answer) !== 'ok')
+        await sleep(this.#options.clock, retryDelayMs);
     }
   }
 }

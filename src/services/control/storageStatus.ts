@@ -1,7 +1,7 @@
 /**
  * Reports the nodes' disk usage and the archive's lag, for `triad status` and the operators' page.
  */
-import type { Space } from '../../world/freeSpace.ts';
+import type { Space } from '../../platform/freeSpace.ts';
 
 export interface ArchiveStatus {
   /** The archive holds every write acknowledged before this time. Absent until the control plane has confirmed one. */
@@ -21,7 +21,7 @@ export function archiveStatus(
 
 /** A healthy archive is 5 to 15 seconds behind. */
 const lagSecondsMax = 60;
-export const isLate = ({ lagSeconds }: ArchiveStatus): boolean => lagSeconds > lagSecondsMax;
+export const isArchiveLate = ({ lagSeconds }: ArchiveStatus): boolean => lagSeconds > lagSecondsMax;
 
 export function lagText({ lagSeconds: seconds }: ArchiveStatus): string {
   if (seconds < 120) return `${seconds} s`;

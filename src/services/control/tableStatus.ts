@@ -3,10 +3,10 @@
  * status`.
  */
 import type { MetadataStatus } from '../metadata/metadataProcess.ts';
-import type { PlacedRecord } from '../metadata/tableRecords.ts';
+import type { TableRoutingRecord } from '../metadata/tableRecords.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import type { Address } from '../../world/wire.ts';
-import { ownersOf } from '../requests/placedTables.ts';
+import type { Address } from '../../platform/wire.ts';
+import { ownersOf } from '../requests/routeCache.ts';
 
 export interface TableStatus {
   readonly table: string;
@@ -33,7 +33,7 @@ export type InstanceStatus = { readonly node: string; readonly up: boolean } & P
 >;
 
 export const tableStatuses = (
-  records: readonly PlacedRecord[],
+  records: readonly TableRoutingRecord[],
   leaderOf: (group: number) => string,
   splitsOf: (id: string) => number,
   bytesOf: (id: string, group: number) => number | undefined = () => undefined,
@@ -52,11 +52,11 @@ export const tableStatuses = (
 /** Polls all instances of the metadata service. */
 export const instanceStatuses = (
   { metadata = [] }: RegionConfig,
-  ask: (http: Address, path: string) => Promise<unknown>,
+  fetchJson: (http: Address, path: string) => Promise<unknown>,
 ): Promise<readonly InstanceStatus[]> =>
   Promise.all(
     metadata.map(({ id, http }) =>
-      ask(http, '/status').then(
+      fetchJson(http, '/status').then(
         (page) => ({ ...(page as MetadataStatus), up: true }),
         () => ({ node: id, up: false }),
       ),
@@ -64,12 +64,12 @@ export const instanceStatuses = (
   );
 
 const shownMax = 20;
-const width = 10;
-const row = (cells: readonly string[]): string =>
-  `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(width) : cell)).join('')}`;
+const columnWidth = 10;
+const formatRow = (cells: readonly string[]): string =>
+  `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(columnWidth) : cell)).join('')}`;
 
 /** Formats how many partitions each node leads. */
-function ledBy({ partitions }: TableStatus): string {
+function formatLeaders({ partitions }: TableStatus): string {
   const counts = new Map<string, number>();
   for (const { leader } of partitions)
     counts.set(leader || 'nobody', 1 + (counts.get(leader || 'nobody') ?? 0));
@@ -81,13 +81,17 @@ function ledBy({ partitions }: TableStatus): string {
 
 export function tableLines(tables: readonly TableStatus[]): readonly string[] {
   if (tables.length === 0) return [];
-  const shown = tables.slice(0, shownMax).map((each) => {
-    const { table, status, partitions, splits } = each;
+  const rows = tables.slice(0, shownMax).map((tableStatus) => {
+    const { table, status, partitions, splits } = tableStatus;
     const more = splits > 0 ? `; ${splits} splitting` : '';
-    return row([status, String(partitions.length), `${table}, led by ${ledBy(each)}${more}`]);
+    return formatRow([
+      status,
+      String(partitions.length),
+      `${table}, led by ${formatLeaders(tableStatus)}${more}`,
+    ]);
   });
   const more = tables.length > shownMax ? [`  … and ${tables.length - shownMax} more tables`] : [];
-  return ['', row(['tables', 'parts']), ...shown, ...more];
+  return ['', formatRow(['tables', 'parts']), ...rows, ...more];
 }
 
 const kilobytes = (bytes: number): string => `${Math.ceil(bytes / 1_024)} KB`;
@@ -98,12 +102,12 @@ const kilobytes = (bytes: number): string => `${Math.ceil(bytes / 1_024)} KB`;
  */
 export function instanceLines(instances: readonly InstanceStatus[]): readonly string[] {
   if (instances.length === 0) return [];
-  const shown = instances.map(({ node, up, partitions = 0, bytes = 0, asked = 0 }) =>
-    row(
+  const rows = instances.map(({ node, up, partitions = 0, bytes = 0, asked = 0 }) =>
+    formatRow(
       up
         ? [node, 'up', `${partitions} partitions in ${kilobytes(bytes)}, ${asked} lookups`]
         : [node, 'down'],
     ),
   );
-  return ['', row(['metadata', 'state']), ...shown];
+  return ['', formatRow(['metadata', 'state']), ...rows];
 }

@@ -1,23 +1,23 @@
 /** Determines the work that `triad recover` has to do. The function is pure. */
-import { withPlaced } from '../node/status/nodeStatus.ts';
+import { withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { lostMembers } from './lostMembers.ts';
+import { findLostMembers } from './lostMembers.ts';
 import type { LostMembers } from './lostMembers.ts';
-import { recoveries } from './recovery.ts';
-import type { Recovery, Stuck } from './recovery.ts';
+import { planRecoveries } from './recovery.ts';
+import type { RecoveryPlan, UnrecoverableGroup } from './recovery.ts';
 
 /** Each group that cannot make progress by itself is in exactly one of these lists. */
-export interface ToRecover {
+export interface GroupsToRecover {
   /** Groups that have lost their majority and can be forced to continue. */
-  readonly plans: readonly Recovery[];
+  readonly plans: readonly RecoveryPlan[];
   /** Groups whose members are in doubt and are waiting for a lost member. */
   readonly waiting: readonly LostMembers[];
   /** Groups that cannot be recovered now. */
-  readonly stuck: readonly Stuck[];
+  readonly stuck: readonly UnrecoverableGroup[];
 }
 
-const notYet =
+const deferredReason =
   'groups with a truncated log must be recovered first: run triad recover again afterwards';
 
 /**
@@ -25,15 +25,19 @@ const notYet =
  * such a group may only be created once the parent serves, and until then the child looks lost,
  * with all its data.
  */
-export function toRecover(
+export function findGroupsToRecover(
   config: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
-): ToRecover {
-  const region = withPlaced(config, seen);
-  const waiting = lostMembers(region, seen);
-  const { possible, stuck } = recoveries(region, seen);
+  statuses: readonly (NodeStatus | undefined)[],
+): GroupsToRecover {
+  const region = withRuntimeGroups(config, statuses);
+  const waiting = findLostMembers(region, statuses);
+  const { possible, stuck } = planRecoveries(region, statuses);
   if (waiting.length === 0) return { plans: possible, waiting, stuck };
-  const first = new Set(waiting.map(({ group }) => group));
-  const later = [...possible, ...stuck].filter(({ group }) => !first.has(group));
-  return { plans: [], waiting, stuck: later.map(({ group }) => ({ group, why: notYet })) };
+  const waitingGroups = new Set(waiting.map(({ group }) => group));
+  const deferred = [...possible, ...stuck].filter(({ group }) => !waitingGroups.has(group));
+  return {
+    plans: [],
+    waiting,
+    stuck: deferred.map(({ group }) => ({ group, why: deferredReason })),
+  };
 }

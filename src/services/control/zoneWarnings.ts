@@ -41,16 +41,17 @@ export function zoneWarnings(nodes: readonly NodeEntry[], groups: readonly Group
    * Returns the nodes whose member must be replaced, although every node that could host it is in
    * the wrong zone.
    */
-  const blocked = ({ members }: Group): readonly string[] => {
-    const held = members.map(({ node }) => node);
+  const irreplaceableNodes = ({ members }: Group): readonly string[] => {
+    const memberNodes = members.map(({ node }) => node);
     return members.flatMap(({ node, phase }) => {
       const isDown = phase === 'down';
       if (!isDown && staying.some(({ id }) => id === node)) return [];
       const free = staying.filter(({ id, role }) => {
-        return !held.includes(id) && (isDown || role === 'storage');
+        return !memberNodes.includes(id) && (isDown || role === 'storage');
       });
-      const kept = held.filter((each) => each !== node);
-      const fits = ({ id }: NodeEntry): boolean => keepsSpread(held, [...kept, id], zoneOf);
+      const remainingNodes = memberNodes.filter((each) => each !== node);
+      const fits = ({ id }: NodeEntry): boolean =>
+        keepsSpread(memberNodes, [...remainingNodes, id], zoneOf);
       return free.length > 0 && !free.some(fits) ? [node] : [];
     });
   };
@@ -60,7 +61,7 @@ export function zoneWarnings(nodes: readonly NodeEntry[], groups: readonly Group
         `zone ${zone} holds a majority of ${groupsText(numbers)}, so acknowledged writes can be ` +
         'lost with that zone: start or add storage nodes until three zones have one',
     ),
-    ...byKey(groups, blocked).map(
+    ...byKey(groups, irreplaceableNodes).map(
       ([node, numbers]) =>
         `no node can replace ${node} in ${groupsText(numbers)} without giving one zone a ` +
         `majority: add a node in ${zoneOf(node)} or in a new zone`,

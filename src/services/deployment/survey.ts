@@ -6,20 +6,26 @@
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Kept } from '../../protocol/deployment.ts';
+import type { FormatState } from '../../protocol/deployment.ts';
 import { NewerFormat } from '../../storage/fileFormat.ts';
 import { readIdentity } from '../../storage/identity.ts';
-import { placedAfter } from '../../storage/placement.ts';
-import { realDisk } from '../../world/disk.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import type { Address } from '../../world/wire.ts';
+import { configuredGroupsMax } from '../../storage/placement.ts';
+import { realDisk } from '../../platform/disk.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import type { Address } from '../../platform/wire.ts';
 import { regionStatus } from '../control/regionStatus.ts';
 import type { RegionStatus } from '../control/regionStatus.ts';
-import { nodeStatuses, withPlaced } from '../node/status/nodeStatus.ts';
+import { fetchNodeStatuses, withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import type { NodeStatus } from '../node/status/nodeStatus.ts';
-import { fetchPage, isPlain } from '../region/fetchPage.ts';
+import { fetchPage, isPlainHttpError } from '../region/fetchPage.ts';
 import type { FetchOptions } from '../region/fetchPage.ts';
-import { formatOf, isRecorded, keptIn, newestFormat, toldIn } from '../region/formats.ts';
+import {
+  formatOf,
+  hasRecordedFormats,
+  persistedFormats,
+  newestFormat,
+  advertisedFormats,
+} from '../region/formats.ts';
 import type { Program } from '../region/formats.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import type { EndpointAddress } from './endpointAddress.ts';
@@ -28,7 +34,7 @@ import type { EndpointAddress } from './endpointAddress.ts';
  * Fields that a process does not report are absent. Releases from before format pinning report no
  * version.
  */
-export interface Surveyed extends Partial<Program>, Partial<Kept> {
+export interface SurveyedProcess extends Partial<Program>, Partial<FormatState> {
   readonly name: string;
   readonly role: 'node' | 'metadata' | 'endpoint' | 'control';
   /**
@@ -43,7 +49,7 @@ export interface Surveyed extends Partial<Program>, Partial<Kept> {
 }
 
 export interface Survey {
-  readonly processes: readonly Surveyed[];
+  readonly processes: readonly SurveyedProcess[];
   readonly status: RegionStatus;
 }
 
@@ -56,97 +62,107 @@ export interface SurveyOptions {
   readonly endpoints: readonly EndpointAddress[];
 }
 
-async function programAt(http: Address, o: FetchOptions): Promise<Partial<Program>> {
-  const told = (await fetchPage(http, '/health', o)) as { readonly program?: Program } | null;
-  return told?.program ?? {};
+async function fetchProgram(http: Address, options: FetchOptions): Promise<Partial<Program>> {
+  const health = (await fetchPage(http, '/health', options)) as {
+    readonly program?: Program;
+  } | null;
+  return health?.program ?? {};
 }
 
 /** Only a refused connection proves that a process is not running. */
-function unanswered(error: unknown): Pick<Surveyed, 'state' | 'reasons'> {
+function classifyFailure(error: unknown): Pick<SurveyedProcess, 'state' | 'reasons'> {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ECONNREFUSED') return { state: 'silent' };
-  const why = isPlain(error as Error) ? 'it uses plain HTTP' : message.trim() || String(code);
+  const why = isPlainHttpError(error as Error)
+    ? 'it uses plain HTTP'
+    : message.trim() || String(code);
   return { state: 'unknown', reasons: [why] };
 }
 
-async function running(entry: NodeEntry, status: NodeStatus, keys?: KeyRing): Promise<Surveyed> {
-  const { reads, pinned, inUse } = toldIn(status.terms);
-  const bears = status.groups.some(({ group }) => group > placedAfter);
-  const least = bears ? formatOf('groups of tables') : 0;
+async function surveyRunningNode(
+  entry: NodeEntry,
+  status: NodeStatus,
+  keys?: KeyRing,
+): Promise<SurveyedProcess> {
+  const { reads, pinned, inUse } = advertisedFormats(status.terms);
+  const hasTableGroups = status.groups.some(({ group }) => group > configuredGroupsMax);
+  const minimumFormat = hasTableGroups ? formatOf('groups of tables') : 0;
   // The first release has no readiness page, so its readiness is judged by its groups instead.
   const isReady = await fetchPage(entry.http, '/ready', { keys }).then(
     () => true,
     (error: Error) => error.message === 'status 404',
   );
   return {
-    ...(await programAt(entry.http, { keys }).catch(() => ({}))),
+    ...(await fetchProgram(entry.http, { keys }).catch(() => ({}))),
     name: entry.id,
     role: 'node',
     state: isReady ? 'ready' : 'unready',
-    reads: Math.max(reads, least),
-    pinned: Math.max(pinned, least),
+    reads: Math.max(reads, minimumFormat),
+    pinned: Math.max(pinned, minimumFormat),
     inUse,
     reasons: status.reasons ?? [],
     peers: status.peers,
   };
 }
 
-async function notAnswering(
+async function surveyUnresponsiveNode(
   name: string,
   error: unknown,
   folder: string | undefined,
-): Promise<Surveyed> {
-  const seen = { name, role: 'node', ...unanswered(error) } as const;
-  const own = folder === undefined ? undefined : join(folder, name);
-  if (seen.state !== 'silent' || own === undefined || !existsSync(own)) return seen;
+): Promise<SurveyedProcess> {
+  const surveyed = { name, role: 'node', ...classifyFailure(error) } as const;
+  const nodeFolder = folder === undefined ? undefined : join(folder, name);
+  if (surveyed.state !== 'silent' || nodeFolder === undefined || !existsSync(nodeFolder))
+    return surveyed;
   const stopped = { name, role: 'node', state: 'stopped' } as const;
   try {
-    const identity = await readIdentity(await realDisk(own));
-    const last = identity !== undefined && isRecorded(identity) ? identity.formats?.program : {};
-    return { ...stopped, ...last, ...keptIn(identity) };
+    const identity = await readIdentity(await realDisk(nodeFolder));
+    const lastProgram =
+      identity !== undefined && hasRecordedFormats(identity) ? identity.formats?.program : {};
+    return { ...stopped, ...lastProgram, ...persistedFormats(identity) };
   } catch (thrown) {
     if (!(thrown instanceof NewerFormat)) throw thrown;
     return { ...stopped, pinned: newestFormat + 1, reasons: [thrown.message] };
   }
 }
 
-async function service(
+async function surveyService(
   name: string,
-  role: Surveyed['role'],
+  role: SurveyedProcess['role'],
   http: Address,
-  o: FetchOptions,
-): Promise<Surveyed> {
+  options: FetchOptions,
+): Promise<SurveyedProcess> {
   try {
-    return { ...(await programAt(http, o)), name, role, state: 'ready' };
+    return { ...(await fetchProgram(http, options)), name, role, state: 'ready' };
   } catch (error) {
-    return { name, role, ...unanswered(error) };
+    return { name, role, ...classifyFailure(error) };
   }
 }
 
 export async function survey({ region, keys, folder, endpoints }: SurveyOptions): Promise<Survey> {
   const errors = new Map<Address, unknown>();
-  const seen = await nodeStatuses(region, keys, (http, path) =>
+  const statuses = await fetchNodeStatuses(region, keys, (http, path) =>
     fetchPage(http, path, { keys }).catch((error: unknown) => {
       errors.set(http, error);
       throw error;
     }),
   );
-  const status = regionStatus(withPlaced(region, seen), seen);
+  const status = regionStatus(withRuntimeGroups(region, statuses), statuses);
   const members = new Set(status.groups.flatMap((group) => group.members.map(({ node }) => node)));
   const nodes = region.nodes.flatMap((entry, i) => {
-    const told = seen[i];
-    if (told !== undefined) return running(entry, told, keys);
+    const nodeStatus = statuses[i];
+    if (nodeStatus !== undefined) return surveyRunningNode(entry, nodeStatus, keys);
     // If no node responds, `members` only has the region's initial members, which proves nothing.
-    const hasLeft = entry.leaving === true && !(members.has(entry.id) && seen.some(Boolean));
-    return hasLeft ? [] : notAnswering(entry.id, errors.get(entry.http), folder);
+    const hasLeft = entry.leaving === true && !(members.has(entry.id) && statuses.some(Boolean));
+    return hasLeft ? [] : surveyUnresponsiveNode(entry.id, errors.get(entry.http), folder);
   });
   const processes = await Promise.all([
     ...nodes,
-    ...(region.metadata ?? []).map(({ id, http }) => service(id, 'metadata', http, { keys })),
+    ...(region.metadata ?? []).map(({ id, http }) => surveyService(id, 'metadata', http, { keys })),
     ...endpoints.map(({ isHttps = false, ...http }) =>
-      service(`${http.host}:${http.port}`, 'endpoint', http, { isHttps }),
+      surveyService(`${http.host}:${http.port}`, 'endpoint', http, { isHttps }),
     ),
-    service('control', 'control', region.control, { keys }),
+    surveyService('control', 'control', region.control, { keys }),
   ]);
   return { processes, status };
 }

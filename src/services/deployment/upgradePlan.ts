@@ -3,9 +3,9 @@
  * runs, in which order, and which process may be stopped now. The functions are pure.
  */
 import { start, stop } from '../../protocol/deployment.ts';
-import { formatText } from '../region/formats.ts';
+import { describeFormat } from '../region/formats.ts';
 import type { Program } from '../region/formats.ts';
-import type { Survey, Surveyed } from './survey.ts';
+import type { Survey, SurveyedProcess } from './survey.ts';
 
 export interface UpgradePlan {
   readonly region: string;
@@ -26,22 +26,30 @@ export interface UpgradePlan {
   readonly backTo: number;
   /** The processes that do not run the target yet, in the order in which to replace them. */
   readonly order: readonly string[];
-  readonly processes: readonly Surveyed[];
+  readonly processes: readonly SurveyedProcess[];
 }
 
 /**
  * The control plane comes last, because it starts operations that earlier endpoints do not
  * understand, such as splits.
  */
-const roles: readonly Surveyed['role'][] = ['node', 'metadata', 'endpoint', 'control'];
+const upgradeOrder: readonly SurveyedProcess['role'][] = [
+  'node',
+  'metadata',
+  'endpoint',
+  'control',
+];
 const reasonsMax = 8;
-const ifItIsOff =
+const poweredOffHint =
   'if you switched a machine off, start it with the target version; ' +
   'meanwhile, use --next to check a service';
 
-const isRunning = ({ state }: Surveyed): boolean => state === 'ready' || state === 'unready';
+const isRunning = ({ state }: SurveyedProcess): boolean => state === 'ready' || state === 'unready';
 
-function runs({ state, version, reads }: Surveyed, target: UpgradePlan['target']): boolean {
+function runsTarget(
+  { state, version, reads }: SurveyedProcess,
+  target: UpgradePlan['target'],
+): boolean {
   if (state === 'silent' || state === 'unknown') return false;
   if (target.version !== undefined) return version === target.version && reads === target.reads;
   // In early releases, only the nodes report which formats they read.
@@ -62,29 +70,34 @@ function isLaterVersion(version: string, other: string): boolean {
  * Whether the target is older than a running process. The version decides only if both read the
  * same formats.
  */
-const goesBack = ({ processes }: Survey, target: UpgradePlan['target']): boolean =>
+const isRollback = ({ processes }: Survey, target: UpgradePlan['target']): boolean =>
   processes.some(({ reads = 0, version }) => {
     if (reads !== target.reads) return reads > target.reads;
     if (version === undefined || target.version === undefined) return false;
     return isLaterVersion(version, target.version);
   });
 
-function orderOf(survey: Survey, target: UpgradePlan['target']): readonly Surveyed[] {
+function replacementOrder(
+  survey: Survey,
+  target: UpgradePlan['target'],
+): readonly SurveyedProcess[] {
   const { processes, status } = survey;
-  const isBack = goesBack(survey, target);
-  const rank = ({ role }: Surveyed): number => (isBack ? -1 : 1) * roles.indexOf(role);
-  const leads = ({ name }: Surveyed): number =>
+  const isReversed = isRollback(survey, target);
+  const rank = ({ role }: SurveyedProcess): number =>
+    (isReversed ? -1 : 1) * upgradeOrder.indexOf(role);
+  const leads = ({ name }: SurveyedProcess): number =>
     status.nodes.find(({ node }) => node === name)?.leads ?? 0;
   // A node that is down or not ready goes first, because it is missed least. Next is the one with
   // the fewest groups to hand over.
-  const weight = (each: Surveyed): number => (each.state === 'ready' ? leads(each) : -1);
+  const weight = (surveyed: SurveyedProcess): number =>
+    surveyed.state === 'ready' ? leads(surveyed) : -1;
   return processes
-    .filter((each) => !runs(each, target))
+    .filter((surveyed) => !runsTarget(surveyed, target))
     .sort((a, b) => rank(a) - rank(b) || weight(a) - weight(b));
 }
 
 /** Returns undefined if the process is ready. */
-function whyNotReady({ name, state, reasons = [] }: Surveyed): string | undefined {
+function whyNotReady({ name, state, reasons = [] }: SurveyedProcess): string | undefined {
   if (state === 'ready') return undefined;
   if (state === 'unready') return `${name} is not ready: ${reasons.join('; ')}`;
   if (state === 'unknown')
@@ -92,62 +105,66 @@ function whyNotReady({ name, state, reasons = [] }: Surveyed): string | undefine
   return `${name} does not answer`;
 }
 
-const reasonsOf = (processes: readonly Surveyed[]): readonly string[] =>
-  processes.flatMap((each) => whyNotReady(each) ?? []).slice(0, reasonsMax);
+const notReadyReasons = (processes: readonly SurveyedProcess[]): readonly string[] =>
+  processes.flatMap((surveyed) => whyNotReady(surveyed) ?? []).slice(0, reasonsMax);
 
 /**
- * Returns why another node cannot be relied on while the node `going` is stopped, or undefined if
+ * Returns why another node cannot be relied on while the node `stoppingNode` is stopped, or undefined if
  * it can.
  */
-function whyNotUp(other: Surveyed, { status }: Survey, going: string): string | undefined {
+function whyUnreliable(
+  other: SurveyedProcess,
+  { status }: Survey,
+  stoppingNode: string,
+): string | undefined {
   if (other.state !== 'ready') return whyNotReady(other);
   const { name, peers } = other;
   for (const { group, leader, members } of status.groups) {
-    const own = members.find(({ node }) => node === name);
-    if (own === undefined || !members.some(({ node }) => node === going)) continue;
+    const member = members.find(({ node }) => node === name);
+    if (member === undefined || !members.some(({ node }) => node === stoppingNode)) continue;
     if (leader === '') return `group ${group} has no leader`;
-    if (own.phase === 'down' || own.phase === 'damaged')
+    if (member.phase === 'down' || member.phase === 'damaged')
       return `${name} has no complete replica of group ${group}`;
     // The node to be stopped may be the only link between two others.
-    const staying = members.map(({ node }) => node).filter((node) => node !== going);
-    const apart = staying.find((node) => node !== name && peers?.includes(node) === false);
-    if (apart !== undefined) return `${name} has no connection to ${apart}`;
+    const staying = members.map(({ node }) => node).filter((node) => node !== stoppingNode);
+    const disconnected = staying.find((node) => node !== name && peers?.includes(node) === false);
+    if (disconnected !== undefined) return `${name} has no connection to ${disconnected}`;
   }
   return undefined;
 }
 
 /** Returns an empty list if the process may be stopped now. */
-function reasonsToWait(next: Surveyed, survey: Survey, inUse: number): readonly string[] {
-  if (next.state === 'unknown') return reasonsOf([next]);
+function reasonsToWait(next: SurveyedProcess, survey: Survey, inUse: number): readonly string[] {
+  if (next.state === 'unknown') return notReadyReasons([next]);
   if (next.role !== 'node' || !isRunning(next)) return [];
   // The other nodes already reject this node, and are not ready for as long as it keeps connecting.
   if ((next.reads ?? inUse) < inUse) return [];
   const others = survey.processes.filter(({ role, name }) => role === 'node' && name !== next.name);
-  const whys = others.map((other) => whyNotUp(other, survey, next.name));
-  if (stop(whys.map((why) => why === undefined))) return [];
-  return [...new Set(whys.flatMap((why) => why ?? []))].slice(0, reasonsMax);
+  const reasons = others.map((other) => whyUnreliable(other, survey, next.name));
+  if (stop(reasons.map((why) => why === undefined))) return [];
+  return [...new Set(reasons.flatMap((why) => why ?? []))].slice(0, reasonsMax);
 }
 
-/** `asked` names the process to stop next, regardless of the version that it runs. */
+/** `requestedNext` names the process to stop next, regardless of the version that it runs. */
 export function upgradePlan(
   survey: Survey,
   target: UpgradePlan['target'],
-  asked?: string,
+  requestedNext?: string,
 ): UpgradePlan {
-  const inUse = Math.max(0, ...survey.processes.map((each) => each.inUse ?? 0));
-  const backTo = Math.max(0, ...survey.processes.map((each) => each.pinned ?? 0));
+  const inUse = Math.max(0, ...survey.processes.map((surveyed) => surveyed.inUse ?? 0));
+  const backTo = Math.max(0, ...survey.processes.map((surveyed) => surveyed.pinned ?? 0));
   // Pins propagate: a format that one node has pinned is pinned by the others a moment later.
-  const takesTarget =
+  const isCompatible =
     start({ pinned: backTo, inUse }, { reads: target.reads, others: [] }) !== undefined;
-  const order = takesTarget ? orderOf(survey, target) : [];
+  const order = isCompatible ? replacementOrder(survey, target) : [];
   const { processes } = survey;
-  const known = { region: survey.status.region, target, inUse, backTo, processes };
-  const plan = { ...known, order: order.map(({ name }) => name), reasons: [] };
-  if (!takesTarget) {
+  const common = { region: survey.status.region, target, inUse, backTo, processes };
+  const plan = { ...common, order: order.map(({ name }) => name), reasons: [] };
+  if (!isCompatible) {
     const holders = processes.filter(({ pinned }) => pinned === backTo).map(({ name }) => name);
     const why =
-      `${formatText(backTo)} is pinned on ${holders.join(', ')}, but the target ` +
-      `version only reads up to ${formatText(target.reads)}`;
+      `${describeFormat(backTo)} is pinned on ${holders.join(', ')}, but the target ` +
+      `version only reads up to ${describeFormat(target.reads)}`;
     return { ...plan, verdict: 'refused', reasons: [why] };
   }
   const nodes = processes.filter(({ role }) => role === 'node');
@@ -156,19 +173,20 @@ export function upgradePlan(
   const unknown = nodes.filter(({ state }) => state === 'unknown');
   // The pins of a node in an unknown state are unknown too. They do not matter when only a service
   // is being upgraded.
-  const isService = processes.some(({ name, role }) => name === asked && role !== 'node');
-  if (unknown.length > 0 && !(isService && !goesBack(survey, target)))
-    return { ...plan, verdict: 'wait', reasons: [...reasonsOf(unknown), ifItIsOff] };
+  const isService = processes.some(({ name, role }) => name === requestedNext && role !== 'node');
+  if (unknown.length > 0 && !(isService && !isRollback(survey, target)))
+    return { ...plan, verdict: 'wait', reasons: [...notReadyReasons(unknown), poweredOffHint] };
   if (!nodes.some(isRunning))
     return {
       ...plan,
       verdict: 'wait',
       reasons: ['no node answers, and some data folders are not on this machine'],
     };
-  const next = asked === undefined ? order[0] : processes.find(({ name }) => name === asked);
+  const next =
+    requestedNext === undefined ? order[0] : processes.find(({ name }) => name === requestedNext);
   if (next === undefined) {
-    const missed = reasonsOf(processes);
-    return { ...plan, verdict: missed.length === 0 ? 'done' : 'wait', reasons: missed };
+    const notReady = notReadyReasons(processes);
+    return { ...plan, verdict: notReady.length === 0 ? 'done' : 'wait', reasons: notReady };
   }
   const reasons = reasonsToWait(next, survey, inUse);
   return { ...plan, verdict: reasons.length === 0 ? 'go' : 'wait', next: next.name, reasons };

@@ -1,23 +1,30 @@
 /** Formats an upgrade plan as text. */
-import { formatText } from '../region/formats.ts';
-import type { Surveyed } from './survey.ts';
+import { describeFormat } from '../region/formats.ts';
+import type { SurveyedProcess } from './survey.ts';
 import type { UpgradePlan } from './upgradePlan.ts';
 
 export const upgradeExitCodes = { go: 0, done: 0, stopped: 0, refused: 1, wait: 3 };
 
-function cellsOf({ name, role, state, version, reads, pinned }: Surveyed): readonly string[] {
-  const unnamed = state === 'silent' || state === 'unknown' ? '-' : 'earlier';
-  return [name, role, state, version ?? unnamed, `${reads ?? '-'}`, `${pinned ?? '-'}`];
+function cellsOf({
+  name,
+  role,
+  state,
+  version,
+  reads,
+  pinned,
+}: SurveyedProcess): readonly string[] {
+  const versionPlaceholder = state === 'silent' || state === 'unknown' ? '-' : 'earlier';
+  return [name, role, state, version ?? versionPlaceholder, `${reads ?? '-'}`, `${pinned ?? '-'}`];
 }
 
-function tableOf(processes: readonly Surveyed[]): readonly string[] {
+function formatTable(processes: readonly SurveyedProcess[]): readonly string[] {
   const head = ['process', 'role', 'state', 'version', 'reads', 'pinned'];
   const rows = [head, ...processes.map(cellsOf)];
   const widths = head.map((_, i) => 3 + Math.max(...rows.map((row) => row[i]!.length)));
   return rows.map((row) => `  ${row.map((cell, i) => cell.padEnd(widths[i]!)).join('')}`.trimEnd());
 }
 
-function verdictOf({ verdict, next, processes }: UpgradePlan): string {
+function formatVerdict({ verdict, next, processes }: UpgradePlan): string {
   const state = processes.find(({ name }) => name === next)?.state;
   const stopping =
     state === 'ready' || state === 'unready' ? `stop ${next} with SIGTERM, and start` : 'start';
@@ -35,22 +42,22 @@ function verdictOf({ verdict, next, processes }: UpgradePlan): string {
 
 export function upgradeText(plan: UpgradePlan): string {
   const { region, target, inUse, backTo, order, reasons, processes } = plan;
-  const isEarlier = ({ version, pinned = 0 }: Surveyed): boolean =>
+  const predatesPinning = ({ version, pinned = 0 }: SurveyedProcess): boolean =>
     version === undefined && pinned > inUse;
-  const isOpen = processes.some(isEarlier);
+  const isInUseUnknown = processes.some(predatesPinning);
   const program =
     target.version === undefined ? 'a version that' : `this version, ${target.version}, which`;
   return [
     `region ${region}`,
     '',
-    ...tableOf(processes),
+    ...formatTable(processes),
     '',
-    `  target       ${program} reads up to ${formatText(target.reads)}`,
-    `  in use       ${isOpen ? 'not recorded by earlier versions' : formatText(inUse)}`,
-    `  rollback     to any version that reads ${formatText(backTo)}`,
+    `  target       ${program} reads up to ${describeFormat(target.reads)}`,
+    `  in use       ${isInUseUnknown ? 'not recorded by earlier versions' : describeFormat(inUse)}`,
+    `  rollback     to any version that reads ${describeFormat(backTo)}`,
     ...(order.length > 0 ? [`  order        ${order.join(', ')}`] : []),
     '',
-    verdictOf(plan),
+    formatVerdict(plan),
     ...reasons.map((why) => `  ${why}`),
     '',
   ].join('\n');

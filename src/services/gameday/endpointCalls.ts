@@ -1,10 +1,10 @@
 /** A minimal DynamoDB client. It never retries, because a game day must see every error. */
 import { Pool } from 'undici';
-import type { Address } from '../../world/wire.ts';
+import type { Address } from '../../platform/wire.ts';
 
 export type ItemJson = Readonly<Record<string, { readonly S?: string; readonly N?: string }>>;
 
-export interface Answer {
+export interface EndpointResponse {
   /**
    * `refused` means that the request had no effect. `unknown` means that it may have taken effect,
    * or may still do so.
@@ -22,32 +22,35 @@ export interface Answer {
   };
 }
 
-export type Call = (operation: string, input: object) => Promise<Answer>;
+export type Call = (operation: string, input: object) => Promise<EndpointResponse>;
 
 /** Much longer than the endpoint's own request timeout. */
-const answerMs = 120_000;
+const responseTimeoutMs = 120_000;
 
-export interface EndpointCalls {
+export interface EndpointClient {
   readonly call: Call;
   close(): Promise<void>;
 }
 
-export function endpointCalls({ host, port }: Address): EndpointCalls {
+export function createEndpointClient({ host, port }: Address): EndpointClient {
   const origin = `http://${host.includes(':') ? `[${host}]` : host}:${port}`;
-  const pool = new Pool(origin, { headersTimeout: answerMs, bodyTimeout: answerMs });
+  const pool = new Pool(origin, {
+    headersTimeout: responseTimeoutMs,
+    bodyTimeout: responseTimeoutMs,
+  });
   const call: Call = async (operation, input) => {
     const headers = {
       'content-type': 'application/x-amz-json-1.0',
       'x-amz-target': `DynamoDB_20120810.${operation}`,
     };
     try {
-      const sent = { path: '/', method: 'POST', headers, body: JSON.stringify(input) } as const;
-      const { statusCode, body: stream } = await pool.request(sent);
-      const body = (await stream.json()) as Answer['body'] & { readonly __type?: string };
+      const request = { path: '/', method: 'POST', headers, body: JSON.stringify(input) } as const;
+      const { statusCode, body: stream } = await pool.request(request);
+      const body = (await stream.json()) as EndpointResponse['body'] & { readonly __type?: string };
       if (statusCode === 200) return { is: 'ok', body };
       const error = body.__type?.split('#').at(-1) ?? `status ${statusCode}`;
-      const isOpen = statusCode >= 500 || error === 'TransactionInProgressException';
-      return { is: isOpen ? 'unknown' : 'refused', error, body };
+      const isInDoubt = statusCode >= 500 || error === 'TransactionInProgressException';
+      return { is: isInDoubt ? 'unknown' : 'refused', error, body };
     } catch {
       return { is: 'unknown', error: 'no answer', body: {} };
     }

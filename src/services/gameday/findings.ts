@@ -29,15 +29,15 @@ const examplesMax = 10;
 const exampleLengthMax = 400;
 
 export class Findings {
-  readonly #all = new Map(
+  readonly #results = new Map(
     (Object.keys(checks) as Check[]).map((check) => {
       return [check, { check, looked: 0, failed: 0, examples: [] as string[] }];
     }),
   );
 
   /** Records one evaluation of a check. `fault` describes the failure, if there was one. */
-  note(check: Check, fault?: string): void {
-    const result = this.#all.get(check)!;
+  record(check: Check, fault?: string): void {
+    const result = this.#results.get(check)!;
     result.looked += 1;
     if (fault === undefined) return;
     result.failed += 1;
@@ -46,11 +46,11 @@ export class Findings {
   }
 
   expect(check: Check, holds: boolean, fault: () => string): void {
-    this.note(check, holds ? undefined : fault());
+    this.record(check, holds ? undefined : fault());
   }
 
   get results(): readonly CheckResult[] {
-    return [...this.#all.values()];
+    return [...this.#results.values()];
   }
 
   get failed(): number {

@@ -7,30 +7,30 @@
  * - It passes only if every check was completed.
  */
 import { join } from 'node:path';
-import { realClock, wallMs } from '../../world/clock.ts';
+import { realClock, wallMs } from '../../platform/clock.ts';
 import { splitTable } from '../control/splitTable.ts';
 import { ForeignFolder, regionFile } from '../local/devLayout.ts';
-import { PortInUse } from '../region/portsFree.ts';
+import { PortInUse } from '../region/portCheck.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import { operatorKeys } from '../region/regionKeys.ts';
-import { Dice } from './dice.ts';
-import { endpointCalls } from './endpointCalls.ts';
+import { SeededRandom } from './seededRandom.ts';
+import { createEndpointClient } from './endpointCalls.ts';
 import { Findings } from './findings.ts';
 import { logName, Machines } from './machines.ts';
 import type { MachinesOptions } from './machines.ts';
-import { outageOf } from './outages.ts';
+import { chooseOutage } from './outages.ts';
 import type { Outage } from './outages.ts';
 import { OwnDisks } from './ownDisks.ts';
-import { splitPlace } from './registers.ts';
+import { splitKeyHash } from './registers.ts';
 import type { HistorySink } from './registers.ts';
 import { roundLine } from './report.ts';
 import type { Report, Round } from './report.ts';
-import { statusOf, unready } from './standing.ts';
+import { fetchRegionStatus, whyNotReady } from './readiness.ts';
 import { Tally } from './tally.ts';
 import { Traffic } from './traffic.ts';
 import { verify } from './verification.ts';
 import type { TableRules, VerificationOptions } from './verification.ts';
-import { Stuck, Waiting } from './waiting.ts';
+import { Stuck, Waiter } from './waiter.ts';
 
 export interface Recording {
   /** The folder in which the nodes record their steps. */
@@ -58,38 +58,38 @@ export interface GamedayOptions extends Omit<MachinesOptions, 'disks' | 'finding
  * The minimum number of acknowledged writes between two power-offs, so that none hits an idle
  * region.
  */
-const writesBetween = 10;
+const writesBetweenOutages = 10;
 
-class Day {
-  readonly #o: GamedayOptions;
-  readonly #parts: VerificationOptions;
+class GamedayRun {
+  readonly #options: GamedayOptions;
+  readonly #context: VerificationOptions;
   readonly #rounds: Round[] = [];
   readonly #beganAt = new Date(wallMs()).toISOString();
   #tally = new Tally(realClock);
 
-  constructor(o: GamedayOptions, parts: VerificationOptions) {
-    this.#o = o;
-    this.#parts = parts;
+  constructor(options: GamedayOptions, context: VerificationOptions) {
+    this.#options = options;
+    this.#context = context;
   }
 
-  async play(): Promise<Report> {
-    const { progress, signal } = this.#o;
-    const { traffic, region, waiter } = this.#parts;
+  async run(): Promise<Report> {
+    const { progress, signal } = this.#options;
+    const { traffic, region, waiter } = this.#context;
     try {
       await waiter.until(() =>
-        unready(
-          this.#parts,
+        whyNotReady(
+          this.#context,
           region.nodes.map(({ id }) => id),
         ),
       );
       await traffic.prepare();
       traffic.start((this.#tally = new Tally(realClock)));
-      await this.#playRounds();
+      await this.#runRounds();
       progress(
         'waiting for the region to settle, then scrubbing it, stopping it and verifying its data',
       );
-      await traffic.end();
-      return this.#report('passed', { stored: await verify(this.#parts) });
+      await traffic.stop();
+      return this.#report('passed', { stored: await verify(this.#context) });
     } catch (error) {
       if (signal.aborted) return this.#report('interrupted');
       if (error instanceof Stuck) return this.#report('stuck', { why: error.message });
@@ -97,40 +97,41 @@ class Day {
     }
   }
 
-  async #playRounds(): Promise<void> {
-    const { rounds, limitMs, seed, progress } = this.#o;
-    const { region, findings } = this.#parts;
-    const dice = new Dice(seed, 'outages');
-    await this.#written();
+  async #runRounds(): Promise<void> {
+    const { rounds, limitMs, seed, progress } = this.#options;
+    const { region, findings } = this.#context;
+    const random = new SeededRandom(seed, 'outages');
+    await this.#waitForWrites();
     await this.#splitRegisters();
     for (let number = 1; number <= rounds && this.#tally.nowMs < limitMs; number += 1) {
-      const round = await this.#round(number, outageOf(number, region.nodes, dice));
+      const round = await this.#runRound(number, chooseOutage(number, region.nodes, random));
       this.#rounds.push(round);
-      const found = findings.failed === 0 ? '' : `; ${findings.failed} FAILED CHECKS so far`;
-      progress(roundLine(round, rounds) + found);
+      const failureNote = findings.failed === 0 ? '' : `; ${findings.failed} FAILED CHECKS so far`;
+      progress(roundLine(round, rounds) + failureNote);
     }
   }
 
   /** Tables take many rounds to outgrow a partition, but every recording should include a split. */
   async #splitRegisters(): Promise<void> {
-    const { traffic, waiter } = this.#parts;
+    const { traffic, waiter } = this.#context;
     const table = traffic.tables.registers;
     if (table === undefined) return;
-    const groups = async (): Promise<number> => (await statusOf(this.#parts)).groups.length;
-    const before = await groups();
+    const countGroups = async (): Promise<number> =>
+      (await fetchRegionStatus(this.#context)).groups.length;
+    const before = await countGroups();
     await waiter.until(() =>
-      splitTable(this.#parts, table, splitPlace).then(
+      splitTable(this.#context, table, splitKeyHash).then(
         () => undefined,
         // A split whose response was lost cannot be repeated at the same key hash.
         async ({ message }: Error) =>
-          (await groups()) > before ? undefined : `${table} has not split: ${message}`,
+          (await countGroups()) > before ? undefined : `${table} has not split: ${message}`,
       ),
     );
-    await this.#written();
+    await this.#waitForWrites();
   }
 
-  async #round(round: number, { downMs, ...outage }: Outage): Promise<Round> {
-    const { machines, waiter } = this.#parts;
+  async #runRound(round: number, { downMs, ...outage }: Outage): Promise<Round> {
+    const { machines, waiter } = this.#context;
     const tally = this.#tally;
     const roles = [...outage.nodes, ...(outage.kind === 'region' ? machines.services : [])];
     const [offMs, before] = [tally.nowMs, tally.writes];
@@ -138,9 +139,9 @@ class Day {
     await waiter.pause(Math.max(0, offMs + downMs - tally.nowMs));
     const onMs = tally.nowMs;
     machines.powerOn(roles);
-    await waiter.until(() => unready(this.#parts, outage.nodes));
+    await waiter.until(() => whyNotReady(this.#context, outage.nodes));
     const readyMs = tally.nowMs;
-    await this.#written();
+    await this.#waitForWrites();
     return {
       round,
       ...outage,
@@ -152,22 +153,22 @@ class Day {
     };
   }
 
-  #written(): Promise<void> {
-    const enough = this.#tally.writes + writesBetween;
-    return this.#parts.waiter.until(() => {
-      this.#parts.traffic.check();
-      return this.#tally.writes >= enough ? undefined : 'writes have not resumed';
+  #waitForWrites(): Promise<void> {
+    const targetWrites = this.#tally.writes + writesBetweenOutages;
+    return this.#context.waiter.until(() => {
+      this.#context.traffic.throwIfFailed();
+      return this.#tally.writes >= targetWrites ? undefined : 'writes have not resumed';
     });
   }
 
-  #report(ended: Report['verdict'], more: Pick<Report, 'why' | 'stored'> = {}): Report {
-    const { seed, clients, rounds, hasOwnDisks } = this.#o;
-    const { findings, region, traffic } = this.#parts;
+  #report(verdict: Report['verdict'], details: Pick<Report, 'why' | 'stored'> = {}): Report {
+    const { seed, clients, rounds, hasOwnDisks } = this.#options;
+    const { findings, region, traffic } = this.#context;
     const { writes, requests, errors, seconds } = this.#tally;
     const lost = findings.results.find(({ check }) => check === 'lost')?.failed ?? 0;
     // Clone the report, so that requests that finish later cannot change it.
     return structuredClone({
-      verdict: findings.failed > 0 ? 'failed' : ended,
+      verdict: findings.failed > 0 ? 'failed' : verdict,
       lost,
       violations: findings.failed - lost,
       seed,
@@ -187,55 +188,66 @@ class Day {
         ...(traffic.registers && { registers: traffic.registers.counts }),
       },
       checks: findings.results,
-      ...more,
+      ...details,
     });
   }
 }
 
-async function playOn(machines: Machines, findings: Findings, o: GamedayOptions): Promise<Report> {
-  const { folder, seed, clients, rules } = o;
+async function runOnMachines(
+  machines: Machines,
+  findings: Findings,
+  options: GamedayOptions,
+): Promise<Report> {
+  const { folder, seed, clients, rules } = options;
   const { region } = machines;
-  const over = new AbortController();
-  const signal = AbortSignal.any([o.signal, over.signal]);
-  const waiter = new Waiting(realClock, signal, o.patienceMs);
-  const endpoint = endpointCalls(machines.endpoint);
+  const finished = new AbortController();
+  const signal = AbortSignal.any([options.signal, finished.signal]);
+  const waiter = new Waiter(realClock, signal, options.patienceMs);
+  const endpoint = createEndpointClient(machines.endpoint);
   // Abort the pending requests.
   signal.addEventListener('abort', () => void endpoint.close().catch(() => undefined));
-  const history = o.recording?.history;
+  const history = options.recording?.history;
   const traffic = new Traffic({ call: endpoint.call, seed, clients, waiter, findings, history });
   try {
     const keys = operatorKeys(region, regionFile(folder));
-    const parts = { folder, region, keys, machines, traffic, rules, waiter, findings, signal };
-    return await new Day(o, parts).play();
+    const context = { folder, region, keys, machines, traffic, rules, waiter, findings, signal };
+    return await new GamedayRun(options, context).run();
   } finally {
-    over.abort();
+    finished.abort();
   }
 }
 
 /** Throws BadConfig or Stuck, because a failed start says nothing about the stored data. */
-async function started(o: MachinesOptions): Promise<Machines> {
+async function startMachines(options: MachinesOptions): Promise<Machines> {
   try {
-    for (const { id } of o.hosts) await o.disks?.make(id);
-    return await Machines.start(o);
+    for (const { id } of options.hosts) await options.disks?.create(id);
+    return await Machines.start(options);
   } catch (cause) {
     if (cause instanceof BadConfig) throw cause;
     const { message } = cause as Error;
     if (cause instanceof ForeignFolder || cause instanceof PortInUse)
       throw new BadConfig(message, { cause });
-    throw new Stuck(`the region did not start: ${message}. See ${join(o.folder, logName)}`, {
+    throw new Stuck(`the region did not start: ${message}. See ${join(options.folder, logName)}`, {
       cause,
     });
   }
 }
 
-export async function gameday(o: GamedayOptions): Promise<Report> {
+export async function gameday(options: GamedayOptions): Promise<Report> {
   const findings = new Findings();
-  const disks = o.hasOwnDisks ? new OwnDisks(o.folder) : undefined;
+  const disks = options.hasOwnDisks ? new OwnDisks(options.folder) : undefined;
   let machines: Machines | undefined;
   try {
-    machines = await started({ ...o, disks, findings, record: o.recording?.folder });
-    o.progress(`${machines.region.nodes.length} nodes are up in ${o.folder}; seed ${o.seed}`);
-    return await playOn(machines, findings, o);
+    machines = await startMachines({
+      ...options,
+      disks,
+      findings,
+      record: options.recording?.folder,
+    });
+    options.progress(
+      `${machines.region.nodes.length} nodes are up in ${options.folder}; seed ${options.seed}`,
+    );
+    return await runOnMachines(machines, findings, options);
   } finally {
     await machines?.close();
     await disks?.close();

@@ -10,7 +10,7 @@ import type { ChildProcess } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import pino from 'pino';
-import type { Address } from '../../world/wire.ts';
+import type { Address } from '../../platform/wire.ts';
 import type { Host } from '../local/devLayout.ts';
 import { startDevRegion } from '../local/devRegion.ts';
 import type { DevRegion } from '../local/devRegion.ts';
@@ -19,7 +19,7 @@ import { roleVariable } from '../local/roleVariable.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import type { Findings } from './findings.ts';
 import type { OwnDisks } from './ownDisks.ts';
-import type { Waiting } from './waiting.ts';
+import type { Waiter } from './waiter.ts';
 
 export const logName = 'gameday.log';
 
@@ -37,7 +37,7 @@ export interface MachinesOptions {
 }
 
 /** The settings for a new region, chosen so that rounds are short and tables split during them. */
-const newRegion = {
+const newRegionSettings = {
   groups: 2,
   leaseMs: 1_000,
   splitBytes: 500_000,
@@ -49,13 +49,13 @@ const newRegion = {
  * Spawns a role's process. Records a finding if it exits unexpectedly or fails while shutting down.
  */
 export function launch(
-  o: Omit<MachinesOptions, 'hosts'>,
+  options: Omit<MachinesOptions, 'hosts'>,
   role: string,
   args: readonly string[],
 ): ChildProcess {
-  const [program, ...before] = o.program(role);
-  const log = openSync(join(o.folder, logName), 'a', 0o600);
-  const child = spawn(program, [...before, ...args], {
+  const [program, ...leadingArgs] = options.program(role);
+  const log = openSync(join(options.folder, logName), 'a', 0o600);
+  const child = spawn(program, [...leadingArgs, ...args], {
     stdio: ['ignore', log, log, 'ipc'],
     env: { TRIAD_LOG: 'warn', ...process.env, [roleVariable]: role },
   });
@@ -64,8 +64,8 @@ export function launch(
     // SIGTERM kills a process that has not installed its handler yet.
     const isClean = code === 0 || signal === 'SIGKILL' || signal === 'SIGTERM';
     // Ctrl-C reaches all processes of a terminal.
-    const isAsked = (child.killed && isClean) || o.signal.aborted;
-    o.findings.expect('processes', isAsked, () => {
+    const isExpected = (child.killed && isClean) || options.signal.aborted;
+    options.findings.expect('processes', isExpected, () => {
       return `${role} exited with ${signal ?? `exit code ${code}`}: see ${logName}`;
     });
   });
@@ -83,21 +83,21 @@ export class Machines {
     this.endpoint = { host: dev.region.control.host, port };
   }
 
-  static async start(o: MachinesOptions): Promise<Machines> {
+  static async start(options: MachinesOptions): Promise<Machines> {
     const [controlPort = 0, port = 0] = await freePorts(2, '127.0.0.1');
     const dev = await startDevRegion({
-      ...newRegion,
-      ...(o.record !== undefined && { record: o.record }),
-      folder: o.folder,
-      hosts: o.hosts,
+      ...newRegionSettings,
+      ...(options.record !== undefined && { record: options.record }),
+      folder: options.folder,
+      hosts: options.hosts,
       controlPort,
       endpoint: { port, auth: false },
       logger: pino({ level: 'silent' }),
-      signal: o.signal,
-      program: o.program('control'),
-      launch: (role, args) => launch(o, role, args),
+      signal: options.signal,
+      program: options.program('control'),
+      launch: (role, args) => launch(options, role, args),
     });
-    return new Machines(dev, port, o.disks);
+    return new Machines(dev, port, options.disks);
   }
 
   get region(): RegionConfig {
@@ -109,7 +109,7 @@ export class Machines {
     return ['endpoint', 'control', ...(this.region.metadata ?? []).map(({ id }) => id)];
   }
 
-  #withDisks(roles: readonly string[]): readonly string[] {
+  #nodesAmong(roles: readonly string[]): readonly string[] {
     return roles.filter((role) => !this.services.includes(role));
   }
 
@@ -118,8 +118,8 @@ export class Machines {
     const disks = this.#disks;
     await Promise.all(roles.map((role) => this.#dev.halt(role)));
     if (disks === undefined) return;
-    await all(this.#withDisks(roles).map((node) => disks.cut(node)));
-    await all(this.#withDisks(roles).map((node) => disks.restore(node)));
+    await awaitAll(this.#nodesAmong(roles).map((node) => disks.cutPower(node)));
+    await awaitAll(this.#nodesAmong(roles).map((node) => disks.remount(node)));
   }
 
   powerOn(roles: readonly string[]): void {
@@ -130,13 +130,13 @@ export class Machines {
    * Stops the roles gracefully, as an operator would: leaders hand over and pending calls are
    * answered. A process that does not exit is left for `close`.
    */
-  async stop(roles: readonly string[], waiter: Waiting): Promise<void> {
-    const ended = Promise.all(roles.map((role) => this.#dev.halt(role, 'SIGTERM')));
+  async stop(roles: readonly string[], waiter: Waiter): Promise<void> {
+    const exited = Promise.all(roles.map((role) => this.#dev.halt(role, 'SIGTERM')));
     await waiter.until(() => {
       const running = roles.find((role) => this.#dev.process(role) !== undefined);
       return running && `${running} did not exit on SIGTERM`;
     });
-    await ended;
+    await exited;
   }
 
   close(): Promise<void> {
@@ -148,7 +148,7 @@ export class Machines {
  * Like `Promise.all`, but waits for the rest after a failure, so that nothing is mounted after
  * cleanup has started.
  */
-async function all(work: readonly Promise<void>[]): Promise<void> {
+async function awaitAll(work: readonly Promise<void>[]): Promise<void> {
   await Promise.allSettled(work);
   await Promise.all(work);
 }

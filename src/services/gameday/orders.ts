@@ -7,8 +7,8 @@
  * lost one.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { checkAnswer, settled } from './customer.ts';
-import type { Customer, Settled } from './customer.ts';
+import { checkResponse, callUntilKnown } from './customer.ts';
+import type { Customer, FinalResponse } from './customer.ts';
 import type { ItemJson } from './endpointCalls.ts';
 
 const key = (name: string, type: 'HASH' | 'RANGE'): object => ({
@@ -57,15 +57,15 @@ export const versionText = (order: ItemJson | undefined): string =>
 
 export class Orders {
   /** The last acknowledged version of each order, by name. */
-  readonly kept = new Map<string, ItemJson>();
+  readonly acknowledged = new Map<string, ItemJson>();
   /**
    * Orders that are never deleted, because an attempt to place them had an unknown outcome and
    * could recreate them.
    */
-  readonly #lasting = new Set<string>();
+  readonly #undeletable = new Set<string>();
   readonly #customer: Customer;
   readonly #table: string;
-  #placed = 0;
+  #placedCount = 0;
 
   constructor(customer: Customer, table: string) {
     this.#customer = customer;
@@ -73,27 +73,27 @@ export class Orders {
   }
 
   async place(): Promise<void> {
-    if (this.kept.size - this.#lasting.size >= ordersMax) return this.remove();
-    const { name, dice } = this.#customer;
+    if (this.acknowledged.size - this.#undeletable.size >= ordersMax) return this.remove();
+    const { name, random } = this.#customer;
     const order = {
-      customer: { S: `${name}-${dice.between(1, branches)}` },
-      number: { N: String((this.#placed += 1)) },
+      customer: { S: `${name}-${random.between(1, branches)}` },
+      number: { N: String((this.#placedCount += 1)) },
       version: { N: '1' },
       stage: { S: 'placed' },
-      total: { N: String(dice.between(1, 9_999)) },
-      note: { S: 'é'.repeat(dice.between(1, 600)) },
+      total: { N: String(random.between(1, 9_999)) },
+      note: { S: 'é'.repeat(random.between(1, 600)) },
     };
     const input = { Item: order, ConditionExpression: 'attribute_not_exists(customer)' };
     const { wasUnknown } = await this.#write('PutItem', input, orderName(order), order);
-    if (wasUnknown) this.#lasting.add(orderName(order));
+    if (wasUnknown) this.#undeletable.add(orderName(order));
   }
 
   async change(): Promise<void> {
-    const order = this.#any();
+    const order = this.#randomOrder();
     if (order === undefined) return this.place();
-    const { dice } = this.#customer;
-    const stage = { S: dice.oneOf(stages) };
-    const total = { N: String(dice.between(1, 9_999)) };
+    const { random } = this.#customer;
+    const stage = { S: random.oneOf(stages) };
+    const total = { N: String(random.between(1, 9_999)) };
     const version = { N: String(Number(order['version']!.N) + 1) };
     const input = {
       Key: keyOf(order),
@@ -111,8 +111,8 @@ export class Orders {
   }
 
   async remove(): Promise<void> {
-    const order = this.#any();
-    if (order === undefined || this.#lasting.has(orderName(order))) return this.change();
+    const order = this.#randomOrder();
+    if (order === undefined || this.#undeletable.has(orderName(order))) return this.change();
     const input = {
       Key: keyOf(order),
       ConditionExpression: 'version = :version',
@@ -122,41 +122,43 @@ export class Orders {
   }
 
   async read(): Promise<void> {
-    const order = this.#any();
+    const order = this.#randomOrder();
     if (order === undefined) return this.place();
     const input = { TableName: this.#table, Key: keyOf(order), ConsistentRead: true };
-    const answer = await this.#customer.call('GetItem', input);
-    checkAnswer(this.#customer, answer);
-    if (answer.is === 'ok') this.#found(orderName(order), answer.body.Item);
+    const response = await this.#customer.call('GetItem', input);
+    checkResponse(this.#customer, response);
+    if (response.is === 'ok') this.#checkStored(orderName(order), response.body.Item);
   }
 
   /**
    * A consistent query of the local index must return exactly the orders that the customer expects.
    */
   async list(): Promise<void> {
-    const customer = this.#any()?.['customer'];
+    const customer = this.#randomOrder()?.['customer'];
     if (customer === undefined) return this.place();
-    const answer = await this.#query('byTotal', 'customer', customer, { ConsistentRead: true });
-    if (answer === undefined) return;
-    const lines = (all: readonly ItemJson[]): string =>
-      all
+    const returned = await this.#query('byTotal', 'customer', customer, { ConsistentRead: true });
+    if (returned === undefined) return;
+    const summarize = (orders: readonly ItemJson[]): string =>
+      orders
         .map((order) => `${orderName(order)}=${order['total']?.N}`)
         .sort()
         .join();
-    const own = [...this.kept.values()].filter((order) => order['customer']?.S === customer.S);
-    this.#customer.findings.expect('answers', lines(answer) === lines(own), () => {
-      return `byTotal returned ${lines(answer)}, but ${lines(own)} was acknowledged`;
+    const expected = [...this.acknowledged.values()].filter(
+      (order) => order['customer']?.S === customer.S,
+    );
+    this.#customer.findings.expect('answers', summarize(returned) === summarize(expected), () => {
+      return `byTotal returned ${summarize(returned)}, but ${summarize(expected)} was acknowledged`;
     });
   }
 
   /** The global index may lag, but must not have an entry under the wrong key. */
   async browse(): Promise<void> {
-    const stage = { S: this.#customer.dice.oneOf(stages) };
+    const stage = { S: this.#customer.random.oneOf(stages) };
     const found = (await this.#query('byStage', 'stage', stage, { Limit: 10 })) ?? [];
-    const isRight = found.every((order) => order['stage']?.S === stage.S);
+    const isValid = found.every((order) => order['stage']?.S === stage.S);
     this.#customer.findings.expect(
       'answers',
-      isRight,
+      isValid,
       () => `byStage returned orders in a stage other than ${stage.S}`,
     );
   }
@@ -165,21 +167,23 @@ export class Orders {
     index: string,
     name: string,
     value: object,
-    more: object,
+    extraInput: object,
   ): Promise<readonly ItemJson[] | undefined> {
-    const answer = await this.#customer.call('Query', {
+    const response = await this.#customer.call('Query', {
       TableName: this.#table,
       IndexName: index,
       KeyConditionExpression: `${name} = :value`,
       ExpressionAttributeValues: { ':value': value },
-      ...more,
+      ...extraInput,
     });
-    checkAnswer(this.#customer, answer);
-    return answer.body.Items;
+    checkResponse(this.#customer, response);
+    return response.body.Items;
   }
 
-  #any(): ItemJson | undefined {
-    return this.kept.size === 0 ? undefined : this.#customer.dice.oneOf([...this.kept.values()]);
+  #randomOrder(): ItemJson | undefined {
+    return this.acknowledged.size === 0
+      ? undefined
+      : this.#customer.random.oneOf([...this.acknowledged.values()]);
   }
 
   async #write(
@@ -187,49 +191,50 @@ export class Orders {
     input: object,
     name: string,
     after: ItemJson | undefined,
-  ): Promise<Settled> {
-    const whole = {
+  ): Promise<FinalResponse> {
+    const request = {
       TableName: this.#table,
       ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
       ...input,
     };
-    const answer = await settled(this.#customer, operation, whole);
-    checkAnswer(this.#customer, answer, conditionFailed);
-    const isRefused = answer.error === conditionFailed;
-    const wasDone = isRefused && answer.wasUnknown && isDeepStrictEqual(answer.body.Item, after);
-    if (answer.is === 'ok' || wasDone) {
-      this.#customer.findings.note('lost');
-      this.#keep(name, after);
-    } else if (isRefused) this.#refused(name, answer.body.Item);
-    return answer;
+    const response = await callUntilKnown(this.#customer, operation, request);
+    checkResponse(this.#customer, response, conditionFailed);
+    const isRefused = response.error === conditionFailed;
+    const wasAlreadyApplied =
+      isRefused && response.wasUnknown && isDeepStrictEqual(response.body.Item, after);
+    if (response.is === 'ok' || wasAlreadyApplied) {
+      this.#customer.findings.record('lost');
+      this.#setAcknowledged(name, after);
+    } else if (isRefused) this.#checkRefusal(name, response.body.Item);
+    return response;
   }
 
   /**
    * Handles a failed condition. The acknowledged version satisfies every condition, so a failure on
    * that version is a wrong response.
    */
-  #refused(name: string, found: ItemJson | undefined): void {
-    const isAsKept = isDeepStrictEqual(found, this.kept.get(name));
-    this.#customer.findings.expect('answers', !isAsKept, () => {
+  #checkRefusal(name: string, found: ItemJson | undefined): void {
+    const isAcknowledgedVersion = isDeepStrictEqual(found, this.acknowledged.get(name));
+    this.#customer.findings.expect('answers', !isAcknowledgedVersion, () => {
       return `order ${name}: a condition failed on ${versionText(found)}, which satisfies it`;
     });
-    this.#found(name, found);
+    this.#checkStored(name, found);
   }
 
   /**
    * Checks a version that was read. A lost write is reported only once, because the customer then
    * adopts the stored version.
    */
-  #found(name: string, found: ItemJson | undefined): void {
-    const order = this.kept.get(name);
+  #checkStored(name: string, found: ItemJson | undefined): void {
+    const order = this.acknowledged.get(name);
     this.#customer.findings.expect('lost', isDeepStrictEqual(found, order), () => {
       return `order ${name}: ${versionText(order)} was acknowledged, but ${versionText(found)} was read`;
     });
-    this.#keep(name, found);
+    this.#setAcknowledged(name, found);
   }
 
-  #keep(name: string, order: ItemJson | undefined): void {
-    if (order === undefined) this.kept.delete(name);
-    else this.kept.set(name, order);
+  #setAcknowledged(name: string, order: ItemJson | undefined): void {
+    if (order === undefined) this.acknowledged.delete(name);
+    else this.acknowledged.set(name, order);
   }
 }

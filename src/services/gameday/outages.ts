@@ -3,7 +3,7 @@
  * seed and the config.
  */
 import type { Host } from '../local/devLayout.ts';
-import type { Dice } from './dice.ts';
+import type { SeededRandom } from './seededRandom.ts';
 
 export const outageKinds = ['node', 'rack', 'zone', 'region'] as const;
 export type OutageKind = (typeof outageKinds)[number];
@@ -15,14 +15,14 @@ export interface Outage {
   readonly downMs: number;
 }
 
-const zones = 3;
-const nodesOfRack = 2;
+const zoneCount = 3;
+const nodesPerRack = 2;
 
 /** Lays out the nodes of a new region round-robin across three zones, in racks of two. */
-export function hostsOf(count: number): readonly Host[] {
+export function layOutHosts(count: number): readonly Host[] {
   return Array.from({ length: count }, (_, i) => {
-    const rack = 1 + Math.floor(i / zones / nodesOfRack);
-    return { id: `n${i + 1}`, zone: `z${1 + (i % zones)}`, rack: `r${rack}`, role: 'storage' };
+    const rack = 1 + Math.floor(i / zoneCount / nodesPerRack);
+    return { id: `n${i + 1}`, zone: `z${1 + (i % zoneCount)}`, rack: `r${rack}`, role: 'storage' };
   });
 }
 
@@ -40,21 +40,23 @@ const domainOf: Readonly<Record<OutageKind, (host: Host) => string | undefined>>
 /**
  * This cycle of ten rounds starts with all four kinds, so that a short game day covers them too.
  */
-const turns: readonly OutageKind[] = [
+const kindCycle: readonly OutageKind[] = [
   ...(['node', 'rack', 'zone', 'region', 'node'] as const),
   ...(['rack', 'node', 'zone', 'rack', 'node'] as const),
 ];
 
 /** Long enough for the control plane to replace the replicas on the failed nodes. */
-const longMs = [2_500, 4_000] as const;
-const shortMs = [100, 1_000] as const;
+const longOutageMs = [2_500, 4_000] as const;
+const shortOutageMs = [100, 1_000] as const;
 
-export function outageOf(round: number, hosts: readonly Host[], dice: Dice): Outage {
-  const turn = turns[(round - 1) % turns.length]!;
-  const kind = hosts.some((host) => domainOf[turn](host) !== undefined) ? turn : 'node';
-  const name = dice.oneOf(hosts.flatMap((host) => domainOf[kind](host) ?? []));
+export function chooseOutage(round: number, hosts: readonly Host[], random: SeededRandom): Outage {
+  const scheduledKind = kindCycle[(round - 1) % kindCycle.length]!;
+  const kind = hosts.some((host) => domainOf[scheduledKind](host) !== undefined)
+    ? scheduledKind
+    : 'node';
+  const name = random.oneOf(hosts.flatMap((host) => domainOf[kind](host) ?? []));
   const nodes = hosts.filter((host) => domainOf[kind](host) === name).map(({ id }) => id);
-  const isLong = dice.between(1, 5) === 1 && kind !== 'region';
-  const [least, most] = isLong ? longMs : shortMs;
-  return { kind, name, nodes, downMs: dice.between(least, most) };
+  const isLong = random.between(1, 5) === 1 && kind !== 'region';
+  const [minMs, maxMs] = isLong ? longOutageMs : shortOutageMs;
+  return { kind, name, nodes, downMs: random.between(minMs, maxMs) };
 }

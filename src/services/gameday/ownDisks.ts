@@ -13,35 +13,35 @@ import { BadConfig } from '../region/regionConfig.ts';
 
 /** The image is a sparse file, so it occupies only the space that has been written. */
 const imageBytes = 4 * 2 ** 30;
-const toolMs = 120_000;
+const toolTimeoutMs = 120_000;
 
 async function run(tool: string, ...args: string[]): Promise<void> {
-  await promisify(execFile)(tool, args, { timeout: toolMs });
+  await promisify(execFile)(tool, args, { timeout: toolTimeoutMs });
 }
 
 /** Returns why this machine cannot give nodes their own disks, or undefined if it can. */
 export async function whyNoDisks(): Promise<string | undefined> {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'it needs root, on Linux';
-  const needs = [
+  const requirements = [
     ['xfs_io (from xfsprogs)', () => run('xfs_io', '-V')],
     ['mkfs.ext4 (from e2fsprogs)', () => run('mkfs.ext4', '-V')],
     ['loop devices', () => run('losetup', '--find')],
   ] as const;
-  for (const [what, attempt] of needs) {
+  for (const [requirement, probe] of requirements) {
     if (
-      await attempt().then(
+      await probe().then(
         () => false,
         () => true,
       )
     )
-      return `it needs ${what}`;
+      return `it needs ${requirement}`;
   }
   return undefined;
 }
 
 export class OwnDisks {
   readonly #folder: string;
-  readonly #made = new Set<string>();
+  readonly #created = new Set<string>();
   readonly #mounted = new Set<string>();
 
   /** `folder` is the absolute path of a region that has not started yet. */
@@ -53,10 +53,10 @@ export class OwnDisks {
     return join(this.#folder, `${node}.disk`);
   }
 
-  async make(node: string): Promise<void> {
+  async create(node: string): Promise<void> {
     await mkdir(join(this.#folder, node));
     await writeFile(this.#image(node), '', { flag: 'wx', mode: 0o600 });
-    this.#made.add(node);
+    this.#created.add(node);
     await truncate(this.#image(node), imageBytes);
     await run('mkfs.ext4', '-q', '-E', 'lazy_journal_init=1', this.#image(node));
     await this.#mount(node).catch((cause: Error) => {
@@ -78,18 +78,18 @@ export class OwnDisks {
   }
 
   /** Shuts the file system down, so that no further write reaches the image. */
-  async cut(node: string): Promise<void> {
+  async cutPower(node: string): Promise<void> {
     const path = join(this.#folder, node);
     // If the image had been unmounted externally, the command would shut down the machine's own
     // file system.
-    const [own, around] = await Promise.all([stat(path), stat(this.#folder)]);
-    if (!this.#mounted.has(node) || own.dev === around.dev)
+    const [mountStats, parentStats] = await Promise.all([stat(path), stat(this.#folder)]);
+    if (!this.#mounted.has(node) || mountStats.dev === parentStats.dev)
       throw new Error(`${path} is not mounted`);
     await run('xfs_io', '-x', '-c', 'shutdown', path);
   }
 
-  /** Remounts the file system. Call it after `cut`, once no process has a file open there. */
-  async restore(node: string): Promise<void> {
+  /** Remounts the file system. Call it after `cutPower`, once no process has a file open there. */
+  async remount(node: string): Promise<void> {
     await this.#unmount(node);
     await this.#mount(node);
   }
@@ -98,14 +98,16 @@ export class OwnDisks {
    * Copies each disk's contents to a plain folder for its node, which leaves an ordinary region.
    */
   async close(): Promise<void> {
-    const ends = await Promise.allSettled([...this.#made].map((node) => this.#dissolve(node)));
-    for (const end of ends) if (end.status === 'rejected') throw end.reason;
+    const results = await Promise.allSettled(
+      [...this.#created].map((node) => this.#convertToFolder(node)),
+    );
+    for (const result of results) if (result.status === 'rejected') throw result.reason;
   }
 
-  async #dissolve(node: string): Promise<void> {
+  async #convertToFolder(node: string): Promise<void> {
     const path = join(this.#folder, node);
     if (this.#mounted.has(node)) {
-      await this.restore(node);
+      await this.remount(node);
       const filter = (source: string): boolean => source !== join(path, 'lost+found');
       await cp(path, `${path}.kept`, { recursive: true, filter }).finally(() =>
         this.#unmount(node),
@@ -114,6 +116,6 @@ export class OwnDisks {
       await rename(`${path}.kept`, path);
     }
     await rm(this.#image(node));
-    this.#made.delete(node);
+    this.#created.delete(node);
   }
 }

@@ -3,10 +3,10 @@
  * history for the linearizability checker. A write is recorded as failed only if its response
  * guarantees that it had no effect.
  */
-import { partitionPrefix, placeOfKey, tableIdLength } from '../../storage/placement.ts';
-import { checkAnswer, settled } from './customer.ts';
+import { partitionPrefix, keyHashOfKey, tableIdLength } from '../../storage/placement.ts';
+import { checkResponse, callUntilKnown } from './customer.ts';
 import type { Customer } from './customer.ts';
-import type { Answer, ItemJson } from './endpointCalls.ts';
+import type { EndpointResponse, ItemJson } from './endpointCalls.ts';
 
 type Status = 'ok' | 'fail' | 'info';
 
@@ -31,9 +31,9 @@ export interface RegisterCounts {
 
 const keys = ['a', 'b', 'c', 'd', 'e'];
 /** A split at this key hash moves the first register to a new partition. */
-export const splitPlace = placeOfKey(partitionPrefix('0'.repeat(tableIdLength), `S${keys[0]}`));
+export const splitKeyHash = keyHashOfKey(partitionPrefix('0'.repeat(tableIdLength), `S${keys[0]}`));
 
-const mix = {
+const operationWeights = {
   get: 3,
   query: 1,
   put: 2,
@@ -43,7 +43,7 @@ const mix = {
   deleteIf: 1,
   transactIf: 1,
 };
-type Kind = keyof typeof mix;
+type Kind = keyof typeof operationWeights;
 const conditionFailed = 'ConditionalCheckFailedException';
 const conflict = 'TransactionConflictException';
 const cancelled = 'TransactionCanceledException';
@@ -82,7 +82,7 @@ export class Registers {
   }
 
   async use(customer: Customer): Promise<void> {
-    const [kind, key] = [customer.dice.weighted(mix), customer.dice.oneOf(keys)];
+    const [kind, key] = [customer.random.weighted(operationWeights), customer.random.oneOf(keys)];
     if (kind === 'get' || kind === 'query') return void (await this.#read(customer, key, kind));
     const value = kind.startsWith('delete') ? null : `v${(this.#values += 1)}`;
     const condition = kind.endsWith('If') && { expected: this.#lastSeen.get(key) ?? null };
@@ -129,17 +129,17 @@ export class Registers {
       KeyConditionExpression: 'id = :id',
       ExpressionAttributeValues: { ':id': { S: key } },
     };
-    const answer = await (kind === 'get'
+    const response = await (kind === 'get'
       ? customer.call('GetItem', { ...common, Key: { id: { S: key } } })
       : customer.call('Query', { ...common, ...query }));
-    checkAnswer(customer, answer);
-    const value = valueIn(answer.body.Item ?? answer.body.Items?.[0]);
-    this.#history.return(process, answer.is === 'ok' ? 'ok' : 'fail', value);
-    if (answer.is === 'ok') this.#lastSeen.set(key, value);
-    return answer.is === 'ok';
+    checkResponse(customer, response);
+    const value = valueIn(response.body.Item ?? response.body.Items?.[0]);
+    this.#history.return(process, response.is === 'ok' ? 'ok' : 'fail', value);
+    if (response.is === 'ok') this.#lastSeen.set(key, value);
+    return response.is === 'ok';
   }
 
-  #request({ kind, key, value, expected }: Write): readonly [string, object] {
+  #buildRequest({ kind, key, value, expected }: Write): readonly [string, object] {
     const Key = { id: { S: key } };
     const isUpdate = kind === 'updateIf';
     const values = {
@@ -158,7 +158,7 @@ export class Registers {
     return ['PutItem', { ...common, Item: { ...Key, v: { S: value } } }];
   }
 
-  #begin(customer: Customer, { kind, key, value, expected }: Write): string {
+  #recordInvocation(customer: Customer, { kind, key, value, expected }: Write): string {
     if (expected !== undefined)
       return this.#invoke(customer, kind, { op: 'cas', key, value: [expected, value] });
     return this.#invoke(
@@ -168,23 +168,28 @@ export class Registers {
     );
   }
 
-  #end(process: string, { key, value }: Write, { is, error, body }: Answer): Status {
-    const isFalse =
+  #recordReturn(
+    process: string,
+    { key, value }: Write,
+    { is: outcome, error, body }: EndpointResponse,
+  ): Status {
+    const didConditionFail =
       error === conditionFailed || body.CancellationReasons?.[0]?.Code === 'ConditionalCheckFailed';
-    const status = is === 'unknown' ? 'info' : is === 'ok' || isFalse ? 'ok' : 'fail';
-    this.#history.return(process, status, status === 'ok' ? !isFalse : null);
-    if (is === 'ok') this.#lastSeen.set(key, value);
+    const status =
+      outcome === 'unknown' ? 'info' : outcome === 'ok' || didConditionFail ? 'ok' : 'fail';
+    this.#history.return(process, status, status === 'ok' ? !didConditionFail : null);
+    if (outcome === 'ok') this.#lastSeen.set(key, value);
     if (status === 'info') this.#counts.unknownOutcomes += 1;
-    else if (isFalse) this.#counts.failedConditions += 1;
+    else if (didConditionFail) this.#counts.failedConditions += 1;
     return status;
   }
 
   async #write(customer: Customer, write: Write): Promise<Status> {
-    const process = this.#begin(customer, write);
-    const answer = await customer.call(...this.#request(write));
-    const isFalse = write.expected !== undefined && answer.error === conditionFailed;
-    checkAnswer(customer, answer, isFalse ? conditionFailed : conflict);
-    return this.#end(process, write, answer);
+    const process = this.#recordInvocation(customer, write);
+    const response = await customer.call(...this.#buildRequest(write));
+    const didConditionFail = write.expected !== undefined && response.error === conditionFailed;
+    checkResponse(customer, response, didConditionFail ? conditionFailed : conflict);
+    return this.#recordReturn(process, write, response);
   }
 
   /**
@@ -192,18 +197,18 @@ export class Registers {
    * response had been lost.
    */
   async #transact(customer: Customer, write: Write): Promise<void> {
-    const process = this.#begin(customer, write);
+    const process = this.#recordInvocation(customer, write);
     const input = {
       ClientRequestToken: `${this.#table}${write.value}`.slice(-36),
-      TransactItems: [{ Put: this.#request(write)[1] }],
+      TransactItems: [{ Put: this.#buildRequest(write)[1] }],
     };
-    const answer = await settled(customer, 'TransactWriteItems', input);
-    checkAnswer(customer, answer, cancelled);
+    const response = await callUntilKnown(customer, 'TransactWriteItems', input);
+    checkResponse(customer, response, cancelled);
     // An unanswered attempt may still be in flight when a later one is cancelled.
-    const isOpen = answer.wasUnknown && answer.is !== 'ok';
-    this.#end(process, write, isOpen ? { ...answer, is: 'unknown' } : answer);
-    if (answer.wasUnknown || answer.is === 'ok') this.#counts.retries += 1;
-    if (answer.is === 'ok')
-      checkAnswer(customer, await settled(customer, 'TransactWriteItems', input));
+    const isInDoubt = response.wasUnknown && response.is !== 'ok';
+    this.#recordReturn(process, write, isInDoubt ? { ...response, is: 'unknown' } : response);
+    if (response.wasUnknown || response.is === 'ok') this.#counts.retries += 1;
+    if (response.is === 'ok')
+      checkResponse(customer, await callUntilKnown(customer, 'TransactWriteItems', input));
   }
 }

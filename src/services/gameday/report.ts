@@ -76,81 +76,81 @@ export const powerOffs = {
 
 export const exitCodes = { passed: 0, failed: 1, stuck: 3, inconclusive: 4, interrupted: 130 };
 
-export const figure = (count: number): string => count.toLocaleString('en-US');
-export const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
-const counted = (count: number, what: string): string =>
-  `${figure(count)} ${what}${count === 1 ? '' : 's'}`;
-export const listed = (counts: Readonly<Record<string, number>>): string =>
+export const formatNumber = (count: number): string => count.toLocaleString('en-US');
+export const formatSeconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+const formatCount = (count: number, noun: string): string =>
+  `${formatNumber(count)} ${noun}${count === 1 ? '' : 's'}`;
+export const formatCounts = (counts: Readonly<Record<string, number>>): string =>
   Object.entries(counts)
     .sort(([, a], [, b]) => b - a)
-    .map(([name, count]) => `${figure(count)} ${name}`)
+    .map(([name, count]) => `${formatNumber(count)} ${name}`)
     .join(', ');
 
 export const targetOf = ({ kind, name }: Round): string =>
   kind === 'region' ? 'the region' : `${kind} ${name}`;
 
-export function roundLine(round: Round, of: number): string {
+export function roundLine(round: Round, roundCount: number): string {
   const { offMs, onMs, readyMs, writes, errors } = round;
-  const times = `down for ${seconds(onMs - offMs)}, ready ${seconds(readyMs - onMs)} later`;
-  const seen = `${counted(writes, 'write')}, ${counted(errors, 'error')}`;
-  return `round ${round.round} of ${of}: ${targetOf(round)} ${times}; ${seen}`;
+  const times = `down for ${formatSeconds(onMs - offMs)}, ready ${formatSeconds(readyMs - onMs)} later`;
+  const clientSummary = `${formatCount(writes, 'write')}, ${formatCount(errors, 'error')}`;
+  return `round ${round.round} of ${roundCount}: ${targetOf(round)} ${times}; ${clientSummary}`;
 }
 
 export function headline({ verdict, why, rounds, lost, violations, stored }: Report): string {
-  const found = `${counted(rounds.length, 'round')}, ${figure(lost)} lost, ${counted(violations, 'violation')}`;
+  const summary = `${formatCount(rounds.length, 'round')}, ${formatNumber(lost)} lost, ${formatCount(violations, 'violation')}`;
   const unverified = stored === undefined ? '; stored data was not verified' : '';
-  const begins = {
+  const labels = {
     passed: 'Passed',
     failed: 'FAILED',
     stuck: 'STUCK',
     inconclusive: 'INCONCLUSIVE',
     interrupted: 'Interrupted',
   };
-  return `${begins[verdict]}: ${found}${unverified}${why === undefined ? '' : `: ${why}`}`;
+  return `${labels[verdict]}: ${summary}${unverified}${why === undefined ? '' : `: ${why}`}`;
 }
 
 /** Describes the run's setup as pairs of a label and a text. */
-export function facts(report: Report): readonly (readonly [string, string])[] {
+export function setupFacts(report: Report): readonly (readonly [string, string])[] {
   const { hosts, traffic, stored } = report;
   const zones = new Set(hosts.map(({ zone }) => zone));
   const racks = new Set(hosts.flatMap(({ zone, rack }) => (rack ? `${zone}/${rack}` : [])));
-  const kept =
+  const storedSummary =
     stored &&
-    `${counted(stored.items, 'item')} of ${counted(stored.tables, 'table')}, ` +
-      `${figure(stored.indexEntries)} index entries and ${figure(stored.otherRecords)} other ` +
-      `records, in ${counted(stored.groups, 'group')}`;
+    `${formatCount(stored.items, 'item')} of ${formatCount(stored.tables, 'table')}, ` +
+      `${formatNumber(stored.indexEntries)} index entries and ${formatNumber(stored.otherRecords)} other ` +
+      `records, in ${formatCount(stored.groups, 'group')}`;
   return [
     [
       'region',
-      `${report.region}: ${counted(hosts.length, 'node')}, ${counted(racks.size, 'rack')}, ${counted(zones.size, 'zone')}`,
+      `${report.region}: ${formatCount(hosts.length, 'node')}, ${formatCount(racks.size, 'rack')}, ${formatCount(zones.size, 'zone')}`,
     ],
     ['power-off', powerOffs[report.powerOff]],
     ['untested', 'network partitions, clock faults and disk corruption'],
     [
       'traffic',
-      `${counted(traffic.clients, 'client')} for ${figure(traffic.seconds.length)} s on ${new Intl.ListFormat('en-GB').format(traffic.tables)}`,
+      `${formatCount(traffic.clients, 'client')} for ${formatNumber(traffic.seconds.length)} s on ${new Intl.ListFormat('en-GB').format(traffic.tables)}`,
     ],
-    ['requests', listed(traffic.requests) || 'none'],
-    ['errors', listed(traffic.errors) || 'none'],
-    ['stored', kept ?? 'not read'],
+    ['requests', formatCounts(traffic.requests) || 'none'],
+    ['errors', formatCounts(traffic.errors) || 'none'],
+    ['stored', storedSummary ?? 'not read'],
     ['seed', String(report.seed)],
   ];
 }
 
-function middleAndMost(all: readonly number[]): readonly string[] {
-  const sorted = all.toSorted((a, b) => a - b);
-  return [sorted[Math.floor(sorted.length / 2)]!, sorted.at(-1)!].map(seconds);
+function formatMedianAndMax(durationsMs: readonly number[]): readonly string[] {
+  const sorted = durationsMs.toSorted((a, b) => a - b);
+  return [sorted[Math.floor(sorted.length / 2)]!, sorted.at(-1)!].map(formatSeconds);
 }
 
 /** Returns a header row, followed by a row for each kind of outage that occurred. */
 export function outageRows({ rounds }: Report): readonly (readonly string[])[] {
   const rows = outageKinds.flatMap((kind) => {
-    const own = rounds.filter((round) => round.kind === kind);
-    if (own.length === 0) return [];
-    const ready = middleAndMost(own.map(({ onMs, readyMs }) => readyMs - onMs));
-    const slowest = middleAndMost(own.map(({ slowestMs }) => slowestMs));
-    const errors = own.reduce((sum, round) => sum + round.errors, 0);
-    return [[kind, figure(own.length), ...ready, ...slowest, figure(errors)]];
+    const roundsOfKind = rounds.filter((round) => round.kind === kind);
+    if (roundsOfKind.length === 0) return [];
+    const ready = formatMedianAndMax(roundsOfKind.map(({ onMs, readyMs }) => readyMs - onMs));
+    const slowest = formatMedianAndMax(roundsOfKind.map(({ slowestMs }) => slowestMs));
+    const errors = roundsOfKind.reduce((sum, round) => sum + round.errors, 0);
+    return [[kind, formatNumber(roundsOfKind.length), ...ready, ...slowest, formatNumber(errors)]];
   });
   return [
     [
@@ -166,14 +166,20 @@ export function outageRows({ rounds }: Report): readonly (readonly string[])[] {
   ];
 }
 
-export function checkState({ looked, failed }: CheckResult): 'ok' | 'FAILED' | 'not run' {
+export function checkState({
+  looked: checkedCount,
+  failed,
+}: CheckResult): 'ok' | 'FAILED' | 'not run' {
   if (failed > 0) return 'FAILED';
-  return looked === 0 ? 'not run' : 'ok';
+  return checkedCount === 0 ? 'not run' : 'ok';
 }
 
 function checkLines(result: CheckResult): readonly string[] {
-  const { check, looked, failed, examples } = result;
-  const count = failed === 0 ? figure(looked) : `${figure(failed)} of ${figure(looked)}`;
+  const { check, looked: checkedCount, failed, examples } = result;
+  const count =
+    failed === 0
+      ? formatNumber(checkedCount)
+      : `${formatNumber(failed)} of ${formatNumber(checkedCount)}`;
   const head = `  ${checkState(result).padEnd(9)}${checks[check]} (${count})`;
   return [head, ...examples.map((example) => `             ${example}`)];
 }
@@ -199,7 +205,7 @@ export function reportText(report: Report): string {
   return [
     `Game day of ${report.beganAt}`,
     '',
-    ...facts(report).map(([name, text]) => `  ${name.padEnd(11)}${text}`),
+    ...setupFacts(report).map(([name, text]) => `  ${name.padEnd(11)}${text}`),
     '',
     ...table.map((line) => `  ${line.trimEnd()}`),
     '',

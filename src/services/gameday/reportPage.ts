@@ -1,17 +1,17 @@
 /** Renders a game day's report as a single HTML page that needs no network and runs no script. */
 import { checks } from './findings.ts';
 import type { CheckResult } from './findings.ts';
-import { escaped } from './markup.ts';
+import { escapeHtml } from './markup.ts';
 import {
   checkState,
-  facts,
-  figure,
+  setupFacts,
+  formatNumber,
   headline,
   outageRows,
   recordedChecks,
   recordedDetails,
   recordedStates,
-  seconds,
+  formatSeconds,
   targetOf,
 } from './report.ts';
 import type { RecordedCheck, Report } from './report.ts';
@@ -45,43 +45,50 @@ i { display: inline-block; width: 11px; height: 11px; margin-right: 6px; border-
 
 function table([head = [], ...rows]: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[], tag: string): string =>
-    `<tr>${cells.map((cell) => `<${tag}>${escaped(cell)}</${tag}>`).join('')}</tr>`;
+    `<tr>${cells.map((cell) => `<${tag}>${escapeHtml(cell)}</${tag}>`).join('')}</tr>`;
   return `<table class="numbers">${line(head, 'th')}${rows.map((row) => line(row, 'td')).join('\n')}</table>`;
 }
 
 function checkRow(result: CheckResult): string {
-  const { check, looked, failed, examples } = result;
+  const { check, looked: checkedCount, failed, examples } = result;
   const state = checkState(result);
-  const told = examples.map((example) => `<li>${escaped(example)}</li>`).join('');
+  const exampleItems = examples.map((example) => `<li>${escapeHtml(example)}</li>`).join('');
   const count =
-    failed === 0 ? `${figure(looked)} checked` : `${figure(failed)} of ${figure(looked)}`;
-  const mark = `<td class="${state === 'not run' ? 'idle' : state}">${state}</td>`;
-  return `<tr>${mark}<td>${checks[check]}${told && `<ul>${told}</ul>`}</td><td>${count}</td></tr>`;
+    failed === 0
+      ? `${formatNumber(checkedCount)} checked`
+      : `${formatNumber(failed)} of ${formatNumber(checkedCount)}`;
+  const stateCell = `<td class="${state === 'not run' ? 'idle' : state}">${state}</td>`;
+  return `<tr>${stateCell}<td>${checks[check]}${exampleItems && `<ul>${exampleItems}</ul>`}</td><td>${count}</td></tr>`;
 }
 
 function recordedRow(result: RecordedCheck): string {
   const state = recordedStates[result.verdict];
-  const details = recordedDetails(result).map((line) => `<li>${escaped(line)}</li>`);
-  const mark = `<td class="${state === 'unknown' ? 'idle' : state}">${state}</td>`;
-  return `<tr>${mark}<td colspan="2">${recordedChecks[result.check]}<ul class="${state === 'FAILED' ? '' : 'scope'}">${details.join('')}</ul></td></tr>`;
+  const details = recordedDetails(result).map((line) => `<li>${escapeHtml(line)}</li>`);
+  const stateCell = `<td class="${state === 'unknown' ? 'idle' : state}">${state}</td>`;
+  return `<tr>${stateCell}<td colspan="2">${recordedChecks[result.check]}<ul class="${state === 'FAILED' ? '' : 'scope'}">${details.join('')}</ul></td></tr>`;
 }
 
-function figures({ rounds, traffic, stored, lost, violations }: Report): string {
-  const all = [
+function keyFigures({ rounds, traffic, stored, lost, violations }: Report): string {
+  const entries = [
     [rounds.length, 'power-offs'],
     [traffic.writes, 'writes acknowledged'],
     [lost, 'lost'],
     [(stored?.items ?? 0) + (stored?.indexEntries ?? 0), 'items and entries read'],
     [violations, 'violations'],
   ] as const;
-  return all.map(([count, name]) => `<p><b>${figure(count)}</b>${name}</p>`).join('');
+  return entries.map(([count, name]) => `<p><b>${formatNumber(count)}</b>${name}</p>`).join('');
 }
 
 function roundRows({ rounds }: Report): readonly (readonly string[])[] {
   const rows = rounds.map((round) => {
     const { offMs, onMs, readyMs, slowestMs, writes, errors } = round;
-    const times = [offMs, onMs - offMs, readyMs - onMs, slowestMs].map(seconds);
-    return [`${round.round}. ${targetOf(round)}`, ...times, figure(writes), figure(errors)];
+    const times = [offMs, onMs - offMs, readyMs - onMs, slowestMs].map(formatSeconds);
+    return [
+      `${round.round}. ${targetOf(round)}`,
+      ...times,
+      formatNumber(writes),
+      formatNumber(errors),
+    ];
   });
   return [
     ['round', 'at', 'down for', 'ready after', 'slowest request', 'writes', 'errors'],
@@ -97,8 +104,8 @@ const legend = Object.entries({
 }).map(([kind, name]) => `<span><i class="${kind}"></i>${name}</span>`);
 
 export function reportPage(report: Report): string {
-  const circumstances = facts(report).map(
-    ([name, text]) => `<dt>${name}</dt><dd>${escaped(text)}</dd>`,
+  const setupItems = setupFacts(report).map(
+    ([name, text]) => `<dt>${name}</dt><dd>${escapeHtml(text)}</dd>`,
   );
   return `<!doctype html>
 <html lang="en">
@@ -107,16 +114,16 @@ export function reportPage(report: Report): string {
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>Game day: ${report.verdict}</title>
 <style>${style}</style>
-<p>triad game day, ${escaped(report.beganAt)}</p>
-<h1 class="${report.verdict}">${escaped(headline(report))}</h1>
-<div class="figures">${figures(report)}</div>
+<p>triad game day, ${escapeHtml(report.beganAt)}</p>
+<h1 class="${report.verdict}">${escapeHtml(headline(report))}</h1>
+<div class="figures">${keyFigures(report)}</div>
 <h2>Checks</h2>
 <table class="checks">${[...report.checks.map(checkRow), ...(report.recorded?.checks.map(recordedRow) ?? [])].join('\n')}</table>
 <h2>Outages</h2>
 ${table(outageRows(report))}
 <details><summary>Each round</summary>${table(roundRows(report))}</details>
 <h2>Setup</h2>
-<dl>${circumstances.join('\n')}</dl>
+<dl>${setupItems.join('\n')}</dl>
 <h2>Timeline</h2>
 <p class="legend">${legend.join(' ')}</p>
 ${timeline(report)}

@@ -1,5 +1,5 @@
 /** Counts the responses that clients receive, second by second. */
-import type { Clock } from '../../world/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { Call } from './endpointCalls.ts';
 
 export interface Second {
@@ -10,7 +10,7 @@ export interface Second {
   slowestMs: number;
 }
 
-const reads = new Set(['GetItem', 'Query', 'TransactGetItems']);
+const readOperations = new Set(['GetItem', 'Query', 'TransactGetItems']);
 
 export class Tally {
   readonly seconds: Second[] = [];
@@ -19,19 +19,19 @@ export class Tally {
   /** Error counts by error name. */
   readonly errors: Record<string, number> = {};
   readonly #clock: Clock;
-  readonly #beganMs: number;
+  readonly #startedMs: number;
   /** The number of acknowledged writes. */
   writes = 0;
   #sinceTaken = { errors: 0, slowestMs: 0 };
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#beganMs = clock.nowMs();
+    this.#startedMs = clock.nowMs();
   }
 
   /** The time since the tally was created. */
   get nowMs(): number {
-    return this.#clock.nowMs() - this.#beganMs;
+    return this.#clock.nowMs() - this.#startedMs;
   }
 
   /** Returns the errors and the highest latency since the previous call. */
@@ -41,25 +41,25 @@ export class Tally {
     return taken;
   }
 
-  counted(call: Call): Call {
+  instrument(call: Call): Call {
     return async (operation, input) => {
       const sentMs = this.nowMs;
-      const answer = await call(operation, input);
-      const second = this.#second();
-      for (const span of [second, this.#sinceTaken]) {
-        span.slowestMs = Math.max(span.slowestMs, this.nowMs - sentMs);
-        if (answer.is === 'unknown') span.errors += 1;
+      const response = await call(operation, input);
+      const second = this.#currentSecond();
+      for (const bucket of [second, this.#sinceTaken]) {
+        bucket.slowestMs = Math.max(bucket.slowestMs, this.nowMs - sentMs);
+        if (response.is === 'unknown') bucket.errors += 1;
       }
-      const { error = '' } = answer;
-      if (answer.is === 'unknown') this.errors[error] = (this.errors[error] ?? 0) + 1;
+      const { error = '' } = response;
+      if (response.is === 'unknown') this.errors[error] = (this.errors[error] ?? 0) + 1;
       else second.answered += 1;
       this.requests[operation] = (this.requests[operation] ?? 0) + 1;
-      if (answer.is === 'ok' && !reads.has(operation)) this.writes += 1;
-      return answer;
+      if (response.is === 'ok' && !readOperations.has(operation)) this.writes += 1;
+      return response;
     };
   }
 
-  #second(): Second {
+  #currentSecond(): Second {
     while (this.seconds.length <= this.nowMs / 1_000)
       this.seconds.push({ answered: 0, errors: 0, slowestMs: 0 });
     return this.seconds.at(-1)!;

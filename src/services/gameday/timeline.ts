@@ -3,8 +3,8 @@
  * long run is divided into several strips.
  */
 import type { Host } from '../local/devLayout.ts';
-import { escaped } from './markup.ts';
-import { figure, roundLine } from './report.ts';
+import { escapeHtml } from './markup.ts';
+import { formatNumber, roundLine } from './report.ts';
 import type { Report } from './report.ts';
 
 const width = 1_000;
@@ -46,47 +46,64 @@ interface Box {
   readonly title?: string;
 }
 
-function box(strip: Strip, { kind, fromS, untilS, y, height, title }: Box): string {
+function drawBox(strip: Strip, { kind, fromS, untilS, y, height, title }: Box): string {
   const [left, right] = [xOf(strip, fromS), xOf(strip, untilS)];
   if (right <= left || height <= 0) return '';
   const [x, w, top, h] = [left, right - left, y, height].map((each) => each.toFixed(1));
-  const told = title === undefined ? '' : `<title>${escaped(title)}</title>`;
-  return `<rect class="${kind}" x="${x}" y="${top}" width="${w}" height="${h}">${told}</rect>`;
+  const tooltip = title === undefined ? '' : `<title>${escapeHtml(title)}</title>`;
+  return `<rect class="${kind}" x="${x}" y="${top}" width="${w}" height="${h}">${tooltip}</rect>`;
 }
 
-const placeOf = ({ zone, rack }: Host): string => (rack === undefined ? zone : `${zone}/${rack}`);
+const locationOf = ({ zone, rack }: Host): string =>
+  rack === undefined ? zone : `${zone}/${rack}`;
 
-function lane(strip: Strip, host: Host, { rounds, roundsAsked }: Report): string {
-  const at = { y: laneHeight * strip.hosts.indexOf(host), height: laneHeight - 2 };
+function drawLane(strip: Strip, host: Host, { rounds, roundsAsked }: Report): string {
+  const position = { y: laneHeight * strip.hosts.indexOf(host), height: laneHeight - 2 };
   const outages = rounds
     .filter(({ nodes }) => nodes.includes(host.id))
     .flatMap((round) => {
       const [off, on, ready] = [round.offMs / 1_000, round.onMs / 1_000, round.readyMs / 1_000];
       const title = roundLine(round, roundsAsked);
       return [
-        box(strip, { ...at, kind: 'back', fromS: on, untilS: ready, title }),
-        box(strip, { ...at, kind: 'off', fromS: off, untilS: on, title }),
+        drawBox(strip, { ...position, kind: 'back', fromS: on, untilS: ready, title }),
+        drawBox(strip, { ...position, kind: 'off', fromS: off, untilS: on, title }),
       ];
     });
-  const label = `<text x="0" y="${at.y + 10}">${escaped(`${placeOf(host)} ${host.id}`)}</text>`;
-  return label + box(strip, { ...at, kind: 'lane', fromS: 0, untilS: Infinity }) + outages.join('');
+  const label = `<text x="0" y="${position.y + 10}">${escapeHtml(`${locationOf(host)} ${host.id}`)}</text>`;
+  return (
+    label +
+    drawBox(strip, { ...position, kind: 'lane', fromS: 0, untilS: Infinity }) +
+    outages.join('')
+  );
 }
 
-function traffic(strip: Strip, bottom: number): string {
+function drawTraffic(strip: Strip, bottom: number): string {
   const heightOf = (count: number): number =>
     count === 0 ? 0 : Math.max(1.5, (barsHeight * count) / strip.peak);
   const bars = strip.bars.flatMap(({ fromS, untilS, answered, errors }) => {
-    const [low, high] = [heightOf(answered), heightOf(errors)];
+    const [answeredHeight, errorsHeight] = [heightOf(answered), heightOf(errors)];
     return [
-      box(strip, { kind: 'answered', fromS, untilS, y: bottom - low, height: low }),
-      box(strip, { kind: 'errors', fromS, untilS, y: bottom - low - high, height: high }),
+      drawBox(strip, {
+        kind: 'answered',
+        fromS,
+        untilS,
+        y: bottom - answeredHeight,
+        height: answeredHeight,
+      }),
+      drawBox(strip, {
+        kind: 'errors',
+        fromS,
+        untilS,
+        y: bottom - answeredHeight - errorsHeight,
+        height: errorsHeight,
+      }),
     ];
   });
-  const scale = `<text x="0" y="${bottom - barsHeight + 9}">${figure(strip.peak)} per second</text>`;
+  const scale = `<text x="0" y="${bottom - barsHeight + 9}">${formatNumber(strip.peak)} per second</text>`;
   return `${scale}<text x="0" y="${bottom}">0</text>${bars.join('')}`;
 }
 
-function axis(strip: Strip, bottom: number): string {
+function drawAxis(strip: Strip, bottom: number): string {
   const stepS = [1, 2, 5, 10, 30, 60, 300].find((each) => each * 12 >= strip.spanS) ?? 900;
   const marks: string[] = [];
   const firstS = stepS * Math.ceil(strip.fromS / stepS);
@@ -101,13 +118,13 @@ function axis(strip: Strip, bottom: number): string {
 
 function barsOf({ traffic: { seconds } }: Report, barS: number): readonly Bar[] {
   return Array.from({ length: Math.ceil(seconds.length / barS) }, (_, i) => {
-    const own = seconds.slice(i * barS, (i + 1) * barS);
-    const mean = (of: 'answered' | 'errors'): number =>
-      own.reduce((sum, second) => sum + second[of], 0) / own.length;
+    const barSeconds = seconds.slice(i * barS, (i + 1) * barS);
+    const mean = (field: 'answered' | 'errors'): number =>
+      barSeconds.reduce((sum, second) => sum + second[field], 0) / barSeconds.length;
     const fromS = i * barS;
     return {
       fromS,
-      untilS: fromS + own.length,
+      untilS: fromS + barSeconds.length,
       answered: mean('answered'),
       errors: mean('errors'),
     };
@@ -115,19 +132,19 @@ function barsOf({ traffic: { seconds } }: Report, barS: number): readonly Bar[] 
 }
 
 export function timeline(report: Report): string {
-  const allS = report.traffic.seconds.length;
-  const strips = Math.min(stripsMax, Math.ceil(allS / stripSecondsMin));
+  const totalS = report.traffic.seconds.length;
+  const strips = Math.min(stripsMax, Math.ceil(totalS / stripSecondsMin));
   if (strips === 0) return '<p>There was no traffic.</p>';
-  const spanS = Math.ceil(allS / strips);
+  const spanS = Math.ceil(totalS / strips);
   const bars = barsOf(report, Math.ceil(spanS / barsMax));
   const peak = Math.ceil(Math.max(1, ...bars.map(({ answered, errors }) => answered + errors)));
-  const hosts = report.hosts.toSorted((a, b) => placeOf(a).localeCompare(placeOf(b)));
+  const hosts = report.hosts.toSorted((a, b) => locationOf(a).localeCompare(locationOf(b)));
   const bottom = laneHeight * hosts.length + 6 + barsHeight;
   return Array.from({ length: strips }, (_, i) => {
     const strip = { fromS: i * spanS, spanS, hosts, bars, peak };
-    const lanes = hosts.map((host) => lane(strip, host, report)).join('');
+    const lanes = hosts.map((host) => drawLane(strip, host, report)).join('');
     const name = `Power-offs and requests, part ${i + 1} of ${strips}`;
     const head = `<svg viewBox="0 0 ${width} ${bottom + axisHeight}" role="img" aria-label="${name}">`;
-    return `${head}${axis(strip, bottom)}${lanes}${traffic(strip, bottom)}</svg>`;
+    return `${head}${drawAxis(strip, bottom)}${lanes}${drawTraffic(strip, bottom)}</svg>`;
   }).join('\n');
 }

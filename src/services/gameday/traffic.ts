@@ -1,23 +1,23 @@
 /** Generates the traffic of a small shop through the DynamoDB API; see orders.ts and bank.ts. */
 import { isDeepStrictEqual } from 'node:util';
-import { randomName } from '../../world/random.ts';
+import { randomName } from '../../platform/random.ts';
 import { Bank, bankTable } from './bank.ts';
-import { said, settled } from './customer.ts';
+import { describeResponse, callUntilKnown } from './customer.ts';
 import type { Customer } from './customer.ts';
-import { Dice } from './dice.ts';
+import { SeededRandom } from './seededRandom.ts';
 import type { Call, ItemJson } from './endpointCalls.ts';
 import type { Findings } from './findings.ts';
 import { orderName, Orders, ordersTable, versionText } from './orders.ts';
 import { Registers } from './registers.ts';
 import type { HistorySink } from './registers.ts';
 import type { Tally } from './tally.ts';
-import type { Waiting } from './waiting.ts';
+import type { Waiter } from './waiter.ts';
 
 export interface TrafficOptions {
   readonly call: Call;
   readonly seed: number;
   readonly clients: number;
-  readonly waiter: Waiting;
+  readonly waiter: Waiter;
   readonly findings: Findings;
   /** With a history, clients also contend for registers, and their calls are recorded. */
   readonly history?: HistorySink | undefined;
@@ -26,7 +26,7 @@ export interface TrafficOptions {
 /** Returns all the items that a table stores. */
 export type ItemsOf = (table: string) => Promise<readonly ItemJson[]>;
 
-const mix = {
+const operationWeights = {
   place: 5,
   change: 5,
   remove: 1,
@@ -43,29 +43,29 @@ const thinkMsMax = 100;
 export class Traffic {
   readonly tables: { readonly orders: string; readonly bank: string; readonly registers?: string };
   readonly registers: Registers | undefined;
-  readonly #o: TrafficOptions;
+  readonly #options: TrafficOptions;
   readonly #bank: Bank;
   readonly #orders: Orders[] = [];
   #running: Promise<void>[] = [];
-  #isEnding = false;
+  #isStopping = false;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(o: TrafficOptions) {
-    this.#o = o;
-    const day = randomName().slice(0, 8);
-    const registers = `gameday-registers-${day}`;
+  constructor(options: TrafficOptions) {
+    this.#options = options;
+    const runId = randomName().slice(0, 8);
+    const registers = `gameday-registers-${runId}`;
     this.tables = {
-      orders: `gameday-orders-${day}`,
-      bank: `gameday-bank-${day}`,
-      ...(o.history && { registers }),
+      orders: `gameday-orders-${runId}`,
+      bank: `gameday-bank-${runId}`,
+      ...(options.history && { registers }),
     };
-    this.registers = o.history && new Registers(registers, o.history);
+    this.registers = options.history && new Registers(registers, options.history);
     this.#bank = new Bank(this.tables.bank);
   }
 
-  #customer(name: string, call = this.#o.call): Customer {
-    const { seed, waiter, findings } = this.#o;
-    return { name, dice: new Dice(seed, name), call, waiter, findings };
+  #createCustomer(name: string, call = this.#options.call): Customer {
+    const { seed, waiter, findings } = this.#options;
+    return { name, random: new SeededRandom(seed, name), call, waiter, findings };
   }
 
   /**
@@ -73,11 +73,12 @@ export class Traffic {
    * transaction needs.
    */
   async prepare(): Promise<void> {
-    const owner = this.#customer('owner');
+    const owner = this.#createCustomer('owner');
     const { orders, ...keyedById } = this.tables;
     for (const table of [ordersTable(orders), ...Object.values(keyedById).map(bankTable)]) {
-      const answer = await settled(owner, 'CreateTable', table);
-      if (answer.is !== 'ok' && !answer.wasUnknown) throw new Error(`CreateTable: ${said(answer)}`);
+      const response = await callUntilKnown(owner, 'CreateTable', table);
+      if (response.is !== 'ok' && !response.wasUnknown)
+        throw new Error(`CreateTable: ${describeResponse(response)}`);
     }
     for (const TableName of Object.values(this.tables)) {
       await owner.waiter.until(async () => {
@@ -90,29 +91,29 @@ export class Traffic {
   }
 
   start(tally: Tally): void {
-    const call = tally.counted(this.#o.call);
-    this.#running = Array.from({ length: this.#o.clients }, (_, i) =>
-      this.#shop(this.#customer(`customer-${i + 1}`, call)).catch((error: unknown) => {
+    const call = tally.instrument(this.#options.call);
+    this.#running = Array.from({ length: this.#options.clients }, (_, i) =>
+      this.#runCustomer(this.#createCustomer(`customer-${i + 1}`, call)).catch((error: unknown) => {
         this.#failure ??= { error };
       }),
     );
   }
 
-  async #shop(customer: Customer): Promise<void> {
+  async #runCustomer(customer: Customer): Promise<void> {
     const orders = new Orders(customer, this.tables.orders);
     this.#orders.push(orders);
-    while (!this.#isEnding) {
-      const deed = customer.dice.weighted(mix);
-      if (deed === 'transfer' || deed === 'count' || deed === 'visit')
-        await this.#bank[deed](customer);
-      else await orders[deed]();
+    while (!this.#isStopping) {
+      const operation = customer.random.weighted(operationWeights);
+      if (operation === 'transfer' || operation === 'count' || operation === 'visit')
+        await this.#bank[operation](customer);
+      else await orders[operation]();
       await this.registers?.use(customer);
-      await customer.waiter.pause(customer.dice.between(0, thinkMsMax));
+      await customer.waiter.pause(customer.random.between(0, thinkMsMax));
     }
   }
 
   /** Rethrows the first error that made a customer stop. */
-  check(): void {
+  throwIfFailed(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
@@ -120,11 +121,11 @@ export class Traffic {
    * Stops the customers. Afterwards the outcome of every write is known, and no transfer is half
    * done.
    */
-  async end(): Promise<void> {
-    this.#isEnding = true;
+  async stop(): Promise<void> {
+    this.#isStopping = true;
     await Promise.all(this.#running);
-    this.check();
-    const auditor = this.#customer('auditor');
+    this.throwIfFailed();
+    const auditor = this.#createCustomer('auditor');
     // Require one transfer to commit. Any single transfer may be cancelled, but a region that
     // cancelled all of them would also balance its books.
     await auditor.waiter.until(async () => {
@@ -138,12 +139,14 @@ export class Traffic {
 
   /** Checks the stored data against the responses that customers received. */
   async audit(itemsOf: ItemsOf): Promise<void> {
-    const { findings } = this.#o;
+    const { findings } = this.#options;
     this.#bank.audit(await itemsOf(this.tables.bank), findings);
-    const stored = new Map((await itemsOf(this.tables.orders)).map((one) => [orderName(one), one]));
-    const kept = new Map(this.#orders.flatMap((orders) => [...orders.kept]));
-    for (const name of new Set([...kept.keys(), ...stored.keys()])) {
-      const [order, found] = [kept.get(name), stored.get(name)];
+    const stored = new Map(
+      (await itemsOf(this.tables.orders)).map((item) => [orderName(item), item]),
+    );
+    const acknowledged = new Map(this.#orders.flatMap((orders) => [...orders.acknowledged]));
+    for (const name of new Set([...acknowledged.keys(), ...stored.keys()])) {
+      const [order, found] = [acknowledged.get(name), stored.get(name)];
       findings.expect('lost', isDeepStrictEqual(order, found), () => {
         return `order ${name}: ${versionText(order)} was acknowledged, but ${versionText(found)} is stored`;
       });

@@ -4,21 +4,21 @@
  *
  * Invariant: the checks examine what the disks hold, not what a process reports about them.
  */
-import { securedWire } from '../../world/wire.ts';
+import { securedWire } from '../../platform/wire.ts';
 import type { RegionStatus } from '../control/regionStatus.ts';
-import { nodeStatuses, withPlaced } from '../node/status/nodeStatus.ts';
+import { fetchNodeStatuses, withRuntimeGroups } from '../node/status/nodeStatus.ts';
 import { connect } from '../requests/client.ts';
 import { ItemClient } from '../requests/itemClient.ts';
 import { scrub } from '../scrub/scrub.ts';
-import { toldOf } from '../scrub/scrubText.ts';
+import { describeProblems } from '../scrub/scrubText.ts';
 import type { Findings } from './findings.ts';
 import type { Machines } from './machines.ts';
-import { statusOf, unsettled } from './standing.ts';
-import type { Running } from './standing.ts';
+import { fetchRegionStatus, whyNotSettled } from './readiness.ts';
+import type { RunningRegion } from './readiness.ts';
 import { StoredRegion } from './storedRegion.ts';
-import type { Copies } from './storedRegion.ts';
+import type { NodesByGroup } from './storedRegion.ts';
 import type { ItemsOf, Traffic } from './traffic.ts';
-import type { Waiting } from './waiting.ts';
+import type { Waiter } from './waiter.ts';
 
 export interface Inventory {
   readonly tables: number;
@@ -28,7 +28,7 @@ export interface Inventory {
   readonly otherRecords: number;
 }
 
-/** The knowledge about tables that only the API layer has; see src/api/validItems.ts. */
+/** The knowledge about tables that only the API layer has; see src/api/verifyStoredTables.ts. */
 export interface TableRules {
   /** The key range in which groups queue the pending updates of global indexes. */
   readonly marks: { readonly from: string; readonly until: string };
@@ -38,26 +38,26 @@ export interface TableRules {
   ) => Promise<{ readonly inventory: Inventory; readonly itemsOf: ItemsOf }>;
 }
 
-export interface VerificationOptions extends Running {
+export interface VerificationOptions extends RunningRegion {
   readonly folder: string;
   readonly machines: Machines;
   readonly traffic: Traffic;
   readonly rules: TableRules;
-  readonly waiter: Waiting;
+  readonly waiter: Waiter;
   readonly findings: Findings;
   readonly signal: AbortSignal;
 }
 
-async function indexesFed(o: VerificationOptions): Promise<void> {
-  const { region, keys, rules, waiter } = o;
+async function waitForIndexes(options: VerificationOptions): Promise<void> {
+  const { region, keys, rules, waiter } = options;
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { region: region.region, wire: securedWire(keys) });
   const items = new ItemClient(client, groups);
   await waiter
     .until(async () => {
-      for (const { group } of (await statusOf(o)).groups) {
-        const ask = { ...rules.marks, group, isEventual: false, itemsMax: 1 };
-        const page = await items.range(ask).catch(() => undefined);
+      for (const { group } of (await fetchRegionStatus(options)).groups) {
+        const request = { ...rules.marks, group, isEventual: false, itemsMax: 1 };
+        const page = await items.range(request).catch(() => undefined);
         if (page?.items.length !== 0)
           return `global indexes have not caught up with group ${group}`;
       }
@@ -67,57 +67,63 @@ async function indexesFed(o: VerificationOptions): Promise<void> {
 }
 
 /** Checks that every log replica that substituted for a lost storage replica has been replaced. */
-function incomplete({ region }: Running, { groups }: RegionStatus): string | undefined {
-  const hasOwn = (group: number): boolean =>
+function whyUnderReplicated(
+  { region }: RunningRegion,
+  { groups }: RegionStatus,
+): string | undefined {
+  const hasConfiguredLogReplica = (group: number): boolean =>
     region.groups.some(
       ({ number, members }) => number === group && members.some(({ role }) => role === 'log'),
     );
-  const short = groups.find(({ group, members }) => {
-    return !hasOwn(group) && members.some(({ role }) => role === 'log');
+  const underReplicated = groups.find(({ group, members }) => {
+    return !hasConfiguredLogReplica(group) && members.some(({ role }) => role === 'log');
   });
-  return short && `a replica of group ${short.group} is missing`;
+  return underReplicated && `a replica of group ${underReplicated.group} is missing`;
 }
 
-async function scrubbed(o: VerificationOptions): Promise<void> {
-  const { keys, signal, findings } = o;
-  const region = withPlaced(o.region, await nodeStatuses(o.region, keys));
-  let left = region.groups.map(({ number }) => number);
-  await o.waiter.until(async () => {
-    const { groups } = await scrub({ region, keys, signal, groups: left });
-    const open = groups.filter(
+async function scrubAllGroups(options: VerificationOptions): Promise<void> {
+  const { keys, signal, findings } = options;
+  const region = withRuntimeGroups(options.region, await fetchNodeStatuses(options.region, keys));
+  let remaining = region.groups.map(({ number }) => number);
+  await options.waiter.until(async () => {
+    const { groups } = await scrub({ region, keys, signal, groups: remaining });
+    const unfinished = groups.filter(
       ({ verdict }) => verdict === 'partial' && region.archive !== undefined,
     );
-    for (const each of groups.filter((group) => !open.includes(group))) {
-      findings.expect('copies', each.verdict !== 'differs', () => {
-        return `group ${each.group}: ${toldOf(each).join('; ')}`;
+    for (const result of groups.filter((group) => !unfinished.includes(group))) {
+      findings.expect('copies', result.verdict !== 'differs', () => {
+        return `group ${result.group}: ${describeProblems(result).join('; ')}`;
       });
     }
-    left = open.map(({ group }) => group);
-    return open[0] && `group ${open[0].group} cannot be scrubbed: ${toldOf(open[0]).join('; ')}`;
+    remaining = unfinished.map(({ group }) => group);
+    return (
+      unfinished[0] &&
+      `group ${unfinished[0].group} cannot be scrubbed: ${describeProblems(unfinished[0]).join('; ')}`
+    );
   });
 }
 
 /** Stops all processes once no work is in progress, and returns which nodes store each group. */
-async function broughtToRest(o: VerificationOptions): Promise<Copies> {
-  const { machines, waiter } = o;
-  await indexesFed(o);
+async function settleAndStop(options: VerificationOptions): Promise<NodesByGroup> {
+  const { machines, waiter } = options;
+  await waitForIndexes(options);
   await machines.stop(['endpoint'], waiter);
   await waiter.until(async () => {
-    const status = await statusOf(o);
-    return unsettled(status) ?? incomplete(o, status);
+    const status = await fetchRegionStatus(options);
+    return whyNotSettled(status) ?? whyUnderReplicated(options, status);
   });
   await machines.stop(machines.services, waiter);
-  await scrubbed(o);
+  await scrubAllGroups(options);
   let groups: RegionStatus['groups'] = [];
   await waiter.until(async () => {
-    const status = await statusOf(o);
+    const status = await fetchRegionStatus(options);
     ({ groups } = status);
     // Ignore a copy that the control plane started just before it stopped: it will never become a
     // member.
-    return unsettled({ ...status, groups: groups.map((group) => ({ ...group, copying: [] })) });
+    return whyNotSettled({ ...status, groups: groups.map((group) => ({ ...group, copying: [] })) });
   });
   await machines.stop(
-    o.region.nodes.map(({ id }) => id),
+    options.region.nodes.map(({ id }) => id),
     waiter,
   );
   return new Map(
@@ -127,14 +133,16 @@ async function broughtToRest(o: VerificationOptions): Promise<Copies> {
   );
 }
 
-export async function verify(o: VerificationOptions): Promise<Inventory & { groups: number }> {
-  const copies = await broughtToRest(o);
-  const stored = new StoredRegion(o.region, copies);
+export async function verify(
+  options: VerificationOptions,
+): Promise<Inventory & { groups: number }> {
+  const nodesByGroup = await settleAndStop(options);
+  const stored = new StoredRegion(options.region, nodesByGroup);
   try {
-    await stored.open(o.folder, o.findings);
-    const { inventory, itemsOf } = await o.rules.verify(stored, o.findings);
-    await o.traffic.audit(itemsOf);
-    return { ...inventory, groups: copies.size };
+    await stored.open(options.folder, options.findings);
+    const { inventory, itemsOf } = await options.rules.verify(stored, options.findings);
+    await options.traffic.audit(itemsOf);
+    return { ...inventory, groups: nodesByGroup.size };
   } finally {
     await stored.close();
   }

@@ -14,13 +14,13 @@
  */
 import { crc32 } from 'node:zlib';
 import { z } from 'zod/v3';
-import type { Indexing, Replicating } from '../../item/indexes.ts';
+import type { Indexing, GlobalTableInfo } from '../../item/indexes.ts';
 import { expire, init as unwritten, write } from '../../protocol/globalTable.ts';
 import { init, learned } from '../../protocol/strongTable.ts';
 import type { State, Vote } from '../../protocol/strongTable.ts';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
-import { inTable, tablePrefixOf } from '../../storage/placement.ts';
-import { valueBytesMax } from '../requests/texts.ts';
+import { keyInTable, tablePrefixOf } from '../../storage/placement.ts';
+import { valueBytesMax } from '../requests/requestLimits.ts';
 
 /** How many of its latest writers an item of a strongly consistent table remembers. */
 export const writersMax = 16;
@@ -37,47 +37,50 @@ export const copySchema = z.object({
   writers: z.array(z.string().max(32)).max(writersMax).optional(),
 });
 
-export type Copy = z.infer<typeof copySchema>;
-export type CopyVote = Vote<Copy>;
+export type ItemCopy = z.infer<typeof copySchema>;
+export type CopyVote = Vote<ItemCopy>;
 
 /** A region's reply to a proposer. `done` means that the proposal was accepted. */
-export type Voted =
+export type VoteReply =
   | { readonly is: 'vote'; readonly vote: CopyVote }
   | { readonly is: 'refused'; readonly promised: number }
   | { readonly is: 'done' };
 
-type Look = (key: string) => string | null;
+type ReadKey = (key: string) => string | null;
 
 /**
  * Derives the pseudo-table IDs for the records of the table replica `own`. Real table IDs are
  * hexadecimal, so none starts with these letters.
  */
-export function idsBeside(own: string): Record<'stamps' | 'promised' | 'accepted', string> {
-  const rest = own.slice(1);
+export function companionTableIds(
+  tableId: string,
+): Record<'stamps' | 'promised' | 'accepted', string> {
+  const rest = tableId.slice(1);
   return { stamps: `s${rest}`, promised: `p${rest}`, accepted: `v${rest}` };
 }
 
 /** The part of a key after its table ID, which is the same in all regions. */
-export const endOf = (key: string): string => key.slice(tablePrefixOf(key).length);
+export const keySuffix = (key: string): string => key.slice(tablePrefixOf(key).length);
 
 /**
  * The header of every stamp, mark and vote. It repeats the key's suffix in `end`, because range
  * reads return values but not keys.
  */
-export interface Listed {
+export interface RecordHeader {
   readonly end: string;
   /** The length of the item's text, or 0 if the item is deleted. */
   readonly length: number;
 }
 
-interface Stamped extends Listed, Omit<Copy, 'value'> {
+interface StampRecord extends RecordHeader, Omit<ItemCopy, 'value'> {
   readonly digest: number;
 }
 
-export const listedIn = (text: string): Listed => JSON.parse(text.split('\n', 1)[0]!) as Listed;
+export const parseRecordHeader = (text: string): RecordHeader =>
+  JSON.parse(text.split('\n', 1)[0]!) as RecordHeader;
 
-const listed = (key: string, value: string | null): Listed => ({
-  end: endOf(key),
+const headerFor = (key: string, value: string | null): RecordHeader => ({
+  end: keySuffix(key),
   length: value?.length ?? 0,
 });
 
@@ -87,36 +90,51 @@ const digestOf = (value: string | null): number => (value === null ? -1 : crc32(
  * The times for copies that have no valid stamp. Each loses to the next, and all lose to any real
  * write.
  */
-const unstamped = { absent: -3, changed: -2, older: -1 };
+const unstampedTimes = { absent: -3, changed: -2, older: -1 };
 
-function stampedAt(key: string, { own }: Replicating, look: Look): Stamped | undefined {
-  const text = look(inTable(key, idsBeside(own).stamps));
-  return text === null ? undefined : (JSON.parse(text) as Stamped);
+function readStamp(
+  key: string,
+  { own: tableId }: GlobalTableInfo,
+  read: ReadKey,
+): StampRecord | undefined {
+  const text = read(keyInTable(key, companionTableIds(tableId).stamps));
+  return text === null ? undefined : (JSON.parse(text) as StampRecord);
 }
 
 /**
  * Reads an item with its stamp. An item that no longer matches its stamp is damaged, and loses to
  * any other region's copy.
  */
-export function copyAt(key: string, of: Replicating, look: Look): Copy {
-  const value = look(key);
-  const stamped = stampedAt(key, of, look);
+export function readCopy(key: string, replication: GlobalTableInfo, read: ReadKey): ItemCopy {
+  const value = read(key);
+  const stamped = readStamp(key, replication, read);
   if (stamped?.digest === digestOf(value)) {
     const { time, region, writers } = stamped;
     return { time, region, value, ...(writers && { writers }) };
   }
-  if (value === null) return { time: unstamped.absent, region: '', value };
-  return { time: stamped ? unstamped.changed : unstamped.older, region: of.region, value };
+  if (value === null) return { time: unstampedTimes.absent, region: '', value };
+  return {
+    time: stamped ? unstampedTimes.changed : unstampedTimes.older,
+    region: replication.region,
+    value,
+  };
 }
 
-export function stampWrite(key: string, { own }: Replicating, { value, ...stamp }: Copy): KeyValue {
-  const stamped: Stamped = {
-    ...listed(key, value),
+export function stampWrite(
+  key: string,
+  { own: tableId }: GlobalTableInfo,
+  { value, ...stamp }: ItemCopy,
+): KeyValue {
+  const stamped: StampRecord = {
+    ...headerFor(key, value),
     ...stamp,
     time: Math.max(0, stamp.time),
     digest: digestOf(value),
   };
-  return { key: inTable(key, idsBeside(own).stamps), value: JSON.stringify(stamped) };
+  return {
+    key: keyInTable(key, companionTableIds(tableId).stamps),
+    value: JSON.stringify(stamped),
+  };
 }
 
 /** `others` holds the table IDs of the replicas in other regions. */
@@ -125,13 +143,13 @@ export function markWrites(
   others: readonly string[],
   value: string | null,
 ): readonly KeyValue[] {
-  const mark = JSON.stringify(listed(key, value));
-  return others.map((id) => ({ key: inTable(key, id), value: mark }));
+  const mark = JSON.stringify(headerFor(key, value));
+  return others.map((id) => ({ key: keyInTable(key, id), value: mark }));
 }
 
 const none: readonly KeyValue[] = [];
 
-interface Written {
+interface ItemWrite {
   readonly indexing: Indexing | undefined;
   readonly value: string | null;
 }
@@ -139,14 +157,14 @@ interface Written {
 /** The stamp and marks that accompany a client's write, in the same log entry. */
 export function replicaWrites(
   key: string,
-  { indexing, value }: Written,
-  look: Look,
+  { indexing, value }: ItemWrite,
+  read: ReadKey,
 ): readonly KeyValue[] {
   if (indexing?.replicas === undefined) return none;
   const { replicas, atMs } = indexing;
   // An item that is older than its global table gets the same default stamp that other regions gave
   // it.
-  const before = stampedAt(key, replicas, look) ?? { ...unwritten, region: replicas.region };
+  const before = readStamp(key, replicas, read) ?? { ...unwritten, region: replicas.region };
   const copy =
     replicas.isExpiry === true
       ? expire(before)
@@ -155,35 +173,42 @@ export function replicaWrites(
 }
 
 /** In a strongly consistent table, a copy's `time` is its version number. */
-const versionOf = ({ time }: Copy): number => Math.max(0, time);
+const versionOf = ({ time }: ItemCopy): number => Math.max(0, time);
 
-export const voteFor = (copy: Copy, ballot = learned): CopyVote => ({
+export const voteFor = (copy: ItemCopy, ballot = learned): CopyVote => ({
   version: versionOf(copy),
   write: copy,
   ballot,
 });
 
-function acceptedIn(text: string): CopyVote {
-  const at = text.indexOf('\n');
-  const { ballot, stamp } = JSON.parse(text.slice(0, at)) as { ballot: number; stamp: Copy };
-  return voteFor({ ...stamp, value: text.slice(at + 1) || null }, ballot);
+function parseAccepted(text: string): CopyVote {
+  const newline = text.indexOf('\n');
+  const { ballot, stamp } = JSON.parse(text.slice(0, newline)) as {
+    ballot: number;
+    stamp: ItemCopy;
+  };
+  return voteFor({ ...stamp, value: text.slice(newline + 1) || null }, ballot);
 }
 
-export function acceptorAt(key: string, of: Replicating, look: Look): State<Copy> {
-  const ids = idsBeside(of.own);
-  const copy = copyAt(key, of, look);
+export function readAcceptorState(
+  key: string,
+  replication: GlobalTableInfo,
+  read: ReadKey,
+): State<ItemCopy> {
+  const ids = companionTableIds(replication.own);
+  const copy = readCopy(key, replication, read);
   const initial = init(copy, versionOf(copy));
-  const promised = look(inTable(key, ids.promised));
-  const accepted = look(inTable(key, ids.accepted));
+  const promised = read(keyInTable(key, ids.promised));
+  const accepted = read(keyInTable(key, ids.accepted));
   return {
     promised: promised === null ? initial.promised : Number(promised),
-    vote: accepted === null ? initial.vote : acceptedIn(accepted),
+    vote: accepted === null ? initial.vote : parseAccepted(accepted),
   };
 }
 
 /** The item follows the header unescaped, so that the largest item still fits. */
-function acceptedText(key: string, { ballot, write: { value, ...stamp } }: CopyVote): string {
-  return `${JSON.stringify({ ...listed(key, value), ballot, stamp })}\n${value ?? ''}`;
+function encodeAccepted(key: string, { ballot, write: { value, ...stamp } }: CopyVote): string {
+  return `${JSON.stringify({ ...headerFor(key, value), ballot, stamp })}\n${value ?? ''}`;
 }
 
 /**
@@ -192,17 +217,17 @@ function acceptedText(key: string, { ballot, write: { value, ...stamp } }: CopyV
  */
 export function acceptorWrites(
   key: string,
-  { own }: Replicating,
-  before: State<Copy>,
-  { promised, vote }: State<Copy>,
+  { own: tableId }: GlobalTableInfo,
+  before: State<ItemCopy>,
+  { promised, vote }: State<ItemCopy>,
 ): readonly KeyValue[] {
-  const ids = idsBeside(own);
+  const ids = companionTableIds(tableId);
   const writes: KeyValue[] = [];
   if (promised !== before.promised)
-    writes.push({ key: inTable(key, ids.promised), value: String(promised) });
+    writes.push({ key: keyInTable(key, ids.promised), value: String(promised) });
   if (vote !== before.vote && (vote.ballot !== learned || before.vote.ballot !== learned)) {
-    const value = vote.ballot === learned ? null : acceptedText(key, vote);
-    writes.push({ key: inTable(key, ids.accepted), value });
+    const value = vote.ballot === learned ? null : encodeAccepted(key, vote);
+    writes.push({ key: keyInTable(key, ids.accepted), value });
   }
   return writes;
 }

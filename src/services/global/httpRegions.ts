@@ -7,25 +7,25 @@
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
-import { Posts } from '../../world/posts.ts';
-import { callMs, regionsPath } from './regionWire.ts';
+import { PostClient } from '../../platform/postClient.ts';
+import { regionCallTimeoutMs, regionsPath } from './regionWire.ts';
 import type { RegionWire } from './regionWire.ts';
 import type { RegionsConfig } from './regionsFile.ts';
 
-const header = 'x-triad-region';
-const skewMs = 5 * 60_000;
+const signatureHeader = 'x-triad-region';
+const clockSkewMsMax = 5 * 60_000;
 /**
  * Matches a reply that reports a server error, which may concern one table or the endpoint itself.
  */
-const trouble = /^\{"is":"error","status":5/;
+const serverErrorPattern = /^\{"is":"error","status":5/;
 /**
  * An endpoint that returns nothing but server errors for this long is skipped. The regions of a
  * table exchange heartbeats every second.
  */
-const troubledMs = 5_000;
+const failoverAfterMs = 5_000;
 
-const signatureOf = (secret: string, about: string, body: string | Buffer): Buffer =>
-  createHmac('sha256', secret).update(`${about}\n`).update(body).digest();
+const signatureOf = (secret: string, claims: string, body: string | Buffer): Buffer =>
+  createHmac('sha256', secret).update(`${claims}\n`).update(body).digest();
 
 export interface HttpRegionsOptions {
   readonly own: string;
@@ -36,8 +36,8 @@ export interface HttpRegionsOptions {
 
 export class HttpRegions implements RegionWire {
   readonly own: string;
-  readonly #o: HttpRegionsOptions;
-  readonly #posts = new Posts();
+  readonly #options: HttpRegionsOptions;
+  readonly #posts = new PostClient();
   /**
    * The number of endpoint failures for each region. Each failure moves calls to the region's next
    * endpoint.
@@ -46,26 +46,30 @@ export class HttpRegions implements RegionWire {
   /** When each region last served a call successfully. */
   readonly #servedMs = new Map<string, number>();
 
-  constructor(o: HttpRegionsOptions) {
-    this.own = o.own;
-    this.#o = o;
+  constructor(options: HttpRegionsOptions) {
+    this.own = options.own;
+    this.#options = options;
   }
 
   names(): readonly string[] {
-    return Object.keys(this.#o.config.current.regions);
+    return Object.keys(this.#options.config.current.regions);
   }
 
   async call(region: string, body: string): Promise<string> {
-    const { secrets, regions } = this.#o.config.current;
+    const { secrets, regions } = this.#options.config.current;
     const endpoints = regions[region]!;
     const failures = this.#failures.get(region) ?? 0;
-    const about = `${this.own} ${region} ${Math.floor(this.#o.nowMs())}`;
-    const signature = signatureOf(secrets[0]!, about, body).toString('hex');
+    const claims = `${this.own} ${region} ${Math.floor(this.#options.nowMs())}`;
+    const signature = signatureOf(secrets[0]!, claims, body).toString('hex');
     try {
       const url = new URL(regionsPath, endpoints[failures % endpoints.length]);
-      const headers = { [header]: `${about} ${signature}` };
-      const { status, text } = await this.#posts.post(url, { headers, body, timeoutMs: callMs });
-      if (this.#isTroubled(region, text)) this.#failures.set(region, failures + 1);
+      const headers = { [signatureHeader]: `${claims} ${signature}` };
+      const { status, text } = await this.#posts.post(url, {
+        headers,
+        body,
+        timeoutMs: regionCallTimeoutMs,
+      });
+      if (this.#shouldFailOver(region, text)) this.#failures.set(region, failures + 1);
       if (status === 200) return text;
       throw new Error(
         `status ${status}; check that both regions have the same --regions file and correct clocks`,
@@ -76,21 +80,21 @@ export class HttpRegions implements RegionWire {
     }
   }
 
-  #isTroubled(region: string, reply: string): boolean {
-    const nowMs = this.#o.nowMs();
-    if (!trouble.test(reply)) this.#servedMs.set(region, nowMs);
-    return Math.abs(nowMs - (this.#servedMs.get(region) ?? -Infinity)) > troubledMs;
+  #shouldFailOver(region: string, reply: string): boolean {
+    const nowMs = this.#options.nowMs();
+    if (!serverErrorPattern.test(reply)) this.#servedMs.set(region, nowMs);
+    return Math.abs(nowMs - (this.#servedMs.get(region) ?? -Infinity)) > failoverAfterMs;
   }
 
   /** Whether another region has signed this call. */
   isSigned(headers: IncomingHttpHeaders, body: Buffer): boolean {
-    const [from = '', to, atMs, signature = ''] = String(headers[header]).split(' ');
-    const isRecent = Math.abs(Number(atMs) - this.#o.nowMs()) <= skewMs;
+    const [from = '', to, atMs, signature = ''] = String(headers[signatureHeader]).split(' ');
+    const isRecent = Math.abs(Number(atMs) - this.#options.nowMs()) <= clockSkewMsMax;
     if (to !== this.own || !isRecent || !this.names().includes(from)) return false;
-    const given = Buffer.from(signature, 'hex');
-    return this.#o.config.current.secrets.some((secret) => {
-      const right = signatureOf(secret, `${from} ${to} ${atMs}`, body);
-      return right.length === given.length && timingSafeEqual(right, given);
+    const received = Buffer.from(signature, 'hex');
+    return this.#options.config.current.secrets.some((secret) => {
+      const expected = signatureOf(secret, `${from} ${to} ${atMs}`, body);
+      return expected.length === received.length && timingSafeEqual(expected, received);
     });
   }
 

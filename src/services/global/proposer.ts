@@ -10,23 +10,23 @@
  * reads first settle open proposals.
  */
 import { latest, learned, propose } from '../../protocol/strongTable.ts';
-import { sleep } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
-import { randomBelow, randomBytes } from '../../world/random.ts';
+import { sleep } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { randomBelow, randomBytes } from '../../platform/random.ts';
 import { OutcomeUnknown, Unavailable } from '../requests/client.ts';
 import { writersMax } from './copies.ts';
-import type { Copy, CopyVote, Voted } from './copies.ts';
+import type { ItemCopy, CopyVote, VoteReply } from './copies.ts';
 
 /**
  * Without a ballot, the request only reads the vote. With a ballot it is a Prepare, and with a
  * proposal too it is an Accept.
  */
-export interface VoteAsked {
+export interface VoteRequest {
   readonly ballot?: number | undefined;
-  readonly proposal?: Copy | undefined;
+  readonly proposal?: ItemCopy | undefined;
 }
 
-export type Acceptor = (asked: VoteAsked) => Promise<Voted>;
+export type Acceptor = (request: VoteRequest) => Promise<VoteReply>;
 
 export interface ProposerOptions {
   readonly region: string;
@@ -37,7 +37,7 @@ export interface ProposerOptions {
   readonly own: Acceptor;
   readonly others: readonly Acceptor[];
   /** Stores a chosen version as this region's item. */
-  readonly learn: (chosen: Copy) => Promise<void>;
+  readonly learn: (chosen: ItemCopy) => Promise<void>;
   readonly clock: Clock;
   /**
    * Reads the wall clock. Ballots start from it, which only spares most proposers a refusal and is
@@ -64,31 +64,31 @@ const writerBytes = 6;
 /** Computes an item's new value from its current one. Returns undefined to leave it unchanged. */
 type Decide = (previous: string | null) => string | null | undefined;
 
-interface Proposed {
+interface PendingWrite {
   readonly previous: string | null;
-  readonly copy: Copy;
+  readonly copy: ItemCopy;
 }
 
 export class Proposer {
-  readonly #o: ProposerOptions;
+  readonly #options: ProposerOptions;
   #ballot = 0;
   /** The version that this region is known to have. */
-  #known = 0;
+  #localVersion = 0;
   /** This proposer's write, for as long as it may still be chosen. */
-  #proposed: Proposed | undefined;
+  #proposed: PendingWrite | undefined;
 
-  constructor(o: ProposerOptions) {
-    this.#o = o;
+  constructor(options: ProposerOptions) {
+    this.#options = options;
   }
 
   /** Afterwards this region has every write that was acknowledged before the call. */
   async read(): Promise<void> {
-    const top = await this.#latest({});
-    if (top?.ballot === learned) return this.#learn(top);
+    const latestVote = await this.#fetchLatestVote({});
+    if (latestVote?.ballot === learned) return this.#learn(latestVote);
     for (let round = 1; round <= roundsInDoubtMax; round += 1) {
       // Wait first, because the open proposal's own proposer is usually about to complete it.
       await this.#backOff(round);
-      const later = await this.#latest({});
+      const later = await this.#fetchLatestVote({});
       if (later?.ballot === learned) return this.#learn(later);
       const promised = await this.#prepare();
       if (promised === undefined) continue;
@@ -105,8 +105,8 @@ export class Proposer {
   async write(decide: Decide): Promise<string | null> {
     try {
       for (let round = 1; round <= (this.#proposed ? roundsInDoubtMax : roundsMax); round += 1) {
-        const done = await this.#round(decide);
-        if (done !== undefined) return done.previous;
+        const result = await this.#runRound(decide);
+        if (result !== undefined) return result.previous;
         await this.#backOff(round);
       }
       throw new Contended('an item is being written in another region');
@@ -116,28 +116,30 @@ export class Proposer {
     }
   }
 
-  async #round(decide: Decide): Promise<Pick<Proposed, 'previous'> | undefined> {
-    const top = await this.#settled();
-    if (top === undefined) return undefined;
+  async #runRound(decide: Decide): Promise<Pick<PendingWrite, 'previous'> | undefined> {
+    const latestVote = await this.#settleLatest();
+    if (latestVote === undefined) return undefined;
     const earlier = this.#proposed;
-    if (earlier !== undefined && top.version >= earlier.copy.time) {
-      const winner = top.write.writers?.[top.version - earlier.copy.time];
+    if (earlier !== undefined && latestVote.version >= earlier.copy.time) {
+      const winner = latestVote.write.writers?.[latestVote.version - earlier.copy.time];
       if (winner === undefined)
         throw new OutcomeUnknown('too many later writes to determine the outcome');
       if (winner === earlier.copy.writers![0]) return earlier;
       this.#proposed = undefined;
     }
-    this.#proposed ??= this.#next(top, decide);
-    const own = this.#proposed;
-    if (own === undefined) return { previous: top.write.value };
-    return (await this.#choose(propose(top, this.#ballot, own.copy))) ? own : undefined;
+    this.#proposed ??= this.#buildProposal(latestVote, decide);
+    const pending = this.#proposed;
+    if (pending === undefined) return { previous: latestVote.write.value };
+    return (await this.#choose(propose(latestVote, this.#ballot, pending.copy)))
+      ? pending
+      : undefined;
   }
 
-  #next({ version, write }: CopyVote, decide: Decide): Proposed | undefined {
+  #buildProposal({ version, write }: CopyVote, decide: Decide): PendingWrite | undefined {
     const value = decide(write.value);
     if (value === undefined) return undefined;
     const writers = [randomBytes(writerBytes).toString('base64url'), ...(write.writers ?? [])];
-    const { region } = this.#o;
+    const { region } = this.#options;
     const copy = { time: version + 1, region, value, writers: writers.slice(0, writersMax) };
     return { previous: write.value, copy };
   }
@@ -146,37 +148,38 @@ export class Proposer {
    * Returns the latest version, once it is chosen and learned here and a quorum has promised for
    * the next one. Returns undefined if another proposer got ahead.
    */
-  async #settled(): Promise<CopyVote | undefined> {
-    let top = await this.#prepare();
-    if (top !== undefined && top.ballot !== learned) {
-      if (!(await this.#choose(propose(top, this.#ballot, top.write)))) return undefined;
-      top = await this.#prepare();
+  async #settleLatest(): Promise<CopyVote | undefined> {
+    let latestVote = await this.#prepare();
+    if (latestVote !== undefined && latestVote.ballot !== learned) {
+      if (!(await this.#choose(propose(latestVote, this.#ballot, latestVote.write))))
+        return undefined;
+      latestVote = await this.#prepare();
     }
-    if (top?.ballot !== learned) return undefined;
-    await this.#learn(top);
-    return top;
+    if (latestVote?.ballot !== learned) return undefined;
+    await this.#learn(latestVote);
+    return latestVote;
   }
 
   #prepare(): Promise<CopyVote | undefined> {
-    this.#ballot = Math.max(this.#ballot + 1, Math.floor(this.#o.nowMs()));
-    return this.#latest({ ballot: this.#ballot });
+    this.#ballot = Math.max(this.#ballot + 1, Math.floor(this.#options.nowMs()));
+    return this.#fetchLatestVote({ ballot: this.#ballot });
   }
 
   async #choose({ ballot, write }: CopyVote): Promise<boolean> {
-    if ((await this.#quorum({ ballot, proposal: write })) === undefined) return false;
-    await this.#o.learn(write);
+    if ((await this.#askQuorum({ ballot, proposal: write })) === undefined) return false;
+    await this.#options.learn(write);
     return true;
   }
 
   async #learn({ version, write }: CopyVote): Promise<void> {
-    if (version > this.#known) await this.#o.learn(write);
+    if (version > this.#localVersion) await this.#options.learn(write);
   }
 
-  async #latest(asked: VoteAsked): Promise<CopyVote | undefined> {
-    const votes = (await this.#quorum(asked))?.flatMap((each) =>
-      each.is === 'vote' ? each.vote : [],
+  async #fetchLatestVote(request: VoteRequest): Promise<CopyVote | undefined> {
+    const votes = (await this.#askQuorum(request))?.flatMap((reply) =>
+      reply.is === 'vote' ? reply.vote : [],
     );
-    if (votes?.[0]?.ballot === learned) this.#known = votes[0].version;
+    if (votes?.[0]?.ballot === learned) this.#localVersion = votes[0].version;
     return votes && latest(votes);
   }
 
@@ -184,17 +187,19 @@ export class Proposer {
    * Returns the replies of this region and of the first other region to respond, or undefined if
    * either refused.
    */
-  async #quorum(asked: VoteAsked): Promise<readonly Voted[] | undefined> {
-    const other = Promise.any(this.#o.others.map((ask) => ask(asked))).catch((cause: unknown) => {
-      throw new Unavailable('no other region of the table answers', { cause });
-    });
-    const answers = await Promise.all([this.#o.own(asked), other]);
-    const refusals = answers.flatMap((each) => (each.is === 'refused' ? each.promised : []));
+  async #askQuorum(request: VoteRequest): Promise<readonly VoteReply[] | undefined> {
+    const other = Promise.any(this.#options.others.map((acceptor) => acceptor(request))).catch(
+      (cause: unknown) => {
+        throw new Unavailable('no other region of the table answers', { cause });
+      },
+    );
+    const replies = await Promise.all([this.#options.own(request), other]);
+    const refusals = replies.flatMap((reply) => (reply.is === 'refused' ? reply.promised : []));
     this.#ballot = Math.max(this.#ballot, ...refusals);
-    return refusals.length === 0 ? answers : undefined;
+    return refusals.length === 0 ? replies : undefined;
   }
 
   #backOff(round: number): Promise<void> {
-    return sleep(this.#o.clock, 1 + randomBelow(backOffMs * round));
+    return sleep(this.#options.clock, 1 + randomBelow(backOffMs * round));
   }
 }

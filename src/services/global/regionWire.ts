@@ -4,9 +4,9 @@ export interface RegionWire {
   readonly own: string;
   /** The names of all configured regions, including this one. */
   names(): readonly string[];
-  /** Returns the text of the reply. Callers wait for at most `callMs`. */
+  /** Returns the text of the reply. Callers wait for at most `regionCallTimeoutMs`. */
   call(region: string, text: string): Promise<string>;
 }
 
-export const callMs = 10_000;
+export const regionCallTimeoutMs = 10_000;
 export const regionsPath = '/regions';

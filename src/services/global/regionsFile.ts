@@ -5,15 +5,15 @@
  * machine is encrypted.
  */
 import { z } from 'zod/v3';
-import { FileAgain } from '../../world/fileAgain.ts';
-import type { Warn } from '../../world/fileAgain.ts';
+import { ReloadingFile } from '../../platform/reloadingFile.ts';
+import type { Warn } from '../../platform/reloadingFile.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import { isLoopback } from '../region/regionKeys.ts';
 
 const secretLengthMin = 32;
 const regionsMax = 32;
 
-function isSafe(text: string): boolean {
+function isSecureUrl(text: string): boolean {
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol !== 'http:') return url?.protocol === 'https:';
   return isLoopback(url.hostname.replace(/^\[|\]$/g, ''));
@@ -21,7 +21,7 @@ function isSafe(text: string): boolean {
 
 const endpoint = z
   .string()
-  .refine(isSafe, 'expected an https:// URL, or an http:// URL on this machine');
+  .refine(isSecureUrl, 'expected an https:// URL, or an http:// URL on this machine');
 
 const schema = z.strictObject({
   /**
@@ -41,7 +41,7 @@ const schema = z.strictObject({
 export type RegionsConfig = z.infer<typeof schema>;
 
 /** Hides the parser's own error message, which could quote part of a secret. */
-function jsonIn(text: string): unknown {
+function parseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {
@@ -49,28 +49,28 @@ function jsonIn(text: string): unknown {
   }
 }
 
-function configIn(text: string, own: string): RegionsConfig {
-  const { data, error } = schema.safeParse(jsonIn(text));
+function parseRegionsConfig(text: string, ownRegion: string): RegionsConfig {
+  const { data, error } = schema.safeParse(parseJson(text));
   if (data === undefined)
     throw new Error(
-      error.issues.map((each) => `${each.path.join('.')}: ${each.message}`).join('; '),
+      error.issues.map((issue) => `${issue.path.join('.')}: ${issue.message}`).join('; '),
     );
-  if (Object.hasOwn(data.regions, own)) return data;
+  if (Object.hasOwn(data.regions, ownRegion)) return data;
   const names = Object.keys(data.regions).join(', ');
-  throw new Error(`it has no region ${own}. Pass --region with one of: ${names}`);
+  throw new Error(`it has no region ${ownRegion}. Pass --region with one of: ${names}`);
 }
 
 /**
- * Loads the file, and reloads it when it changes. `own` is this region's name. Throws `BadConfig`
+ * Loads the file, and reloads it when it changes. `ownRegion` is this region's name. Throws `BadConfig`
  * if the file is invalid.
  */
-export function regionsFile(
+export function watchRegionsFile(
   path: string,
-  own: string,
+  ownRegion: string,
   warn?: Warn,
 ): { readonly current: RegionsConfig } {
   try {
-    return new FileAgain([path], ([text = '']) => configIn(text, own), warn);
+    return new ReloadingFile([path], ([text = '']) => parseRegionsConfig(text, ownRegion), warn);
   } catch (cause) {
     throw new BadConfig(`${path} cannot be used: ${(cause as Error).message}`, { cause });
   }

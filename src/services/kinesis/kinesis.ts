@@ -6,7 +6,7 @@
  * timeout.
  */
 import type { KinesisClient, KinesisClientConfig } from '@aws-sdk/client-kinesis';
-import { realClock } from '../../world/clock.ts';
+import { realClock } from '../../platform/clock.ts';
 import type { KinesisConfig } from '../region/regionConfig.ts';
 
 export interface KinesisRecord {
@@ -34,12 +34,15 @@ export class KinesisFailed extends Error {
   }
 }
 
-const answerMs = 10_000;
+const requestTimeoutMs = 10_000;
 /** A local Kinesis service does not need a region, but the SDK requires one. */
-const anyRegion = 'us-east-1';
+const defaultRegion = 'us-east-1';
 
 /** Loads the SDK on first use, because that takes time and memory. */
-async function clientOf({ endpoint, region = anyRegion }: KinesisConfig): Promise<KinesisClient> {
+async function createSdkClient({
+  endpoint,
+  region = defaultRegion,
+}: KinesisConfig): Promise<KinesisClient> {
   const { KinesisClient } = await import('@aws-sdk/client-kinesis');
   const { NodeHttpHandler } = await import('@smithy/node-http-handler');
   // Use HTTP/1.1. The SDK defaults to HTTP/2, which only subscriptions need and few compatible
@@ -52,19 +55,19 @@ async function clientOf({ endpoint, region = anyRegion }: KinesisConfig): Promis
   return new KinesisClient({ ...config, ...(endpoint !== undefined && { endpoint }) });
 }
 
-export function kinesisAt(config: KinesisConfig): Kinesis {
+export function connectKinesis(config: KinesisConfig): Kinesis {
   let client: Promise<KinesisClient> | undefined;
-  const asked = async <T>(
-    ask: (client: KinesisClient, abortSignal: AbortSignal) => Promise<T>,
+  const withClient = async <T>(
+    send: (client: KinesisClient, abortSignal: AbortSignal) => Promise<T>,
   ): Promise<T> => {
-    const made = await (client ??= clientOf(config));
-    const late = new AbortController();
-    const timer = realClock.after(answerMs, () => late.abort());
+    const sdkClient = await (client ??= createSdkClient(config));
+    const timeout = new AbortController();
+    const timer = realClock.after(requestTimeoutMs, () => timeout.abort());
     try {
-      return await ask(made, late.signal);
+      return await send(sdkClient, timeout.signal);
     } catch (cause) {
       const { code, name } = cause as NodeJS.ErrnoException;
-      throw new KinesisFailed(late.signal.aborted ? 'no answer' : (code ?? name), { cause });
+      throw new KinesisFailed(timeout.signal.aborted ? 'no answer' : (code ?? name), { cause });
     } finally {
       timer.cancel();
     }
@@ -73,16 +76,18 @@ export function kinesisAt(config: KinesisConfig): Kinesis {
     async check(StreamName) {
       const { DescribeStreamSummaryCommand } = await import('@aws-sdk/client-kinesis');
       const describe = new DescribeStreamSummaryCommand({ StreamName });
-      await asked((made, abortSignal) => made.send(describe, { abortSignal }));
+      await withClient((sdkClient, abortSignal) => sdkClient.send(describe, { abortSignal }));
     },
     async put(StreamName, records) {
       const { PutRecordsCommand } = await import('@aws-sdk/client-kinesis');
       const put = new PutRecordsCommand({ StreamName, Records: [...records] });
-      const { Records = [] } = await asked((made, abortSignal) => made.send(put, { abortSignal }));
+      const { Records = [] } = await withClient((sdkClient, abortSignal) =>
+        sdkClient.send(put, { abortSignal }),
+      );
       return records.filter((_, i) => Records[i]?.SequenceNumber === undefined);
     },
     close() {
-      client?.then((made) => made.destroy()).catch(() => undefined);
+      client?.then((sdkClient) => sdkClient.destroy()).catch(() => undefined);
     },
   };
 }

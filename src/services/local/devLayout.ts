@@ -8,8 +8,8 @@ import { join } from 'node:path';
 import { freePorts } from './freePorts.ts';
 import { readRegion } from '../region/regionConfig.ts';
 import type { ArchiveConfig, NodeEntry, RegionConfig } from '../region/regionConfig.ts';
-import { portsFree } from '../region/portsFree.ts';
-import { doorsOf } from '../region/regionFaults.ts';
+import { checkPortsFree } from '../region/portCheck.ts';
+import { listenAddresses } from '../region/configValidation.ts';
 
 export const controlPort = 7400;
 const host = '127.0.0.1';
@@ -17,7 +17,7 @@ const zones = ['z1', 'z2', 'z3'];
 
 export type Host = Pick<NodeEntry, 'id' | 'zone' | 'rack' | 'role'>;
 
-const usualHosts: readonly Host[] = [
+const defaultHosts: readonly Host[] = [
   ...zones.map((zone, i): Host => ({ id: `n${i + 1}`, zone, role: 'storage' })),
   // In its own zone, this node can replace any other without giving one zone a quorum.
   { id: 'l1', zone: 'z4', role: 'log' },
@@ -46,22 +46,23 @@ export const regionFile = (folder: string): string => join(folder, 'region.json'
  * A marker file that exists until all the nodes have started once. While it exists, they start as a
  * fresh region.
  */
-const beginsFile = (folder: string): string => join(folder, 'region.begins');
+const firstStartMarker = (folder: string): string => join(folder, 'region.begins');
 
 /** The files that `devLayout` writes for a new region. */
 export const layoutFiles = (folder: string): readonly string[] => [
   regionFile(folder),
   `${regionFile(folder)}.new`,
-  beginsFile(folder),
+  firstStartMarker(folder),
 ];
 
 /**
  * Records that all the nodes have started. From then on, a node with an empty disk has lost its
  * data.
  */
-export const begun = (folder: string): Promise<void> => rm(beginsFile(folder), { force: true });
+export const markStarted = (folder: string): Promise<void> =>
+  rm(firstStartMarker(folder), { force: true });
 
-const isThere = (path: string): Promise<boolean> =>
+const exists = (path: string): Promise<boolean> =>
   access(path).then(
     () => true,
     (error: NodeJS.ErrnoException) => {
@@ -76,7 +77,10 @@ export class ForeignFolder extends Error {
 }
 
 /** Converts a file system error to one that tells the user what to do. */
-export function unusable(folder: string, { message, code }: NodeJS.ErrnoException): Error {
+export function unusableFolderError(
+  folder: string,
+  { message, code }: NodeJS.ErrnoException,
+): Error {
   if (code === undefined) return new Error(message);
   return new ForeignFolder(
     `${folder} cannot hold a region: ${message}. Pass a writable folder to --data.`,
@@ -88,32 +92,35 @@ export function unusable(folder: string, { message, code }: NodeJS.ErrnoExceptio
  * start is refused. `fresh` means that the region was just created or has never finished starting.
  */
 export async function devLayout(
-  o: DevLayout,
+  options: DevLayout,
 ): Promise<{ readonly region: RegionConfig; readonly fresh: boolean }> {
-  const path = regionFile(o.folder);
-  if (await isThere(path)) {
+  const path = regionFile(options.folder);
+  if (await exists(path)) {
     const region = await readRegion(path);
-    await portsFree(doorsOf(region), `Stop the process that uses the port, or change ${path}.`);
-    return { region, fresh: await isThere(beginsFile(o.folder)) };
+    await checkPortsFree(
+      listenAddresses(region),
+      `Stop the process that uses the port, or change ${path}.`,
+    );
+    return { region, fresh: await exists(firstStartMarker(options.folder)) };
   }
-  const region = await newRegion(o);
-  const next = 'Stop the process that uses the port, or choose another with --control.';
-  await portsFree(doorsOf(region), next);
-  await writeFile(beginsFile(o.folder), '', { flush: true });
+  const region = await newRegion(options);
+  const advice = 'Stop the process that uses the port, or choose another with --control.';
+  await checkPortsFree(listenAddresses(region), advice);
+  await writeFile(firstStartMarker(options.folder), '', { flush: true });
   await writeFile(`${path}.new`, `${JSON.stringify(region, null, 2)}\n`, { flush: true });
   await rename(`${path}.new`, path);
   return { region: await readRegion(path), fresh: true };
 }
 
-async function newRegion(o: DevLayout): Promise<RegionConfig> {
-  const { hosts = usualHosts, splitBytes } = o;
+async function newRegion(options: DevLayout): Promise<RegionConfig> {
+  const { hosts = defaultHosts, splitBytes } = options;
   const ports = await freePorts(2 * hosts.length + 2, host);
-  const nodes = hosts.map((each, i) => ({
-    ...each,
+  const nodes = hosts.map((entry, i) => ({
+    ...entry,
     address: { host, port: ports[2 * i]! },
     http: { host, port: ports[2 * i + 1]! },
   }));
-  const groups = Array.from({ length: o.groups }, (_, i) => {
+  const groups = Array.from({ length: options.groups }, (_, i) => {
     // Rotate the members, because the first one campaigns first and so becomes the leader.
     const order = zones.map((_, j) => nodes[(i + j) % zones.length]!);
     const members = order.map(({ id }) => ({
@@ -124,15 +131,15 @@ async function newRegion(o: DevLayout): Promise<RegionConfig> {
     return { number: i + 1, members };
   });
   const [address, http] = ports.slice(-2).map((port) => ({ host, port }));
-  const metadata = o.hasMetadata === true && {
+  const metadata = options.hasMetadata === true && {
     metadata: [{ id: 'm1', address: address!, http: http! }],
   };
-  const control = { host, port: o.controlPort };
-  const { inMemory, leaseMs = 2_000 } = o;
+  const control = { host, port: options.controlPort };
+  const { inMemory, leaseMs = 2_000 } = options;
   // A drift of 5% is far more than a quartz clock has, and little enough for a lease to spare.
   const driftMs = Math.ceil(leaseMs / 20);
-  const { archive: to = { kind: 'directory', path: 'archive' } } = o;
-  const archive = inMemory ? {} : { archive: to };
+  const { archive: archiveConfig = { kind: 'directory', path: 'archive' } } = options;
+  const archive = inMemory ? {} : { archive: archiveConfig };
   const region = { region: 'local', control, nodes, ...metadata, groups };
   return { ...region, leaseMs, driftMs, inMemory, ...archive, splitBytes };
 }

@@ -12,15 +12,15 @@ import type { Logger } from 'pino';
 import { regionFile } from './devLayout.ts';
 import type { DevLayout } from './devLayout.ts';
 import { inRegionFolder } from './regionFolder.ts';
-import type { Taken } from './regionFolder.ts';
+import type { LockedFolder } from './regionFolder.ts';
 import { roleVariable } from './roleVariable.ts';
 import { diskFailedCode } from '../node/disk/diskFailed.ts';
 import { fetchPage } from '../region/fetchPage.ts';
-import { makeFolder } from '../../world/makeFolder.ts';
+import { makeFolder } from '../../platform/makeFolder.ts';
 import { operatorKeys } from '../region/regionKeys.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import { endpointFree } from '../region/portsFree.ts';
-import type { Address } from '../../world/wire.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { checkEndpointPortFree } from '../region/portCheck.ts';
+import type { Address } from '../../platform/wire.ts';
 import type { MetadataEntry, RegionConfig } from '../region/regionConfig.ts';
 
 export interface DevRegionOptions extends DevLayout {
@@ -65,36 +65,36 @@ export interface DevRegion {
 }
 
 /** The delay before a restart. It doubles each time the process exits by itself. */
-const restartMs = 500;
-const restartMsMax = 10_000;
+const restartDelayMs = 500;
+const restartDelayMsMax = 10_000;
 /**
  * The startup timeout is generous, because the processes start slowly on a busy machine. One that
  * exits is reported at once.
  */
-const readyMs = 60_000;
+const startupTimeoutMs = 60_000;
 /** A node verifies its item store before it responds. An idle machine needs about 2 s per GB. */
-const readyMsPerGB = 20_000;
-const pollMs = 20;
-const endMs = 5_000;
+const startupMsPerGB = 20_000;
+const pollIntervalMs = 20;
+const stopTimeoutMs = 5_000;
 
-class Role {
+class SupervisedProcess {
   /** Called when the process exits unexpectedly. `code` is null if a signal killed it. */
-  onEnd: (code: number | null) => void = () => undefined;
+  onExit: (code: number | null) => void = () => undefined;
   readonly #name: string;
   readonly #args: () => readonly string[];
-  readonly #o: DevRegionOptions;
+  readonly #options: DevRegionOptions;
   #child: ChildProcess | undefined;
-  #restart: NodeJS.Timeout | undefined;
-  #ended: Promise<void> = Promise.resolve();
-  #restartMs = restartMs;
-  #closing = false;
-  #halted = false;
+  #restartTimer: NodeJS.Timeout | undefined;
+  #exited: Promise<void> = Promise.resolve();
+  #restartDelayMs = restartDelayMs;
+  #isClosing = false;
+  #isHalted = false;
 
   /** `args` is called again for each start. */
-  constructor(name: string, args: () => readonly string[], o: DevRegionOptions) {
+  constructor(name: string, args: () => readonly string[], options: DevRegionOptions) {
     this.#name = name;
     this.#args = args;
-    this.#o = o;
+    this.#options = options;
     this.#start();
   }
 
@@ -103,128 +103,151 @@ class Role {
   }
 
   #spawn(): ChildProcess {
-    const [program, ...before] = this.#o.program;
-    return spawn(program, [...before, ...this.#args()], {
+    const [program, ...leadingArgs] = this.#options.program;
+    return spawn(program, [...leadingArgs, ...this.#args()], {
       stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
       env: {
         TRIAD_LOG: 'warn',
         ...process.env,
-        ...this.#o.environment,
+        ...this.#options.environment,
         [roleVariable]: this.#name,
       },
     });
   }
 
   #start(): void {
-    const child = this.#o.launch?.(this.#name, this.#args()) ?? this.#spawn();
+    const child = this.#options.launch?.(this.#name, this.#args()) ?? this.#spawn();
     this.#child = child;
-    this.#ended = new Promise((done) => {
-      const ended = (code: number | null, signal: string | null): void => {
+    this.#exited = new Promise((resolve) => {
+      const handleExit = (code: number | null, signal: string | null): void => {
         this.#child = undefined;
-        done();
-        if (this.#closing || this.#halted) return;
-        this.onEnd(code);
+        resolve();
+        if (this.#isClosing || this.#isHalted) return;
+        this.onExit(code);
         if (code === diskFailedCode) {
           const why = 'not restarting the node because its disk has failed; see its log';
-          this.#o.logger.error({ role: this.#name }, why);
+          this.#options.logger.error({ role: this.#name }, why);
           return;
         }
-        this.#o.logger.warn({ role: this.#name, code, signal }, 'process exited; restarting it');
-        this.#restart = setTimeout(() => this.#start(), this.#restartMs);
-        if (code !== null) this.#restartMs = Math.min(2 * this.#restartMs, restartMsMax);
+        this.#options.logger.warn(
+          { role: this.#name, code, signal },
+          'process exited; restarting it',
+        );
+        this.#restartTimer = setTimeout(() => this.#start(), this.#restartDelayMs);
+        if (code !== null)
+          this.#restartDelayMs = Math.min(2 * this.#restartDelayMs, restartDelayMsMax);
       };
-      child.once('exit', ended);
-      child.once('error', () => ended(null, null));
+      child.once('exit', handleExit);
+      child.once('error', () => handleExit(null, null));
     });
   }
 
   async halt(signal: NodeJS.Signals): Promise<void> {
-    this.#halted = true;
-    clearTimeout(this.#restart);
+    this.#isHalted = true;
+    clearTimeout(this.#restartTimer);
     this.#child?.kill(signal);
-    await this.#ended;
+    await this.#exited;
   }
 
   resume(): void {
-    if (this.#closing) return;
-    this.#halted = false;
+    if (this.#isClosing) return;
+    this.#isHalted = false;
     this.#start();
   }
 
   /** Leaves the current process running, but never restarts it. */
-  startNoMore(): void {
-    this.#closing = true;
-    clearTimeout(this.#restart);
+  disableRestarts(): void {
+    this.#isClosing = true;
+    clearTimeout(this.#restartTimer);
   }
 
   async close(): Promise<void> {
-    this.startNoMore();
+    this.disableRestarts();
     this.#child?.kill('SIGTERM');
-    const late = setTimeout(() => this.#child?.kill('SIGKILL'), endMs);
-    await this.#ended;
-    clearTimeout(late);
+    const killTimer = setTimeout(() => this.#child?.kill('SIGKILL'), stopTimeoutMs);
+    await this.#exited;
+    clearTimeout(killTimer);
   }
 }
 
-export function startDevRegion(o: DevRegionOptions): Promise<DevRegion> {
-  return inRegionFolder(o, (taken) => startRoles(o, taken));
+export function startDevRegion(options: DevRegionOptions): Promise<DevRegion> {
+  return inRegionFolder(options, (lockedFolder) => startRoles(options, lockedFolder));
 }
 
-async function startRoles(o: DevRegionOptions, taken: Taken): Promise<DevRegion> {
-  const { region, fresh, release } = taken;
-  if (o.endpoint !== undefined)
-    await endpointFree({ host: region.control.host, port: o.endpoint.port });
-  if (o.record !== undefined) await makeFolder(o.record);
+async function startRoles(
+  options: DevRegionOptions,
+  lockedFolder: LockedFolder,
+): Promise<DevRegion> {
+  const { region, fresh, release } = lockedFolder;
+  if (options.endpoint !== undefined)
+    await checkEndpointPortFree({ host: region.control.host, port: options.endpoint.port });
+  if (options.record !== undefined) await makeFolder(options.record);
   const config = (role: string): readonly string[] => [
     '--config',
-    o.configOf?.(role, region) ?? regionFile(o.folder),
+    options.configOf?.(role, region) ?? regionFile(options.folder),
   ];
-  const limitMs = await startupLimitMs(o.folder, region);
-  const roles = new Map<string, Role>();
+  const limitMs = await startupLimitMs(options.folder, region);
+  const roles = new Map<string, SupervisedProcess>();
   // An in-memory region is always new. A node that dies before all nodes have started has lost
   // nothing.
-  let begins = fresh || region.inMemory;
-  const held = o.held === true ? ['--held'] : [];
+  let isFirstStart = fresh || region.inMemory;
+  const heldFlag = options.held === true ? ['--held'] : [];
   for (const { id } of region.nodes) {
-    const record = o.record === undefined ? [] : ['--record', join(o.record, `${id}.ndjson`)];
-    const args = ['node', ...config(id), '--node', id, ...record, ...held];
-    roles.set(id, new Role(id, () => (begins ? [...args, '--fresh'] : args), o));
+    const record =
+      options.record === undefined ? [] : ['--record', join(options.record, `${id}.ndjson`)];
+    const args = ['node', ...config(id), '--node', id, ...record, ...heldFlag];
+    roles.set(
+      id,
+      new SupervisedProcess(id, () => (isFirstStart ? [...args, '--fresh'] : args), options),
+    );
   }
   const controlArgs = ['control', ...config('control')];
-  roles.set('control', new Role('control', () => controlArgs, o));
-  const door = o.endpoint && { host: region.control.host, port: o.endpoint.port };
-  const instances = o.endpoint === undefined ? [] : (region.metadata ?? []);
-  for (const [name, args] of endpointRoles(o.endpoint, instances, config))
-    roles.set(name, new Role(name, () => args, o));
-  const end = (): Promise<unknown> => Promise.all([...roles.values()].map((role) => role.close()));
+  roles.set('control', new SupervisedProcess('control', () => controlArgs, options));
+  const endpointAddress = options.endpoint && {
+    host: region.control.host,
+    port: options.endpoint.port,
+  };
+  const instances = options.endpoint === undefined ? [] : (region.metadata ?? []);
+  for (const [name, args] of endpointRoles(options.endpoint, instances, config))
+    roles.set(name, new SupervisedProcess(name, () => args, options));
+  const stopAll = (): Promise<unknown> =>
+    Promise.all([...roles.values()].map((role) => role.close()));
   const close = async (): Promise<void> => {
     // Disable restarts first, because a SIGTERM to the process group stops the other roles while
     // the endpoint drains.
-    for (const role of roles.values()) role.startNoMore();
+    for (const role of roles.values()) role.disableRestarts();
     // Stop the endpoint first, because its pending requests need all the other roles.
     await roles.get('endpoint')?.close();
     // The control plane needs the nodes to complete the archive up to this stop.
     await roles.get('control')?.close();
-    await end();
+    await stopAll();
     await release();
   };
   const halt = async (role: string, signal: NodeJS.Signals = 'SIGKILL'): Promise<void> =>
     roles.get(role)?.halt(signal);
   const resume = (role: string): void => roles.get(role)?.resume();
-  const over = new AbortController();
+  const startupFinished = new AbortController();
   try {
-    const keys = operatorKeys(region, regionFile(o.folder));
-    const until = { keys, signal: over.signal, limitMs };
-    const nodes = [...region.nodes, ...instances].map(({ id, http }) => ready(id, http, until));
-    const endpoint = door && ready('endpoint', door, { ...until, keys: undefined });
-    const all = Promise.all([...nodes, ready('control', region.control, until), endpoint]);
-    await Promise.race([all, hindered(roles, o.signal)]);
-    begins = false;
+    const keys = operatorKeys(region, regionFile(options.folder));
+    const waitOptions = { keys, signal: startupFinished.signal, limitMs };
+    const nodes = [...region.nodes, ...instances].map(({ id, http }) =>
+      waitUntilReady(id, http, waitOptions),
+    );
+    const endpoint =
+      endpointAddress &&
+      waitUntilReady('endpoint', endpointAddress, { ...waitOptions, keys: undefined });
+    const allReady = Promise.all([
+      ...nodes,
+      waitUntilReady('control', region.control, waitOptions),
+      endpoint,
+    ]);
+    await Promise.race([allReady, rejectOnStartupFailure(roles, options.signal)]);
+    isFirstStart = false;
   } catch (error) {
-    await end();
+    await stopAll();
     throw error;
   } finally {
-    over.abort();
+    startupFinished.abort();
   }
   return { region, process: (role) => roles.get(role)?.child, halt, resume, close };
 }
@@ -255,15 +278,18 @@ function endpointRoles(
 /**
  * Rejects if startup is aborted or a role exits by itself, since a restart would only fail again.
  */
-function hindered(roles: ReadonlyMap<string, Role>, signal?: AbortSignal): Promise<never> {
-  return new Promise((_, failed) => {
-    const stop = (): void => failed(new Error('startup was interrupted'));
+function rejectOnStartupFailure(
+  roles: ReadonlyMap<string, SupervisedProcess>,
+  signal?: AbortSignal,
+): Promise<never> {
+  return new Promise((_, reject) => {
+    const stop = (): void => reject(new Error('startup was interrupted'));
     if (signal?.aborted === true) stop();
     signal?.addEventListener('abort', stop, { once: true });
     for (const [name, role] of roles) {
-      role.onEnd = (code) => {
+      role.onExit = (code) => {
         if (code === null) return;
-        failed(new Error(`${name} cannot start: its process exited with code ${code}`));
+        reject(new Error(`${name} cannot start: its process exited with code ${code}`));
       };
     }
   });
@@ -278,24 +304,29 @@ async function startupLimitMs(folder: string, { nodes }: RegionConfig): Promise<
     for (const name of await readdir(store).catch(() => []))
       bytes += (await stat(join(store, name)).catch(() => undefined))?.size ?? 0;
   }
-  return readyMs + Math.round((readyMsPerGB * bytes) / 1e9);
+  return startupTimeoutMs + Math.round((startupMsPerGB * bytes) / 1e9);
 }
 
-interface Wait {
+interface WaitOptions {
   readonly keys: KeyRing | undefined;
   readonly signal: AbortSignal;
   readonly limitMs: number;
 }
 
 /** Waits until a role responds on its health page, or the wait is aborted. */
-async function ready(role: string, door: Address, { keys, signal, limitMs }: Wait): Promise<void> {
-  const endAt = performance.now() + limitMs;
+async function waitUntilReady(
+  role: string,
+  address: Address,
+  { keys, signal, limitMs }: WaitOptions,
+): Promise<void> {
+  const deadlineMs = performance.now() + limitMs;
   while (!signal.aborted) {
-    const page = (await fetchPage(door, '/health', { keys }).catch(() => undefined)) as
+    const page = (await fetchPage(address, '/health', { keys }).catch(() => undefined)) as
       { readonly node?: string } | undefined;
     // An unhealthy process still counts as up, because it serves what it can.
     if (page !== undefined && (page.node ?? 'control') === role) return;
-    if (performance.now() > endAt) throw new Error(`${role} was not ready within ${limitMs} ms`);
-    await new Promise((done) => setTimeout(done, pollMs));
+    if (performance.now() > deadlineMs)
+      throw new Error(`${role} was not ready within ${limitMs} ms`);
+    await new Promise((resolve) => setTimeout(resolve, pollIntervalMs));
   }
 }

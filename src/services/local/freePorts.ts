@@ -12,34 +12,35 @@ const firstPort = 10_000;
 /** Ephemeral ports start at 32,768 on Linux and at 49,152 on other systems. */
 const endPort = 32_000;
 /** The size of a block, including the first port, which is the reservation. */
-const blockPorts = 16;
-const blocks = Math.floor((endPort - firstPort) / blockPorts);
+const portsPerBlock = 16;
+const blockCount = Math.floor((endPort - firstPort) / portsPerBlock);
 /** The distance between the blocks at which processes with adjacent PIDs start searching. */
-const blocksApart = 37;
+const blockStride = 37;
 
 /** The ports of reserved blocks that have not been allocated yet. */
-const left: number[] = [];
-let looked = 0;
+const unallocated: number[] = [];
+let blocksTried = 0;
 
 function listen(port: number, host: string): Promise<Server | undefined> {
-  return new Promise((done, failed) => {
+  return new Promise((resolve, reject) => {
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => {
-      if (error.code === 'EADDRINUSE' || error.code === 'EACCES') done(undefined);
-      else failed(error);
+      if (error.code === 'EADDRINUSE' || error.code === 'EACCES') resolve(undefined);
+      else reject(error);
     });
-    server.listen(port, host, () => done(server));
+    server.listen(port, host, () => resolve(server));
   });
 }
 
 /** Reserves the next block, unless another process has reserved it. */
-async function hold(host: string): Promise<void> {
-  const first = firstPort + ((process.pid * blocksApart + looked) % blocks) * blockPorts;
-  looked += 1;
+async function reserveNextBlock(host: string): Promise<void> {
+  const first =
+    firstPort + ((process.pid * blockStride + blocksTried) % blockCount) * portsPerBlock;
+  blocksTried += 1;
   const server = await listen(first, host);
   if (server === undefined) return;
   server.unref();
-  left.push(...Array.from({ length: blockPorts - 1 }, (_, i) => first + 1 + i));
+  unallocated.push(...Array.from({ length: portsPerBlock - 1 }, (_, i) => first + 1 + i));
 }
 
 /**
@@ -48,10 +49,10 @@ async function hold(host: string): Promise<void> {
  */
 export async function freePorts(count: number, host: string): Promise<number[]> {
   const ports: number[] = [];
-  for (let tried = 0; tried < blocks && ports.length < count;) {
-    const port = left.shift();
+  for (let tried = 0; tried < blockCount && ports.length < count;) {
+    const port = unallocated.shift();
     if (port === undefined) {
-      await hold(host);
+      await reserveNextBlock(host);
       tried += 1;
       continue;
     }

@@ -9,7 +9,7 @@ import { startControl } from '../control/control.ts';
 import { inRegionFolder } from './regionFolder.ts';
 import { regionFile } from './devLayout.ts';
 import type { DevLayout } from './devLayout.ts';
-import { keysFor } from '../region/regionKeys.ts';
+import { loadProcessKeys } from '../region/regionKeys.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 import { startMetadata } from '../metadata/metadataProcess.ts';
 import { startNode } from '../node/nodeProcess.ts';
@@ -23,33 +23,33 @@ interface InProcessRegion {
   close(): Promise<void>;
 }
 
-export function startInProcessRegion(o: InProcessRegionOptions): Promise<InProcessRegion> {
-  const { folder, logger } = o;
-  return inRegionFolder(o, async ({ region, fresh, release }) => {
+export function startInProcessRegion(options: InProcessRegionOptions): Promise<InProcessRegion> {
+  const { folder, logger } = options;
+  return inRegionFolder(options, async ({ region, fresh, release }) => {
     const roles: { close(): Promise<void> }[] = [];
     const config = regionFile(folder);
-    const end = async (): Promise<void> => {
+    const stopAll = async (): Promise<void> => {
       for (const role of roles.reverse()) await role.close();
     };
     try {
       const isNew = fresh || region.inMemory;
       for (const { id } of region.nodes) {
-        const keys = keysFor({ region, config, role: 'node', name: id });
+        const keys = loadProcessKeys({ region, config, role: 'node', name: id });
         const node = await startNode({ region, node: id, folder, fresh: isNew, logger, keys });
         roles.push(node);
       }
       for (const { id } of region.metadata ?? []) {
-        const keys = keysFor({ region, config, role: 'metadata', name: id });
+        const keys = loadProcessKeys({ region, config, role: 'metadata', name: id });
         roles.push(await startMetadata({ region, instance: id, logger, keys }));
       }
-      const keys = keysFor({ region, config, role: 'control', name: 'control' });
+      const keys = loadProcessKeys({ region, config, role: 'control', name: 'control' });
       roles.push(await startControl(region, logger, keys));
     } catch (error) {
-      await end();
+      await stopAll();
       throw error;
     }
     const close = async (): Promise<void> => {
-      await end();
+      await stopAll();
       await release();
     };
     return { region, close };

@@ -3,24 +3,24 @@
  * an in-memory network. Only the leader has items, so even eventually consistent reads are up to date.
  */
 import type { ItemSnapshot } from '../../storage/items/itemSnapshot.ts';
-import { realClock } from '../../world/clock.ts';
-import { memoryDisk } from '../../world/memoryDisk.ts';
-import { memoryWire } from '../../world/memoryWire.ts';
-import type { Address } from '../../world/wire.ts';
-import { readRangePage } from '../node/serving/ranges.ts';
+import { realClock } from '../../platform/clock.ts';
+import { memoryDisk } from '../../platform/memoryDisk.ts';
+import { memoryWire } from '../../platform/memoryWire.ts';
+import type { Address } from '../../platform/wire.ts';
+import { readRangePage } from '../node/serving/rangeReader.ts';
 import { StorageNode } from '../node/storageNode.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
-import { usualLimits } from '../replica/limits.ts';
+import { defaultLimits } from '../replica/limits.ts';
 import { connect } from '../requests/client.ts';
 import type { Client } from '../requests/client.ts';
-import type { ItemsAsk } from '../requests/itemClient.ts';
+import type { RangeRequest } from '../requests/itemClient.ts';
 import { readPage } from '../requests/itemRequests.ts';
 import type { ItemsPage } from '../requests/itemRequests.ts';
 
 /** A snapshot of all the region's items. */
 export interface RegionSnapshot {
   get(key: string): Promise<string | null>;
-  range(ask: ItemsAsk): Promise<ItemsPage>;
+  range(ask: RangeRequest): Promise<ItemsPage>;
   close(): Promise<void>;
 }
 
@@ -83,14 +83,14 @@ export async function startMemoryRegion(stopped: (error: Error) => void): Promis
       itemsFolder: undefined,
       wire,
       clock: realClock,
-      limits: { ...usualLimits, commitMs },
+      limits: { ...defaultLimits, commitMs },
       stopped,
     });
   const [leader, follower] = await Promise.all([start('storage'), start('log')]);
   const replica = leader.replicas.get(group)!;
   // The nodes are connected after one turn of the event loop. Start the election then, without
   // waiting for a timer.
-  await new Promise<void>((done) => realClock.soon(done));
+  await new Promise<void>((resolve) => realClock.soon(resolve));
   replica.tick(realClock.nowMs());
   const groups = region.groups.length;
   const client = connect(region.nodes, groups, { wire });

@@ -7,29 +7,39 @@
  */
 import { readdir, rm } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { lockFile } from '../../world/lockFile.ts';
-import { makeFolder, unmakeFolders } from '../../world/makeFolder.ts';
+import { lockFile } from '../../platform/lockFile.ts';
+import { makeFolder, removeCreatedFolders } from '../../platform/makeFolder.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { begun, devLayout, ForeignFolder, layoutFiles, regionFile, unusable } from './devLayout.ts';
+import {
+  markStarted,
+  devLayout,
+  ForeignFolder,
+  layoutFiles,
+  regionFile,
+  unusableFolderError,
+} from './devLayout.ts';
 import type { DevLayout } from './devLayout.ts';
 
-export interface Taken {
+export interface LockedFolder {
   readonly region: RegionConfig;
   readonly fresh: boolean;
   readonly release: () => Promise<void>;
 }
 
 /** Starts the region. Closing the result must release the folder. */
-type Start<T> = (taken: Taken) => Promise<T>;
+type Start<T> = (lockedFolder: LockedFolder) => Promise<T>;
 
 /**
  * Locks the folder and returns the function that releases it. The lock of a killed process is
  * released automatically.
  */
-async function take(folder: string, made: readonly string[]): Promise<() => Promise<void>> {
+async function lockFolder(
+  folder: string,
+  createdFolders: readonly string[],
+): Promise<() => Promise<void>> {
   const release = await lockFile(join(folder, 'region.lock')).catch(async (error: unknown) => {
-    await unmakeFolders(made);
-    throw unusable(folder, error as NodeJS.ErrnoException);
+    await removeCreatedFolders(createdFolders);
+    throw unusableFolderError(folder, error as NodeJS.ErrnoException);
   });
   if (release !== undefined) return release;
   // The folder now belongs to the other region, so it stays even if this process created it.
@@ -44,43 +54,43 @@ async function take(folder: string, made: readonly string[]): Promise<() => Prom
  * new region whose start is interrupted, because the next start may have different settings.
  */
 export async function inRegionFolder<T extends { close(): Promise<void> }>(
-  o: DevLayout,
+  options: DevLayout,
   start: Start<T>,
 ): Promise<T> {
-  const made = await makeFolder(o.folder).catch((error: NodeJS.ErrnoException) => {
-    throw unusable(o.folder, error);
+  const createdFolders = await makeFolder(options.folder).catch((error: NodeJS.ErrnoException) => {
+    throw unusableFolderError(options.folder, error);
   });
-  const release = await take(o.folder, made);
+  const release = await lockFolder(options.folder, createdFolders);
   let started: T | undefined;
   try {
-    started = await startOrUndo(o, release, start);
-    await begun(o.folder);
+    started = await startOrUndo(options, release, start);
+    await markStarted(options.folder);
     return started;
   } catch (error) {
     await started?.close();
     await release();
-    await unmakeFolders(made);
+    await removeCreatedFolders(createdFolders);
     throw error;
   }
 }
 
 async function startOrUndo<T>(
-  o: DevLayout,
-  release: Taken['release'],
+  options: DevLayout,
+  release: LockedFolder['release'],
   start: Start<T>,
 ): Promise<T> {
-  const folder = resolve(o.folder);
-  const before = await readdir(folder);
-  const own = [...layoutFiles(folder)];
+  const folder = resolve(options.folder);
+  const existingNames = await readdir(folder);
+  const ownPaths = [...layoutFiles(folder)];
   try {
-    const { region, fresh } = await devLayout(o);
-    own.push(...foldersOf(region, folder));
+    const { region, fresh } = await devLayout(options);
+    ownPaths.push(...foldersOf(region, folder));
     return await start({ region, fresh, release });
   } catch (error) {
-    if (before.includes(basename(regionFile(folder)))) throw error;
+    if (existingNames.includes(basename(regionFile(folder)))) throw error;
     // Remove only known names, because anything else that has appeared meanwhile belongs to another
     // program.
-    for (const path of own.filter((each) => !before.includes(basename(each))))
+    for (const path of ownPaths.filter((candidate) => !existingNames.includes(basename(candidate))))
       await rm(path, { recursive: true, force: true });
     throw error;
   }

@@ -7,13 +7,13 @@
  */
 import { partitionPrefix } from '../../storage/placement.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
-import { ownId, Placements } from './placements.ts';
+import { internalTableId, Placements } from './placements.ts';
 
-const own = 'metadata';
+const metadataGroupId = 'metadata';
 /** Pseudo table IDs under which each kind of record is stored. */
-export const tablesId = ownId('tables');
-const placementsId = ownId('placements');
-const homeId = ownId('home');
+export const tablesId = internalTableId('tables');
+const placementsId = internalTableId('placements');
+const homeId = internalTableId('home');
 /** Key prefixes of the records. */
 export const homePrefix = partitionPrefix(homeId, '');
 export const placementsPrefix = partitionPrefix(placementsId, '');
@@ -38,15 +38,15 @@ export class Metadata {
    */
   async find(): Promise<boolean> {
     if (this.#isFound) return true;
-    const record = await this.home.find(own);
-    const made = record?.groups.find(({ phase }) => phase === 'made');
-    if (record?.table !== 'active' || made === undefined) return false;
-    this.#items.place([tablesId, placementsId], [{ from: '', group: made.number }]);
+    const record = await this.home.find(metadataGroupId);
+    const createdGroup = record?.groups.find(({ phase }) => phase === 'made');
+    if (record?.table !== 'active' || createdGroup === undefined) return false;
+    this.#items.registerTable([tablesId, placementsId], [{ from: '', group: createdGroup.number }]);
     return (this.#isFound = true);
   }
 
   /** Requests the creation of the metadata group, unless it has been requested already. */
-  begin(): Promise<void> {
-    return this.home.begin(own, ['']);
+  requestCreation(): Promise<void> {
+    return this.home.create(metadataGroupId, ['']);
   }
 }

@@ -7,13 +7,13 @@
  */
 import type { Logger } from 'pino';
 import { Counter, Gauge } from 'prom-client';
-import { certificateLeftMs, keysHealth } from '../region/certificates.ts';
+import { certificateLeftMs, keysHealth } from '../region/certificateHealth.ts';
 import { program } from '../region/formats.ts';
-import { realClock } from '../../world/clock.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import { securedWire } from '../../world/wire.ts';
+import { realClock } from '../../platform/clock.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { securedWire } from '../../platform/wire.ts';
 import { jsonPage, startHttpServer } from '../region/httpServer.ts';
-import { portsFree } from '../region/portsFree.ts';
+import { checkPortsFree } from '../region/portCheck.ts';
 import { processRegistry } from '../region/processMetrics.ts';
 import { BadConfig } from '../region/regionConfig.ts';
 import type { MetadataEntry, RegionConfig } from '../region/regionConfig.ts';
@@ -51,7 +51,10 @@ const counters = {
   triad_routes_news_total: ['Routing updates reported by nodes', 'news'],
 } as const;
 
-function metricsOf(status: () => MetadataStatus, keys: KeyRing | undefined): () => Promise<string> {
+function createMetrics(
+  status: () => MetadataStatus,
+  keys: KeyRing | undefined,
+): () => Promise<string> {
   const registry = processRegistry();
   for (const [name, [help, field]] of Object.entries(gauges)) {
     const collect = function (this: Gauge): void {
@@ -77,7 +80,7 @@ function metricsOf(status: () => MetadataStatus, keys: KeyRing | undefined): () 
   return () => registry.metrics();
 }
 
-function entryOf({ metadata = [] }: RegionConfig, instance: string): MetadataEntry {
+function findInstance({ metadata = [] }: RegionConfig, instance: string): MetadataEntry {
   const entry = metadata.find(({ id }) => id === instance);
   if (entry !== undefined) return entry;
   const ids = metadata.map(({ id }) => id).join(', ') || 'none';
@@ -92,7 +95,7 @@ export interface MetadataOptions {
 }
 
 /** A route without a leader is dropped after one to two of these intervals. */
-const forgetMs = 600_000;
+const evictIntervalMs = 600_000;
 
 export async function startMetadata({
   region,
@@ -100,13 +103,13 @@ export async function startMetadata({
   logger,
   keys,
 }: MetadataOptions): Promise<{ close(): Promise<void> }> {
-  const { id, address, http } = entryOf(region, instance);
-  const wanted = [address, http].map((each) => ({ whose: id, address: each }));
-  await portsFree(wanted, 'Stop the process that uses the port, or change the config.');
+  const { id, address, http } = findInstance(region, instance);
+  const requiredPorts = [address, http].map((each) => ({ whose: id, address: each }));
+  await checkPortsFree(requiredPorts, 'Stop the process that uses the port, or change the config.');
   const server = new RouteServer({ region: region.region, address, wire: securedWire(keys) });
   await server.start();
   const status = (): MetadataStatus => statusOf(id, server);
-  const metrics = metricsOf(status, keys);
+  const metrics = createMetrics(status, keys);
   const pages = {
     '/health': () => jsonPage({ node: id, ...keysHealth(keys), program }),
     '/status': () => jsonPage(status()),
@@ -118,11 +121,11 @@ export async function startMetadata({
     await server.close();
     throw error;
   });
-  const forgetting = realClock.every(forgetMs, () => server.routes.forgetLeft());
+  const evictionTimer = realClock.every(evictIntervalMs, () => server.routes.evictLeaderless());
   logger.info({ address }, 'ready');
   return {
     async close() {
-      forgetting.cancel();
+      evictionTimer.cancel();
       await httpServer.close();
       await server.close();
       logger.info('closed');

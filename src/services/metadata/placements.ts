@@ -6,16 +6,16 @@
  * - Updates are compare-and-set, so at most one of two writers that read the same record succeeds.
  * - No group number is allocated twice.
  */
-import { severalText } from '../../item/change.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
 import { init } from '../../protocol/placement.ts';
 import type { State } from '../../protocol/placement.ts';
-import { partitionPrefix, placedAfter, tableIdLength } from '../../storage/placement.ts';
+import { partitionPrefix, configuredGroupsMax, tableIdLength } from '../../storage/placement.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 
 /** A pseudo table ID for internal records. No real table has such an ID. */
-export const ownId = (name: string): string => name.padEnd(tableIdLength, '-');
-const lastNumber = partitionPrefix(ownId('numbers'), '');
-const atOnce = 1_000;
+export const internalTableId = (name: string): string => name.padEnd(tableIdLength, '-');
+const lastNumberKey = partitionPrefix(internalTableId('numbers'), '');
+const pageSize = 1_000;
 
 export interface Placement extends State {
   /** The table's ID. */
@@ -32,8 +32,12 @@ export class Placements {
     this.#prefix = partitionPrefix(id, '');
   }
 
-  async #write(key: string, expected: string | null, value: string | null): Promise<boolean> {
-    return (await this.#items.change(key, severalText({ expected, value, also: [] }))).isDone;
+  async #compareAndSet(
+    key: string,
+    expected: string | null,
+    value: string | null,
+  ): Promise<boolean> {
+    return (await this.#items.change(key, encodeMultiWrite({ expected, value, also: [] }))).isDone;
   }
 
   async find(id: string): Promise<Placement | undefined> {
@@ -42,8 +46,8 @@ export class Placements {
   }
 
   /** Creates the record that requests groups for a table. Does nothing if the record exists. */
-  async begin(id: string, parts: readonly string[]): Promise<void> {
-    await this.#write(this.#prefix + id, null, JSON.stringify({ id, ...init(parts) }));
+  async create(id: string, parts: readonly string[]): Promise<void> {
+    await this.#compareAndSet(this.#prefix + id, null, JSON.stringify({ id, ...init(parts) }));
   }
 
   /**
@@ -60,13 +64,13 @@ export class Placements {
       if (state === undefined) return undefined;
       const after = { ...state, id };
       const value = state.table === 'deleted' ? null : JSON.stringify(after);
-      if (await this.#write(this.#prefix + id, JSON.stringify(before), value)) return after;
+      if (await this.#compareAndSet(this.#prefix + id, JSON.stringify(before), value)) return after;
     }
   }
 
   async all(): Promise<readonly Placement[]> {
     const found: Placement[] = [];
-    const range = { until: `${this.#prefix}\u007f`, isEventual: false, itemsMax: atOnce };
+    const range = { until: `${this.#prefix}\u007f`, isEventual: false, itemsMax: pageSize };
     for (let [from, isCut] = [this.#prefix, true]; isCut;) {
       const page = await this.#items.range({ ...range, from });
       found.push(...page.items.map((text) => JSON.parse(text) as Placement));
@@ -77,15 +81,15 @@ export class Placements {
   }
 
   /**
-   * Allocates `count` consecutive unused group numbers and returns the first. `seen` is the
+   * Allocates `count` consecutive unused group numbers and returns the first. `highestKnown` is the
    * greatest number known to be in use. The stored counter may be lower, because a restore from the
    * archive cuts each group by the clock of its own leader.
    */
-  async numbers(count: number, seen = placedAfter): Promise<number> {
+  async allocateNumbers(count: number, highestKnown = configuredGroupsMax): Promise<number> {
     for (;;) {
-      const text = await this.#items.get(lastNumber, false);
-      const last = Math.max(seen, Number(text ?? placedAfter));
-      if (await this.#write(lastNumber, text, `${last + count}`)) return last + 1;
+      const text = await this.#items.get(lastNumberKey, false);
+      const last = Math.max(highestKnown, Number(text ?? configuredGroupsMax));
+      if (await this.#compareAndSet(lastNumberKey, text, `${last + count}`)) return last + 1;
     }
   }
 }

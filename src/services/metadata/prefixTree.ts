@@ -10,11 +10,11 @@
 export type Leaf = number;
 export const noLeaf: Leaf = -1;
 
-const headBytes = 4;
+const headerBytes = 4;
 /** The record offset of a leaf that is on the free list. */
-const nowhere = 0xffff_ffff;
-const firstNodes = 64;
-const firstBytes = 4_096;
+const noOffset = 0xffff_ffff;
+const initialNodes = 64;
+const initialBytes = 4_096;
 /** Child references to leaves are negative, and those to internal nodes are not. */
 const asChild = (leaf: Leaf): number => ~leaf;
 
@@ -23,7 +23,7 @@ const bitOf = (key: Buffer, bit: number): number => {
   return at < key.length ? (key[at]! >>> (7 - (bit & 7))) & 1 : 0;
 };
 
-const grown = (old: Uint32Array): Uint32Array<ArrayBuffer> => {
+const grow = (old: Uint32Array): Uint32Array<ArrayBuffer> => {
   const next = new Uint32Array(Math.ceil(1.5 * old.length));
   next.set(old);
   return next;
@@ -34,20 +34,20 @@ export class PrefixTree {
    * Per internal node: the first bit in which its keys differ, and its children for the bit values
    * 0 and 1.
    */
-  #bits = new Uint32Array(firstNodes);
-  #children = new Int32Array(2 * firstNodes);
+  #bits = new Uint32Array(initialNodes);
+  #children = new Int32Array(2 * initialNodes);
   /** Per leaf: the offset of its record. */
-  #at = new Uint32Array(firstNodes);
+  #offsets = new Uint32Array(initialNodes);
   readonly #freeNodes: number[] = [];
   readonly #freeLeaves: number[] = [];
   #nodes = 0;
   #leaves = 0;
   #root: number | undefined;
   /** Each record holds the key length, the value length, the key and the value. */
-  #records = Buffer.alloc(firstBytes);
+  #records = Buffer.alloc(initialBytes);
   #recordsEnd = 0;
   /** Bytes of records that were deleted or replaced. */
-  #leftBytes = 0;
+  #garbageBytes = 0;
 
   get size(): number {
     return this.#leaves - this.#freeLeaves.length;
@@ -56,26 +56,29 @@ export class PrefixTree {
   /** Memory in use, including spare capacity. */
   get bytes(): number {
     const { byteLength } = this.#children;
-    return this.#bits.byteLength + byteLength + this.#at.byteLength + this.#records.length;
+    return this.#bits.byteLength + byteLength + this.#offsets.byteLength + this.#records.length;
   }
 
   /** Returns a view rather than a copy, which is valid until the tree changes. */
   key(leaf: Leaf): Buffer {
-    const at = this.#at[leaf]!;
-    return this.#records.subarray(at + headBytes, at + headBytes + this.#records.readUInt16LE(at));
+    const at = this.#offsets[leaf]!;
+    return this.#records.subarray(
+      at + headerBytes,
+      at + headerBytes + this.#records.readUInt16LE(at),
+    );
   }
 
   /** Whether the leaf's key and `key` agree in their first `bytes` bytes. */
-  beginsAs(leaf: Leaf, key: Buffer, bytes: number): boolean {
-    const from = this.#at[leaf]! + headBytes;
+  sharesPrefix(leaf: Leaf, key: Buffer, bytes: number): boolean {
+    const from = this.#offsets[leaf]! + headerBytes;
     for (let i = 0; i < bytes; i += 1) if (this.#records[from + i] !== key[i]) return false;
     return true;
   }
 
   /** Returns a view rather than a copy, which is valid until the tree changes. */
   value(leaf: Leaf): Buffer {
-    const at = this.#at[leaf]!;
-    const from = at + headBytes + this.#records.readUInt16LE(at);
+    const at = this.#offsets[leaf]!;
+    const from = at + headerBytes + this.#records.readUInt16LE(at);
     return this.#records.subarray(from, from + this.#records.readUInt16LE(at + 2));
   }
 
@@ -84,52 +87,52 @@ export class PrefixTree {
    * zeros.
    */
   set(key: Buffer, value: Uint8Array): void {
-    const near = this.#near(key);
-    if (near === noLeaf) {
+    const candidate = this.#descend(key);
+    if (candidate === noLeaf) {
       this.#root = asChild(this.#newLeaf(key, value));
       return;
     }
-    const bit = this.#difference(near, key);
-    if (bit < 0) return this.#replace(near, key, value);
-    let [above, child] = [-1, this.#root!];
+    const bit = this.#firstDifferingBit(candidate, key);
+    if (bit < 0) return this.#replace(candidate, key, value);
+    let [parent, child] = [-1, this.#root!];
     while (child >= 0 && this.#bits[child]! < bit) {
-      above = child;
-      child = this.#below(child, key);
+      parent = child;
+      child = this.#childFor(child, key);
     }
     const side = bitOf(key, bit);
     const node = this.#newNode(bit);
     this.#children[2 * node + side] = asChild(this.#newLeaf(key, value));
     this.#children[2 * node + 1 - side] = child;
-    this.#hang(above, key, node);
+    this.#attach(parent, key, node);
   }
 
   delete(key: Buffer): boolean {
-    const leaf = this.#near(key);
-    if (leaf === noLeaf || this.#difference(leaf, key) >= 0) return false;
-    let [above, node, child] = [-1, -1, this.#root!];
+    const leaf = this.#descend(key);
+    if (leaf === noLeaf || this.#firstDifferingBit(leaf, key) >= 0) return false;
+    let [parent, node, child] = [-1, -1, this.#root!];
     while (child >= 0) {
-      [above, node] = [node, child];
-      child = this.#below(child, key);
+      [parent, node] = [node, child];
+      child = this.#childFor(child, key);
     }
     if (node < 0) this.#root = undefined;
     else {
       const side = bitOf(key, this.#bits[node]!);
-      this.#hang(above, key, this.#children[2 * node + 1 - side]!);
+      this.#attach(parent, key, this.#children[2 * node + 1 - side]!);
       this.#freeNodes.push(node);
     }
-    this.#leave(leaf);
+    this.#freeRecord(leaf);
     this.#freeLeaves.push(leaf);
     return true;
   }
 
   /** The leaf with the greatest key that is at most `key`, or `noLeaf`. */
   floor(key: Buffer): Leaf {
-    return this.#beside(key, 1);
+    return this.#findNearest(key, 1);
   }
 
   /** The leaf with the least key that is at least `key`, or `noLeaf`. */
   ceiling(key: Buffer): Leaf {
-    return this.#beside(key, 0);
+    return this.#findNearest(key, 0);
   }
 
   /**
@@ -141,46 +144,48 @@ export class PrefixTree {
       const key = this.key(leaf);
       if (Buffer.compare(key, until) >= 0) return;
       yield leaf;
-      leaf = this.ceiling(Buffer.concat([key, after]));
+      leaf = this.ceiling(Buffer.concat([key, successorSuffix]));
     }
   }
 
   /** Finds `key` or, if it is absent, its predecessor (`side` 1) or its successor (`side` 0). */
-  #beside(key: Buffer, side: 0 | 1): Leaf {
-    const near = this.#near(key);
-    if (near === noLeaf) return noLeaf;
-    const bit = this.#difference(near, key);
-    if (bit < 0) return near;
+  #findNearest(key: Buffer, side: 0 | 1): Leaf {
+    const candidate = this.#descend(key);
+    if (candidate === noLeaf) return noLeaf;
+    const bit = this.#firstDifferingBit(candidate, key);
+    if (bit < 0) return candidate;
     // The descent stops at a subtree whose keys all first differ from `key` in the same bit, so
     // they are all on one side of it.
-    let [turn, child] = [-1, this.#root!];
+    let [lastBranch, child] = [-1, this.#root!];
     while (child >= 0 && this.#bits[child]! < bit) {
-      if (bitOf(key, this.#bits[child]!) === side) turn = child;
-      child = this.#below(child, key);
+      if (bitOf(key, this.#bits[child]!) === side) lastBranch = child;
+      child = this.#childFor(child, key);
     }
-    if (bitOf(key, bit) === side) return this.#last(child, side);
-    return turn < 0 ? noLeaf : this.#last(this.#children[2 * turn + 1 - side]!, side);
+    if (bitOf(key, bit) === side) return this.#extremeLeaf(child, side);
+    return lastBranch < 0
+      ? noLeaf
+      : this.#extremeLeaf(this.#children[2 * lastBranch + 1 - side]!, side);
   }
 
   /** Follows the bits of `key` down to a leaf. If the key is present, this is its leaf. */
-  #near(key: Buffer): Leaf {
+  #descend(key: Buffer): Leaf {
     let child = this.#root;
     if (child === undefined) return noLeaf;
-    while (child >= 0) child = this.#below(child, key);
+    while (child >= 0) child = this.#childFor(child, key);
     return ~child;
   }
 
-  #below(node: number, key: Buffer): number {
+  #childFor(node: number, key: Buffer): number {
     return this.#children[2 * node + bitOf(key, this.#bits[node]!)]!;
   }
 
   /** The first bit in which the leaf's key differs from `key`, or -1 if they are equal. */
-  #difference(leaf: Leaf, key: Buffer): number {
+  #firstDifferingBit(leaf: Leaf, key: Buffer): number {
     const records = this.#records;
-    const from = this.#at[leaf]! + headBytes;
-    const length = records.readUInt16LE(from - headBytes);
-    const most = Math.max(length, key.length);
-    for (let i = 0; i < most; i += 1) {
+    const from = this.#offsets[leaf]! + headerBytes;
+    const length = records.readUInt16LE(from - headerBytes);
+    const maxLength = Math.max(length, key.length);
+    for (let i = 0; i < maxLength; i += 1) {
       const differing = (i < length ? records[from + i]! : 0) ^ (i < key.length ? key[i]! : 0);
       if (differing !== 0) return 8 * i + Math.clz32(differing) - 24;
     }
@@ -188,20 +193,20 @@ export class PrefixTree {
   }
 
   /** The leaf with the greatest (`side` 1) or least (`side` 0) key in a subtree. */
-  #last(child: number, side: 0 | 1): Leaf {
+  #extremeLeaf(child: number, side: 0 | 1): Leaf {
     while (child >= 0) child = this.#children[2 * child + side]!;
     return ~child;
   }
 
-  #hang(above: number, key: Buffer, child: number): void {
-    if (above < 0) this.#root = child;
-    else this.#children[2 * above + bitOf(key, this.#bits[above]!)] = child;
+  #attach(parent: number, key: Buffer, child: number): void {
+    if (parent < 0) this.#root = child;
+    else this.#children[2 * parent + bitOf(key, this.#bits[parent]!)] = child;
   }
 
   #newNode(bit: number): number {
     const node = this.#freeNodes.pop() ?? this.#nodes++;
     if (node >= this.#bits.length) {
-      this.#bits = grown(this.#bits);
+      this.#bits = grow(this.#bits);
       const children = new Int32Array(2 * this.#bits.length);
       children.set(this.#children);
       this.#children = children;
@@ -213,8 +218,8 @@ export class PrefixTree {
   #newLeaf(key: Buffer, value: Uint8Array): Leaf {
     const at = this.#write(key, value);
     const leaf = this.#freeLeaves.pop() ?? this.#leaves++;
-    if (leaf >= this.#at.length) this.#at = grown(this.#at);
-    this.#at[leaf] = at;
+    if (leaf >= this.#offsets.length) this.#offsets = grow(this.#offsets);
+    this.#offsets[leaf] = at;
     return leaf;
   }
 
@@ -224,50 +229,50 @@ export class PrefixTree {
       old.set(value);
       return;
     }
-    this.#leave(leaf);
-    this.#at[leaf] = this.#write(key, value);
+    this.#freeRecord(leaf);
+    this.#offsets[leaf] = this.#write(key, value);
   }
 
-  #bytesOf(leaf: Leaf): number {
-    const at = this.#at[leaf]!;
-    return headBytes + this.#records.readUInt16LE(at) + this.#records.readUInt16LE(at + 2);
+  #recordBytes(leaf: Leaf): number {
+    const at = this.#offsets[leaf]!;
+    return headerBytes + this.#records.readUInt16LE(at) + this.#records.readUInt16LE(at + 2);
   }
 
-  #leave(leaf: Leaf): void {
-    this.#leftBytes += this.#bytesOf(leaf);
-    this.#at[leaf] = nowhere;
+  #freeRecord(leaf: Leaf): void {
+    this.#garbageBytes += this.#recordBytes(leaf);
+    this.#offsets[leaf] = noOffset;
   }
 
   #write(key: Buffer, value: Uint8Array): number {
-    const bytes = headBytes + key.length + value.length;
-    if (this.#recordsEnd + bytes > this.#records.length) this.#makeRoom(bytes);
+    const bytes = headerBytes + key.length + value.length;
+    if (this.#recordsEnd + bytes > this.#records.length) this.#compact(bytes);
     const at = this.#recordsEnd;
     this.#records.writeUInt16LE(key.length, at);
     this.#records.writeUInt16LE(value.length, at + 2);
-    this.#records.set(key, at + headBytes);
-    this.#records.set(value, at + headBytes + key.length);
+    this.#records.set(key, at + headerBytes);
+    this.#records.set(value, at + headerBytes + key.length);
     this.#recordsEnd += bytes;
     return at;
   }
 
   /** Compacts the live records into a new buffer, which is larger if there was little garbage. */
-  #makeRoom(bytes: number): void {
-    const keptBytes = this.#recordsEnd - this.#leftBytes;
-    const records = Buffer.alloc(Math.max(firstBytes, Math.ceil(1.5 * (keptBytes + bytes))));
+  #compact(bytes: number): void {
+    const liveBytes = this.#recordsEnd - this.#garbageBytes;
+    const records = Buffer.alloc(Math.max(initialBytes, Math.ceil(1.5 * (liveBytes + bytes))));
     let end = 0;
     for (let leaf = 0; leaf < this.#leaves; leaf += 1) {
-      const from = this.#at[leaf]!;
-      if (from === nowhere) continue;
-      const length = this.#bytesOf(leaf);
+      const from = this.#offsets[leaf]!;
+      if (from === noOffset) continue;
+      const length = this.#recordBytes(leaf);
       this.#records.copy(records, end, from, from + length);
-      this.#at[leaf] = end;
+      this.#offsets[leaf] = end;
       end += length;
     }
     this.#records = records;
     this.#recordsEnd = end;
-    this.#leftBytes = 0;
+    this.#garbageBytes = 0;
   }
 }
 
 /** Appended to a key to find its successor. Keys are text, so none ends in a smaller byte. */
-const after = Buffer.from([1]);
+const successorSuffix = Buffer.from([1]);

@@ -8,12 +8,12 @@
  * - A lookup costs the same whether or not the router has cached the route.
  * - No read or write waits for this service.
  */
-import { ByteReader, ByteWriter } from '../../world/bytes.ts';
-import type { Address, Link, Listener, Wire } from '../../world/wire.ts';
+import { ByteReader, ByteWriter } from '../../platform/bytes.ts';
+import type { Address, Link, Listener, Wire } from '../../platform/wire.ts';
 import { readHello } from '../requests/hello.ts';
 import type { Hello } from '../requests/hello.ts';
-import { readNews, writeHeard } from '../requests/routeCodec.ts';
-import type { Heard } from '../requests/routeCodec.ts';
+import { readRouteUpdates, writeRouteUpdateAck } from '../requests/routeCodec.ts';
+import type { RouteUpdateAck } from '../requests/routeCodec.ts';
 import { Routes } from './routes.ts';
 
 interface RouteServerOptions {
@@ -22,67 +22,70 @@ interface RouteServerOptions {
   readonly wire: Wire;
 }
 
-const unheard: Heard = { process: '', last: 0 };
+const nothingReceived: RouteUpdateAck = { process: '', last: 0 };
 
 export class RouteServer {
   readonly routes = new Routes();
-  readonly #o: RouteServerOptions;
-  readonly #heard = new Map<string, Heard>();
+  readonly #options: RouteServerOptions;
+  readonly #lastReceived = new Map<string, RouteUpdateAck>();
   #listener: Listener | undefined;
-  #asked = 0;
-  #news = 0;
+  #lookupCount = 0;
+  #updateCount = 0;
 
-  constructor(o: RouteServerOptions) {
-    this.#o = o;
+  constructor(options: RouteServerOptions) {
+    this.#options = options;
   }
 
   /** The number of route lookups. Routers make one per request. */
   get asked(): number {
-    return this.#asked;
+    return this.#lookupCount;
   }
 
   /** The number of routing updates that nodes have sent. */
   get news(): number {
-    return this.#news;
+    return this.#updateCount;
   }
 
   /** The nodes that have reported which groups they lead. */
   get nodes(): readonly string[] {
-    return [...this.#heard.keys()].sort();
+    return [...this.#lastReceived.keys()].sort();
   }
 
   async start(): Promise<void> {
     const events = {
-      frame: (content: Buffer, link: Link) => this.#greet(readHello(content), link),
+      frame: (content: Buffer, link: Link) => this.#handleHello(readHello(content), link),
       closed: () => undefined,
     };
-    this.#listener = await this.#o.wire.listen(this.#o.address, events);
+    this.#listener = await this.#options.wire.listen(this.#options.address, events);
   }
 
-  #greet({ role, region, from }: Hello, link: Link): void {
+  #handleHello({ role, region, from }: Hello, link: Link): void {
     const { identity } = link;
-    if (region !== this.#o.region) return link.close(`it belongs to region '${region}'`);
-    if (role !== 'peer') return link.heardBy((content) => this.#answer(content, link));
+    if (region !== this.#options.region) return link.close(`it belongs to region '${region}'`);
+    if (role !== 'peer') return link.heardBy((content) => this.#answerLookups(content, link));
     if (identity !== undefined && (identity.role !== 'node' || identity.name !== from))
       return link.close(`it is not ${from}`);
-    link.heardBy((content) => this.#hear(from, content));
-    link.send(writeHeard(new ByteWriter(), this.#heard.get(from) ?? unheard).take());
+    link.heardBy((content) => this.#receiveUpdates(from, content));
+    link.send(
+      writeRouteUpdateAck(new ByteWriter(), this.#lastReceived.get(from) ?? nothingReceived).take(),
+    );
   }
 
-  #hear(node: string, content: Buffer): void {
-    const { head, news } = readNews(new ByteReader(content));
-    if (head.isAll) this.routes.leave(node);
+  #receiveUpdates(node: string, content: Buffer): void {
+    const { head, news } = readRouteUpdates(new ByteReader(content));
+    if (head.isAll) this.routes.clearLeader(node);
     for (const each of news) this.routes.hear(each);
-    this.#news += news.length;
-    this.#heard.set(node, { process: head.process, last: head.last });
+    this.#updateCount += news.length;
+    this.#lastReceived.set(node, { process: head.process, last: head.last });
   }
 
-  #answer(content: Buffer, link: Link): void {
-    const asked = new ByteReader(content);
+  #answerLookups(content: Buffer, link: Link): void {
+    const lookups = new ByteReader(content);
     // A new writer per frame, so that the answers before a malformed lookup cannot leak to another
     // router.
     const answers = new ByteWriter();
-    for (; asked.left > 0; this.#asked += 1) this.routes.answer(asked.blob(), answers);
+    for (; lookups.remaining > 0; this.#lookupCount += 1)
+      this.routes.writeRouteFor(lookups.blob(), answers);
     link.send(answers.take());
   }
 

@@ -8,15 +8,20 @@ import { crc32 } from 'node:zlib';
 import { hear } from '../../protocol/routing.ts';
 import type { Owner } from '../../protocol/split.ts';
 import { tableIdLength } from '../../storage/placement.ts';
-import { ByteReader, ByteWriter } from '../../world/bytes.ts';
-import { checkAsked, nothingKnown, readRest, writeRoute } from '../requests/routeCodec.ts';
-import type { Route, RouteNews } from '../requests/routeCodec.ts';
+import { ByteReader, ByteWriter } from '../../platform/bytes.ts';
+import {
+  checkLookupKey,
+  unknownTableGroup,
+  readRouteDetails,
+  writeRoute,
+} from '../requests/routeCodec.ts';
+import type { Route, RouteUpdate } from '../requests/routeCodec.ts';
 import { noLeaf, PrefixTree } from './prefixTree.ts';
 
 /** Sorts after every key hash. */
-const end = '\u007f';
+const afterAllHashes = '\u007f';
 
-const ownerIn = ({ group, from, until, generation }: Route): Owner => {
+const ownerOfRoute = ({ group, from, until, generation }: Route): Owner => {
   return { group, from, until, generation };
 };
 
@@ -26,9 +31,9 @@ const isNewer = (one: Route, other: Route): boolean =>
 export class Routes {
   readonly #tree = new PrefixTree();
   readonly #writer = new ByteWriter();
-  readonly #rest = new ByteWriter();
+  readonly #scratchWriter = new ByteWriter();
   #digest = 0;
-  #left: ReadonlySet<string> = new Set();
+  #leaderlessKeys: ReadonlySet<string> = new Set();
 
   get partitions(): number {
     return this.#tree.size;
@@ -44,25 +49,25 @@ export class Routes {
   }
 
   /** Applies a routing update, and returns whether it changed the map. */
-  hear({ table, route }: RouteNews): boolean {
-    const known = this.#around(table, route);
+  hear({ table, route }: RouteUpdate): boolean {
+    const known = this.#overlapping(table, route);
     const leaders = new Map<number, Route>();
     for (const each of [...known, route]) {
       const last = leaders.get(each.group);
       if (last === undefined || isNewer(each, last)) leaders.set(each.group, each);
     }
-    const next = hear(known.map(ownerIn), ownerIn(route)).map((owner): Route => {
+    const next = hear(known.map(ownerOfRoute), ownerOfRoute(route)).map((owner): Route => {
       const { leader, epoch, round } = leaders.get(owner.group)!;
       return { ...owner, leader, epoch, round };
     });
-    const begins = new Set(next.map(({ from }) => from));
-    const gone = known.filter(({ from }) => !begins.has(from));
-    for (const { from } of gone) this.#remove(Buffer.from(table + from));
-    return next.map((each) => this.#set(table, each)).includes(true) || gone.length > 0;
+    const startHashes = new Set(next.map(({ from }) => from));
+    const obsolete = known.filter(({ from }) => !startHashes.has(from));
+    for (const { from } of obsolete) this.#remove(Buffer.from(table + from));
+    return next.map((each) => this.#set(table, each)).includes(true) || obsolete.length > 0;
   }
 
   /** Marks the routes that a node led as leaderless, until a node reports that it leads them. */
-  leave(node: string): void {
+  clearLeader(node: string): void {
     for (const news of [...this.all()]) {
       const { table, route } = news;
       if (route.leader === node) this.#set(table, { ...route, leader: '' });
@@ -73,55 +78,55 @@ export class Routes {
    * Drops the routes that were leaderless at both this call and the previous one, since their table
    * was presumably deleted. If such a group does get a leader, the leader reports the route again.
    */
-  forgetLeft(): void {
-    const left = [...this.all()].flatMap(({ table, route: { from, leader } }) =>
+  evictLeaderless(): void {
+    const leaderless = [...this.all()].flatMap(({ table, route: { from, leader } }) =>
       leader === '' ? table + from : [],
     );
-    const before = this.#left;
-    this.#left = new Set(left.filter((key) => !before.has(key)));
-    for (const key of left) if (before.has(key)) this.#remove(Buffer.from(key));
+    const before = this.#leaderlessKeys;
+    this.#leaderlessKeys = new Set(leaderless.filter((key) => !before.has(key)));
+    for (const key of leaderless) if (before.has(key)) this.#remove(Buffer.from(key));
   }
 
-  *all(): Generator<RouteNews> {
-    yield* this.#between('', end);
+  *all(): Generator<RouteUpdate> {
+    yield* this.#between('', afterAllHashes);
   }
 
   /**
    * Writes the route for `key` (a table ID followed by a key hash), or a marker if the table is
    * unknown.
    */
-  answer(key: Buffer, to: ByteWriter): void {
-    checkAsked(key, tableIdLength);
+  writeRouteFor(key: Buffer, to: ByteWriter): void {
+    checkLookupKey(key, tableIdLength);
     const leaf = this.#tree.floor(key);
-    const isOfTable = leaf !== noLeaf && this.#tree.beginsAs(leaf, key, tableIdLength);
-    if (isOfTable) to.raw(this.#tree.value(leaf));
-    else to.count(nothingKnown);
+    const isSameTable = leaf !== noLeaf && this.#tree.sharesPrefix(leaf, key, tableIdLength);
+    if (isSameTable) to.raw(this.#tree.value(leaf));
+    else to.count(unknownTableGroup);
   }
 
   /** The routes that overlap the range, including the last one that starts at or before it. */
-  #around(table: string, { from, until }: Owner): readonly Route[] {
+  #overlapping(table: string, { from, until }: Owner): readonly Route[] {
     const before = this.#tree.floor(Buffer.from(table + from));
-    const isOfTable = before !== noLeaf && this.#tree.key(before).toString().startsWith(table);
-    const first = isOfTable ? this.#tree.key(before).toString() : table + from;
-    return [...this.#between(first, table + (until ?? end))].map(({ route }) => route);
+    const isSameTable = before !== noLeaf && this.#tree.key(before).toString().startsWith(table);
+    const first = isSameTable ? this.#tree.key(before).toString() : table + from;
+    return [...this.#between(first, table + (until ?? afterAllHashes))].map(({ route }) => route);
   }
 
-  *#between(from: string, until: string): Generator<RouteNews> {
+  *#between(from: string, until: string): Generator<RouteUpdate> {
     for (const leaf of this.#tree.range(Buffer.from(from), Buffer.from(until))) {
       const bytes = new ByteReader(this.#tree.value(leaf));
       const [group, generation] = [bytes.count(), bytes.count()];
-      const route = readRest(new ByteReader(bytes.blob()), group, generation);
+      const route = readRouteDetails(new ByteReader(bytes.blob()), group, generation);
       yield { table: this.#tree.key(leaf).toString('latin1', 0, tableIdLength), route };
     }
   }
 
   #set(table: string, route: Route): boolean {
-    writeRoute(this.#writer, this.#rest, route);
+    writeRoute(this.#writer, this.#scratchWriter, route);
     const [key, value] = [Buffer.from(table + route.from), this.#writer.take()];
     const leaf = this.#tree.floor(key);
-    const isThere = leaf !== noLeaf && this.#tree.key(leaf).equals(key);
-    if (isThere && this.#tree.value(leaf).equals(value)) return false;
-    if (isThere) this.#digest ^= crc32(this.#tree.value(leaf), crc32(key));
+    const exists = leaf !== noLeaf && this.#tree.key(leaf).equals(key);
+    if (exists && this.#tree.value(leaf).equals(value)) return false;
+    if (exists) this.#digest ^= crc32(this.#tree.value(leaf), crc32(key));
     this.#digest ^= crc32(value, crc32(key));
     this.#tree.set(key, value);
     return true;

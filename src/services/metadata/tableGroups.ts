@@ -6,8 +6,8 @@
  * as long as the table exists.
  */
 import { deleteTable } from '../../protocol/placement.ts';
-import { evenParts } from '../../storage/placement.ts';
-import type { Part } from '../../storage/placement.ts';
+import { evenBoundaries } from '../../storage/placement.ts';
+import type { TablePartition } from '../../storage/placement.ts';
 import { OutcomeUnknown } from '../requests/client.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
 import { Metadata } from './metadata.ts';
@@ -28,61 +28,63 @@ const ledgerId = 'ledger';
 const ledgerGroups = 2;
 
 export class TableGroups {
-  readonly #o: TableGroupsOptions;
+  readonly #options: TableGroupsOptions;
   readonly #metadata: Metadata;
 
-  constructor(items: ItemClient, o: TableGroupsOptions) {
-    this.#o = o;
+  constructor(items: ItemClient, options: TableGroupsOptions) {
+    this.#options = options;
     this.#metadata = new Metadata(items);
   }
 
   /** Whether the metadata group exists. If it does not, this requests its creation. */
   async isReady(): Promise<boolean> {
     if (await this.#metadata.find()) return true;
-    await this.#metadata.begin().catch((error: unknown) => {
+    await this.#metadata.requestCreation().catch((error: unknown) => {
       // Many endpoints try this at once and the next caller checks again, so an unknown outcome
       // need not fail a client's request.
       if (!(error instanceof OutcomeUnknown)) throw error;
     });
-    this.#o.wake();
+    this.#options.wake();
     return false;
   }
 
   /** The initial partitions of a new table, whose groups are not assigned yet. */
-  partsFor(throughput: { readonly read: number; readonly write: number } | undefined): Part[] {
+  partsFor(
+    throughput: { readonly read: number; readonly write: number } | undefined,
+  ): TablePartition[] {
     const { read = 0, write = 0 } = throughput ?? {};
     const wanted = Math.ceil(read / readMax + write / writeMax);
-    const count = throughput === undefined ? this.#o.onDemand : Math.min(groupsMax, wanted);
-    return evenParts(Math.max(1, count)).map((from) => ({ from, group: 0 }));
+    const count = throughput === undefined ? this.#options.onDemand : Math.min(groupsMax, wanted);
+    return evenBoundaries(Math.max(1, count)).map((from) => ({ from, group: 0 }));
   }
 
   /**
    * Requests groups for the partitions. Returns the partitions with their group numbers, or
-   * undefined while the groups are being created. `isGone` checks whether the table has been
+   * undefined while the groups are being created. `isTableDeleted` checks whether the table has been
    * deleted.
    */
-  async made(
+  async ensureGroups(
     id: string,
-    parts: readonly Part[],
-    isGone: () => Promise<boolean>,
-  ): Promise<readonly Part[] | undefined> {
+    parts: readonly TablePartition[],
+    isTableDeleted: () => Promise<boolean>,
+  ): Promise<readonly TablePartition[] | undefined> {
     const { placements } = this.#metadata;
     const record = await placements.find(id);
     if (record === undefined) {
-      await placements.begin(
+      await placements.create(
         id,
         parts.map(({ from }) => from),
       );
       // A delayed caller also finds no record if the table was deleted meanwhile, and must undo its
       // request.
-      if (await isGone()) await this.drop(id);
-      this.#o.wake();
+      if (await isTableDeleted()) await this.drop(id);
+      this.#options.wake();
     }
     if (record?.table !== 'active') return undefined;
-    const made = record.groups.filter(({ phase }) => phase === 'made');
+    const ensureGroups = record.groups.filter(({ phase }) => phase === 'made');
     return parts.map(({ from }) => ({
       from,
-      group: made.find((group) => group.from === from)!.number,
+      group: ensureGroups.find((group) => group.from === from)!.number,
     }));
   }
 
@@ -90,15 +92,15 @@ export class TableGroups {
    * The groups of the transaction ledger, or undefined if they do not exist yet. If `isNeeded`,
    * this requests their creation.
    */
-  async ledger(isNeeded: boolean): Promise<readonly number[] | undefined> {
+  async ledgerGroupNumbers(isNeeded: boolean): Promise<readonly number[] | undefined> {
     if (!(await this.#metadata.find())) return undefined;
     const { placements } = this.#metadata;
     const record = await placements.find(ledgerId);
     if (record?.table === 'active')
       return record.groups.flatMap(({ phase, number }) => (phase === 'made' ? number : []));
     if (record !== undefined || !isNeeded) return undefined;
-    await placements.begin(ledgerId, evenParts(ledgerGroups));
-    this.#o.wake();
+    await placements.create(ledgerId, evenBoundaries(ledgerGroups));
+    this.#options.wake();
     return undefined;
   }
 
@@ -107,7 +109,7 @@ export class TableGroups {
    */
   async drop(id: string): Promise<boolean> {
     const { placements } = this.#metadata;
-    if ((await placements.change(id, deleteTable)) !== undefined) this.#o.wake();
+    if ((await placements.change(id, deleteTable)) !== undefined) this.#options.wake();
     return (await placements.find(id)) === undefined;
   }
 }

@@ -4,32 +4,32 @@
  *
  * Invariant: an update preserves concurrent changes to the record by other writers.
  */
-import { severalText } from '../../item/change.ts';
-import { readStored, storedText } from '../../item/storedText.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
+import { decodeStoredItem, encodeStoredItem } from '../../item/storedText.ts';
 import { learn } from '../../protocol/split.ts';
 import type { Owners, Range } from '../../protocol/split.ts';
 import { partitionPrefix } from '../../storage/placement.ts';
-import type { Part } from '../../storage/placement.ts';
+import type { TablePartition } from '../../storage/placement.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
-import { ownersOf } from '../requests/placedTables.ts';
+import { ownersOf } from '../requests/routeCache.ts';
 import { tablesId } from './metadata.ts';
 
-export interface PlacedRecord {
+export interface TableRoutingRecord {
   readonly id: string;
   readonly name: string;
   readonly status: string;
-  readonly parts?: readonly Part[];
+  readonly parts?: readonly TablePartition[];
   readonly owners?: Owners;
   /** The table's global secondary indexes. */
   readonly global?: readonly { readonly id: string; readonly name: string }[];
 }
 
 const prefix = partitionPrefix(tablesId, '');
-const atOnce = 100;
+const pageSize = 100;
 
 /** Parses a table record from the text of the item that stores it. */
-export const tableIn = <T extends PlacedRecord>(text: string): T =>
-  JSON.parse((readStored(text).get('table')?.value as string | undefined) ?? 'null') as T;
+export const parseTableRecord = <T extends TableRoutingRecord>(text: string): T =>
+  JSON.parse((decodeStoredItem(text).get('table')?.value as string | undefined) ?? 'null') as T;
 
 export class TableRecords {
   readonly #items: ItemClient;
@@ -39,17 +39,17 @@ export class TableRecords {
     this.#items = items;
   }
 
-  async find(name: string): Promise<PlacedRecord | undefined> {
+  async find(name: string): Promise<TableRoutingRecord | undefined> {
     const text = await this.#items.get(prefix + name, false);
-    return text === null ? undefined : tableIn(text);
+    return text === null ? undefined : parseTableRecord(text);
   }
 
-  async all(): Promise<readonly PlacedRecord[]> {
-    const found: PlacedRecord[] = [];
-    const range = { until: `${prefix}\u007f`, isEventual: false, itemsMax: atOnce };
+  async all(): Promise<readonly TableRoutingRecord[]> {
+    const found: TableRoutingRecord[] = [];
+    const range = { until: `${prefix}\u007f`, isEventual: false, itemsMax: pageSize };
     for (let [from, isCut] = [prefix, true]; isCut;) {
       const page = await this.#items.range({ ...range, from });
-      found.push(...page.items.map((text) => tableIn(text)));
+      found.push(...page.items.map((text) => parseTableRecord(text)));
       from = `${prefix}${found.at(-1)?.name ?? ''}\u0000`;
       isCut = page.isCut;
     }
@@ -60,15 +60,15 @@ export class TableRecords {
    * Saves a group's new key range in the table record, for endpoints that have not yet contacted
    * the group.
    */
-  async learn(name: string, range: Range): Promise<void> {
+  async recordRange(name: string, range: Range): Promise<void> {
     for (;;) {
       const text = await this.#items.get(prefix + name, false);
-      const record = text === null ? undefined : tableIn(text);
+      const record = text === null ? undefined : parseTableRecord(text);
       if (text === null || record?.id !== range.table || record.parts === undefined) return;
       const owners = learn(record.owners ?? ownersOf(record.parts), range);
       const table = { type: 'S', value: JSON.stringify({ ...record, owners }) } as const;
-      const value = storedText(new Map([...readStored(text), ['table', table]]));
-      const change = severalText({ expected: text, value, also: [] });
+      const value = encodeStoredItem(new Map([...decodeStoredItem(text), ['table', table]]));
+      const change = encodeMultiWrite({ expected: text, value, also: [] });
       if ((await this.#items.change(prefix + name, change)).isDone) return;
     }
   }

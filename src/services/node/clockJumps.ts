@@ -14,14 +14,14 @@
  * Two clocks with millisecond resolution, read one after the other, may appear to differ by this
  * much.
  */
-const readMs = 4;
+const readErrorMs = 4;
 /**
  * A reading is unreliable if the process was paused in the middle of it, so it is tried up to this
  * many times.
  */
 const readingsMax = 8;
 
-export interface ClockJumpsOptions {
+export interface ClockJumpDetectorOptions {
   readonly nowMs: () => number;
   readonly wallMs: () => number;
   readonly leaseMs: number;
@@ -35,18 +35,18 @@ interface Reading {
   readonly aheadMs: number;
 }
 
-export class ClockJumps {
-  readonly #o: ClockJumpsOptions;
-  #last: Reading;
+export class ClockJumpDetector {
+  readonly #options: ClockJumpDetectorOptions;
+  #baseline: Reading;
   #skippedMs = 0;
 
-  constructor(o: ClockJumpsOptions) {
-    this.#o = o;
-    this.#last = this.#read();
+  constructor(options: ClockJumpDetectorOptions) {
+    this.#options = options;
+    this.#baseline = this.#read();
   }
 
   #read(): Reading {
-    const { nowMs, wallMs } = this.#o;
+    const { nowMs, wallMs } = this.#options;
     let before = nowMs();
     for (let readings = 1; ; readings += 1) {
       const wall = wallMs();
@@ -59,15 +59,15 @@ export class ClockJumps {
   }
 
   /** Returns whether the clocks have jumped relative to each other since the last check. */
-  look(): boolean {
+  detectJump(): boolean {
     const reading = this.#read();
-    const jumpMs = reading.aheadMs - this.#last.aheadMs;
-    const { leaseMs, driftMs } = this.#o;
+    const jumpMs = reading.aheadMs - this.#baseline.aheadMs;
+    const { leaseMs, driftMs } = this.#options;
     // The limit is half the drift, because one lease may span two measurement periods.
-    const jumped = Math.abs(jumpMs) > Math.max(readMs, driftMs / 2);
+    const jumped = Math.abs(jumpMs) > Math.max(readErrorMs, driftMs / 2);
     if (jumped) this.#skippedMs += Math.max(0, jumpMs);
     // Renew the baseline once per lease, so that gradual drift does not add up to a jump.
-    if (jumped || reading.nowMs >= this.#last.nowMs + leaseMs) this.#last = reading;
+    if (jumped || reading.nowMs >= this.#baseline.nowMs + leaseMs) this.#baseline = reading;
     return jumped;
   }
 
@@ -77,7 +77,7 @@ export class ClockJumps {
   }
 
   /** Monotonic time plus the time that it has missed. Requests expire by this clock. */
-  get passedMs(): number {
-    return this.#o.nowMs() + this.#skippedMs;
+  get elapsedMs(): number {
+    return this.#options.nowMs() + this.#skippedMs;
   }
 }

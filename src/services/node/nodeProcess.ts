@@ -13,32 +13,32 @@ import type { WatchedStore } from '../../storage/archive/watchedStore.ts';
 import { StoreStopped } from '../../storage/items/storeFailure.ts';
 import { markDamaged } from '../../storage/items/setAside.ts';
 import { LogStopped } from '../../storage/log/log.ts';
-import { realClock, wallMs } from '../../world/clock.ts';
-import { realDisk } from '../../world/disk.ts';
-import type { Disk } from '../../world/disk.ts';
-import { freeSpace } from '../../world/freeSpace.ts';
-import { memoryDisk } from '../../world/memoryDisk.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import { securedWire } from '../../world/wire.ts';
-import type { Wire } from '../../world/wire.ts';
+import { realClock, wallMs } from '../../platform/clock.ts';
+import { realDisk } from '../../platform/disk.ts';
+import type { Disk } from '../../platform/disk.ts';
+import { freeSpace } from '../../platform/freeSpace.ts';
+import { memoryDisk } from '../../platform/memoryDisk.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { securedWire } from '../../platform/wire.ts';
+import type { Wire } from '../../platform/wire.ts';
 import { archiveStore } from './archiving/archiveStore.ts';
-import { AsideStores } from './asideStores.ts';
-import { DiskFailed, endOf, ItemsSetAside } from './disk/diskFailed.ts';
-import { FolderBehind } from './disk/otherLogs.ts';
-import { dateAt } from '../region/fetchPage.ts';
+import { DamagedStoreCleaner } from './damagedStoreCleaner.ts';
+import { DiskFailed, toExitError, ItemsSetAside } from './disk/diskFailed.ts';
+import { FolderBehind } from './disk/peerLogTracker.ts';
+import { fetchServerTime } from '../region/fetchPage.ts';
 import { startHttpServer } from '../region/httpServer.ts';
-import { nodeStatuses, placedIn } from './status/nodeStatus.ts';
+import { fetchNodeStatuses, runtimeGroupsOf } from './status/nodeStatus.ts';
 import { nodePages } from './status/nodePages.ts';
-import { Notices } from './status/notices.ts';
+import { NodeEventLogger } from './status/nodeEventLogger.ts';
 import { BadConfig } from '../region/regionConfig.ts';
-import { certificateLeftMs } from '../region/certificates.ts';
+import { certificateLeftMs } from '../region/certificateHealth.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { portsFree } from '../region/portsFree.ts';
-import type { Wanted } from '../region/portsFree.ts';
-import { regionTime } from '../requests/regionTime.ts';
-import { Rejoining } from './status/rejoining.ts';
-import { RouteNews } from './routeNews.ts';
-import type { RouteNewsOptions } from './routeNews.ts';
+import { checkPortsFree } from '../region/portCheck.ts';
+import type { RequiredAddress } from '../region/portCheck.ts';
+import { createRegionClock } from '../requests/regionTime.ts';
+import { RejoinMonitor } from './status/rejoinMonitor.ts';
+import { RoutePublisher } from './routePublisher.ts';
+import type { RoutePublisherOptions } from './routePublisher.ts';
 import { StorageNode } from './storageNode.ts';
 import type { StorageNodeOptions } from './storageNodeOptions.ts';
 
@@ -62,7 +62,7 @@ export interface NodeProcess {
   close(): Promise<void>;
 }
 
-interface Kept {
+interface NodeResources {
   readonly folder: string;
   readonly itemsFolder: string;
   readonly disk: Disk;
@@ -71,16 +71,26 @@ interface Kept {
 }
 
 /** How a running node reports that it must stop or restart. */
-interface Ends {
+interface RunCallbacks {
   readonly fail: (error: Error) => void;
   readonly restart: (why: string) => void;
 }
 
-function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () => Promise<number> {
-  const own = region.nodes.find(({ id }) => id === node)?.http;
-  const ask = regionTime({ region, own, clock: realClock, dateOf: (at) => dateAt(at, { keys }) });
+function createNodeRegionClock({
+  region,
+  node,
+  keys,
+  logger,
+}: NodeProcessOptions): () => Promise<number> {
+  const ownAddress = region.nodes.find(({ id }) => id === node)?.http;
+  const fetchTime = createRegionClock({
+    region,
+    own: ownAddress,
+    clock: realClock,
+    fetchTime: (at) => fetchServerTime(at, { keys }),
+  });
   return () =>
-    ask().catch((err: unknown) => {
+    fetchTime().catch((err: unknown) => {
       logger.warn({ err }, 'cannot remove archived data older than backupDays; will retry');
       throw err;
     });
@@ -88,11 +98,11 @@ function regionTimeOf({ region, node, keys, logger }: NodeProcessOptions): () =>
 
 /** Starts the node on the real network and clock, and logs its events. */
 function startStorage(
-  o: NodeProcessOptions,
-  { folder, itemsFolder, disk, store, wire }: Kept,
-  { fail, restart }: Ends,
+  options: NodeProcessOptions,
+  { folder, itemsFolder, disk, store, wire }: NodeResources,
+  { fail, restart }: RunCallbacks,
 ): Promise<StorageNode> {
-  const { region, node, fresh, logger, trace } = o;
+  const { region, node, fresh, logger, trace } = options;
   return StorageNode.start({
     region,
     node,
@@ -103,15 +113,17 @@ function startStorage(
     clock: realClock,
     wallMs,
     restart,
-    jumped: () => logger.warn(clocksDiffer),
+    jumped: () => logger.warn(clockJumpMessage),
     stopped: (error) => {
       logger.error({ err: error }, 'fatal error; the node is stopping');
-      const isDisk = [LogStopped, StoreStopped, FolderBehind].some((kind) => error instanceof kind);
-      const end = isDisk ? endOf(folder, error) : error;
-      if (!(end instanceof ItemsSetAside)) return fail(end);
+      const isDiskError = [LogStopped, StoreStopped, FolderBehind].some(
+        (kind) => error instanceof kind,
+      );
+      const exitError = isDiskError ? toExitError(folder, error) : error;
+      if (!(exitError instanceof ItemsSetAside)) return fail(exitError);
       // If even the damage marker cannot be written, the disk itself has failed.
       markDamaged(disk).then(
-        () => fail(end),
+        () => fail(exitError),
         () => fail(new DiskFailed(folder, error)),
       );
     },
@@ -122,29 +134,29 @@ function startStorage(
     ...(store !== undefined && {
       archive: {
         to: new Archive(store),
-        failing: told(logger),
+        failing: archiveFailureLogger(logger),
         stalled: () => store.stalled,
-        regionMs: regionTimeOf(o),
+        regionMs: createNodeRegionClock(options),
       },
     }),
   });
 }
 
-export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
+export async function startNode(options: NodeProcessOptions): Promise<NodeProcess> {
   let fail: (error: Error) => void = () => undefined;
   const failed = new Promise<Error>((done) => (fail = done));
   let isClosed = false;
   let restarting: Promise<void> | undefined;
   const reopen = async (): Promise<void> => {
     await run.close();
-    if (!isClosed) run = await startRun({ ...o, fresh: false }, { fail, restart });
+    if (!isClosed) run = await startRun({ ...options, fresh: false }, { fail, restart });
   };
   const restart = (why: string): void => {
     if (isClosed || restarting !== undefined) return;
-    o.logger.info({ why }, 'restarting the node');
+    options.logger.info({ why }, 'restarting the node');
     restarting = reopen().then(() => (restarting = undefined), fail);
   };
-  let run = await startRun(o, { fail, restart });
+  let run = await startRun(options, { fail, restart });
   return {
     get node() {
       return run.node;
@@ -154,67 +166,90 @@ export async function startNode(o: NodeProcessOptions): Promise<NodeProcess> {
       isClosed = true;
       await restarting;
       await run.close();
-      o.logger.info({ node: o.node }, 'closed');
+      options.logger.info({ node: options.node }, 'closed');
     },
   };
 }
 
 /** Starts one run of the node, which lasts until it is closed or restarted. */
-async function startRun(o: NodeProcessOptions, ends: Ends): Promise<Omit<NodeProcess, 'failed'>> {
-  const { region, logger, keys } = o;
+async function startRun(
+  options: NodeProcessOptions,
+  callbacks: RunCallbacks,
+): Promise<Omit<NodeProcess, 'failed'>> {
+  const { region, logger, keys } = options;
   const wire = securedWire(keys);
-  requireNode(o);
-  const folder = join(o.folder, o.node);
+  requireNode(options);
+  const folder = join(options.folder, options.node);
   const itemsFolder = join(folder, 'items');
-  await portsFree(listening(o), 'Stop the process that uses the port, or change the config.');
+  await checkPortsFree(
+    requiredPorts(options),
+    'Stop the process that uses the port, or change the config.',
+  );
   const disk = region.inMemory ? memoryDisk() : await realDisk(folder);
   const store = region.archive && watchedStore(await archiveStore(region.archive), realClock);
-  const node = await startStorage(o, { folder, itemsFolder, disk, store, wire }, ends);
+  const node = await startStorage(options, { folder, itemsFolder, disk, store, wire }, callbacks);
   const opened: { close(): unknown }[] = [node];
   const close = async (): Promise<void> => {
     for (const each of opened.splice(0).reverse()) await each.close();
   };
   try {
     const { replicas } = node;
-    const connected = () => node.answeringPeers;
-    const about = { region, node: o.node, replicas, wire, clock: realClock };
-    const placed = async () => placedIn(region, await nodeStatuses(region, keys));
-    const rejoining = new Rejoining({ ...about, connected, placed });
-    opened.push(rejoining);
-    const isWhole = () => rejoining.lacking.size === 0 && node.damagedGroups.length === 0;
-    const asides = { disk, folder: itemsFolder, clock: realClock, logger, isWhole };
-    opened.push(await AsideStores.watch(asides));
-    const notices = new Notices(node, realClock, logger);
-    opened.push(notices, ...routeNewsOf(o, replicas));
+    const connected = () => node.responsivePeers;
+    const common = { region, node: options.node, replicas, wire, clock: realClock };
+    const fetchRuntimeGroups = async () =>
+      runtimeGroupsOf(region, await fetchNodeStatuses(region, keys));
+    const rejoinMonitor = new RejoinMonitor({ ...common, connected, fetchRuntimeGroups });
+    opened.push(rejoinMonitor);
+    const isRebuilt = () => rejoinMonitor.lacking.size === 0 && node.damagedGroups.length === 0;
+    const cleanerOptions = {
+      disk,
+      folder: itemsFolder,
+      clock: realClock,
+      logger,
+      isRebuilt,
+    };
+    opened.push(await DamagedStoreCleaner.watch(cleanerOptions));
+    const notices = new NodeEventLogger(node, realClock, logger);
+    opened.push(notices, ...startRoutePublishers(options, replicas));
     const space = region.inMemory ? undefined : () => freeSpace(folder);
-    const around = {
+    const healthContext = {
       others: region.nodes.length - 1,
       get lacking() {
-        return rejoining.lacking;
+        return rejoinMonitor.lacking;
       },
       certificateLeftMs: () => certificateLeftMs(keys),
       unusableKeys: () => keys?.unusable,
     };
-    const pages = nodePages(node, around, { space, notices });
+    const pages = nodePages(node, healthContext, { space, notices });
     opened.push(await startHttpServer(node.entry.http, pages, keys));
   } catch (error) {
     await close();
     throw error;
   }
-  logger.info({ node: o.node, address: node.entry.address, groups: node.replicas.size }, 'ready');
+  logger.info(
+    { node: options.node, address: node.entry.address, groups: node.replicas.size },
+    'ready',
+  );
   return { node, close };
 }
 
 /** Starts publishing this node's routes, if the region has a metadata service. */
-function routeNewsOf(
+function startRoutePublishers(
   { region, node, keys }: NodeProcessOptions,
-  replicas: RouteNewsOptions['replicas'],
-): readonly RouteNews[] {
+  replicas: RoutePublisherOptions['replicas'],
+): readonly RoutePublisher[] {
   const instances = (region.metadata ?? []).map(({ address }) => address);
   if (instances.length === 0) return [];
   const wire = securedWire(keys, 'metadata');
   return [
-    new RouteNews({ instances, region: region.region, node, replicas, wire, clock: realClock }),
+    new RoutePublisher({
+      instances,
+      region: region.region,
+      node,
+      replicas,
+      wire,
+      clock: realClock,
+    }),
   ];
 }
 
@@ -224,11 +259,11 @@ function requireNode({ region, node }: NodeProcessOptions): void {
   throw new BadConfig(`${node} is not one of the region's nodes: ${ids.join(', ')}`);
 }
 
-const clocksDiffer =
+const clockJumpMessage =
   'clock jump detected: this machine was suspended or its time was changed. Giving ' +
   'up leadership, because other nodes may have taken over';
 
-function listening({ region, node }: NodeProcessOptions): Wanted[] {
+function requiredPorts({ region, node }: NodeProcessOptions): RequiredAddress[] {
   const entry = region.nodes.find(({ id }) => id === node);
   return [entry?.address ?? [], entry?.http ?? []].flat().map((address) => {
     return { whose: node, address };
@@ -236,7 +271,7 @@ function listening({ region, node }: NodeProcessOptions): Wanted[] {
 }
 
 /** Logs once when archiving starts failing, and once when it recovers. */
-function told(logger: Logger): (error: Error | undefined) => void {
+function archiveFailureLogger(logger: Logger): (error: Error | undefined) => void {
   return (err) => {
     if (err === undefined) logger.info('archiving has resumed');
     else logger.error({ err }, 'archiving failed; will retry, and logs grow meanwhile');

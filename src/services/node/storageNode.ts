@@ -7,139 +7,145 @@
  * - Any input that is not a valid message from its region closes the connection.
  */
 import type { Configuration } from '../../protocol/membership/state.ts';
-import type { Kept, LogMode } from '../../storage/log/log.ts';
-import type { Timer } from '../../world/clock.ts';
+import type { GroupRetention, LogMode } from '../../storage/log/log.ts';
+import type { Timer } from '../../platform/clock.ts';
 import type { Archiver } from './archiving/archiver.ts';
-import { archiverOf } from './archiving/archiving.ts';
-import { ClockJumps } from './clockJumps.ts';
-import { appends, needsNoDisk, waitingMax } from './disk/diskNeeds.ts';
-import { DiskPace } from './disk/diskPace.ts';
-import { forced } from './hosting/forcing.ts';
+import { createArchiver } from './archiving/createArchiver.ts';
+import { ClockJumpDetector } from './clockJumps.ts';
+import { appendsToLog, needsNoDisk, appendBacklogMax } from './disk/diskBackpressure.ts';
+import { SlowDiskDetector } from './disk/slowDiskDetector.ts';
+import { forceRecovery } from './hosting/forcedRecovery.ts';
 import { canElect, whyNoGrowth, whyNoWrites } from './disk/fullDisks.ts';
-import type { FullGroup } from './disk/fullDisks.ts';
+import type { GroupDiskState } from './disk/fullDisks.ts';
 import { electionTimes } from './hosting/electionTimes.ts';
 import { Heartbeats } from './hosting/heartbeats.ts';
-import { Answers } from './links/answers.ts';
-import type { Take } from './links/inbox.ts';
-import type { Introductions } from './links/introductions.ts';
+import { ResponseBatcher } from './links/responseBatcher.ts';
+import type { DeliverMessage } from './links/inbox.ts';
+import type { Handshakes } from './links/handshakes.ts';
 import { Links } from './links/links.ts';
-import { Hosting, tickMs } from './hosting/hosting.ts';
+import { ReplicaHost, tickMs } from './hosting/hosting.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
-import type { LogFindings } from './disk/logScrubbing.ts';
+import type { LogFindings } from './disk/logScrubScheduler.ts';
 import { LogRepairs } from './disk/logRepairs.ts';
 import { NodeStorage } from './disk/nodeStorage.ts';
-import { OtherLogs } from './disk/otherLogs.ts';
-import { OwnIdentity } from './disk/ownIdentity.ts';
+import { PeerLogTracker } from './disk/peerLogTracker.ts';
+import { NodeIdentity } from './disk/nodeIdentity.ts';
 import { SpaceWatch } from './disk/spaceWatch.ts';
-import { LeaseRounds } from '../replica/leaseShares.ts';
-import { usualLimits } from '../replica/limits.ts';
+import { LeaseRounds } from '../replica/deferredLeases.ts';
+import { defaultLimits } from '../replica/limits.ts';
 import type { Replica } from '../replica/replica.ts';
-import { nodesText } from '../requests/knownNodes.ts';
+import { formatNodeList } from '../requests/knownNodes.ts';
 import { admissionGroup, NodeAdmission } from './serving/nodeAdmission.ts';
 import { Replicas } from './hosting/replicas.ts';
-import { Requests } from './serving/requests.ts';
-import type { RequestTimes } from './serving/requestTimes.ts';
-import { entryOf } from './storageNodeOptions.ts';
+import { RequestHandler } from './serving/requests.ts';
+import type { RequestMetrics } from './serving/requestMetrics.ts';
+import { findNodeEntry } from './storageNodeOptions.ts';
 import type { StorageNodeOptions } from './storageNodeOptions.ts';
 
 export class StorageNode {
   readonly entry: NodeEntry;
-  readonly #o: StorageNodeOptions;
+  readonly #options: StorageNodeOptions;
   #storage: NodeStorage | undefined;
-  readonly #own: OwnIdentity;
+  readonly #identity: NodeIdentity;
   readonly #links: Links;
-  readonly #requests: Requests;
+  readonly #requests: RequestHandler;
   readonly admission: NodeAdmission;
-  #others: OtherLogs | undefined;
+  #peerLogs: PeerLogTracker | undefined;
   #repairs: LogRepairs | undefined;
   readonly #replicas = new Replicas();
-  #hosting: Hosting | undefined;
+  #hosting: ReplicaHost | undefined;
   #archiver: Archiver | undefined;
   readonly #dirty = new Set<Replica>();
-  readonly #answers = new Answers();
-  readonly #rounds = new LeaseRounds();
+  readonly #responses = new ResponseBatcher();
+  readonly #leaseRounds = new LeaseRounds();
   readonly #timers: Timer[] = [];
   #heartbeats: Heartbeats | undefined;
-  #ended = false;
+  #isStopped = false;
   #closing: Promise<void> = Promise.resolve();
-  #settling = false;
+  #isFlushScheduled = false;
   readonly #space: SpaceWatch;
-  readonly #pace: DiskPace;
-  readonly #jumps: ClockJumps;
+  readonly #slowDisk: SlowDiskDetector;
+  readonly #clockJumps: ClockJumpDetector;
 
-  private constructor(o: StorageNodeOptions, own: OwnIdentity) {
-    this.entry = entryOf(o);
-    this.#o = o;
-    this.#own = own;
-    const { leaseMs, driftMs } = o.region;
-    this.#pace = new DiskPace({ lookMs: tickMs, holdBackMs: leaseMs });
+  private constructor(options: StorageNodeOptions, own: NodeIdentity) {
+    this.entry = findNodeEntry(options);
+    this.#options = options;
+    this.#identity = own;
+    const { leaseMs, driftMs } = options.region;
+    this.#slowDisk = new SlowDiskDetector({ checkIntervalMs: tickMs, holdBackMs: leaseMs });
     this.#space = new SpaceWatch({
-      clock: o.clock,
+      clock: options.clock,
       space: () => this.#storage?.space,
       announce: (disk) => this.handshakes.announceDisk(disk),
       // Where no other leader could be elected, this one keeps serving reads.
-      handOver: () => this.#handOver((replica) => canElect(this.#fullGroup(replica))),
-      restart: o.restart && ((why) => this.#ended || o.restart?.(why)),
+      handOver: () => this.#handOver((replica) => canElect(this.#groupDiskState(replica))),
+      restart: options.restart && ((why) => this.#isStopped || options.restart?.(why)),
     });
-    const { nowMs } = o.clock;
-    this.#jumps = new ClockJumps({ nowMs, wallMs: o.wallMs ?? nowMs, leaseMs, driftMs });
+    const { nowMs } = options.clock;
+    this.#clockJumps = new ClockJumpDetector({
+      nowMs,
+      wallMs: options.wallMs ?? nowMs,
+      leaseMs,
+      driftMs,
+    });
     const connected = (node?: string): void => {
-      if (node !== undefined) this.#others?.meet(node);
-      this.#mayHaveLost();
+      if (node !== undefined) this.#peerLogs?.onConnected(node);
+      this.#onMessagesLost();
     };
     this.admission = new NodeAdmission({
-      node: o.node,
-      clock: o.clock,
-      wallMs: o.wallMs ?? nowMs,
+      node: options.node,
+      clock: options.clock,
+      wallMs: options.wallMs ?? nowMs,
       send: (node, group, message) => this.#links.peers.send(node, group, message),
       nodeOf: (group, replica) => this.#hosting?.nodeOf(group, replica) ?? '',
     });
-    this.#requests = this.#makeRequests();
+    this.#requests = this.#createRequestHandler();
     this.#links = new Links({
-      ...o,
+      ...options,
       own,
       connected,
-      flushSoon: () => this.#settleSoon(),
-      taking: () => this.#taking(),
-      hears: (node) => this.#others?.behind.includes(node) !== true,
-      rounds: this.#rounds,
+      flushSoon: () => this.#scheduleFlush(),
+      createDeliverer: () => this.#createDeliverer(),
+      acceptsFrom: (node) => this.#peerLogs?.rolledBackNodes.includes(node) !== true,
+      rounds: this.#leaseRounds,
       requests: this.#requests,
     });
   }
 
-  #makeRequests(): Requests {
+  #createRequestHandler(): RequestHandler {
     const addresses = new Map(
-      this.#o.region.nodes.map(({ id, address: { host, port } }) => [id, `${host}:${port}`]),
+      this.#options.region.nodes.map(({ id, address: { host, port } }) => [id, `${host}:${port}`]),
     );
-    return new Requests({
+    return new RequestHandler({
       addressOf: (node) => addresses.get(node),
-      nodes: nodesText(this.#o.region.nodes),
+      nodes: formatNodeList(this.#options.region.nodes),
       force: (group, op) =>
-        forced(group, op, {
+        forceRecovery(group, op, {
           replica: this.#replicas.get(group),
           doubts: this.#hosting?.doubts,
-          clock: this.#o.clock,
-          archive: this.#o.archive?.to,
+          clock: this.#options.clock,
+          archive: this.#options.archive?.to,
           owner: this.handshakes.terms,
-          others: this.#others,
+          peerLogs: this.#peerLogs,
         }),
-      groups: this.#o.region.groups.length,
-      clock: this.#o.clock,
-      time: this.#jumps,
+      groups: this.#options.region.groups.length,
+      clock: this.#options.clock,
+      clockJumps: this.#clockJumps,
       replicas: this.#replicas,
-      answers: this.#answers,
+      responses: this.#responses,
       admission: this.admission,
-      trustClock: () => this.#trustClock(),
-      whyNotWritten: (format) => this.handshakes.formats.whyNot(format),
-      isBusy: () => this.#pace.waiting > waitingMax,
-      whyNoWrites: (replica, next) => whyNoWrites(this.entry.id, this.#fullGroup(replica, next)),
+      checkClock: () => this.#checkClock(),
+      whyFormatDisabled: (format) => this.handshakes.formats.whyNotWritable(format),
+      isBusy: () => this.#slowDisk.pendingAppends > appendBacklogMax,
+      whyNoWrites: (replica, next) =>
+        whyNoWrites(this.entry.id, this.#groupDiskState(replica, next)),
       whyNoGrowth: (replica) => {
-        if (this.handshakes.low.length === 0) return undefined;
-        return whyNoGrowth(this.#fullGroup(replica));
+        if (this.handshakes.lowSpaceNodes.length === 0) return undefined;
+        return whyNoGrowth(this.#groupDiskState(replica));
       },
       isLow: () => this.#space.isLow || this.#space.isFull,
-      answered: () => this.#settleSoon(),
-      parts: () => ({
+      onResponse: () => this.#scheduleFlush(),
+      components: () => ({
         hosting: this.#hosting!,
         storage: this.#storage!,
         archiver: this.#archiver,
@@ -147,21 +153,21 @@ export class StorageNode {
     });
   }
 
-  static async start(o: StorageNodeOptions): Promise<StorageNode> {
-    entryOf(o);
-    const { disk, itemsFolder, engine, clock, limits } = o;
-    const node = new StorageNode(o, await OwnIdentity.read(o));
+  static async start(options: StorageNodeOptions): Promise<StorageNode> {
+    findNodeEntry(options);
+    const { disk, itemsFolder, engine, clock, limits } = options;
+    const node = new StorageNode(options, await NodeIdentity.read(options));
     try {
-      await node.#begin(
+      await node.#initialize(
         await NodeStorage.open({
           disk,
           itemsFolder,
           ...(engine !== undefined && { engine }),
           limits,
           clock,
-          full: () => node.#space.full(),
+          full: () => node.#space.markFull(),
           failed: (error) => node.#stop(error),
-          pace: node.#pace,
+          pace: node.#slowDisk,
         }),
       );
       await node.#listen();
@@ -172,68 +178,69 @@ export class StorageNode {
     return node;
   }
 
-  async #begin(storage: NodeStorage): Promise<void> {
+  async #initialize(storage: NodeStorage): Promise<void> {
     this.#storage = storage;
-    await this.#own.keep(storage);
+    await this.#identity.recordStart(storage);
     const { peers } = this.#links;
-    this.#others = await OtherLogs.open({
-      ...this.#o,
+    this.#peerLogs = await PeerLogTracker.open({
+      ...this.#options,
       peers,
-      own: () => ({ starts: this.#own.starts, ...storage.position }),
-      behind: (error) => this.#stop(error),
-      mayHaveLost: () => this.#mayHaveLost(),
+      ownPosition: () => ({ starts: this.#identity.starts, ...storage.position }),
+      onRolledBack: (error) => this.#stop(error),
+      onMessagesLost: () => this.#onMessagesLost(),
     });
-    const { region, node, clock, trace, fresh, archive, damaged, limits } = this.#o;
+    const { region, node, clock, trace, fresh, archive, damaged, limits } = this.#options;
     this.#repairs = new LogRepairs({
       log: storage.log,
       clock,
       peers: region.nodes.flatMap(({ id }) => (id === node ? [] : id)),
       send: peers.send.bind(peers),
       archive: archive?.to,
-      restart: this.#o.restart,
+      restart: this.#options.restart,
     });
-    const archives = archive !== undefined || region.inMemory;
+    const tracksArchive = archive !== undefined || region.inMemory;
     const hostingOptions = {
       region,
       node,
       storage,
       clock,
-      own: this.#own,
-      leases: this.#rounds,
-      earlierGrantMs: this.#own.earlierGrantMs,
+      own: this.#identity,
+      leases: this.#leaseRounds,
+      earlierGrantMs: this.#identity.earlierGrantMs,
       send: peers.send.bind(peers),
-      dirty: (replica: Replica) => this.#touch(replica),
-      holdBackMs: () => this.#pace.holdBackMs,
-      ...(archives && { archivedOf: (group: number) => this.archivedOf(group) }),
-      canElect: (replica: Replica, but?: string) => canElect(this.#fullGroup(replica), but),
-      reaches: (node: string) => this.answeringPeers.includes(node),
+      dirty: (replica: Replica) => this.#markDirty(replica),
+      holdBackMs: () => this.#slowDisk.holdBackMs,
+      ...(tracksArchive && { archivedOf: (group: number) => this.archivedOf(group) }),
+      canElect: (replica: Replica, excluded?: string) =>
+        canElect(this.#groupDiskState(replica), excluded),
+      reaches: (node: string) => this.responsivePeers.includes(node),
       ...(trace !== undefined && { trace }),
       ...(damaged !== undefined && { damaged }),
       ...(limits !== undefined && { limits }),
     };
-    this.#hosting = new Hosting(hostingOptions, this.#replicas);
-    await this.#hosting.begin(fresh);
+    this.#hosting = new ReplicaHost(hostingOptions, this.#replicas);
+    await this.#hosting.start(fresh);
   }
 
   /** Notifies the replicas that messages sent so far may have been lost. */
-  #mayHaveLost(): void {
-    for (const replica of this.#replicas.values()) replica.mayHaveLost();
+  #onMessagesLost(): void {
+    for (const replica of this.#replicas.values()) replica.onPossibleMessageLoss();
   }
 
-  #touch(replica: Replica): void {
-    this.#settleSoon();
+  #markDirty(replica: Replica): void {
+    this.#scheduleFlush();
     this.#dirty.add(replica);
   }
 
-  #settleSoon(): void {
-    if (this.#settling) return;
-    this.#settling = true;
-    this.#o.clock.soon(() => this.#settle());
+  #scheduleFlush(): void {
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    this.#options.clock.soon(() => this.#flush());
   }
 
-  #settle(): void {
-    if (this.#ended) return;
-    this.#trustClock();
+  #flush(): void {
+    if (this.#isStopped) return;
+    this.#checkClock();
     this.#space.check();
     // A replica that becomes dirty again during this loop is flushed in the same turn.
     for (const replica of this.#dirty) {
@@ -242,8 +249,8 @@ export class StorageNode {
       this.#archiver?.changed(replica.group);
     }
     // Cleared only now, or the output that is flushed below would schedule another, empty turn.
-    this.#settling = false;
-    this.#answers.flush();
+    this.#isFlushScheduled = false;
+    this.#responses.flush();
     this.#links.peers.flush();
   }
 
@@ -251,32 +258,32 @@ export class StorageNode {
    * Gives up leadership after a clock jump, because other nodes may have led meanwhile. Call it
    * before relying on a lease.
    */
-  #trustClock(): void {
-    if (!this.#jumps.look()) return;
+  #checkClock(): void {
+    if (!this.#clockJumps.detectJump()) return;
     this.#handOver();
-    this.#o.jumped?.();
+    this.#options.jumped?.();
   }
 
   async #listen(): Promise<void> {
-    const { clock, limits = usualLimits } = this.#o;
-    this.#archiver = archiverOf(this.#o, this.handshakes, this.#replicas, (group) =>
+    const { clock, limits = defaultLimits } = this.#options;
+    this.#archiver = createArchiver(this.#options, this.handshakes, this.#replicas, (group) =>
       this.#storage!.itemsOf(group),
     );
     await this.#storage!.space.measure();
     await this.#links.listen(this.entry.address);
     this.#timers.push(
       clock.every(tickMs, () => {
-        this.admission.tell();
+        this.admission.sendCharges();
         this.#space.tick();
         // Appends to a full disk wait for ever, which says nothing about its speed.
         if (this.#space.isFull) return;
-        if (this.#pace.look(clock.nowMs()))
+        if (this.#slowDisk.check(clock.nowMs()))
           this.#handOver(({ state }) => {
             // Leadership can be handed over only to another storage replica.
             return state.group.storage.length > 1;
           });
         this.#repairs?.tick();
-        this.#lookForSilence(clock.nowMs());
+        this.#checkLeaseRounds(clock.nowMs());
         this.#hosting?.tick(clock.nowMs());
       }),
       clock.every(limits.truncateMs, () => {
@@ -291,31 +298,31 @@ export class StorageNode {
    * Wakes all replicas if a batched lease round has stopped arriving, so that each checks its own
    * leader or lease.
    */
-  #lookForSilence(nowMs: number): void {
-    const { suspectMs } = electionTimes(this.#o.region.leaseMs);
-    if (!this.#rounds.cease(nowMs - suspectMs + 2 * tickMs)) return;
+  #checkLeaseRounds(nowMs: number): void {
+    const { suspectMs } = electionTimes(this.#options.region.leaseMs);
+    if (!this.#leaseRounds.expireStale(nowMs - suspectMs + 2 * tickMs)) return;
     for (const replica of this.#replicas.values()) replica.wake();
   }
 
   /** Frees the disk space that no group needs any more. */
   #truncate(): void {
-    const { carriedBytes } = this.#hosting!;
+    const { rewrittenBytes } = this.#hosting!;
     // Compacting a damaged file would bring down the whole item store.
     if (this.damagedGroups.length === 0)
       this.#storage?.reclaim().catch((error: Error) => this.#stop(error));
-    const keptOf = (group: number): Kept => this.#hosting!.keptOf(group);
-    this.#storage?.truncate(keptOf, carriedBytes).catch((error: Error) => this.#stop(error));
+    const retentionOf = (group: number): GroupRetention => this.#hosting!.retentionOf(group);
+    this.#storage?.truncate(retentionOf, rewrittenBytes).catch((error: Error) => this.#stop(error));
   }
 
   #startHeartbeats(): void {
-    const { clock } = this.#o;
+    const { clock } = this.#options;
     this.#heartbeats = new Heartbeats({
-      node: this.#o.node,
+      node: this.#options.node,
       clock,
       leaseMs: () => this.handshakes.leaseMs,
       send: () => {
         // A leader that was suspended claims to lead until the clock is checked.
-        this.#trustClock();
+        this.#checkClock();
         this.#links.leases.renew(this.#replicas.values(), clock.nowMs());
       },
     });
@@ -325,21 +332,21 @@ export class StorageNode {
    * Returns the function that delivers peer messages. If the disk is full or far behind, it drops
    * those that need a write.
    */
-  #taking(): Take {
-    this.#trustClock();
-    const nowMs = this.#o.clock.nowMs();
-    const isFar = (): boolean => this.#pace.waiting > waitingMax;
+  #createDeliverer(): DeliverMessage {
+    this.#checkClock();
+    const nowMs = this.#options.clock.nowMs();
+    const isDiskBehind = (): boolean => this.#slowDisk.pendingAppends > appendBacklogMax;
     return (group, message, node, round) => {
-      if (group === admissionGroup) return this.admission.hear(message, node);
-      if (this.#others?.hears(node, group, message) === false) return;
-      if (this.#repairs?.topic.takes(group, message, node) === true) return;
-      if (this.#hosting?.doubts.takes(group, message, node, nowMs) === true) return;
+      if (group === admissionGroup) return this.admission.receive(message, node);
+      if (this.#peerLogs?.shouldDeliver(node, group, message) === false) return;
+      if (this.#repairs?.topic.tryHandle(group, message, node) === true) return;
+      if (this.#hosting?.doubts.intercept(group, message, node, nowMs) === true) return;
       const replica = this.#replicas.get(group);
       if (replica === undefined) return;
-      const heard = this.#space.isFull
+      const shouldDeliver = this.#space.isFull
         ? needsNoDisk(message, replica)
-        : !(appends(message) && isFar());
-      if (heard) replica.receive(message, node, nowMs, round);
+        : !(appendsToLog(message) && isDiskBehind());
+      if (shouldDeliver) replica.receive(message, node, nowMs, round);
     };
   }
 
@@ -349,13 +356,13 @@ export class StorageNode {
 
   /** The last archived slot of a group that this node leads, or 0 if unknown. */
   archivedOf(group: number): number {
-    const { inMemory } = this.#o.region;
+    const { inMemory } = this.#options.region;
     // An in-memory region persists nothing, so truncation need not wait for an archive.
     return this.#archiver?.archivedOf(group) ?? (inMemory ? Infinity : 0);
   }
 
   /** Undefined until the node has started. */
-  get hosting(): Hosting | undefined {
+  get hosting(): ReplicaHost | undefined {
     return this.#hosting;
   }
 
@@ -376,15 +383,15 @@ export class StorageNode {
   }
 
   /** The counts and latencies of client requests. */
-  get times(): RequestTimes {
-    return this.#requests.times;
+  get requestMetrics(): RequestMetrics {
+    return this.#requests.metrics;
   }
 
   get region(): string {
-    return this.#o.region.region;
+    return this.#options.region.region;
   }
 
-  get handshakes(): Introductions {
+  get handshakes(): Handshakes {
     return this.#links.handshakes;
   }
 
@@ -392,8 +399,8 @@ export class StorageNode {
     return this.#links.peers.connected;
   }
 
-  get answeringPeers(): readonly string[] {
-    return this.#links.peers.answering;
+  get responsivePeers(): readonly string[] {
+    return this.#links.peers.responsive;
   }
 
   get mode(): LogMode {
@@ -402,7 +409,7 @@ export class StorageNode {
 
   /** Whether the disk is slow. If so, this node leads a group only when no other node does. */
   get slow(): boolean {
-    return this.#pace.slow;
+    return this.#slowDisk.slow;
   }
 
   /** Whether only the reserve is left on the disk. */
@@ -411,28 +418,28 @@ export class StorageNode {
   }
 
   /** The disk state of a replica's group or, if `next` is given, of that configuration. */
-  #fullGroup({ group, state }: Replica, next?: Configuration): FullGroup {
+  #groupDiskState({ group, state }: Replica, next?: Configuration): GroupDiskState {
     const nodeOf = (member: string): string => this.#hosting?.nodeOf(group, member) ?? '';
     const { members, storage } = next ?? state.group;
-    const { full, low } = this.handshakes;
+    const { fullNodes: full, lowSpaceNodes: low } = this.handshakes;
     return { members, storage, nodeOf, full, low };
   }
 
-  #handOver(mayLeave: (replica: Replica) => boolean = () => true): void {
-    for (const replica of this.#replicas.values()) if (mayLeave(replica)) replica.relinquish();
+  #handOver(mayStepDown: (replica: Replica) => boolean = () => true): void {
+    for (const replica of this.#replicas.values()) if (mayStepDown(replica)) replica.relinquish();
   }
 
   /** Shuts down after a fatal error, such as a failed disk. */
   #stop(error: Error): void {
-    if (this.#ended) return;
+    if (this.#isStopped) return;
     // Only the first error is reported. Errors during the shutdown add nothing to it.
     this.close().catch(() => undefined);
-    this.#o.stopped(error);
+    this.#options.stopped(error);
   }
 
   /** Every call waits for the shutdown, but only the call that began it reports a failure. */
   close(): Promise<void> {
-    if (this.#ended) return this.#closing.catch(() => undefined);
+    if (this.#isStopped) return this.#closing.catch(() => undefined);
     this.#closing = this.#shutDown();
     return this.#closing;
   }
@@ -440,17 +447,17 @@ export class StorageNode {
   /** Leaders hand over first, and the log is closed last. */
   async #shutDown(): Promise<void> {
     this.#handOver();
-    this.#others?.tell();
-    this.#settle();
-    this.#ended = true;
+    this.#peerLogs?.reportToAll();
+    this.#flush();
+    this.#isStopped = true;
     for (const timer of this.#timers) timer.cancel();
     this.#heartbeats?.cancel();
     await this.#links.close();
     await this.#space.close();
-    await this.#others?.close();
+    await this.#peerLogs?.close();
     await this.#archiver?.close();
     await this.#hosting?.close();
-    await this.#own.close();
+    await this.#identity.close();
     await this.#storage?.close(async () => this.#repairs?.write());
   }
 }

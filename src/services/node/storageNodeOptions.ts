@@ -1,12 +1,12 @@
 /** The options with which a storage node is started. */
 import type { Engine } from '../../storage/items/itemStore.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { Disk } from '../../world/disk.ts';
-import type { Wire } from '../../world/wire.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Disk } from '../../platform/disk.ts';
+import type { Wire } from '../../platform/wire.ts';
 import type { NodeEntry, RegionConfig } from '../region/regionConfig.ts';
 import type { Limits } from '../replica/limits.ts';
 import type { RegionTrace } from '../replica/replicationTrace.ts';
-import type { Archiving } from './archiving/archiving.ts';
+import type { ArchiveSetup } from './archiving/createArchiver.ts';
 
 export interface StorageNodeOptions {
   readonly region: RegionConfig;
@@ -36,11 +36,11 @@ export interface StorageNodeOptions {
   /** Called once for each peer whose config or data is incompatible. */
   readonly refused?: (why: string) => void;
   readonly trace?: RegionTrace;
-  readonly archive?: Archiving;
+  readonly archive?: ArchiveSetup;
   readonly limits?: Limits;
 }
 
-export function entryOf({ region, node }: StorageNodeOptions): NodeEntry {
+export function findNodeEntry({ region, node }: StorageNodeOptions): NodeEntry {
   const entry = region.nodes.find(({ id }) => id === node);
   if (entry === undefined) throw new Error(`${node} is not one of the region's nodes`);
   return entry;

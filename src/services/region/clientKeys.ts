@@ -6,12 +6,12 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { parse } from 'ini';
-import { FileAgain } from '../../world/fileAgain.ts';
-import type { Warn } from '../../world/fileAgain.ts';
+import { ReloadingFile } from '../../platform/reloadingFile.ts';
+import type { Warn } from '../../platform/reloadingFile.ts';
 import { BadConfig } from './regionConfig.ts';
 
 /** The HTTP path at which the control plane serves the access keys. */
-export const accessPage = '/access';
+export const accessKeysPath = '/access';
 
 /**
  * The tables that a key may access, as name patterns in which `*` matches any characters. A key
@@ -36,13 +36,13 @@ export interface ClientKeys {
   /** Returns undefined if the key has full access. */
   rightsOf(keyId: string): Rights | undefined;
   /** True if keys cannot be verified at present, because the cached ones are missing or too old. */
-  readonly isBlind?: boolean;
+  readonly isUnavailable?: boolean;
 }
 
 const isSection = (value: unknown): value is Readonly<Record<string, unknown>> =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-const listIn = (value: unknown): readonly string[] =>
+const parseList = (value: unknown): readonly string[] =>
   (typeof value === 'string' ? value : '').split(/[\s,]+/).filter((name) => name !== '');
 
 /** The settings that AWS tools read from a profile. triad uses only the first two. */
@@ -60,66 +60,66 @@ const awsSettings = new Set(
   web_identity_token_file`.split(/\s+/),
 );
 
-const settingsIn = (section: Readonly<Record<string, unknown>>): readonly string[] =>
+const settingNames = (section: Readonly<Record<string, unknown>>): readonly string[] =>
   Object.keys(section).filter((name) => !isSection(section[name]));
 
 /** A key without rights has full access, so a misspelt setting must be rejected. */
-function rightsIn(
+function parseRights(
   section: Readonly<Record<string, unknown>>,
   profile: string,
 ): Pick<ClientKey, 'rights'> {
   const { triad_read: read, triad_write: write, ...others } = section;
-  const unknown = settingsIn(others).find((name) => !awsSettings.has(name));
+  const unknown = settingNames(others).find((name) => !awsSettings.has(name));
   if (unknown !== undefined) {
     // The line may be a secret without its setting name, and this message is logged.
-    const shown = /^[a-z]+(?:[_. -][a-z]+)*(?![\w/+])/i.exec(unknown)?.[0].slice(0, 32);
+    const safeName = /^[a-z]+(?:[_. -][a-z]+)*(?![\w/+])/i.exec(unknown)?.[0].slice(0, 32);
     throw new Error(
-      `unknown setting ${shown === undefined ? '' : `${shown} `}in [${profile}]; expected ` +
+      `unknown setting ${safeName === undefined ? '' : `${safeName} `}in [${profile}]; expected ` +
         'triad_read = TABLES, triad_write = TABLES or an AWS setting. Begin comments with #',
     );
   }
   if (read === undefined && write === undefined) return {};
-  return { rights: { read: listIn(read), write: listIn(write) } };
+  return { rights: { read: parseList(read), write: parseList(write) } };
 }
 
 /**
  * Rights under a misspelt profile name, or before the first profile, would leave their key
  * unrestricted.
  */
-function refuseStrayRights(section: Readonly<Record<string, unknown>>, profile: string): void {
-  const stray = settingsIn(section).find((name) => /^triad|[_.-](read|write)s?$/i.test(name));
+function rejectStrayRights(section: Readonly<Record<string, unknown>>, profile: string): void {
+  const stray = settingNames(section).find((name) => /^triad|[_.-](read|write)s?$/i.test(name));
   if (stray === undefined) return;
   const where = profile === '' ? 'before the first profile' : `in [${profile}]`;
   throw new Error(`${stray} ${where} belongs to no key; move it beside aws_access_key_id`);
 }
 
 /** Recursive, because `ini` parses a dot in a profile name as a nested section. */
-function keysIn(section: Readonly<Record<string, unknown>>, profile = ''): readonly ClientKey[] {
+function parseKeys(section: Readonly<Record<string, unknown>>, profile = ''): readonly ClientKey[] {
   const { aws_access_key_id: keyId, aws_secret_access_key: secret } = section;
   const isPair = typeof keyId === 'string' && typeof secret === 'string';
   if (!isPair && (keyId !== undefined || secret !== undefined))
     throw new Error(`[${profile}] needs both aws_access_key_id and aws_secret_access_key`);
-  if (!isPair) refuseStrayRights(section, profile);
-  const within = Object.entries(section).flatMap(([name, value]) =>
-    isSection(value) ? keysIn(value, profile === '' ? name : `${profile}.${name}`) : [],
+  if (!isPair) rejectStrayRights(section, profile);
+  const nestedKeys = Object.entries(section).flatMap(([name, value]) =>
+    isSection(value) ? parseKeys(value, profile === '' ? name : `${profile}.${name}`) : [],
   );
   // Skip a key with an empty secret, because anyone could sign with it.
   return isPair && secret !== ''
-    ? [{ profile, keyId, secret, ...rightsIn(section, profile) }, ...within]
-    : within;
+    ? [{ profile, keyId, secret, ...parseRights(section, profile) }, ...nestedKeys]
+    : nestedKeys;
 }
 
 /**
  * AWS tools start a comment only after a space, but `ini` would truncate a secret at any `#` or
  * `;`.
  */
-const withWholeSecrets = (text: string): string =>
+const escapeSecrets = (text: string): string =>
   text.replace(/(?<=^[ \t]*aws_secret_access_key[ \t]*=[ \t]*)[^\s"'#;]\S*/gm, (secret) =>
     secret.replace(/(?<!\\)[#;]/g, '\\$&'),
   );
 
 /** Profiles that share an access key ID must agree, because a request does not name its profile. */
-function refuseTwice(keys: readonly ClientKey[]): void {
+function rejectConflictingKeys(keys: readonly ClientKey[]): void {
   const byId = new Map<string, ClientKey>();
   for (const key of keys) {
     const first = byId.get(key.keyId) ?? key;
@@ -132,8 +132,8 @@ function refuseTwice(keys: readonly ClientKey[]): void {
 }
 
 function readClientKeys([text = '']: readonly string[]): readonly [ClientKey, ...ClientKey[]] {
-  const keys = keysIn(parse(withWholeSecrets(text)));
-  refuseTwice(keys);
+  const keys = parseKeys(parse(escapeSecrets(text)));
+  rejectConflictingKeys(keys);
   const [first, ...others] = keys;
   if (first !== undefined) return [first, ...others];
   throw new Error(
@@ -146,23 +146,23 @@ function readClientKeys([text = '']: readonly string[]): readonly [ClientKey, ..
 export function clientKeyFile(
   path: string,
   warn?: Warn,
-): FileAgain<ReturnType<typeof readClientKeys>> {
+): ReloadingFile<ReturnType<typeof readClientKeys>> {
   try {
-    return new FileAgain([path], readClientKeys, warn);
+    return new ReloadingFile([path], readClientKeys, warn);
   } catch (cause) {
     throw new BadConfig(`${path} cannot be used: ${(cause as Error).message}`, { cause });
   }
 }
 
 /** Creates a lookup by key ID over a list of keys that may be replaced at any time. */
-export function clientKeysOf(current: () => readonly ClientKey[]): ClientKeys {
-  let all: readonly ClientKey[] | undefined;
+export function createKeyLookup(current: () => readonly ClientKey[]): ClientKeys {
+  let indexedKeys: readonly ClientKey[] | undefined;
   let byId: ReadonlyMap<string, ClientKey> = new Map();
   const find = (keyId: string): ClientKey | undefined => {
-    const now = current();
-    if (now !== all) {
-      all = now;
-      byId = new Map(now.toReversed().map((key) => [key.keyId, key]));
+    const currentKeys = current();
+    if (currentKeys !== indexedKeys) {
+      indexedKeys = currentKeys;
+      byId = new Map(currentKeys.toReversed().map((key) => [key.keyId, key]));
     }
     return byId.get(keyId);
   };

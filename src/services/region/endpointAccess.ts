@@ -8,14 +8,14 @@
 import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import type { SecureContextOptions } from 'node:tls';
-import { clientKeyFile, clientKeysOf } from './clientKeys.ts';
+import { clientKeyFile, createKeyLookup } from './clientKeys.ts';
 import type { ClientKeys } from './clientKeys.ts';
 import { BadConfig } from './regionConfig.ts';
 import { isLoopback } from './regionKeys.ts';
-import { FileAgain } from '../../world/fileAgain.ts';
-import type { Warn } from '../../world/fileAgain.ts';
-import { readCertificate } from '../../world/keys.ts';
-import type { Address } from '../../world/wire.ts';
+import { ReloadingFile } from '../../platform/reloadingFile.ts';
+import type { Warn } from '../../platform/reloadingFile.ts';
+import { readCertificate } from '../../platform/keys.ts';
+import type { Address } from '../../platform/wire.ts';
 
 /** The default listen address of an endpoint. */
 export const loopback = '127.0.0.1';
@@ -44,26 +44,26 @@ export interface Access {
 
 /** The default access key of a region on one machine. It guards against accidental access only. */
 export const localKey = 'local';
-export const localKeys = clientKeysOf(() => local);
-const local = [{ profile: localKey, keyId: localKey, secret: localKey }] as const;
+export const localKeys = createKeyLookup(() => localKeyList);
+const localKeyList = [{ profile: localKey, keyId: localKey, secret: localKey }] as const;
 
-function fileOf<T>(
+function watchFiles<T>(
   paths: readonly string[],
   read: (texts: readonly string[]) => T,
   warn?: Warn,
-): FileAgain<T> {
+): ReloadingFile<T> {
   try {
-    return new FileAgain(paths, read, warn);
+    return new ReloadingFile(paths, read, warn);
   } catch (cause) {
     const message = `${paths.join(' with ')} cannot be used: ${(cause as Error).message}`;
     throw new BadConfig(message, { cause });
   }
 }
 
-function certificateOf(flags: AccessFlags, warn?: Warn): Access['certificate'] {
+function loadCertificate(flags: AccessFlags, warn?: Warn): Access['certificate'] {
   const { host, certificate, certificateKey } = flags;
   if (certificate !== undefined && certificateKey !== undefined)
-    return fileOf([certificate, certificateKey], readCertificate, warn);
+    return watchFiles([certificate, certificateKey], readCertificate, warn);
   if (certificate !== undefined || certificateKey !== undefined)
     throw new BadConfig('--certificate and --certificate-key must be given together.');
   if (isLoopback(host)) return undefined;
@@ -75,7 +75,10 @@ function certificateOf(flags: AccessFlags, warn?: Warn): Access['certificate'] {
 
 type Keys = Pick<Access, 'secrets' | 'profile' | 'isAsked'>;
 
-function secretsOf({ host, auth, credentials, authority = false }: AccessFlags, warn?: Warn): Keys {
+function loadSecrets(
+  { host, auth, credentials, authority = false }: AccessFlags,
+  warn?: Warn,
+): Keys {
   if (authority) {
     if (auth && credentials === undefined) return { isAsked: true };
     throw new BadConfig(
@@ -85,7 +88,7 @@ function secretsOf({ host, auth, credentials, authority = false }: AccessFlags, 
   if (credentials !== undefined) {
     if (!auth) throw new BadConfig('--no-auth disables authentication: omit --credentials.');
     const file = clientKeyFile(credentials, warn);
-    return { secrets: clientKeysOf(() => file.current), profile: file.current[0].profile };
+    return { secrets: createKeyLookup(() => file.current), profile: file.current[0].profile };
   }
   if (!auth) return {};
   if (isLoopback(host)) return { secrets: localKeys };
@@ -97,24 +100,24 @@ function secretsOf({ host, auth, credentials, authority = false }: AccessFlags, 
 }
 
 /** Throws `BadConfig`. Calls `warn` if a file is later replaced by an unusable one. */
-export const accessOf = (flags: AccessFlags, warn?: Warn): Access => {
-  const certificate = certificateOf(flags, warn);
-  return { ...secretsOf(flags, warn), ...(certificate && { certificate }) };
+export const loadEndpointAccess = (flags: AccessFlags, warn?: Warn): Access => {
+  const certificate = loadCertificate(flags, warn);
+  return { ...loadSecrets(flags, warn), ...(certificate && { certificate }) };
 };
 
-const shellWord = (text: string): string =>
+const shellQuote = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-const everywhere = ['0.0.0.0', '::'];
+const wildcardHosts = ['0.0.0.0', '::'];
 
 export function endpointUrl({ host, port }: Address, scheme = 'http'): string {
-  const name = everywhere.includes(host) ? hostname() : host;
-  const shown = name.includes(':') ? `[${name}]` : name;
-  return `${scheme}://${shown}:${port}`;
+  const name = wildcardHosts.includes(host) ? hostname() : host;
+  const urlHost = name.includes(':') ? `[${name}]` : name;
+  return `${scheme}://${urlHost}:${port}`;
 }
 
 /** A shell command that sets the environment variables read by all official AWS clients. */
-export function clientLine(
+export function clientSetupLine(
   {
     host,
     credentials,
@@ -124,14 +127,14 @@ export function clientLine(
 ): string {
   const scheme = certificate === undefined ? 'http' : 'https';
   // boto3 and version 1 of the AWS CLI read only AWS_DEFAULT_REGION.
-  const beginning =
+  const prefix =
     `For DynamoDB's clients: export AWS_ENDPOINT_URL_DYNAMODB=${endpointUrl({ host, port }, scheme)} ` +
     'AWS_REGION=local AWS_DEFAULT_REGION=local';
   if (isAsked === true)
-    return `${beginning}, with an access key from the control plane's credentials file\n`;
+    return `${prefix}, with an access key from the control plane's credentials file\n`;
   const keys =
     credentials === undefined || profile === undefined
       ? `AWS_ACCESS_KEY_ID=${localKey} AWS_SECRET_ACCESS_KEY=${localKey}`
-      : `AWS_SHARED_CREDENTIALS_FILE=${shellWord(resolve(credentials))} AWS_PROFILE=${shellWord(profile)}`;
-  return `${beginning} ${keys}\n`;
+      : `AWS_SHARED_CREDENTIALS_FILE=${shellQuote(resolve(credentials))} AWS_PROFILE=${shellQuote(profile)}`;
+  return `${prefix} ${keys}\n`;
 }

@@ -6,11 +6,11 @@
 import { Agent, request } from 'node:http';
 import type { ClientRequest, IncomingMessage, RequestOptions } from 'node:http';
 import { Agent as SecuredAgent, request as requestSecurely } from 'node:https';
-import type { KeyRing } from '../../world/keys.ts';
-import { ofRegion } from '../../world/secured.ts';
-import type { Address } from '../../world/wire.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { regionIdentityCheck } from '../../platform/mutualTls.ts';
+import type { Address } from '../../platform/wire.ts';
 
-const askMs = 2_000;
+const defaultTimeoutMs = 2_000;
 const pageBytesMax = 64 << 20;
 
 /** Keep-alive agents, which reuse connections between requests. */
@@ -20,7 +20,7 @@ export interface Agents {
   destroy(): void;
 }
 
-export function keptAgents(): Agents {
+export function createKeepAliveAgents(): Agents {
   const [plain, secured] = [new Agent({ keepAlive: true }), new SecuredAgent({ keepAlive: true })];
   const destroy = (): void => [plain, secured].forEach((agent) => agent.destroy());
   return { plain, secured, destroy };
@@ -33,12 +33,12 @@ export interface FetchOptions {
   readonly isHttps?: boolean;
   readonly timeoutMs?: number;
   /** An ETag cache, keyed by address and path, which avoids transferring unchanged pages. */
-  readonly kept?: Map<string, KeptPage>;
+  readonly cache?: Map<string, CachedPage>;
   /** If set, this JSON is sent in a POST request. */
   readonly body?: string;
 }
 
-interface KeptPage {
+interface CachedPage {
   readonly tag: string;
   readonly page: unknown;
 }
@@ -47,50 +47,68 @@ interface KeptPage {
 export async function fetchPage(
   address: Address,
   path: string,
-  o: FetchOptions = {},
+  options: FetchOptions = {},
 ): Promise<unknown> {
-  return asSpoken(o, (ask) => fetched(address, path, o, ask));
+  return withTransport(options, (sendRequest) => requestJson(address, path, options, sendRequest));
 }
 
 /**
  * Reads a process's wall clock, to the second, from the Date header that every HTTP response has.
  */
-export function dateAt({ host, port }: Address, o: Pick<FetchOptions, 'keys'>): Promise<number> {
-  const asking = (ask: Ask): Promise<number> =>
-    new Promise((done, failed) => {
-      const asked = ask({ host, port, path: '/health', timeout: askMs }, (response) => {
-        const dateMs = Date.parse(response.headers.date ?? '');
-        response.on('error', failed).resume();
-        if (Number.isNaN(dateMs)) failed(new Error('the response has no Date header'));
-        else done(dateMs);
-      });
-      asked.on('timeout', () => asked.destroy(new Error(`no answer in ${askMs} ms`)));
-      asked.on('error', failed).end();
+export function fetchServerTime(
+  { host, port }: Address,
+  options: Pick<FetchOptions, 'keys'>,
+): Promise<number> {
+  const run = (sendRequest: SendRequest): Promise<number> =>
+    new Promise((resolve, reject) => {
+      const clientRequest = sendRequest(
+        { host, port, path: '/health', timeout: defaultTimeoutMs },
+        (response) => {
+          const dateMs = Date.parse(response.headers.date ?? '');
+          response.on('error', reject).resume();
+          if (Number.isNaN(dateMs)) reject(new Error('the response has no Date header'));
+          else resolve(dateMs);
+        },
+      );
+      clientRequest.on('timeout', () =>
+        clientRequest.destroy(new Error(`no answer in ${defaultTimeoutMs} ms`)),
+      );
+      clientRequest.on('error', reject).end();
     });
-  return asSpoken(o, asking);
+  return withTransport(options, run);
 }
 
 /**
  * Sends a request with or without TLS, depending on the keys. If mTLS is optional, falls back to
  * plain HTTP.
  */
-function asSpoken<T>(o: FetchOptions, asking: (ask: Ask) => Promise<T>): Promise<T> {
-  const { keys, agents } = o;
-  const plainly = (): Promise<T> =>
-    asking((options, taken) => request({ ...options, agent: agents?.plain }, taken));
-  if (keys === undefined) return o.isHttps === true ? asking(requestSecurely) : plainly();
-  const { secure, isOffered } = keys;
-  const securely = asking((options, taken) =>
+function withTransport<T>(
+  fetchOptions: FetchOptions,
+  run: (sendRequest: SendRequest) => Promise<T>,
+): Promise<T> {
+  const { keys, agents } = fetchOptions;
+  const runPlain = (): Promise<T> =>
+    run((requestOptions, onResponse) =>
+      request({ ...requestOptions, agent: agents?.plain }, onResponse),
+    );
+  if (keys === undefined) return fetchOptions.isHttps === true ? run(requestSecurely) : runPlain();
+  const { secure, isOptional: isOffered } = keys;
+  const tlsResult = run((requestOptions, onResponse) =>
     requestSecurely(
-      { ...options, ...secure, agent: agents?.secured, checkServerIdentity: ofRegion(keys) },
-      taken,
+      {
+        ...requestOptions,
+        ...secure,
+        agent: agents?.secured,
+        checkServerIdentity: regionIdentityCheck(keys),
+      },
+      onResponse,
     ),
   );
-  return isOffered ? securely.catch(plainly) : securely;
+  return isOffered ? tlsResult.catch(runPlain) : tlsResult;
 }
 
 /** Whether a fetch failed because it used TLS with a server that answers in plain HTTP. */
-export const isPlain = ({ code, message }: NodeJS.ErrnoException): boolean =>
+export const isPlainHttpError = ({ code, message }: NodeJS.ErrnoException): boolean =>
   code === 'EPROTO' && /wrong version number|packet length too long/.test(message);
 
 /** Posts a value as JSON. The server may receive it twice. */
@@ -98,51 +116,60 @@ export async function postPage(
   address: Address,
   path: string,
   value: object,
-  o: Pick<FetchOptions, 'agents' | 'keys' | 'timeoutMs'> = {},
+  options: Pick<FetchOptions, 'agents' | 'keys' | 'timeoutMs'> = {},
 ): Promise<void> {
-  await fetchPage(address, path, { ...o, body: JSON.stringify(value) });
+  await fetchPage(address, path, { ...options, body: JSON.stringify(value) });
 }
 
-type Ask = (options: RequestOptions, taken: (response: IncomingMessage) => void) => ClientRequest;
+type SendRequest = (
+  options: RequestOptions,
+  onResponse: (response: IncomingMessage) => void,
+) => ClientRequest;
 
-function fetched(
+function requestJson(
   { host, port }: Address,
   path: string,
-  { timeoutMs: timeout = askMs, kept, body }: FetchOptions,
-  ask: Ask,
+  { timeoutMs: timeout = defaultTimeoutMs, cache, body }: FetchOptions,
+  sendRequest: SendRequest,
 ): Promise<unknown> {
-  const about = `${host} ${port} ${path}`;
-  const known = kept?.get(about);
-  const headers = known === undefined ? {} : { 'if-none-match': known.tag };
-  const posted = body !== undefined && {
+  const cacheKey = `${host} ${port} ${path}`;
+  const cached = cache?.get(cacheKey);
+  const headers = cached === undefined ? {} : { 'if-none-match': cached.tag };
+  const postOptions = body !== undefined && {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
   };
-  return new Promise((done, failed) => {
-    const asked = ask({ host, port, path, timeout, headers, ...posted }, (response) => {
-      const chunks: Buffer[] = [];
-      let size = 0;
-      response.on('data', (chunk: Buffer) => {
-        size += chunk.length;
-        if (size > pageBytesMax) asked.destroy(new Error(`${path}: too large`));
-        chunks.push(chunk);
-      });
-      response.on('error', failed);
-      response.on('end', () => {
-        try {
-          const { statusCode = 0, headers: told } = response;
-          if (statusCode === 304 && known !== undefined) return done(known.page);
-          if (statusCode !== 200) throw new Error(`status ${statusCode}`);
-          const page: unknown = JSON.parse(Buffer.concat(chunks).toString('utf8'));
-          if (told.etag !== undefined) kept?.set(about, { tag: told.etag, page });
-          done(page);
-        } catch (error) {
-          failed(error);
-        }
-      });
-    });
-    asked.on('timeout', () => asked.destroy(new Error(`no answer in ${timeout} ms`)));
-    asked.on('error', failed);
-    asked.end(body);
+  return new Promise((resolve, reject) => {
+    const clientRequest = sendRequest(
+      { host, port, path, timeout, headers, ...postOptions },
+      (response) => {
+        const chunks: Buffer[] = [];
+        let size = 0;
+        response.on('data', (chunk: Buffer) => {
+          size += chunk.length;
+          if (size > pageBytesMax) clientRequest.destroy(new Error(`${path}: too large`));
+          chunks.push(chunk);
+        });
+        response.on('error', reject);
+        response.on('end', () => {
+          try {
+            const { statusCode = 0, headers: responseHeaders } = response;
+            if (statusCode === 304 && cached !== undefined) return resolve(cached.page);
+            if (statusCode !== 200) throw new Error(`status ${statusCode}`);
+            const page: unknown = JSON.parse(Buffer.concat(chunks).toString('utf8'));
+            if (responseHeaders.etag !== undefined)
+              cache?.set(cacheKey, { tag: responseHeaders.etag, page });
+            resolve(page);
+          } catch (error) {
+            reject(error);
+          }
+        });
+      },
+    );
+    clientRequest.on('timeout', () =>
+      clientRequest.destroy(new Error(`no answer in ${timeout} ms`)),
+    );
+    clientRequest.on('error', reject);
+    clientRequest.end(body);
   });
 }

@@ -6,7 +6,7 @@
  */
 import { createRequire } from 'node:module';
 import { init } from '../../protocol/deployment.ts';
-import type { Kept, Told } from '../../protocol/deployment.ts';
+import type { FormatState, FormatAnnouncement } from '../../protocol/deployment.ts';
 import { unpinnedFormatMax } from '../../storage/identity.ts';
 import type { Identity } from '../../storage/identity.ts';
 
@@ -28,7 +28,7 @@ export const newestFormat: number = formats.length;
 
 export const formatOf = (name: FormatName): number => 1 + formats.indexOf(name);
 
-export function formatText(format: number): string {
+export function describeFormat(format: number): string {
   const name = format === 0 ? 'the first release' : formats[format - 1];
   return `format ${format} (${name ?? 'from a newer version'})`;
 }
@@ -46,20 +46,26 @@ export const program: Program = { version, reads: newestFormat };
  * Versions that predate format numbers send and expect these handshake flags instead. Do not add
  * any more.
  */
-const flagged = { readsSeveral: 1, splits: 3, transacts: 4, streams: 5 };
-type Flag = keyof typeof flagged;
-type Flags = { readonly [flag in Flag]?: boolean | undefined };
+const formatByLegacyFlag = { readsSeveral: 1, splits: 3, transacts: 4, streams: 5 };
+type LegacyFlag = keyof typeof formatByLegacyFlag;
+type LegacyFlags = { readonly [flag in LegacyFlag]?: boolean | undefined };
 
-export const flags: Flags = Object.fromEntries(Object.keys(flagged).map((flag) => [flag, true]));
+export const legacyFormatFlags: LegacyFlags = Object.fromEntries(
+  Object.keys(formatByLegacyFlag).map((flag) => [flag, true]),
+);
 
 /**
  * Reads a node's format versions from its handshake, which the oldest versions do not send. A node
  * that does not pin formats may have written any format that it can read.
  */
-export function toldIn(terms: (Flags & { readonly formats?: Told | undefined }) | undefined): Told {
-  if (terms?.formats !== undefined) return terms.formats;
-  const told = Object.entries(flagged).filter(([flag]) => terms?.[flag as Flag] === true);
-  const reads = Math.max(0, ...told.map(([, format]) => format));
+export function advertisedFormats(
+  handshake: (LegacyFlags & { readonly formats?: FormatAnnouncement | undefined }) | undefined,
+): FormatAnnouncement {
+  if (handshake?.formats !== undefined) return handshake.formats;
+  const flagsSet = Object.entries(formatByLegacyFlag).filter(
+    ([flag]) => handshake?.[flag as LegacyFlag] === true,
+  );
+  const reads = Math.max(0, ...flagsSet.map(([, format]) => format));
   return { reads, pinned: reads, inUse: 0 };
 }
 
@@ -67,22 +73,25 @@ export function toldIn(terms: (Flags & { readonly formats?: Told | undefined }) 
  * The formats of a new region. It cannot be downgraded below the version that created it, so it
  * never waits for these formats to be pinned.
  */
-export const bornWith: Kept = { pinned: newestFormat, inUse: newestFormat };
+export const newRegionFormats: FormatState = { pinned: newestFormat, inUse: newestFormat };
 
 /** Whether the last version that ran in a data directory recorded its formats there. */
-export const isRecorded = ({ formats: kept, starts }: Identity): boolean =>
-  kept !== undefined && kept.starts === starts;
+export const hasRecordedFormats = ({ formats: recorded, starts }: Identity): boolean =>
+  recorded !== undefined && recorded.starts === starts;
 
 /**
  * The formats of a node's data directory. If an older version ran there, every format that it may
  * have written counts as pinned.
  */
-export function keptIn(identity: Identity | undefined): Kept {
+export function persistedFormats(identity: Identity | undefined): FormatState {
   if (identity === undefined) return init;
   const { pinned, inUse } = identity.formats ?? init;
-  const [least, most] =
+  const [minimum, legacyMaximum] =
     identity.bears === true
       ? [formatOf('groups of tables'), unpinnedFormatMax]
       : [0, formatOf('secondary indexes')];
-  return { pinned: Math.max(pinned, isRecorded(identity) ? least : most), inUse };
+  return {
+    pinned: Math.max(pinned, hasRecordedFormats(identity) ? minimum : legacyMaximum),
+    inUse,
+  };
 }

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 // Every process loads this file, so import only the part of zod that takes 3 MB, not all 14 MB.
 import { z } from 'zod/v3';
-import { regionFaults } from './regionFaults.ts';
+import { regionConfigErrors } from './configValidation.ts';
 
 const address = z.strictObject({
   host: z.string().min(1).default('127.0.0.1'),
@@ -124,7 +124,7 @@ export const regionSchema = z
     keys: z.enum(['required', 'offered']).optional(),
   })
   .superRefine((region, context) => {
-    for (const message of regionFaults(region)) context.addIssue({ code: 'custom', message });
+    for (const message of regionConfigErrors(region)) context.addIssue({ code: 'custom', message });
   });
 
 export type RegionConfig = z.infer<typeof regionSchema>;
@@ -141,7 +141,7 @@ export class BadConfig extends Error {
 }
 
 /** Formats each issue with its path in the config file. */
-function shown({ issues }: z.ZodError): string {
+function formatIssues({ issues }: z.ZodError): string {
   return issues
     .map(({ message, path }) => `${message}${path.length > 0 ? ` at ${path.join('.')}` : ''}`)
     .join('; ');
@@ -149,9 +149,9 @@ function shown({ issues }: z.ZodError): string {
 
 export async function readRegion(path: string): Promise<RegionConfig> {
   const text = await readFile(path, 'utf8').catch((cause: NodeJS.ErrnoException) => {
-    const next = "Pass a region's config file; `triad dev --data DIR` creates DIR/region.json.";
-    const what = cause.code === 'ENOENT' ? 'there is no such file' : cause.message;
-    throw new BadConfig(`${path}: ${what}. ${next}`, { cause });
+    const hint = "Pass a region's config file; `triad dev --data DIR` creates DIR/region.json.";
+    const reason = cause.code === 'ENOENT' ? 'there is no such file' : cause.message;
+    throw new BadConfig(`${path}: ${reason}. ${hint}`, { cause });
   });
   let json: unknown;
   try {
@@ -160,9 +160,12 @@ export async function readRegion(path: string): Promise<RegionConfig> {
     throw new BadConfig(`${path} is not valid JSON: ${(error as Error).message}`, { cause: error });
   }
   const parsed = regionSchema.safeParse(json);
-  if (!parsed.success) throw new BadConfig(`${path}: ${shown(parsed.error)}`);
-  const { archive: to } = parsed.data;
-  if (to?.kind !== 'directory') return parsed.data;
+  if (!parsed.success) throw new BadConfig(`${path}: ${formatIssues(parsed.error)}`);
+  const { archive: archiveConfig } = parsed.data;
+  if (archiveConfig?.kind !== 'directory') return parsed.data;
   // Make the path absolute, because processes that are sent this config run in other directories.
-  return { ...parsed.data, archive: { ...to, path: resolve(dirname(path), to.path) } };
+  return {
+    ...parsed.data,
+    archive: { ...archiveConfig, path: resolve(dirname(path), archiveConfig.path) },
+  };
 }

@@ -7,12 +7,12 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { KeyFile, sameIdentity } from '../../world/keys.ts';
-import type { KeyRing, KeyRole } from '../../world/keys.ts';
-import { warnOfKeys } from './certificates.ts';
+import { KeyFile, sameIdentity } from '../../platform/keys.ts';
+import type { KeyRing, KeyRole } from '../../platform/keys.ts';
+import { warnAboutKeyProblems } from './certificateHealth.ts';
 import { BadConfig } from './regionConfig.ts';
 import type { RegionConfig } from './regionConfig.ts';
-import { doorsOf } from './regionFaults.ts';
+import { listenAddresses } from './configValidation.ts';
 
 /** The name contains a dot, so it cannot collide with a node's data directory. */
 export const keysFolder = (config: string): string => `${config.replace(/\.json$/, '')}.keys`;
@@ -27,12 +27,12 @@ export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 
 /** The region's listen addresses that other machines can reach. */
-export const reachable = (region: RegionConfig): readonly string[] =>
-  doorsOf(region).flatMap(({ address: { host, port } }) =>
+export const externalAddresses = (region: RegionConfig): readonly string[] =>
+  listenAddresses(region).flatMap(({ address: { host, port } }) =>
     isLoopback(host) ? [] : [`${host}:${port}`],
   );
 
-interface KeysWanted {
+interface ProcessKeysOptions {
   readonly region: RegionConfig;
   /** Path of the region's config. */
   readonly config: string;
@@ -45,41 +45,47 @@ interface KeysWanted {
 }
 
 /** Loads a process's keys. Returns undefined if the region does not use mTLS. */
-export function keysFor(o: KeysWanted): KeyRing | undefined {
-  const { region, config, role, name } = o;
+export function loadProcessKeys(options: ProcessKeysOptions): KeyRing | undefined {
+  const { region, config, role, name } = options;
   const path = join(keysFolder(config), keyFile(role, name));
   if (existsSync(path)) {
-    const keys = own(new KeyFile(path, region.keys === 'offered'), path, o);
-    if (keys.isOffered) tellOfOffer(o);
-    if (o.warn !== undefined) warnOfKeys(keys, o.warn);
+    const keys = checkKeyOwner(new KeyFile(path, region.keys === 'offered'), path, options);
+    if (keys.isOptional) checkOptionalTls(options);
+    if (options.warn !== undefined) warnAboutKeyProblems(keys, options.warn);
     return keys;
   }
-  const [first] = reachable(region);
+  const [externalAddress] = externalAddresses(region);
   const isMissing = existsSync(keysFolder(config)) || region.keys !== undefined;
-  if (first === undefined && !isMissing) return undefined;
-  const why = isMissing
+  if (externalAddress === undefined && !isMissing) return undefined;
+  const problem = isMissing
     ? `the region uses mTLS, but ${path} is missing`
-    : `${first} can be reached from other machines, and the region has no mTLS ` +
+    : `${externalAddress} can be reached from other machines, and the region has no mTLS ` +
       'certificates: anyone who can connect can read and write';
-  const next = `Run \`triad keys --config ${config}\` and copy each machine's file to it.`;
-  if (isMissing || o.isNew === true) throw new BadConfig(`${why}. ${next}`);
-  o.warn?.(`${why}. ${next}`);
+  const hint = `Run \`triad keys --config ${config}\` and copy each machine's file to it.`;
+  if (isMissing || options.isNew === true) throw new BadConfig(`${problem}. ${hint}`);
+  options.warn?.(`${problem}. ${hint}`);
   return undefined;
 }
 
 /** Optional mTLS gives no protection. It is only for migrating a running region. */
-function tellOfOffer({ region, isNew = false, warn }: KeysWanted): void {
-  const why =
+function checkOptionalTls({ region, isNew = false, warn }: ProcessKeysOptions): void {
+  const problem =
     'mTLS is optional (`"keys": "offered"`): anyone who can connect ' +
     'can read and write without a certificate';
-  const change = 'set `"keys": "required"` in the config';
-  if (isNew && reachable(region).length > 0)
-    throw new BadConfig(`${why}. That mode is only for migrating an existing region: ${change}.`);
-  warn?.(`${why}. Once all processes and clients have certificates, ${change} and restart.`);
+  const remedy = 'set `"keys": "required"` in the config';
+  if (isNew && externalAddresses(region).length > 0)
+    throw new BadConfig(
+      `${problem}. That mode is only for migrating an existing region: ${remedy}.`,
+    );
+  warn?.(`${problem}. Once all processes and clients have certificates, ${remedy} and restart.`);
 }
 
 /** Rejects another process's key file, because peers would not accept this process with it. */
-function own(keys: KeyRing, path: string, { region: { region }, role, name }: KeysWanted): KeyRing {
+function checkKeyOwner(
+  keys: KeyRing,
+  path: string,
+  { region: { region }, role, name }: ProcessKeysOptions,
+): KeyRing {
   const { identity } = keys;
   if (sameIdentity(identity, { region, role, name })) return keys;
   throw new BadConfig(

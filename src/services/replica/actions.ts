@@ -14,7 +14,7 @@ import * as calls from '../../protocol/replication/calls.ts';
 import * as lease from '../../protocol/replication/lease.ts';
 import type { Message, State as ReplicationState } from '../../protocol/replication/state.ts';
 import type { Step as ReplicationStep } from '../../protocol/replication/state.ts';
-import { evenState } from './evenState.ts';
+import { normalizeFieldOrder } from './normalizeFieldOrder.ts';
 import { force } from './force.ts';
 
 export type Action<A> = (
@@ -23,7 +23,7 @@ export type Action<A> = (
 ) => { state: State; outputs: readonly Output[] } | undefined;
 
 /** Runs an action. Returns false if it is not enabled. */
-export type Act = <A extends object>(name: string, action: Action<A>, args: A) => boolean;
+export type RunAction = <A extends object>(name: string, action: Action<A>, args: A) => boolean;
 
 /** Adapts a Replication action, which leaves the epoch unchanged. */
 function inEpoch<A>(
@@ -31,12 +31,12 @@ function inEpoch<A>(
 ): (state: State, args: A) => Step | undefined {
   return (state, args) => {
     const step = action(state, args);
-    return step && { state: evenState(step.state, state), outputs: step.outputs };
+    return step && { state: normalizeFieldOrder(step.state, state), outputs: step.outputs };
   };
 }
 
 /** Adapts a Replication action that does not change the state. */
-function reading<A>(
+function readOnly<A>(
   action: (state: ReplicationState, args: A) => ReplicationStep | undefined,
 ): (state: State, args: A) => Step | undefined {
   return (state, args) => {
@@ -46,27 +46,27 @@ function reading<A>(
 }
 
 /** Adapts a Membership action that builds its state with a different field order. */
-function even<A>(
+function normalized<A>(
   action: (state: State, args: A) => Step | undefined,
 ): (state: State, args: A) => Step | undefined {
   return (state, args) => {
     const step = action(state, args);
-    return step && { state: evenState(step.state, step.state), outputs: step.outputs };
+    return step && { state: normalizeFieldOrder(step.state, step.state), outputs: step.outputs };
   };
 }
 
 export const actions = {
   Reconfigure: reconfigure,
   Announce: announce,
-  Install: even(install),
-  Copy: even(copy),
-  Truncate: even(truncate),
+  Install: normalized(install),
+  Copy: normalized(copy),
+  Truncate: normalized(truncate),
   StartElection: epoch.startElection,
   Put: epoch.put,
   Commit: epoch.commit,
   Renew: epoch.renew,
   StrongRead: epoch.strongRead,
-  EventualRead: reading(calls.eventualRead),
+  EventualRead: readOnly(calls.eventualRead),
   Recognize: inEpoch(calls.recognize),
   Reply: inEpoch(calls.reply),
   Resend: inEpoch(append.resend),
@@ -75,7 +75,7 @@ export const actions = {
   Relinquish: inEpoch(lease.relinquish),
 } as const;
 
-type Received = {
+type MessageHandlers = {
   readonly [T in Message['type']]: readonly [
     string,
     Action<{ message: Extract<Message, { type: T }>; nowMs: number }>,
@@ -83,7 +83,7 @@ type Received = {
 };
 
 /** The action that handles each type of message between the members of an epoch. */
-export const received: Received = {
+export const messageHandlers: MessageHandlers = {
   prepare: ['Promise', epoch.promise],
   promise: ['ReceivePromise', epoch.receivePromise],
   join: ['Join', epoch.join],
@@ -96,10 +96,10 @@ export const received: Received = {
 };
 
 /** Whether a step changed only leases, so that there is nothing to persist, send or reply. */
-export function changesLeasesAlone(before: State, after: State): boolean {
-  const changes = after.grants !== before.grants || after.held !== before.held;
-  const same = after.unsynced === before.unsynced && after.phase === before.phase;
-  return changes && same && after.waiting.length === 0;
+export function changesOnlyLeases(before: State, after: State): boolean {
+  const leasesChanged = after.grants !== before.grants || after.held !== before.held;
+  const isRestUnchanged = after.unsynced === before.unsynced && after.phase === before.phase;
+  return leasesChanged && isRestUnchanged && after.waiting.length === 0;
 }
 
 /** Whether a step may have changed which replicas request leases or are granted them. */

@@ -5,18 +5,18 @@
  * src/services/replica/imageReader.ts). No record exceeds the log's size limit.
  */
 import { base } from '../../protocol/membership/state.ts';
-import type { Opening } from '../../protocol/membership/state.ts';
+import type { EpochStart } from '../../protocol/membership/state.ts';
 import { noBallot, sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Command, CommandLog } from '../../protocol/replication/commandLog.ts';
 import type { Image } from '../../protocol/replication/state.ts';
 import type { LogEntry } from '../../storage/log/log.ts';
 import { checksum } from '../../storage/log/record.ts';
-import { ByteWriter } from '../../world/bytes.ts';
-import type { ByteReader } from '../../world/bytes.ts';
-import { readBallot, sizeOf, writeBallot, writeCommand } from './commandCodec.ts';
-import { readTokens, writeTokens } from './tokens.ts';
-import type { TokenSlot } from './tokens.ts';
+import { ByteWriter } from '../../platform/bytes.ts';
+import type { ByteReader } from '../../platform/bytes.ts';
+import { readBallot, commandSize, writeBallot, writeCommand } from './commandCodec.ts';
+import { readTokens, writeTokens } from './deduplicationTable.ts';
+import type { TokenSlot } from './deduplicationTable.ts';
 
 /** The record kinds. These numbers are stored on disk: never change one. */
 export const recordKinds = {
@@ -37,7 +37,7 @@ export const recordKinds = {
 } as const;
 
 /** Entries that together exceed this size are split across several records. */
-const usualRecordBytes = 4 << 20;
+const defaultRecordBytes = 4 << 20;
 
 export interface GroupRecord {
   readonly kind: number;
@@ -47,7 +47,7 @@ export interface GroupRecord {
 }
 
 /** A replica's durable state, without its log entries. */
-interface ImageFacts {
+interface ImageMetadata {
   readonly replica: string;
   readonly promised: Ballot;
   readonly logBallot: Ballot;
@@ -55,7 +55,7 @@ interface ImageFacts {
   readonly base: number;
   /** The number of slots durably known to be chosen. */
   readonly kept: number;
-  readonly configuration: Opening;
+  readonly configuration: EpochStart;
   /** The idempotency tokens of the slots up to `base`, in slot order. */
   readonly tokens: readonly TokenSlot[];
 }
@@ -66,11 +66,11 @@ const writer = new ByteWriter();
  * Encodes the difference between two images, or returns no records if they are equal. Slots up to
  * `commit` are assumed to be unchanged.
  */
-export function recordsOf(
+export function encodeImageChange(
   before: Image,
   after: Image,
   commit: number,
-  entriesBytesMax = usualRecordBytes,
+  entriesBytesMax = defaultRecordBytes,
 ): readonly GroupRecord[] {
   const { promised, logBallot, log } = after;
   if (log === before.log && sameBallot(logBallot, before.logBallot)) {
@@ -89,15 +89,15 @@ export function recordsOf(
     writeCommand(writer, log.at(log.length));
     return [{ kind: recordKinds.append, slot: log.length, body: writer.take() }];
   }
-  const kept = sameUpTo(before.log, log, commit);
-  return suffixRecords(logBallot, kept, log.slice(kept + 1), entriesBytesMax);
+  const prefixLength = commonPrefixLength(before.log, log, commit);
+  return suffixRecords(logBallot, prefixLength, log.slice(prefixLength + 1), entriesBytesMax);
 }
 
-function sameUpTo(before: CommandLog, log: CommandLog, commit: number): number {
-  const most = Math.min(before.length, log.length);
-  let kept = Math.min(commit, most);
-  while (kept < most && before.at(kept + 1) === log.at(kept + 1)) kept += 1;
-  return kept;
+function commonPrefixLength(before: CommandLog, log: CommandLog, commit: number): number {
+  const limit = Math.min(before.length, log.length);
+  let length = Math.min(commit, limit);
+  while (length < limit && before.at(length + 1) === log.at(length + 1)) length += 1;
+  return length;
 }
 
 /**
@@ -105,39 +105,43 @@ function sameUpTo(before: CommandLog, log: CommandLog, commit: number): number {
  */
 function suffixRecords(
   logBallot: Ballot,
-  kept: number,
+  prefixLength: number,
   entries: readonly Command[],
   entriesBytesMax: number,
 ): GroupRecord[] {
-  const parts = partsOf(entries, entriesBytesMax);
-  if (parts.length <= 1) return [suffixRecord(logBallot, kept, entries)];
-  let start = kept;
+  const parts = splitBySize(entries, entriesBytesMax);
+  if (parts.length <= 1) return [suffixRecord(logBallot, prefixLength, entries)];
+  let start = prefixLength;
   const staged = parts.map((part): GroupRecord => {
     writer.count(start).list(part, writeCommand);
     start += part.length;
     return { kind: recordKinds.staged, slot: start, body: writer.take() };
   });
   writeBallot(writer, logBallot);
-  writer.count(kept).count(start);
+  writer.count(prefixLength).count(start);
   return [...staged, { kind: recordKinds.joined, slot: start, body: writer.take() }];
 }
 
-function partsOf(entries: readonly Command[], entriesBytesMax: number): (readonly Command[])[] {
+function splitBySize(entries: readonly Command[], entriesBytesMax: number): (readonly Command[])[] {
   const parts: (readonly Command[])[] = [];
   let [first, bytes] = [0, 0];
   for (const [index, command] of entries.entries()) {
-    bytes += sizeOf(command);
+    bytes += commandSize(command);
     if (bytes <= entriesBytesMax || index === first) continue;
     parts.push(entries.slice(first, index));
-    [first, bytes] = [index, sizeOf(command)];
+    [first, bytes] = [index, commandSize(command)];
   }
   return first < entries.length ? [...parts, entries.slice(first)] : parts;
 }
 
-function suffixRecord(logBallot: Ballot, kept: number, entries: readonly Command[]): GroupRecord {
+function suffixRecord(
+  logBallot: Ballot,
+  prefixLength: number,
+  entries: readonly Command[],
+): GroupRecord {
   writeBallot(writer, logBallot);
-  writer.count(kept).list(entries, writeCommand);
-  return { kind: recordKinds.suffix, slot: kept + entries.length, body: writer.take() };
+  writer.count(prefixLength).list(entries, writeCommand);
+  return { kind: recordKinds.suffix, slot: prefixLength + entries.length, body: writer.take() };
 }
 
 /** Records the entries after slot `start` that a future member has copied. */
@@ -153,11 +157,11 @@ export function replicaRecord(replica: string): GroupRecord {
 }
 
 /** Starts a replica of a newly created group, all of whose members are storage replicas. */
-export function bornRecord(replica: string, members: readonly string[]): GroupRecord {
-  const none = base(1);
+export function newGroupRecord(replica: string, members: readonly string[]): GroupRecord {
+  const baseBallot = base(1);
   const configuration = { epoch: 1, opened: 0, members, storage: members };
-  const before = { promised: none, logBallot: none, base: 0, kept: 0, tokens: [] };
-  return imageRecord({ replica, configuration, ...before });
+  const emptyState = { promised: baseBallot, logBallot: baseBallot, base: 0, kept: 0, tokens: [] };
+  return imageRecord({ replica, configuration, ...emptyState });
 }
 
 /** Records that `kept` slots are chosen, and that the first `base` of them may be truncated. */
@@ -167,31 +171,38 @@ export function keptRecord(kept: number, base: number): GroupRecord {
 
 /** Encodes a checkpoint. The idempotency tokens may be passed already encoded. */
 export function imageRecord(
-  facts: Omit<ImageFacts, 'tokens'> & { readonly tokens: ImageFacts['tokens'] | Uint8Array },
+  metadata: Omit<ImageMetadata, 'tokens'> & {
+    readonly tokens: ImageMetadata['tokens'] | Uint8Array;
+  },
 ): GroupRecord {
-  const { epoch, members, storage, opened } = facts.configuration;
-  writer.text(facts.replica);
-  writeBallot(writer, facts.promised);
-  writeBallot(writer, facts.logBallot);
-  writer.count(facts.base).count(facts.kept).count(epoch).count(opened);
+  const { epoch, members, storage, opened } = metadata.configuration;
+  writer.text(metadata.replica);
+  writeBallot(writer, metadata.promised);
+  writeBallot(writer, metadata.logBallot);
+  writer.count(metadata.base).count(metadata.kept).count(epoch).count(opened);
   for (const names of [members, storage]) writer.list(names, (each, name) => each.text(name));
-  if (facts.tokens instanceof Uint8Array) writer.raw(facts.tokens);
-  else writeTokens(writer, facts.tokens);
+  if (metadata.tokens instanceof Uint8Array) writer.raw(metadata.tokens);
+  else writeTokens(writer, metadata.tokens);
   return { kind: recordKinds.image, slot: 0, body: writer.take() };
 }
 
-export function readImageFacts(from: ByteReader): ImageFacts {
-  const replica = from.text();
-  const promised = readBallot(from);
-  const logBallot = readBallot(from);
-  const [base, kept, epoch, opened] = [from.count(), from.count(), from.count(), from.count()];
-  const names = (): string[] => from.list((each) => each.text());
+export function readImageMetadata(reader: ByteReader): ImageMetadata {
+  const replica = reader.text();
+  const promised = readBallot(reader);
+  const logBallot = readBallot(reader);
+  const [base, kept, epoch, opened] = [
+    reader.count(),
+    reader.count(),
+    reader.count(),
+    reader.count(),
+  ];
+  const names = (): string[] => reader.list((each) => each.text());
   const configuration = { epoch, opened, members: names(), storage: names() };
-  return { replica, promised, logBallot, base, kept, configuration, tokens: readTokens(from) };
+  return { replica, promised, logBallot, base, kept, configuration, tokens: readTokens(reader) };
 }
 
 /** Wraps a group's record as an entry of the node's log. */
-export function entryOf(group: number, { kind, slot, body }: GroupRecord): LogEntry {
+export function toLogEntry(group: number, { kind, slot, body }: GroupRecord): LogEntry {
   return { group, kind, slot, body, sum: checksum(body) };
 }
 
@@ -199,8 +210,8 @@ export function entryOf(group: number, { kind, slot, body }: GroupRecord): LogEn
  * Upgrades the image of an initial member. Ballots written before epochs were introduced have epoch
  * 0, but belong to epoch 1.
  */
-export function inFirstEpoch<I extends Image>(image: I): I {
-  const lifted = (ballot: Ballot): Ballot =>
+export function upgradeToFirstEpoch<I extends Image>(image: I): I {
+  const upgrade = (ballot: Ballot): Ballot =>
     ballot.epoch === 0 ? { ...ballot, epoch: 1 } : ballot;
-  return { ...image, promised: lifted(image.promised), logBallot: lifted(image.logBallot) };
+  return { ...image, promised: upgrade(image.promised), logBallot: upgrade(image.logBallot) };
 }

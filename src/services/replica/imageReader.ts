@@ -5,18 +5,18 @@
  * Invariant: If records were deleted only as the truncation rule allows, the result equals that of
  * replaying all records, from the log's first remaining slot onwards.
  */
-import type { Opening } from '../../protocol/membership/state.ts';
+import type { EpochStart } from '../../protocol/membership/state.ts';
 import { compareBallots, noBallot } from '../../protocol/replication/ballot.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { CommandLog } from '../../protocol/replication/commandLog.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { Image } from '../../protocol/replication/state.ts';
-import { ByteReader, Malformed } from '../../world/bytes.ts';
+import { ByteReader, Malformed } from '../../platform/bytes.ts';
 import { readBallot, readCommand } from './commandCodec.ts';
-import { readImageFacts, recordKinds } from './groupRecords.ts';
+import { readImageMetadata, recordKinds } from './groupRecords.ts';
 import type { GroupRecord } from './groupRecords.ts';
-import { Tokens } from './tokens.ts';
-import type { TokenSlot } from './tokens.ts';
+import { DeduplicationTable } from './deduplicationTable.ts';
+import type { TokenSlot } from './deduplicationTable.ts';
 
 /** A replica's state as recovered from its records. */
 export interface GroupImage extends Image {
@@ -25,10 +25,10 @@ export interface GroupImage extends Image {
   /** The idempotency tokens of truncated slots. */
   readonly tokens: readonly TokenSlot[];
   /** The latest configuration among the truncated slots. Undefined means the initial one. */
-  readonly configuration: Opening | undefined;
+  readonly configuration: EpochStart | undefined;
 }
 
-interface Staged {
+interface StagedSuffix {
   readonly start: number;
   readonly entries: Command[];
 }
@@ -41,60 +41,60 @@ export class ImageReader {
   #base: number | undefined;
   #commands: Command[] = [];
   /** True once the replica's first record has been seen, so that no slot may be missing. */
-  #isWhole = false;
-  #staged: Staged | undefined;
+  #hasFirstRecord = false;
+  #staged: StagedSuffix | undefined;
   /** The slot up to which a record has declared the log truncated. */
-  #needless = 0;
+  #truncatedThrough = 0;
   #kept = 0;
-  #tokens = new Tokens();
-  #configuration: Opening | undefined;
+  #tokens = new DeduplicationTable();
+  #configuration: EpochStart | undefined;
 
   add({ kind, body }: Omit<GroupRecord, 'slot'>): void {
-    const from = new ByteReader(body);
+    const reader = new ByteReader(body);
     switch (kind) {
       case recordKinds.promised:
-        this.#promised = readBallot(from);
+        this.#promised = readBallot(reader);
         break;
       case recordKinds.append:
-        this.#append(from.count(), readCommand(from));
+        this.#append(reader.count(), readCommand(reader));
         break;
       case recordKinds.suffix:
-        this.#holds(readBallot(from));
-        this.#replace(from.count(), from.list(readCommand));
+        this.#setLogBallot(readBallot(reader));
+        this.#replaceSuffix(reader.count(), reader.list(readCommand));
         break;
       case recordKinds.replica:
-        this.#begin(from.text());
+        this.#startReplica(reader.text());
         break;
       case recordKinds.kept:
-        this.#keep(from.count(), from.count());
+        this.#applyKept(reader.count(), reader.count());
         break;
       case recordKinds.image:
-        this.#take(from);
+        this.#applyCheckpoint(reader);
         break;
       case recordKinds.staged:
-        this.#stage(from.count(), from.list(readCommand));
+        this.#stage(reader.count(), reader.list(readCommand));
         break;
       case recordKinds.joined:
-        this.#holds(readBallot(from));
-        this.#join(from.count(), from.count());
+        this.#setLogBallot(readBallot(reader));
+        this.#applyStaged(reader.count(), reader.count());
         break;
       default:
         throw new Malformed(`unknown group record kind: ${kind}`);
     }
-    from.end();
+    reader.end();
   }
 
-  #begin(replica: string): void {
-    this.#isWhole = true;
+  #startReplica(replica: string): void {
+    this.#hasFirstRecord = true;
     this.#replica = replica;
     this.#promised = noBallot;
     this.#logBallot = noBallot;
     this.#base = 0;
     this.#commands = [];
     this.#staged = undefined;
-    this.#needless = 0;
+    this.#truncatedThrough = 0;
     this.#kept = 0;
-    this.#tokens = new Tokens();
+    this.#tokens = new DeduplicationTable();
     this.#configuration = undefined;
   }
 
@@ -116,45 +116,45 @@ export class ImageReader {
    * Moves past a gap left by deleted records. A checkpoint may follow slots that it does not cover
    * and that were deleted later. A later record must declare them truncated, or `image` throws.
    */
-  #skip(through: number): void {
+  #skipThrough(through: number): void {
     if (this.#base !== undefined && through <= this.#length) return;
-    if (this.#isWhole) throw new Malformed(`slot ${through} is missing`);
-    this.#beginAfter(through);
+    if (this.#hasFirstRecord) throw new Malformed(`slot ${through} is missing`);
+    this.#restartAfter(through);
   }
 
-  #beginAfter(slot: number): void {
+  #restartAfter(slot: number): void {
     this.#base = slot;
     this.#commands = [];
   }
 
   #append(slot: number, command: Command): void {
-    this.#skip(slot - 1);
+    this.#skipThrough(slot - 1);
     if (slot !== this.#length + 1) {
       throw new Malformed(`slot ${slot} follows slot ${this.#length}`);
     }
     this.#commands.push(command);
   }
 
-  #holds(logBallot: Ballot): void {
+  #setLogBallot(logBallot: Ballot): void {
     this.#logBallot = logBallot;
     if (compareBallots(logBallot, this.#promised) > 0) this.#promised = logBallot;
   }
 
-  #replace(kept: number, entries: readonly Command[]): void {
-    this.#skip(kept);
-    if (kept < (this.#base ?? 0)) {
+  #replaceSuffix(prefixLength: number, entries: readonly Command[]): void {
+    this.#skipThrough(prefixLength);
+    if (prefixLength < (this.#base ?? 0)) {
       // The new suffix starts before the first slot read so far, so it replaces all commands.
-      this.#base = kept;
+      this.#base = prefixLength;
       this.#commands = [];
     }
-    this.#commands.length = kept - (this.#base ?? 0);
+    this.#commands.length = prefixLength - (this.#base ?? 0);
     for (const command of entries) this.#commands.push(command);
   }
 
   #stage(start: number, entries: readonly Command[]): void {
     const staged = this.#staged;
-    const follows = staged !== undefined && staged.start + staged.entries.length === start;
-    if (!follows) this.#staged = { start, entries: [...entries] };
+    const isContiguous = staged !== undefined && staged.start + staged.entries.length === start;
+    if (!isContiguous) this.#staged = { start, entries: [...entries] };
     else for (const command of entries) staged.entries.push(command);
   }
 
@@ -162,42 +162,43 @@ export class ImageReader {
    * Replaces the slots after the common prefix with the staged ones. The first staged records may
    * have been deleted.
    */
-  #join(kept: number, end: number): void {
+  #applyStaged(prefixLength: number, end: number): void {
     const { start, entries } = this.#staged ?? { start: end, entries: [] };
     this.#staged = undefined;
     if (start + entries.length !== end) throw new Malformed('a staged record is missing');
     // Skip earlier staged entries, which may be left from a write that a crash interrupted.
-    if (start <= kept) return this.#replace(kept, entries.slice(kept - start));
+    if (start <= prefixLength)
+      return this.#replaceSuffix(prefixLength, entries.slice(prefixLength - start));
     this.#base = start;
     this.#commands = entries;
   }
 
-  #keep(kept: number, base: number): void {
+  #applyKept(kept: number, base: number): void {
     this.#kept = Math.max(this.#kept, kept);
-    this.#drop(base);
+    this.#truncate(base);
   }
 
-  #take(from: ByteReader): void {
-    const facts = readImageFacts(from);
-    const { replica, promised, logBallot, base, kept, configuration, tokens } = facts;
+  #applyCheckpoint(reader: ByteReader): void {
+    const metadata = readImageMetadata(reader);
+    const { replica, promised, logBallot, base, kept, configuration, tokens } = metadata;
     this.#replica = replica;
     this.#promised = promised;
     this.#logBallot = logBallot;
     // A replica that skipped ahead during catch-up has no slots before the base.
-    if (this.#base === undefined || base > this.#length) this.#beginAfter(base);
+    if (this.#base === undefined || base > this.#length) this.#restartAfter(base);
     this.#kept = Math.max(this.#kept, kept);
-    this.#drop(base);
-    this.#tokens = new Tokens(tokens);
+    this.#truncate(base);
+    this.#tokens = new DeduplicationTable(tokens);
     this.#configuration = configuration;
   }
 
   /**
    * Truncates the log, but retains the idempotency tokens and configuration of the dropped slots.
    */
-  #drop(base: number): void {
-    this.#needless = Math.max(this.#needless, base);
+  #truncate(base: number): void {
+    this.#truncatedThrough = Math.max(this.#truncatedThrough, base);
     if (this.#base === undefined || base <= this.#base) return;
-    this.#skip(base);
+    this.#skipThrough(base);
     const count = base - this.#base;
     const first = this.#base + 1;
     const dropped = this.#commands.splice(0, count);
@@ -210,14 +211,14 @@ export class ImageReader {
       const { epoch, members, storage } = command;
       this.#configuration = { epoch: epoch + 1, members, storage, opened: slot };
     }
-    this.#tokens.know(tokens);
+    this.#tokens.restore(tokens);
   }
 
   /** Throws if slots are missing that no record has declared truncated. */
   get image(): GroupImage {
     const base = this.#base ?? 0;
-    if (base > this.#needless) {
-      throw new Malformed(`slots ${this.#needless + 1} to ${base} are missing`);
+    if (base > this.#truncatedThrough) {
+      throw new Malformed(`slots ${this.#truncatedThrough + 1} to ${base} are missing`);
     }
     return {
       promised: this.#promised,

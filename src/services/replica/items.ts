@@ -13,20 +13,20 @@ import { born } from '../../protocol/split.ts';
 import type { Range } from '../../protocol/split.ts';
 import { rangeKey } from '../../storage/placement.ts';
 import { rangeText, readRange } from '../../storage/rangeText.ts';
-import { CopyMark } from './copyMark.ts';
-import type { Reading } from './copyMark.ts';
+import { ChecksumMarker } from './checksumMarker.ts';
+import type { ChecksumResult } from './checksumMarker.ts';
 
-const writeOf = ({ key, value }: KeyValue): ItemWrite<string> => ({
+const toItemWrite = ({ key, value }: KeyValue): ItemWrite<string> => ({
   key,
   value: value ?? undefined,
 });
 
-function writesOf(commands: readonly Command[]): readonly ItemWrite<string>[] {
+function toItemWrites(commands: readonly Command[]): readonly ItemWrite<string>[] {
   const writes: ItemWrite<string>[] = [];
   for (const command of commands) {
     if (command.kind !== 'write') continue;
-    writes.push(writeOf(command));
-    for (const each of command.also ?? []) writes.push(writeOf(each));
+    writes.push(toItemWrite(command));
+    for (const each of command.also ?? []) writes.push(toItemWrite(each));
   }
   return writes;
 }
@@ -34,36 +34,37 @@ function writesOf(commands: readonly Command[]): readonly ItemWrite<string>[] {
 /**
  * A split that has just been applied. The upper range's items must be handed over synchronously.
  */
-export interface Forked {
+export interface AppliedSplit {
   readonly slot: number;
   readonly child: Range;
   /** The members of the epoch that chose the split. */
   readonly members: readonly string[];
   /** Moves the upper range's items to a group. If that is undefined, this node discards them. */
-  readonly leaveTo: (group: number | undefined) => void;
+  readonly transferItemsTo: (group: number | undefined) => void;
 }
 
 /** Whether this is a storage replica, which applies the log. A log replica only stores it. */
-export function applies({ group }: State): boolean {
+export function isStorageReplica({ group }: State): boolean {
   return group.storage.includes(group.id);
 }
 
 export class Items {
   readonly #store: ItemStore;
   readonly #group: number;
-  readonly #logged: () => number;
-  #mark: CopyMark | undefined;
-  #known = 0;
+  readonly #loggedCommit: () => number;
+  #checksumMarker: ChecksumMarker | undefined;
+  #knownChosen = 0;
   /** The cached key hash range, or undefined if it has not been read yet. */
   #range: { readonly text: string | null; readonly range: Range | undefined } | undefined;
   /** Called for each split as it is applied. */
-  forked: (fork: Forked) => void = ({ child, leaveTo }) => leaveTo(child.group);
+  onSplit: (split: AppliedSplit) => void = ({ child, transferItemsTo }) =>
+    transferItemsTo(child.group);
 
-  /** `logged` returns the last slot that a durable log record declares chosen. */
-  constructor(store: ItemStore, group: number, logged: () => number) {
+  /** `loggedCommit` returns the last slot that a durable log record declares chosen. */
+  constructor(store: ItemStore, group: number, loggedCommit: () => number) {
     this.#store = store;
     this.#group = group;
-    this.#logged = logged;
+    this.#loggedCommit = loggedCommit;
   }
 
   get group(): number {
@@ -77,22 +78,22 @@ export class Items {
 
   /** The slots that are still known to be chosen after a crash, by both the items and the log. */
   get kept(): number {
-    return Math.min(this.#store.durable(this.#group), this.#logged());
+    return Math.min(this.#store.durable(this.#group), this.#loggedCommit());
   }
 
   /**
    * The last chosen slot that was applied as a member of an epoch, as opposed to during catch-up.
    */
-  get known(): number {
-    return this.#known;
+  get knownChosen(): number {
+    return this.#knownChosen;
   }
 
   /** The group's key hash range as of the applied log, or undefined if none has been written. */
   get range(): Range | undefined {
-    return this.#ownRange().range;
+    return this.#cachedRange().range;
   }
 
-  #ownRange(): { readonly text: string | null; readonly range: Range | undefined } {
+  #cachedRange(): { readonly text: string | null; readonly range: Range | undefined } {
     if (this.#range === undefined) {
       const text = this.#read(rangeKey);
       this.#range = { text, range: text === null ? undefined : readRange(text) };
@@ -105,14 +106,14 @@ export class Items {
    * matches.
    */
   rangeIn(text: string | null): Range | undefined {
-    const own = this.#ownRange();
-    if (text === own.text) return own.range;
+    const cached = this.#cachedRange();
+    if (text === cached.text) return cached.range;
     return text === null ? undefined : readRange(text);
   }
 
   get(key: string): string | null {
     // Every write reads the range, so it is cached.
-    return key === rangeKey ? this.#ownRange().text : this.#read(key);
+    return key === rangeKey ? this.#cachedRange().text : this.#read(key);
   }
 
   #read(key: string): string | null {
@@ -126,7 +127,7 @@ export class Items {
   /** Applies the commands from slot `first` onwards, skipping those that are already applied. */
   apply(first: number, commands: readonly Command[]): void {
     this.copy(first, commands);
-    this.#known = Math.max(this.#known, first + commands.length - 1);
+    this.#knownChosen = Math.max(this.#knownChosen, first + commands.length - 1);
   }
 
   /**
@@ -135,78 +136,84 @@ export class Items {
   copy(first: number, commands: readonly Command[]): void {
     const { applied } = this;
     if (first > applied + 1) throw new Error(`slot ${first} after ${applied}`);
-    let fresh = commands.slice(applied + 1 - first);
-    for (let mark = this.#mark; mark?.settled === false && fresh.length > 0;) {
-      const count = mark.take(this.applied, fresh.length);
-      this.#write(fresh.slice(0, count));
-      fresh = fresh.slice(count);
-      mark.read(() => this.#store.snapshot(this.#group));
+    let unapplied = commands.slice(applied + 1 - first);
+    for (let marker = this.#checksumMarker; marker?.settled === false && unapplied.length > 0;) {
+      const count = marker.advance(this.applied, unapplied.length);
+      this.#write(unapplied.slice(0, count));
+      unapplied = unapplied.slice(count);
+      marker.checksumIfReached(() => this.#store.snapshot(this.#group));
     }
-    this.#write(fresh);
+    this.#write(unapplied);
   }
 
   /**
    * Computes the items' checksum at exactly `slot`, now or when the replica reaches it. Cancels any
    * earlier request. Returns the result, and a function that cancels the wait.
    */
-  mark(slot: number): { readonly reading: Promise<Reading>; readonly late: () => void } {
-    this.#mark?.drop(this.applied);
-    let answer: (reading: Reading) => void = () => undefined;
-    const reading = new Promise<Reading>((done) => (answer = done));
-    const mark = new CopyMark(this.applied, slot, answer);
-    this.#mark = mark;
-    mark.read(() => this.#store.snapshot(this.#group));
-    return { reading, late: () => mark.drop(this.applied) };
+  checksumAt(slot: number): {
+    readonly result: Promise<ChecksumResult>;
+    readonly cancel: () => void;
+  } {
+    this.#checksumMarker?.cancel(this.applied);
+    let onResult: (result: ChecksumResult) => void = () => undefined;
+    const result = new Promise<ChecksumResult>((resolve) => (onResult = resolve));
+    const marker = new ChecksumMarker(this.applied, slot, onResult);
+    this.#checksumMarker = marker;
+    marker.checksumIfReached(() => this.#store.snapshot(this.#group));
+    return { result, cancel: () => marker.cancel(this.applied) };
   }
 
   /**
    * Cancels any pending checksum, because another instance applies this group's log from now on.
    */
-  gone(): void {
-    this.#mark?.drop(this.applied);
+  detach(): void {
+    this.#checksumMarker?.cancel(this.applied);
   }
 
   #write(commands: readonly Command[]): void {
-    const at = commands.findIndex((each) => each.kind === 'write' && each.key === rangeKey);
-    if (at < 0) return this.#writeAll(commands);
+    const rangeWriteIndex = commands.findIndex(
+      (each) => each.kind === 'write' && each.key === rangeKey,
+    );
+    if (rangeWriteIndex < 0) return this.#writeAll(commands);
     const before = this.range;
-    this.#writeAll(commands.slice(0, at + 1));
+    this.#writeAll(commands.slice(0, rangeWriteIndex + 1));
     this.#range = undefined;
-    this.#fork(before, commands[at]!);
-    this.#write(commands.slice(at + 1));
+    this.#splitIfNeeded(before, commands[rangeWriteIndex]!);
+    this.#write(commands.slice(rangeWriteIndex + 1));
   }
 
   #writeAll(commands: readonly Command[]): void {
     if (commands.length === 0) return;
     const { applied } = this;
-    const writes = writesOf(commands);
+    const writes = toItemWrites(commands);
     this.#store.apply(this.#group, { first: applied + 1, last: applied + commands.length, writes });
   }
 
   /** Performs a split if this write to the group's range assigns key hashes to a child. */
-  #fork(before: Range | undefined, command: Command): void {
+  #splitIfNeeded(before: Range | undefined, command: Command): void {
     const after = this.range;
     const child = before && after && born(before, after, this.applied);
     if (child === undefined) return;
     // Both groups get the split's other writes.
-    const [, ...shared] = writesOf([command]);
-    const own = [writeOf({ key: rangeKey, value: rangeText(child) }), ...shared];
-    this.forked({
+    const [, ...shared] = toItemWrites([command]);
+    const childWrites = [toItemWrite({ key: rangeKey, value: rangeText(child) }), ...shared];
+    this.onSplit({
       slot: child.base,
       child,
       members: after!.child!.members,
-      leaveTo: (group) => this.#store.fork(this.#group, { child: group, at: child.from, own }),
+      transferItemsTo: (group) =>
+        this.#store.fork(this.#group, { child: group, splitKeyHash: child.from, childWrites }),
     });
   }
 
   /** See src/storage/items/groupSize.ts. */
-  size(enough: number): Promise<GroupSize> {
-    return this.#store.size(this.#group, enough);
+  size(splitThresholdBytes: number): Promise<GroupSize> {
+    return this.#store.size(this.#group, splitThresholdBytes);
   }
 
-  /** Opens a snapshot, which the caller must close. `place` restricts it to a key hash prefix. */
-  snapshot(place?: string): ItemSnapshot {
-    return this.#store.snapshot(this.#group, place);
+  /** Opens a snapshot, which the caller must close. `keyHashPrefix` restricts it to a key hash prefix. */
+  snapshot(keyHashPrefix?: string): ItemSnapshot {
+    return this.#store.snapshot(this.#group, keyHashPrefix);
   }
 
   /** Replaces the items with another replica's snapshot at `slot`. On failure, no items remain. */
@@ -218,7 +225,7 @@ export class Items {
       throw error;
     }
     this.#range = undefined;
-    this.#mark?.move(this.applied);
-    this.#mark?.read(() => this.#store.snapshot(this.#group));
+    this.#checksumMarker?.jumpTo(this.applied);
+    this.#checksumMarker?.checksumIfReached(() => this.#store.snapshot(this.#group));
   }
 }

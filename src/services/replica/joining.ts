@@ -7,12 +7,12 @@
  */
 import { sameBallot } from '../../protocol/replication/ballot.ts';
 import type { Join, Prepare, State } from '../../protocol/replication/state.ts';
-import { sizeOf } from './commandCodec.ts';
+import { commandSize } from './commandCodec.ts';
 
 /** If a join's chosen entries exceed this size, the member must copy them first. */
 const joinBytesMax = 4 << 20;
 /** A member whose commit index is this far behind the candidate's copies the log first. */
-const behindSlots = 1_024;
+const lagSlotsMax = 1_024;
 
 /**
  * Whether a member that receives this prepare should copy the chosen slots that it lacks. It cannot know
@@ -21,19 +21,20 @@ const behindSlots = 1_024;
 export function needsCopy(state: State, { ballot, commit }: Prepare): boolean {
   const hasPromised = sameBallot(state.promised, ballot) && state.unsynced.length === 0;
   const awaitsJoin = hasPromised && !sameBallot(state.logBallot, ballot);
-  return commit > state.commit + (awaitsJoin ? 0 : behindSlots);
+  return commit > state.commit + (awaitsJoin ? 0 : lagSlotsMax);
 }
 
 /**
- * Removes the slots up to `known` from a join. Returns undefined if the remaining chosen slots are
+ * Removes the slots up to `copiedThrough` from a join. Returns undefined if the remaining chosen slots are
  * too large, so the member must copy them. Slots that are not chosen can be sent only in the join.
  */
-export function trimmed(join: Join, known: number, commit: number): Join | undefined {
+export function trimJoin(join: Join, copiedThrough: number, commit: number): Join | undefined {
   const { start, entries } = join;
-  const left = Math.min(Math.max(0, Math.min(known, commit) - start), entries.length);
-  const rest = left > 0 ? entries.slice(left) : entries;
+  const omitted = Math.min(Math.max(0, Math.min(copiedThrough, commit) - start), entries.length);
+  const rest = omitted > 0 ? entries.slice(omitted) : entries;
   let bytes = 0;
-  for (const command of rest.slice(0, Math.max(0, commit - start - left))) bytes += sizeOf(command);
+  for (const command of rest.slice(0, Math.max(0, commit - start - omitted)))
+    bytes += commandSize(command);
   if (bytes > joinBytesMax) return undefined;
-  return left > 0 ? { ...join, start: start + left, entries: rest } : join;
+  return omitted > 0 ? { ...join, start: start + omitted, entries: rest } : join;
 }

@@ -29,7 +29,7 @@ export interface Limits {
   readonly logRestMs: number;
 }
 
-export const usualLimits: Limits = {
+export const defaultLimits: Limits = {
   cutSlots: 1_024,
   cutBytes: 1 << 20,
   tokens: 100_000,

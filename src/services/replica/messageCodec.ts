@@ -4,15 +4,15 @@
  *
  * Invariant: `readMessage` returns what `writeMessage` was given, or throws `Malformed`.
  */
-import type { EpochMessage, Opening } from '../../protocol/membership/state.ts';
+import type { EpochMessage, EpochStart } from '../../protocol/membership/state.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { Message } from '../../protocol/replication/state.ts';
-import { ByteWriter, Malformed } from '../../world/bytes.ts';
-import type { ByteReader } from '../../world/bytes.ts';
+import { ByteWriter, Malformed } from '../../platform/bytes.ts';
+import type { ByteReader } from '../../platform/bytes.ts';
 import { readBallot, readCommand, writeBallot, writeCommand } from './commandCodec.ts';
-import type { Holds, Partly } from './sharedLog.ts';
-import { readTokens, writeTokens } from './tokens.ts';
-import type { TokenSlot } from './tokens.ts';
+import type { LogAnnouncement, PartialMessage } from './sharedLog.ts';
+import { readTokens, writeTokens } from './deduplicationTable.ts';
+import type { TokenSlot } from './deduplicationTable.ts';
 
 /** Asks a peer whether it still hears the leader; see src/protocol/failureDetector.ts. */
 export interface Question {
@@ -28,7 +28,7 @@ export interface Answer {
 }
 
 /** Requests the chosen slots after slot `have`, and any epoch later than the requester's. */
-export interface CopyAsk {
+export interface CopyRequest {
   readonly type: 'copyAsk';
   readonly epoch: number;
   readonly have: number;
@@ -60,15 +60,15 @@ export interface FloorMessage {
 /**
  * The sender has truncated its log up to `slot`. The requester must skip ahead or copy the items.
  */
-export interface TakeUpMessage {
+export interface LogTruncatedMessage {
   readonly type: 'takeUp';
   readonly slot: number;
   /** The sender's epoch. */
-  readonly from: Opening;
+  readonly from: EpochStart;
 }
 
-/** Requests the next chunk of a snapshot; see src/services/replica/copying/itemsCopy.ts. */
-export interface ItemsAsk {
+/** Requests the next chunk of a snapshot; see src/services/replica/copying/snapshotReceiver.ts. */
+export interface ItemsRequest {
   readonly type: 'itemsAsk';
   /** The copy ID from the first chunk, or 0 to start a new copy. */
   readonly copy: number;
@@ -84,7 +84,7 @@ export interface ItemsMessage {
    * The log continues after this slot. `from` is the sender's epoch at the time of the snapshot.
    */
   readonly base: number;
-  readonly from: Opening;
+  readonly from: EpochStart;
   readonly after: string | null;
   readonly items: readonly { readonly key: string; readonly value: string }[];
   /** The checksum of this chunk's items, computed when they were read. */
@@ -100,232 +100,232 @@ export type GroupMessage =
   | EpochMessage
   | Question
   | Answer
-  | CopyAsk
+  | CopyRequest
   | CopyMessage
   | KeptMessage
   | FloorMessage
-  | TakeUpMessage
-  | ItemsAsk
+  | LogTruncatedMessage
+  | ItemsRequest
   | ItemsMessage
-  | Holds
-  | Partly;
+  | LogAnnouncement
+  | PartialMessage;
 
 type Coder<M> = {
-  readonly write: (to: ByteWriter, message: M) => void;
-  readonly read: (from: ByteReader) => M;
+  readonly write: (writer: ByteWriter, message: M) => void;
+  readonly read: (reader: ByteReader) => M;
 };
 type Coders = {
   readonly [T in GroupMessage['type']]: Coder<Extract<GroupMessage, { type: T }>>;
 };
 
-function writeOpening(to: ByteWriter, { epoch, members, storage, opened }: Opening): void {
-  to.count(epoch).count(opened);
-  for (const names of [members, storage]) to.list(names, (each, name) => each.text(name));
+function writeOpening(writer: ByteWriter, { epoch, members, storage, opened }: EpochStart): void {
+  writer.count(epoch).count(opened);
+  for (const names of [members, storage]) writer.list(names, (each, name) => each.text(name));
 }
 
-function readOpening(from: ByteReader): Opening {
-  const [epoch, opened] = [from.count(), from.count()];
-  const names = (): string[] => from.list((each) => each.text());
+function readOpening(reader: ByteReader): EpochStart {
+  const [epoch, opened] = [reader.count(), reader.count()];
+  const names = (): string[] => reader.list((each) => each.text());
   return { epoch, opened, members: names(), storage: names() };
 }
 
 const coders: Coders = {
   prepare: {
-    write: (to, { ballot, commit }) => {
-      writeBallot(to, ballot);
-      to.count(commit);
+    write: (writer, { ballot, commit }) => {
+      writeBallot(writer, ballot);
+      writer.count(commit);
     },
-    read: (from) => ({ type: 'prepare', ballot: readBallot(from), commit: from.count() }),
+    read: (reader) => ({ type: 'prepare', ballot: readBallot(reader), commit: reader.count() }),
   },
   promise: {
-    write: (to, { ballot, from, logBallot, start, entries, grants }) => {
-      writeBallot(to, ballot);
-      to.text(from);
-      writeBallot(to, logBallot);
-      to.count(start).list(entries, writeCommand);
-      to.list(grants, (each, grant) => {
+    write: (writer, { ballot, from, logBallot, start, entries, grants }) => {
+      writeBallot(writer, ballot);
+      writer.text(from);
+      writeBallot(writer, logBallot);
+      writer.count(start).list(entries, writeCommand);
+      writer.list(grants, (each, grant) => {
         writeBallot(each, grant.ballot);
         each.count(grant.leftMs);
       });
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'promise',
-      ballot: readBallot(from),
-      from: from.text(),
-      logBallot: readBallot(from),
-      start: from.count(),
-      entries: from.list(readCommand),
-      grants: from.list((each) => ({ ballot: readBallot(each), leftMs: each.count() })),
+      ballot: readBallot(reader),
+      from: reader.text(),
+      logBallot: readBallot(reader),
+      start: reader.count(),
+      entries: reader.list(readCommand),
+      grants: reader.list((each) => ({ ballot: readBallot(each), leftMs: each.count() })),
     }),
   },
   join: {
-    write: (to, { ballot, to: member, start, entries }) => {
-      writeBallot(to, ballot);
-      to.text(member).count(start).list(entries, writeCommand);
+    write: (writer, { ballot, to: member, start, entries }) => {
+      writeBallot(writer, ballot);
+      writer.text(member).count(start).list(entries, writeCommand);
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'join',
-      ballot: readBallot(from),
-      to: from.text(),
-      start: from.count(),
-      entries: from.list(readCommand),
+      ballot: readBallot(reader),
+      to: reader.text(),
+      start: reader.count(),
+      entries: reader.list(readCommand),
     }),
   },
   accept: {
-    write: (to, { ballot, slot, command }) => {
-      writeBallot(to, ballot);
-      to.count(slot);
-      writeCommand(to, command);
+    write: (writer, { ballot, slot, command }) => {
+      writeBallot(writer, ballot);
+      writer.count(slot);
+      writeCommand(writer, command);
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'accept',
-      ballot: readBallot(from),
-      slot: from.count(),
-      command: readCommand(from),
+      ballot: readBallot(reader),
+      slot: reader.count(),
+      command: readCommand(reader),
     }),
   },
   accepted: {
-    write: (to, { ballot, from, length }) => {
-      writeBallot(to, ballot);
-      to.text(from).count(length);
+    write: (writer, { ballot, from, length }) => {
+      writeBallot(writer, ballot);
+      writer.text(from).count(length);
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'accepted',
-      ballot: readBallot(from),
-      from: from.text(),
-      length: from.count(),
+      ballot: readBallot(reader),
+      from: reader.text(),
+      length: reader.count(),
     }),
   },
   commit: {
-    write: (to, { ballot, slot }) => {
-      writeBallot(to, ballot);
-      to.count(slot);
+    write: (writer, { ballot, slot }) => {
+      writeBallot(writer, ballot);
+      writer.count(slot);
     },
-    read: (from) => ({ type: 'commit', ballot: readBallot(from), slot: from.count() }),
+    read: (reader) => ({ type: 'commit', ballot: readBallot(reader), slot: reader.count() }),
   },
   renew: {
-    write: (to, { ballot, sentAtMs }) => {
-      writeBallot(to, ballot);
-      to.count(sentAtMs);
+    write: (writer, { ballot, sentAtMs }) => {
+      writeBallot(writer, ballot);
+      writer.count(sentAtMs);
     },
-    read: (from) => ({ type: 'renew', ballot: readBallot(from), sentAtMs: from.count() }),
+    read: (reader) => ({ type: 'renew', ballot: readBallot(reader), sentAtMs: reader.count() }),
   },
   grant: {
-    write: (to, { ballot, from, sentAtMs }) => {
-      writeBallot(to, ballot);
-      to.text(from).count(sentAtMs);
+    write: (writer, { ballot, from, sentAtMs }) => {
+      writeBallot(writer, ballot);
+      writer.text(from).count(sentAtMs);
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'grant',
-      ballot: readBallot(from),
-      from: from.text(),
-      sentAtMs: from.count(),
+      ballot: readBallot(reader),
+      from: reader.text(),
+      sentAtMs: reader.count(),
     }),
   },
   relinquish: {
-    write: (to, { ballot }) => writeBallot(to, ballot),
-    read: (from) => ({ type: 'relinquish', ballot: readBallot(from) }),
+    write: (writer, { ballot }) => writeBallot(writer, ballot),
+    read: (reader) => ({ type: 'relinquish', ballot: readBallot(reader) }),
   },
   question: {
-    write: (to, { from, number }) => to.text(from).count(number),
-    read: (from) => ({ type: 'question', from: from.text(), number: from.count() }),
+    write: (writer, { from, number }) => writer.text(from).count(number),
+    read: (reader) => ({ type: 'question', from: reader.text(), number: reader.count() }),
   },
   answer: {
-    write: (to, { from, number, hears }) => to.text(from).count(number).flag(hears),
-    read: (from) => ({
+    write: (writer, { from, number, hears }) => writer.text(from).count(number).flag(hears),
+    read: (reader) => ({
       type: 'answer',
-      from: from.text(),
-      number: from.count(),
-      hears: from.flag(),
+      from: reader.text(),
+      number: reader.count(),
+      hears: reader.flag(),
     }),
   },
   epoch: {
-    write: (to, { epoch, members, storage, start, entries }) => {
-      to.count(epoch);
-      for (const names of [members, storage]) to.list(names, (each, name) => each.text(name));
-      to.count(start).list(entries, writeCommand);
+    write: (writer, { epoch, members, storage, start, entries }) => {
+      writer.count(epoch);
+      for (const names of [members, storage]) writer.list(names, (each, name) => each.text(name));
+      writer.count(start).list(entries, writeCommand);
     },
-    read: (from) => {
-      const epoch = from.count();
-      const names = (): string[] => from.list((each) => each.text());
+    read: (reader) => {
+      const epoch = reader.count();
+      const names = (): string[] => reader.list((each) => each.text());
       const [members, storage] = [names(), names()];
-      const start = from.count();
-      return { type: 'epoch', epoch, members, storage, start, entries: from.list(readCommand) };
+      const start = reader.count();
+      return { type: 'epoch', epoch, members, storage, start, entries: reader.list(readCommand) };
     },
   },
   copyAsk: {
-    write: (to, { epoch, have }) => to.count(epoch).count(have),
-    read: (from) => ({ type: 'copyAsk', epoch: from.count(), have: from.count() }),
+    write: (writer, { epoch, have }) => writer.count(epoch).count(have),
+    read: (reader) => ({ type: 'copyAsk', epoch: reader.count(), have: reader.count() }),
   },
   copy: {
-    write: (to, { start, entries }) => to.count(start).list(entries, writeCommand),
-    read: (from) => ({ type: 'copy', start: from.count(), entries: from.list(readCommand) }),
+    write: (writer, { start, entries }) => writer.count(start).list(entries, writeCommand),
+    read: (reader) => ({ type: 'copy', start: reader.count(), entries: reader.list(readCommand) }),
   },
   kept: {
-    write: (to, { epoch, from, kept }) => to.count(epoch).text(from).count(kept),
-    read: (from) => ({
+    write: (writer, { epoch, from, kept }) => writer.count(epoch).text(from).count(kept),
+    read: (reader) => ({
       type: 'kept',
-      epoch: from.count(),
-      from: from.text(),
-      kept: from.count(),
+      epoch: reader.count(),
+      from: reader.text(),
+      kept: reader.count(),
     }),
   },
   floor: {
-    write: (to, { epoch, floor }) => to.count(epoch).count(floor),
-    read: (from) => ({ type: 'floor', epoch: from.count(), floor: from.count() }),
+    write: (writer, { epoch, floor }) => writer.count(epoch).count(floor),
+    read: (reader) => ({ type: 'floor', epoch: reader.count(), floor: reader.count() }),
   },
   takeUp: {
-    write: (to, { slot, from }) => writeOpening(to.count(slot), from),
-    read: (from) => ({ type: 'takeUp', slot: from.count(), from: readOpening(from) }),
+    write: (writer, { slot, from }) => writeOpening(writer.count(slot), from),
+    read: (reader) => ({ type: 'takeUp', slot: reader.count(), from: readOpening(reader) }),
   },
   itemsAsk: {
-    write: (to, { copy, after }) => to.count(copy).optional(after),
-    read: (from) => ({ type: 'itemsAsk', copy: from.count(), after: from.optional() }),
+    write: (writer, { copy, after }) => writer.count(copy).optional(after),
+    read: (reader) => ({ type: 'itemsAsk', copy: reader.count(), after: reader.optional() }),
   },
   items: {
-    write: (to, { copy, slot, base, from, after, items, sum, last, tokens }) => {
-      writeOpening(to.count(copy).count(slot).count(base), from);
-      to.optional(after);
-      to.list(items, (each, { key, value }) => each.text(key).text(value));
-      to.count(sum).flag(last);
-      writeTokens(to, tokens);
+    write: (writer, { copy, slot, base, from, after, items, sum, last, tokens }) => {
+      writeOpening(writer.count(copy).count(slot).count(base), from);
+      writer.optional(after);
+      writer.list(items, (each, { key, value }) => each.text(key).text(value));
+      writer.count(sum).flag(last);
+      writeTokens(writer, tokens);
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'items',
-      copy: from.count(),
-      slot: from.count(),
-      base: from.count(),
-      from: readOpening(from),
-      after: from.optional(),
-      items: from.list((each) => ({ key: each.text(), value: each.text() })),
-      sum: from.count(),
-      last: from.flag(),
-      tokens: readTokens(from),
+      copy: reader.count(),
+      slot: reader.count(),
+      base: reader.count(),
+      from: readOpening(reader),
+      after: reader.optional(),
+      items: reader.list((each) => ({ key: each.text(), value: each.text() })),
+      sum: reader.count(),
+      last: reader.flag(),
+      tokens: readTokens(reader),
     }),
   },
   holds: {
-    write: (to, { ballot, logBallot, length }) => {
-      for (const each of [ballot, logBallot]) writeBallot(to, each);
-      to.count(length);
+    write: (writer, { ballot, logBallot, length }) => {
+      for (const each of [ballot, logBallot]) writeBallot(writer, each);
+      writer.count(length);
     },
-    read: (from) => ({
+    read: (reader) => ({
       type: 'holds',
-      ballot: readBallot(from),
-      logBallot: readBallot(from),
-      length: from.count(),
+      ballot: readBallot(reader),
+      logBallot: readBallot(reader),
+      length: reader.count(),
     }),
   },
   partly: {
-    write: (to, { logBallot, left, message }) => {
-      writeBallot(to, logBallot);
-      to.count(left).flag(message.type === 'join');
-      if (message.type === 'join') coders.join.write(to, message);
-      else coders.promise.write(to, message);
+    write: (writer, { logBallot, left, message }) => {
+      writeBallot(writer, logBallot);
+      writer.count(left).flag(message.type === 'join');
+      if (message.type === 'join') coders.join.write(writer, message);
+      else coders.promise.write(writer, message);
     },
-    read: (from) => {
-      const [logBallot, left] = [readBallot(from), from.count()];
-      const { read } = from.flag() ? coders.join : coders.promise;
-      return { type: 'partly', logBallot, left, message: read(from) };
+    read: (reader) => {
+      const [logBallot, left] = [readBallot(reader), reader.count()];
+      const { read } = reader.flag() ? coders.join : coders.promise;
+      return { type: 'partly', logBallot, left, message: read(reader) };
     },
   },
 };
@@ -356,48 +356,48 @@ const types = [
 ] as const satisfies readonly GroupMessage['type'][];
 const tags = new Map<string, number>(types.map((type, tag) => [type, tag]));
 
-export function writeMessage(to: ByteWriter, group: number, message: GroupMessage): void {
-  to.count(group).byte(tags.get(message.type)!);
+export function writeMessage(writer: ByteWriter, group: number, message: GroupMessage): void {
+  writer.count(group).byte(tags.get(message.type)!);
   const { write } = coders[message.type] as Coder<GroupMessage>;
-  write(to, message);
+  write(writer, message);
 }
 
 /** No group has this number, so it marks a frame that contains something other than messages. */
-const otherMark = 0;
-const others = ['token', 'leases'] as const;
+const specialFrameMarker = 0;
+const specialFrameKinds = ['token', 'leases'] as const;
 
 /** Reads what kind of content a frame has. */
-export function contentOf(frame: ByteReader): 'messages' | (typeof others)[number] {
-  if (frame.peek() !== otherMark) return 'messages';
+export function readFrameKind(frame: ByteReader): 'messages' | (typeof specialFrameKinds)[number] {
+  if (frame.peek() !== specialFrameMarker) return 'messages';
   frame.byte();
   const kind = frame.byte();
-  const other = others[kind];
-  if (other === undefined) throw new Malformed(`unknown frame kind: ${kind}`);
-  return other;
+  const specialKind = specialFrameKinds[kind];
+  if (specialKind === undefined) throw new Malformed(`unknown frame kind: ${kind}`);
+  return specialKind;
 }
 
-export function otherFrame(kind: (typeof others)[number]): ByteWriter {
-  return new ByteWriter().byte(otherMark).byte(others.indexOf(kind));
+export function startSpecialFrame(kind: (typeof specialFrameKinds)[number]): ByteWriter {
+  return new ByteWriter().byte(specialFrameMarker).byte(specialFrameKinds.indexOf(kind));
 }
 
 /**
  * Encodes the token that a recording process sends before its messages, so that traces can be
  * ordered causally.
  */
-export function writeToken(token: number): Buffer {
-  return otherFrame('token').count(token).take();
+export function writeTraceToken(token: number): Buffer {
+  return startSpecialFrame('token').count(token).take();
 }
 
-export function readToken(from: ByteReader): number {
-  const token = from.count();
-  from.end();
+export function readTraceToken(reader: ByteReader): number {
+  const token = reader.count();
+  reader.end();
   return token;
 }
 
-export function readMessage(from: ByteReader): { group: number; message: GroupMessage } {
-  const group = from.count();
-  const tag = from.byte();
+export function readMessage(reader: ByteReader): { group: number; message: GroupMessage } {
+  const group = reader.count();
+  const tag = reader.byte();
   const type = types[tag];
   if (type === undefined) throw new Malformed(`unknown message tag: ${tag}`);
-  return { group, message: coders[type].read(from) };
+  return { group, message: coders[type].read(reader) };
 }

@@ -8,24 +8,25 @@ import type { ReplicaOptions } from './replicaOptions.ts';
 import type { SharedLog } from './sharedLog.ts';
 
 export class Outbox {
-  readonly #o: Pick<ReplicaOptions, 'send' | 'sendTo'>;
-  readonly #shared: SharedLog;
-  #asker: string | undefined;
+  readonly #options: Pick<ReplicaOptions, 'send' | 'sendTo'>;
+  readonly #sharedLog: SharedLog;
+  #replyNode: string | undefined;
 
-  constructor(o: Pick<ReplicaOptions, 'send' | 'sendTo'>, shared: SharedLog) {
-    this.#o = o;
-    this.#shared = shared;
+  constructor(options: Pick<ReplicaOptions, 'send' | 'sendTo'>, sharedLog: SharedLog) {
+    this.#options = options;
+    this.#sharedLog = sharedLog;
   }
 
   send(to: readonly string[], message: Message | EpochMessage): void {
-    if (this.#asker !== undefined) this.#o.sendTo(this.#asker, message);
-    else if (to.length > 0) for (const each of this.#shared.sent(message)) this.#o.send(to, each);
+    if (this.#replyNode !== undefined) this.#options.sendTo(this.#replyNode, message);
+    else if (to.length > 0)
+      for (const each of this.#sharedLog.toOutgoing(message)) this.#options.send(to, each);
   }
 
   /** Runs `act`, and sends all messages that it produces to `node` only. */
-  answering(node: string, act: () => void): void {
-    this.#asker = node;
+  replyTo(node: string, act: () => void): void {
+    this.#replyNode = node;
     act();
-    this.#asker = undefined;
+    this.#replyNode = undefined;
   }
 }

@@ -8,9 +8,9 @@ import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { LogEntry } from '../../storage/log/log.ts';
 import type { Fingerprint } from '../../storage/log/logSalvage.ts';
 import { checksum, recordBytes } from '../../storage/log/record.ts';
-import { ByteReader, ByteWriter } from '../../world/bytes.ts';
+import { ByteReader, ByteWriter } from '../../platform/bytes.ts';
 import { readBallot, readCommand, writeBallot, writeCommand } from './commandCodec.ts';
-import { readImageFacts, recordKinds } from './groupRecords.ts';
+import { readImageMetadata, recordKinds } from './groupRecords.ts';
 
 /** The most commands that a record is assumed to hold. */
 const commandsMax = 4_096;
@@ -19,7 +19,7 @@ const overheadBytesMax = 512;
 
 const writer = new ByteWriter();
 
-function encoded(command: Command): Buffer {
+function encodeCommand(command: Command): Buffer {
   writeCommand(writer, command);
   return writer.take();
 }
@@ -50,26 +50,26 @@ export class RecordSearch {
       this.#found = Buffer.from(body);
       return;
     }
-    const from = new ByteReader(body);
+    const reader = new ByteReader(body);
     if (kind === recordKinds.image) {
-      const { promised, logBallot } = readImageFacts(from);
+      const { promised, logBallot } = readImageMetadata(reader);
       for (const ballot of [promised, logBallot]) this.#addBallot(ballot);
     }
     if (kind === recordKinds.promised || kind === recordKinds.suffix || kind === recordKinds.joined)
-      this.#addBallot(readBallot(from));
+      this.#addBallot(readBallot(reader));
     if (slot < this.firstSlot) return;
-    if (kind === recordKinds.append) this.addCommand(from.count(), readCommand(from));
+    if (kind === recordKinds.append) this.addCommand(reader.count(), readCommand(reader));
     if (kind === recordKinds.suffix || kind === recordKinds.staged) {
-      const before = from.count();
+      const before = reader.count();
       if (before >= this.wanted.slot) return;
-      for (const [i, each] of from.list(readCommand).entries())
+      for (const [i, each] of reader.list(readCommand).entries())
         this.addCommand(before + 1 + i, each);
     }
   }
 
   addCommand(slot: number, command: Command): void {
     if (slot >= this.firstSlot && slot <= this.wanted.slot)
-      this.#commands.set(slot, encoded(command));
+      this.#commands.set(slot, encodeCommand(command));
   }
 
   #addBallot(ballot: Ballot): void {
@@ -96,11 +96,11 @@ export class RecordSearch {
       yield writer.count(slot).raw(last).take();
     if (kind === recordKinds.staged) yield* this.#batches();
     if (kind !== recordKinds.promised && kind !== recordKinds.suffix) return;
-    const rests = kind === recordKinds.suffix ? [...this.#batches()] : [Buffer.alloc(0)];
+    const tails = kind === recordKinds.suffix ? [...this.#batches()] : [Buffer.alloc(0)];
     for (const ballot of this.#ballots.values()) {
-      for (const rest of rests) {
+      for (const tail of tails) {
         writeBallot(writer, ballot);
-        yield writer.raw(rest).take();
+        yield writer.raw(tail).take();
       }
     }
   }

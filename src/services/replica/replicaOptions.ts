@@ -10,20 +10,20 @@ import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { CommandLog } from '../../protocol/replication/commandLog.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import type { Log } from '../../storage/log/log.ts';
-import type { Trace } from '../../world/drive.ts';
-import type { Remembered } from './calls.ts';
-import type { Elections } from './elections.ts';
-import { evenState } from './evenState.ts';
-import { inFirstEpoch } from './groupRecords.ts';
+import type { Trace } from '../../platform/stateMachineRunner.ts';
+import type { DeduplicationState } from './calls.ts';
+import type { ElectionScheduler } from './electionScheduler.ts';
+import { normalizeFieldOrder } from './normalizeFieldOrder.ts';
+import { upgradeToFirstEpoch } from './groupRecords.ts';
 import type { GroupImage } from './imageReader.ts';
-import { applies } from './items.ts';
+import { isStorageReplica } from './items.ts';
 import type { Items } from './items.ts';
-import type { LeaseRounds } from './leaseShares.ts';
+import type { LeaseRounds } from './deferredLeases.ts';
 import type { Limits } from './limits.ts';
 import type { GroupMessage } from './messageCodec.ts';
 import type { Replica } from './replica.ts';
-import type { SuspicionTimes } from './suspicion.ts';
-import type { Turns } from './copying/turns.ts';
+import type { FailureDetectorTimes } from './leaderFailureDetector.ts';
+import type { CopySemaphore } from './copying/copySemaphore.ts';
 
 export interface ReplicaOptions {
   /** The group number. */
@@ -32,7 +32,7 @@ export interface ReplicaOptions {
   /**
    * How much longer than the current lease duration a lease granted before the restart may last.
    */
-  readonly longerMs?: number;
+  readonly extraLeaseMs?: number;
   /** The group's initial members. */
   readonly first: Configuration;
   /** The state recovered from the log, or undefined for a replica that has never run. */
@@ -40,22 +40,22 @@ export interface ReplicaOptions {
   /** Whether this process has just created that image: see src/protocol/birth.ts. */
   readonly isNew?: boolean;
   /** The deduplication state inherited in a split. It replaces the image's idempotency tokens. */
-  readonly inherited?: Remembered | undefined;
+  readonly inherited?: DeduplicationState | undefined;
   readonly items: Items;
   /** Whether a future member will become a storage replica. */
   readonly takesItems: boolean;
-  readonly times: SuspicionTimes;
+  readonly times: FailureDetectorTimes;
   /**
    * Chooses the ballot to campaign with, given the next one. Returns undefined to skip the
    * election.
    */
-  readonly standing?: (next: Ballot) => Ballot | undefined;
+  readonly chooseBallot?: (next: Ballot) => Ballot | undefined;
   /** This and the next two fields are shared by all groups on the node. */
-  readonly elections: Elections;
+  readonly elections: ElectionScheduler;
   readonly leases: LeaseRounds;
-  readonly copies: Copies;
+  readonly copies: CopySemaphores;
   /** Called if the items cannot be read for a snapshot. */
-  readonly unreadable: (error: unknown) => void;
+  readonly onUnreadableItems: (error: unknown) => void;
   readonly nowMs: () => number;
   readonly send: (to: readonly string[], message: GroupMessage) => void;
   readonly sendTo: (node: string, message: GroupMessage) => void;
@@ -68,7 +68,7 @@ export interface ReplicaOptions {
   /**
    * Called when there may be new commits or replies to process. Called often, so it must be cheap.
    */
-  readonly dirty: (replica: Replica) => void;
+  readonly markDirty: (replica: Replica) => void;
   /** Called when an idle replica needs a tick sooner than it last reported. */
   readonly wake: () => void;
   /** Returns the last archived slot, while this replica leads. Undefined if there is no archive. */
@@ -78,9 +78,9 @@ export interface ReplicaOptions {
 }
 
 /** Limits the snapshot copies of all groups on the node. */
-export interface Copies {
-  readonly made: Turns;
-  readonly served: Turns;
+export interface CopySemaphores {
+  readonly incoming: CopySemaphore;
+  readonly outgoing: CopySemaphore;
 }
 
 /**
@@ -91,12 +91,12 @@ export class ItemsLost extends Error {
   override readonly name = 'ItemsLost';
 }
 
-type Given = Pick<
+type RecoveryOptions = Pick<
   ReplicaOptions,
-  'identity' | 'longerMs' | 'first' | 'image' | 'isNew' | 'takesItems' | 'nowMs'
+  'identity' | 'extraLeaseMs' | 'first' | 'image' | 'isNew' | 'takesItems' | 'nowMs'
 > & { readonly items: Pick<Items, 'applied' | 'apply' | 'copy'> };
 
-interface Beginning {
+interface InitialState {
   readonly start: State;
   /** The entries that a future member has copied, after any slots that it skipped. */
   readonly copied: readonly Command[];
@@ -106,35 +106,41 @@ interface Beginning {
  * Computes a replica's initial state: a new member of the first epoch, a member recovered from its
  * log, or a future member that is still catching up.
  */
-export function beginning(o: Given): Beginning {
-  const { start, copied } = begun(o);
-  const state = lead(start, { isNew: o.isNew === true });
-  return { start: evenState(state, start), copied };
+export function initialState(options: RecoveryOptions): InitialState {
+  const { start, copied } = recoverState(options);
+  const state = lead(start, { isNew: options.isNew === true });
+  return { start: normalizeFieldOrder(state, start), copied };
 }
 
-function begun(o: Given): Beginning {
-  const { identity, first, image } = o;
+function recoverState(options: RecoveryOptions): InitialState {
+  const { identity, first, image } = options;
   if (first.members.includes(identity.id)) {
     if (image === undefined) return { start: init(identity, first), copied: [] };
-    return { start: member(o, inFirstEpoch(image)), copied: [] };
+    return { start: recoverMember(options, upgradeToFirstEpoch(image)), copied: [] };
   }
   if (image === undefined) return { start: init(identity), copied: [] };
-  if (image.promised.epoch > 0) return { start: member(o, image), copied: [] };
+  if (image.promised.epoch > 0) return { start: recoverMember(options, image), copied: [] };
   const { log } = image;
-  if (o.takesItems) {
-    checkItems(o, log);
+  if (options.takesItems) {
+    checkItems(options, log);
     // The most recently copied entries may be in the log but not yet in the items.
-    o.items.copy(log.base + 1, log.slice(log.base + 1));
+    options.items.copy(log.base + 1, log.slice(log.base + 1));
   }
-  const waiting = { ...image, log: CommandLog.of([], log.base) };
-  const { state } = restart({ identity, first, image: waiting, kept: log.base, nowMs: o.nowMs() });
+  const waitingImage = { ...image, log: CommandLog.of([], log.base) };
+  const { state } = restart({
+    identity,
+    first,
+    image: waitingImage,
+    kept: log.base,
+    nowMs: options.nowMs(),
+  });
   return { start: state, copied: log.slice(log.base + 1) };
 }
 
-function checkItems({ identity, items }: Given, { base }: CommandLog): void {
+function checkItems({ identity, items }: RecoveryOptions, { base }: CommandLog): void {
   if (items.applied >= base) return;
-  const why = `its items end at slot ${items.applied}, and its log begins after slot ${base}`;
-  throw new ItemsLost(`replica ${identity.id}: ${why}`);
+  const reason = `its items end at slot ${items.applied}, and its log begins after slot ${base}`;
+  throw new ItemsLost(`replica ${identity.id}: ${reason}`);
 }
 
 /**
@@ -142,15 +148,17 @@ function checkItems({ identity, items }: Given, { base }: CommandLog): void {
  * The items alone are not enough: a copied snapshot may be ahead of the log, whose entries may then
  * not be the chosen ones.
  */
-function member(o: Given, image: GroupImage): State {
-  const { identity, items } = o;
+function recoverMember(options: RecoveryOptions, image: GroupImage): State {
+  const { identity, items } = options;
   const { log, configuration } = image;
-  const first = configuration ?? o.first;
-  const nowMs = o.nowMs() + (o.longerMs ?? 0);
-  const isStorage = applies(restart({ identity, first, image, kept: log.base, nowMs }).state);
-  if (isStorage) checkItems(o, log);
-  const told = Math.max(image.kept, log.base);
-  const kept = isStorage ? Math.min(items.applied, told) : told;
+  const first = configuration ?? options.first;
+  const nowMs = options.nowMs() + (options.extraLeaseMs ?? 0);
+  const isStorage = isStorageReplica(
+    restart({ identity, first, image, kept: log.base, nowMs }).state,
+  );
+  if (isStorage) checkItems(options, log);
+  const loggedCommit = Math.max(image.kept, log.base);
+  const kept = isStorage ? Math.min(items.applied, loggedCommit) : loggedCommit;
   const { state, outputs } = restart({ identity, first, image, kept, nowMs });
   for (const output of outputs) {
     if (output.kind === 'apply' && isStorage) items.apply(output.first, output.commands);

@@ -2,22 +2,22 @@
  * Turns a replica's state into records of its node's log: the changes made by each step, and the
  * checkpoint that is written before older records are deleted.
  */
-import type { Opening, State } from '../../protocol/membership/state.ts';
+import type { EpochStart, State } from '../../protocol/membership/state.ts';
 import { CommandLog } from '../../protocol/replication/commandLog.ts';
 import type { Command } from '../../protocol/replication/commandLog.ts';
 import { image } from '../../protocol/replication/operators.ts';
-import type { Kept, LogEntry } from '../../storage/log/log.ts';
-import type { Floor } from './truncationFloor.ts';
-import { entryOf, imageRecord, recordsOf } from './groupRecords.ts';
+import type { GroupRetention, LogEntry } from '../../storage/log/log.ts';
+import type { TruncationFloor } from './truncationFloor.ts';
+import { toLogEntry, imageRecord, encodeImageChange } from './groupRecords.ts';
 import type { GroupRecord } from './groupRecords.ts';
-import type { Tokens } from './tokens.ts';
+import type { DeduplicationTable } from './deduplicationTable.ts';
 
 interface ReplicaRecordsOptions {
   readonly group: number;
   /** Whether the region has an archive. Without one, no record is ever deleted. */
-  readonly archives: boolean;
-  readonly floor: Floor;
-  readonly tokens: Tokens;
+  readonly hasArchive: boolean;
+  readonly floor: TruncationFloor;
+  readonly tokens: DeduplicationTable;
   /** The entries that a future member has copied, after any slots that it skipped. */
   readonly copied: () => readonly Command[];
   readonly recordBytes: number | undefined;
@@ -25,46 +25,51 @@ interface ReplicaRecordsOptions {
 
 export type Records = readonly GroupRecord[];
 
-const nothing = (): void => undefined;
+const ignore = (): void => undefined;
 
 /**
  * Calls back once all appends, made in order, are durable. Never calls back if the log has failed.
  */
-export function whenDurable(written: readonly Promise<unknown>[], durable: () => void): void {
-  const last = written.at(-1);
+export function whenDurable(appends: readonly Promise<unknown>[], onDurable: () => void): void {
+  const last = appends.at(-1);
   if (last === undefined) throw new Error('replica: a write must change the image');
-  for (const each of written) if (each !== last) each.catch(nothing);
-  last.then(durable, nothing);
+  for (const each of appends) if (each !== last) each.catch(ignore);
+  last.then(onDurable, ignore);
 }
 
-export function openingOf({ epoch, opened, group }: State): Opening {
+export function openingOf({ epoch, opened, group }: State): EpochStart {
   return { epoch, opened, members: group.members, storage: group.storage };
 }
 
 export class ReplicaRecords {
-  readonly #o: ReplicaRecordsOptions;
+  readonly #options: ReplicaRecordsOptions;
 
-  constructor(o: ReplicaRecordsOptions) {
-    this.#o = o;
+  constructor(options: ReplicaRecordsOptions) {
+    this.#options = options;
   }
 
   /** Returns the records, in order, for a step's changes to the durable state. */
-  of(before: State, after: State): readonly GroupRecord[] {
+  encodeStep(before: State, after: State): readonly GroupRecord[] {
     // The replica skipped ahead during catch-up, so a checkpoint replaces all earlier records.
-    if (after.log.base > before.log.base) return [this.#image(after, after.log.base)];
-    const had = image(before);
-    const entered = before.epoch === 0 && after.epoch > 0;
-    const log = entered ? CommandLog.of(this.#o.copied(), before.commit) : before.log;
-    return recordsOf({ ...had, log }, image(after), before.commit, this.#o.recordBytes);
+    if (after.log.base > before.log.base) return [this.#checkpoint(after, after.log.base)];
+    const previous = image(before);
+    const hasEnteredEpoch = before.epoch === 0 && after.epoch > 0;
+    const log = hasEnteredEpoch ? CommandLog.of(this.#options.copied(), before.commit) : before.log;
+    return encodeImageChange(
+      { ...previous, log },
+      image(after),
+      before.commit,
+      this.#options.recordBytes,
+    );
   }
 
-  entries(records: Records): readonly LogEntry[] {
-    return records.map((record) => entryOf(this.#o.group, record));
+  toLogEntries(records: Records): readonly LogEntry[] {
+    return records.map((record) => toLogEntry(this.#options.group, record));
   }
 
   /** A checkpoint of all state except the log entries after `base`. */
-  #image(state: State, base: number): GroupRecord {
-    const { floor, tokens } = this.#o;
+  #checkpoint(state: State, base: number): GroupRecord {
+    const { floor, tokens } = this.#options;
     const { promised, logBallot } = state;
     return imageRecord({
       replica: state.group.id,
@@ -73,27 +78,27 @@ export class ReplicaRecords {
       base,
       kept: Math.max(base, floor.kept),
       configuration: openingOf(state),
-      tokens: tokens.writtenThrough(base),
+      tokens: tokens.encodedThrough(base),
     });
   }
 
   /** The approximate size of a checkpoint, which consists mostly of idempotency tokens. */
-  get carriedBytes(): number {
-    return this.#o.tokens.bytes;
+  get checkpointBytes(): number {
+    return this.#options.tokens.bytes;
   }
 
   /**
    * Tells the node's log which of this replica's records it must retain, and provides the
    * checkpoint.
    */
-  kept(state: State): Kept {
-    const { archives, floor, group } = this.#o;
-    const { needless } = floor;
-    const image = (): LogEntry => entryOf(group, this.#image(state, needless));
+  kept(state: State): GroupRetention {
+    const { hasArchive, floor, group } = this.#options;
+    const { truncatableThrough: truncatable } = floor;
+    const image = (): LogEntry => toLogEntry(group, this.#checkpoint(state, truncatable));
     return {
-      archived: archives ? needless : 0,
-      snapshot: needless,
-      needed: needless + 1,
+      archived: hasArchive ? truncatable : 0,
+      snapshot: truncatable,
+      needed: truncatable + 1,
       get image() {
         return image();
       },

@@ -12,8 +12,8 @@
 import type { Output, State } from '../../protocol/membership/state.ts';
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import type { Command, CommandLog, KeyValue } from '../../protocol/replication/commandLog.ts';
-import { machineUs, processMs, realClock } from '../../world/clock.ts';
-import type { Trace } from '../../world/drive.ts';
+import { machineUs, processMs, realClock } from '../../platform/clock.ts';
+import type { Trace } from '../../platform/stateMachineRunner.ts';
 
 type Value = string | number | boolean | readonly Value[] | ReadonlySet<Value> | Fields;
 interface Fields {
@@ -21,7 +21,7 @@ interface Fields {
 }
 
 /** Partial updates of a variable, as provided by `bisim/recorder`. */
-export interface Parts<P> {
+export interface PartialUpdate<P> {
   put(path: readonly string[], value: Value): P;
   append(values: readonly Value[], path: readonly string[]): P;
   drop(count: number, path: readonly string[]): P;
@@ -38,66 +38,72 @@ export interface StepRecorder<P> {
 
 /** An observer of a node's steps: either a recorder or a live checker. */
 export interface RegionTrace {
-  of(group: number, replica: string): Trace<State, Seen>;
+  of(group: number, replica: string): Trace<State, TracedOutput>;
   /** Set for a recorder, to order its events relative to those of other nodes. */
-  readonly tokens?: Tokens;
+  readonly tokens?: CausalityTokens;
 }
 
-interface Tokens {
+interface CausalityTokens {
   /** Returns the token to send ahead of a message, for the receiving node's recorder. */
   send(): number;
   receive(token: number, node: string): void;
 }
 
-const ballotOf = ({ epoch, round, replica }: Ballot): Value => [epoch, round, replica];
-const optional = (value: string | null | undefined): Value =>
+const encodeBallot = ({ epoch, round, replica }: Ballot): Value => [epoch, round, replica];
+const encodeOptional = (value: string | null | undefined): Value =>
   value === null || value === undefined ? [] : [value];
 
 /** Version 2 adds `also` to the writes in a log, and `reads` to `Put`. Version 1 is not marked. */
 const version = 2;
 
-const pairOf = ({ key, value }: KeyValue): Value => ({ key, value: optional(value) });
+const encodePair = ({ key, value }: KeyValue): Value => ({ key, value: encodeOptional(value) });
 
-function commandOf(command: Command): Value {
+function encodeCommand(command: Command): Value {
   if (command.kind === 'noop') return { kind: command.kind };
   if (command.kind === 'reconfigure') {
     const { kind, epoch, members, storage } = command;
     return { kind, epoch, members, storage };
   }
   const { kind, call, key, value, also } = command;
-  return { kind, call, key, value: optional(value), ...(also && { also: also.map(pairOf) }) };
+  return {
+    kind,
+    call,
+    key,
+    value: encodeOptional(value),
+    ...(also && { also: also.map(encodePair) }),
+  };
 }
 
 type AnyMessage = object & { readonly ballot?: Ballot; readonly logBallot?: Ballot };
 
 /** Converts a message without its commands, which are recorded when they reach a log. */
-function messageOf(message: AnyMessage): Fields {
+function encodeMessage(message: AnyMessage): Fields {
   const fields: Record<string, Value> = {};
   for (const [name, value] of Object.entries(message) as [string, unknown][]) {
     if (typeof value === 'string' || typeof value === 'number') fields[name] = value;
   }
   const { ballot, logBallot } = message;
-  if (ballot !== undefined) fields['ballot'] = ballotOf(ballot);
-  if (logBallot !== undefined) fields['logBallot'] = ballotOf(logBallot);
+  if (ballot !== undefined) fields['ballot'] = encodeBallot(ballot);
+  if (logBallot !== undefined) fields['logBallot'] = encodeBallot(logBallot);
   return fields;
 }
 
 const million = 1_000_000;
 
 /** Formats a time of the machine-wide clock as seconds and microseconds. */
-const instant = (us: number): Value => [Math.floor(us / million), us % million];
+const encodeInstant = (us: number): Value => [Math.floor(us / million), us % million];
 
 /**
  * The timestamp of a step. Uses the current time, which is more precise, unless the process was
  * paused after the step read its `nowMs`. The result then lies within that millisecond.
  */
-function takenUs(nowMs: number | undefined, originUs: number): number {
+function stepTimeUs(nowMs: number | undefined, originUs: number): number {
   const us = machineUs();
   if (nowMs === undefined || nowMs === realClock.nowMs()) return us;
   return Math.min(us, originUs + 1000 * (nowMs + 1) - 1);
 }
 
-interface Given {
+interface ActionArgs {
   readonly nowMs?: number;
   readonly message?: AnyMessage;
   readonly ballot?: Ballot;
@@ -116,10 +122,10 @@ interface Given {
   readonly storage?: readonly string[];
 }
 
-type Seen = Output | { readonly kind: 'send' };
+type TracedOutput = Output | { readonly kind: 'send' };
 
 /** The arguments of a membership change. */
-function configurationOf({ start, epoch, members, storage }: Given): Fields {
+function encodeConfiguration({ start, epoch, members, storage }: ActionArgs): Fields {
   return {
     ...(start !== undefined && { start }),
     ...(epoch !== undefined && { epoch }),
@@ -128,26 +134,26 @@ function configurationOf({ start, epoch, members, storage }: Given): Fields {
   };
 }
 
-function argsOf(given: Given, outputs: readonly Seen[]): Fields {
-  const { nowMs, message, ballot, call, key, value, condition, writes, kept, from } = given;
+function encodeArgs(actionArgs: ActionArgs, outputs: readonly TracedOutput[]): Fields {
+  const { nowMs, message, ballot, call, key, value, condition, writes, kept, from } = actionArgs;
   const replies = outputs.flatMap((output): Value[] =>
     output.kind === 'reply'
-      ? [{ call: output.call, status: output.status, value: optional(output.value) }]
+      ? [{ call: output.call, status: output.status, value: encodeOptional(output.value) }]
       : [],
   );
   return {
     ...(nowMs !== undefined && { nowMs }),
-    ...(message !== undefined && { message: messageOf(message) }),
-    ...(ballot !== undefined && { ballot: ballotOf(ballot) }),
+    ...(message !== undefined && { message: encodeMessage(message) }),
+    ...(ballot !== undefined && { ballot: encodeBallot(ballot) }),
     ...(call !== undefined && { call }),
     ...(key !== undefined && { key }),
-    ...(value !== undefined && { value: optional(value) }),
-    ...(condition !== undefined && { expected: [optional(condition.expected)] }),
-    ...(given.reads !== undefined && { reads: given.reads.map(pairOf) }),
+    ...(value !== undefined && { value: encodeOptional(value) }),
+    ...(condition !== undefined && { expected: [encodeOptional(condition.expected)] }),
+    ...(actionArgs.reads !== undefined && { reads: actionArgs.reads.map(encodePair) }),
     ...(writes !== undefined && { writes }),
     ...(kept !== undefined && { kept }),
     ...(from !== undefined && { from: from.epoch }),
-    ...configurationOf(given),
+    ...encodeConfiguration(actionArgs),
     ...(replies.length > 0 && { replies }),
   };
 }
@@ -159,15 +165,15 @@ const noItem = 'no item';
  * Rewrites a write whose value the leader computed as a write that the spec knows. An accepted one
  * gets the resulting value, and a rejected one gets a condition that is always false.
  */
-function asWritten(given: Given, { waiting, log }: State): Given {
-  if (given.decide === undefined) return given;
-  const taken = waiting.at(-1)?.ok === true ? log.at(log.length) : undefined;
-  if (taken?.kind === 'write') return { ...given, value: taken.value };
-  return { ...given, value: null, condition: { expected: noItem } };
+function toSpecWrite(actionArgs: ActionArgs, { waiting, log }: State): ActionArgs {
+  if (actionArgs.decide === undefined) return actionArgs;
+  const appended = waiting.at(-1)?.ok === true ? log.at(log.length) : undefined;
+  if (appended?.kind === 'write') return { ...actionArgs, value: appended.value };
+  return { ...actionArgs, value: null, condition: { expected: noItem } };
 }
 
 /** Whether `after` extends `before`, ignoring truncated slots. */
-function appends(before: CommandLog, after: CommandLog): boolean {
+function isExtension(before: CommandLog, after: CommandLog): boolean {
   if (after.extends(before)) return true;
   if (after.length < before.length || after.base > before.length) return false;
   let slot = Math.max(before.base, after.base) + 1;
@@ -175,31 +181,31 @@ function appends(before: CommandLog, after: CommandLog): boolean {
   return slot > before.length;
 }
 
-const all = (log: CommandLog): Value => log.slice(log.base + 1).map(commandOf);
+const encodeLog = (log: CommandLog): Value => log.slice(log.base + 1).map(encodeCommand);
 
-const ballots = ['promised', 'logBallot', 'ballot', 'relinquished'] as const;
-const plain = ['phase', 'barrier', 'commit', 'epoch', 'opened'] as const;
+const ballotVariables = ['promised', 'logBallot', 'ballot', 'relinquished'] as const;
+const scalarVariables = ['phase', 'barrier', 'commit', 'epoch', 'opened'] as const;
 
 /** The variables that a step changed. For `unsynced`, only completed fsyncs are recorded. */
-function changesOf<P extends Parts<P>>(before: State, after: State, change: () => P) {
+function encodeChanges<P extends PartialUpdate<P>>(before: State, after: State, change: () => P) {
   const changed: Record<string, P> = {};
-  const r = after.group.id;
+  const replicaId = after.group.id;
   const put = (name: string, value: Value): void => {
-    changed[name] = change().put([r], value);
+    changed[name] = change().put([replicaId], value);
   };
-  for (const name of ballots) {
-    if (before[name] !== after[name]) put(name, ballotOf(after[name]));
+  for (const name of ballotVariables) {
+    if (before[name] !== after[name]) put(name, encodeBallot(after[name]));
   }
-  for (const name of plain) if (before[name] !== after[name]) put(name, after[name]);
+  for (const name of scalarVariables) if (before[name] !== after[name]) put(name, after[name]);
   const { members } = after.group;
   if (before.group.members !== members) put('members', new Set(members));
   if (before.log !== after.log) {
     const { base, length } = after.log;
     if (before.log.base !== base) put('first', base);
-    if (!appends(before.log, after.log)) put('log', all(after.log));
+    if (!isExtension(before.log, after.log)) put('log', encodeLog(after.log));
     else if (before.log.length < length) {
-      const tail = after.log.slice(before.log.length + 1).map(commandOf);
-      changed['log'] = change().append(tail, [r]);
+      const tail = after.log.slice(before.log.length + 1).map(encodeCommand);
+      changed['log'] = change().append(tail, [replicaId]);
     }
   }
   if (before.acked !== after.acked) {
@@ -208,27 +214,27 @@ function changesOf<P extends Parts<P>>(before: State, after: State, change: () =
   }
   if (before.waiting !== after.waiting) {
     const waiting = after.waiting.map(({ call, slot, ok, value }): Value => {
-      return { call, slot, ok, value: optional(value) };
+      return { call, slot, ok, value: encodeOptional(value) };
     });
     put('waiting', new Set(waiting));
   }
   const dropped = before.unsynced.length - after.unsynced.length;
-  if (dropped > 0) changed['unsynced'] = change().drop(dropped, [r]);
+  if (dropped > 0) changed['unsynced'] = change().drop(dropped, [replicaId]);
   return changed;
 }
 
 /** The full state with which a replica starts. */
-function startOf<P extends Parts<P>>(
+function encodeInitialState<P extends PartialUpdate<P>>(
   { group, promised, logBallot, log, commit }: State,
-  c: () => P,
+  change: () => P,
 ) {
   const path = [group.id];
   return {
-    promised: c().put(path, ballotOf(promised)),
-    logBallot: c().put(path, ballotOf(logBallot)),
-    first: c().put(path, log.base),
-    log: c().put(path, all(log)),
-    commit: c().put(path, commit),
+    promised: change().put(path, encodeBallot(promised)),
+    logBallot: change().put(path, encodeBallot(logBallot)),
+    first: change().put(path, log.base),
+    log: change().put(path, encodeLog(log)),
+    commit: change().put(path, commit),
   };
 }
 
@@ -244,34 +250,34 @@ function clockOriginUs(): number {
 }
 
 /** Creates a trace that writes to `recorder`. `change` starts a partial update of a variable. */
-export function replicationTrace<P extends Parts<P>>(
+export function replicationTrace<P extends PartialUpdate<P>>(
   recorder: StepRecorder<P>,
   change: () => P,
 ): RegionTrace {
   const originUs = clockOriginUs();
   /** The latest token from each node since the previous step. The next step may depend on them. */
-  let heard = new Map<string, number>();
-  const of = (group: number, replica: string): Trace<State, Seen> => {
-    return (action, given: Given, before, after, outputs) => {
-      const at = instant(takenUs(given.nowMs, originUs));
-      const tokens = heard.size > 0 && { heard: Object.fromEntries(heard) };
-      heard = new Map();
+  let receivedTokens = new Map<string, number>();
+  const of = (group: number, replica: string): Trace<State, TracedOutput> => {
+    return (action, actionArgs: ActionArgs, before, after, outputs) => {
+      const at = encodeInstant(stepTimeUs(actionArgs.nowMs, originUs));
+      const tokens = receivedTokens.size > 0 && { heard: Object.fromEntries(receivedTokens) };
+      receivedTokens = new Map();
       const common = { at, group, r: replica, ...tokens };
       if (action === 'Start') {
         const { leaseMs, driftMs, members, storage } = after.group;
-        const facts = { version, leaseMs, driftMs, epoch: after.epoch, members, storage };
-        recorder.record(action, { ...common, ...facts }, startOf(after, change));
+        const settings = { version, leaseMs, driftMs, epoch: after.epoch, members, storage };
+        recorder.record(action, { ...common, ...settings }, encodeInitialState(after, change));
       } else {
-        const args = { ...common, ...argsOf(asWritten(given, after), outputs) };
-        recorder.record(action, args, changesOf(before, after, change));
+        const args = { ...common, ...encodeArgs(toSpecWrite(actionArgs, after), outputs) };
+        recorder.record(action, args, encodeChanges(before, after, change));
       }
     };
   };
-  const tokens: Tokens = {
+  const tokens: CausalityTokens = {
     send: () => recorder.send(),
     receive(token, node) {
       recorder.receive(token);
-      heard.set(node, Math.max(token, heard.get(node) ?? 0));
+      receivedTokens.set(node, Math.max(token, receivedTokens.get(node) ?? 0));
     },
   };
   return { of, tokens };

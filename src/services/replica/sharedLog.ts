@@ -12,11 +12,11 @@ import { compareBallots, noBallot, sameBallot } from '../../protocol/replication
 import type { Ballot } from '../../protocol/replication/ballot.ts';
 import { end } from '../../protocol/replication/operators.ts';
 import type { Join, Message, PromiseMessage, State } from '../../protocol/replication/state.ts';
-import { sizeOf } from './commandCodec.ts';
-import { trimmed } from './joining.ts';
+import { commandSize } from './commandCodec.ts';
+import { trimJoin } from './joining.ts';
 
 /** Announces a candidate's log ballot and log length. */
-export interface Holds {
+export interface LogAnnouncement {
   readonly type: 'holds';
   readonly ballot: Ballot;
   readonly logBallot: Ballot;
@@ -25,7 +25,7 @@ export interface Holds {
 /**
  * A message without its first `left` entries, which the receiver takes from its log of `logBallot`.
  */
-export interface Partly {
+export interface PartialMessage {
   readonly type: 'partly';
   readonly logBallot: Ballot;
   readonly left: number;
@@ -33,12 +33,12 @@ export interface Partly {
 }
 
 /** Smaller prefixes are simply sent. Most elections have nothing to omit. */
-const leftOutBytesMin = 64 << 10;
+const omittedBytesMin = 64 << 10;
 
 /** The log ballot and log length that a member had in the election for `ballot`. */
-type Held = Omit<Holds, 'type'>;
+type LogSummary = Omit<LogAnnouncement, 'type'>;
 
-type Sent = Message | EpochMessage | Holds | Partly;
+type OutgoingMessage = Message | EpochMessage | LogAnnouncement | PartialMessage;
 
 export class SharedLog {
   readonly #state: () => State;
@@ -48,9 +48,9 @@ export class SharedLog {
    * By replica name: the logs announced by candidates, and those of members that promised this
    * replica.
    */
-  readonly #asked = new Map<string, Held>();
-  readonly #promised = new Map<string, Held>();
-  #inherited: Held | undefined;
+  readonly #candidateLogs = new Map<string, LogSummary>();
+  readonly #voterLogs = new Map<string, LogSummary>();
+  #adoptedLog: LogSummary | undefined;
 
   constructor(state: () => State, copiedBy: (member: string) => number) {
     this.#state = state;
@@ -58,113 +58,124 @@ export class SharedLog {
   }
 
   /** Forgets the previous epoch's logs. */
-  entered(): void {
-    this.#asked.clear();
-    this.#promised.clear();
+  onEpochEntered(): void {
+    this.#candidateLogs.clear();
+    this.#voterLogs.clear();
   }
 
   /**
    * Stores a candidate's announcement, or reassembles a partial message and delivers it if
    * possible.
    */
-  receive(message: Holds | Partly, take: (whole: Join | PromiseMessage) => void): void {
+  receive(
+    message: LogAnnouncement | PartialMessage,
+    deliver: (complete: Join | PromiseMessage) => void,
+  ): void {
     if (message.type === 'partly') {
-      const whole = this.#whole(message);
-      if (whole !== undefined) take(whole);
+      const complete = this.#reassemble(message);
+      if (complete !== undefined) deliver(complete);
       return;
     }
     const { ballot, logBallot, length } = message;
-    this.#asked.set(ballot.replica, { ballot, logBallot, length });
+    this.#candidateLogs.set(ballot.replica, { ballot, logBallot, length });
   }
 
   /** Returns the messages to send, in order, in place of a protocol message. */
-  sent(message: Message | EpochMessage): readonly Sent[] {
+  toOutgoing(message: Message | EpochMessage): readonly OutgoingMessage[] {
     if (message.type === 'join') {
-      const join = this.#join(message);
+      const join = this.#shrinkJoin(message);
       return join === undefined ? [] : [join];
     }
     if (message.type === 'prepare') {
-      const own = this.#own(message.ballot);
-      return own === undefined ? [message] : [{ type: 'holds', ...own }, message];
+      const ownLog = this.#ownLog(message.ballot);
+      return ownLog === undefined ? [message] : [{ type: 'holds', ...ownLog }, message];
     }
     if (message.type !== 'promise') return [message];
-    const asked = this.#asked.get(message.ballot.replica);
-    return [this.#without(message, message.logBallot, asked) ?? message];
+    const candidateLog = this.#candidateLogs.get(message.ballot.replica);
+    return [this.#omitSharedPrefix(message, message.logBallot, candidateLog) ?? message];
   }
 
   /**
    * Shrinks a join. If many chosen entries remain, returns undefined, and the member must copy
    * them.
    */
-  #join(message: Join): Join | Partly | undefined {
+  #shrinkJoin(message: Join): Join | PartialMessage | undefined {
     const { commit } = this.#state();
     const copied = this.#copiedBy(message.to);
-    const own = this.#own(message.ballot);
-    const held = this.#promised.get(message.to);
-    const partly = own && this.#without(message, own.logBallot, held, own.length);
-    if (partly?.message.type === 'join') {
-      const { left, message: rest } = partly;
-      const after = { ...rest, start: rest.start + left };
-      if (trimmed(after, copied, commit) === after) return partly;
+    const ownLog = this.#ownLog(message.ballot);
+    const receiverLog = this.#voterLogs.get(message.to);
+    const partial =
+      ownLog && this.#omitSharedPrefix(message, ownLog.logBallot, receiverLog, ownLog.length);
+    if (partial?.message.type === 'join') {
+      const { left: omitted, message: rest } = partial;
+      const remainder = { ...rest, start: rest.start + omitted };
+      if (trimJoin(remainder, copied, commit) === remainder) return partial;
     }
-    return trimmed(message, copied, commit);
+    return trimJoin(message, copied, commit);
   }
 
-  #without(
+  #omitSharedPrefix(
     message: Join | PromiseMessage,
     logBallot: Ballot,
-    held: Held | undefined,
+    receiverLog: LogSummary | undefined,
     through = Infinity,
-  ): Partly | undefined {
-    if (held === undefined || !sameBallot(held.ballot, message.ballot)) return undefined;
-    if (!sameBallot(held.logBallot, logBallot)) return undefined;
+  ): PartialMessage | undefined {
+    if (receiverLog === undefined || !sameBallot(receiverLog.ballot, message.ballot))
+      return undefined;
+    if (!sameBallot(receiverLog.logBallot, logBallot)) return undefined;
     const { start, entries } = message;
-    const left = Math.min(held.length, through, end(message)) - start;
+    const omitted = Math.min(receiverLog.length, through, end(message)) - start;
     let bytes = 0;
-    for (const command of entries.slice(0, Math.max(0, left))) bytes += sizeOf(command);
-    if (bytes < leftOutBytesMin) return undefined;
+    for (const command of entries.slice(0, Math.max(0, omitted))) bytes += commandSize(command);
+    if (bytes < omittedBytesMin) return undefined;
     return {
       type: 'partly',
       logBallot,
-      left,
-      message: { ...message, entries: entries.slice(left) },
+      left: omitted,
+      message: { ...message, entries: entries.slice(omitted) },
     };
   }
 
   /** This candidate's log or, once it has won, the log that it adopted. */
-  #own(ballot: Ballot): Held | undefined {
-    const { phase, ballot: own, logBallot, log } = this.#state();
-    if (phase === 'follower' || !sameBallot(own, ballot)) return undefined;
+  #ownLog(ballot: Ballot): LogSummary | undefined {
+    const { phase, ballot: ownBallot, logBallot, log } = this.#state();
+    if (phase === 'follower' || !sameBallot(ownBallot, ballot)) return undefined;
     if (phase === 'candidate') return { ballot, logBallot, length: log.length };
-    return sameBallot(this.#inherited?.ballot ?? noBallot, ballot) ? this.#inherited : undefined;
+    return sameBallot(this.#adoptedLog?.ballot ?? noBallot, ballot) ? this.#adoptedLog : undefined;
   }
 
   /** Reassembles a message. Returns undefined if this replica lacks the omitted entries. */
-  #whole({ logBallot, left, message }: Partly): Join | PromiseMessage | undefined {
-    const { log, logBallot: now } = this.#state();
+  #reassemble({
+    logBallot,
+    left: omitted,
+    message,
+  }: PartialMessage): Join | PromiseMessage | undefined {
+    const { log, logBallot: currentLogBallot } = this.#state();
     const { ballot, start, entries } = message;
-    const joined = { ballot, logBallot: now, length: log.length };
-    const own = message.type === 'promise' ? this.#own(ballot) : joined;
-    if (own === undefined || start < log.base || start + left > own.length) return undefined;
+    const currentLog = { ballot, logBallot: currentLogBallot, length: log.length };
+    const ownLog = message.type === 'promise' ? this.#ownLog(ballot) : currentLog;
+    if (ownLog === undefined || start < log.base || start + omitted > ownLog.length)
+      return undefined;
     // A member that has already joined this ballot holds all entries of the join.
-    const same = sameBallot(own.logBallot, logBallot);
-    if (!same && !(message.type === 'join' && sameBallot(now, ballot))) return undefined;
-    return { ...message, entries: [...log.slice(start + 1, start + left), ...entries] };
+    const isSameLog = sameBallot(ownLog.logBallot, logBallot);
+    if (!isSameLog && !(message.type === 'join' && sameBallot(currentLogBallot, ballot)))
+      return undefined;
+    return { ...message, entries: [...log.slice(start + 1, start + omitted), ...entries] };
   }
 
   /** Called before a promise is processed, since it may win the election and replace the log. */
-  receives(message: PromiseMessage): void {
+  beforePromise(message: PromiseMessage): void {
     const { ballot, logBallot, from } = message;
-    const { ballot: own, phase, logBallot: ownLogBallot, log, votes } = this.#state();
-    if (!sameBallot(own, ballot)) return;
-    this.#promised.set(from, { ballot, logBallot, length: end(message) });
+    const { ballot: ownBallot, phase, logBallot: ownLogBallot, log, votes } = this.#state();
+    if (!sameBallot(ownBallot, ballot)) return;
+    this.#voterLogs.set(from, { ballot, logBallot, length: end(message) });
     if (phase !== 'candidate') return;
-    let best: Held = { ballot, logBallot: ownLogBallot, length: log.length };
+    let best: LogSummary = { ballot, logBallot: ownLogBallot, length: log.length };
     for (const vote of [...votes, message]) {
       const order = compareBallots(vote.logBallot, best.logBallot);
       if (order < 0 || (order === 0 && end(vote) <= best.length)) continue;
       best = { ballot, logBallot: vote.logBallot, length: end(vote) };
     }
-    this.#inherited = best;
+    this.#adoptedLog = best;
   }
 }

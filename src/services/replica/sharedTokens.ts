@@ -4,7 +4,7 @@
  *
  * Invariant: A shared map is never modified.
  */
-import type { TokenSlot } from './tokens.ts';
+import type { TokenSlot } from './deduplicationTable.ts';
 
 /** The tokens of the slots between two splits. */
 interface Layer {
@@ -16,12 +16,12 @@ interface Layer {
 const layersMax = 6;
 
 /** Merges the two adjacent layers with the smallest combined size. */
-function joined(layers: readonly Layer[]): readonly Layer[] {
+function mergeSmallestLayers(layers: readonly Layer[]): readonly Layer[] {
   const sizes = layers.slice(1).map(({ slots }, i) => layers[i]!.slots.size + slots.size);
-  const at = sizes.indexOf(Math.min(...sizes));
-  const [older, newer] = [layers[at]!, layers[at + 1]!];
-  const both = { slots: new Map([...older.slots, ...newer.slots]), last: newer.last };
-  return [...layers.slice(0, at), both, ...layers.slice(at + 2)];
+  const index = sizes.indexOf(Math.min(...sizes));
+  const [older, newer] = [layers[index]!, layers[index + 1]!];
+  const merged = { slots: new Map([...older.slots, ...newer.slots]), last: newer.last };
+  return [...layers.slice(0, index), merged, ...layers.slice(index + 2)];
 }
 
 export class SharedTokens {
@@ -32,7 +32,7 @@ export class SharedTokens {
    * This group has evicted the tokens up to this slot, although the shared maps may still hold
    * them.
    */
-  #gone = 0;
+  #evictedThrough = 0;
 
   get size(): number {
     return this.#size;
@@ -41,7 +41,7 @@ export class SharedTokens {
   get(token: string): TokenSlot | undefined {
     for (let i = this.#layers.length - 1; i >= 0; i -= 1) {
       const found = this.#layers[i]!.slots.get(token);
-      if (found !== undefined) return found.slot > this.#gone ? found : undefined;
+      if (found !== undefined) return found.slot > this.#evictedThrough ? found : undefined;
     }
     return undefined;
   }
@@ -51,13 +51,13 @@ export class SharedTokens {
    */
   add(slots: ReadonlyMap<string, TokenSlot>, last: number): void {
     const layers = [...this.#layers, { slots, last }];
-    this.#layers = layers.length > layersMax ? joined(layers) : layers;
+    this.#layers = layers.length > layersMax ? mergeSmallestLayers(layers) : layers;
     this.#size += slots.size;
   }
 
   /** Evicts a token, which must be the oldest live one. */
-  forget({ slot }: TokenSlot): void {
-    this.#gone = slot;
+  evict({ slot }: TokenSlot): void {
+    this.#evictedThrough = slot;
     this.#size -= 1;
     if (this.#size === 0) this.#layers = [];
     else if (this.#layers[0]!.last <= slot) this.#layers = this.#layers.slice(1);
@@ -67,7 +67,7 @@ export class SharedTokens {
     const copy = new SharedTokens();
     copy.#layers = this.#layers;
     copy.#size = this.#size;
-    copy.#gone = this.#gone;
+    copy.#evictedThrough = this.#evictedThrough;
     return copy;
   }
 }

@@ -8,18 +8,18 @@ import { droppedLine } from './knownNodes.ts';
 import type { Answer, NodeLink } from './nodeLink.ts';
 import type { Request } from './requestCodec.ts';
 
-type Failed = Exclude<Answer, string>['status'] | Extract<Answer, string>;
+type Outcome = Exclude<Answer, string>['status'] | Extract<Answer, string>;
 
 /** The status of a response, or the reason why there was none. */
-export const outcomeOf = (answer: Answer): Failed =>
+export const outcomeOf = (answer: Answer): Outcome =>
   typeof answer === 'string' ? answer : answer.status;
 
-const silent: readonly Failed[] = ['unsent', 'unanswered'];
+const silentOutcomes: readonly Outcome[] = ['unsent', 'unanswered'];
 
 export class Attempts {
   readonly #links: readonly NodeLink[];
   readonly #group: Request['group'];
-  readonly #outcomes = new Map<NodeLink, { readonly outcome: Failed; readonly why: string }>();
+  readonly #outcomes = new Map<NodeLink, { readonly outcome: Outcome; readonly why: string }>();
   #isDropped = false;
 
   constructor(links: readonly NodeLink[], group: number) {
@@ -27,34 +27,34 @@ export class Attempts {
     this.#group = group;
   }
 
-  note(link: NodeLink, answer: Answer): void {
+  record(link: NodeLink, answer: Answer): void {
     const outcome = outcomeOf(answer);
     // If the response names a leader, its value is that leader's address, not an explanation.
-    const told = typeof answer === 'string' || answer.leader !== '' ? null : answer.value;
-    this.#isDropped ||= outcome === 'noGroup' && told?.endsWith(droppedLine) === true;
+    const detail = typeof answer === 'string' || answer.leader !== '' ? null : answer.value;
+    this.#isDropped ||= outcome === 'noGroup' && detail?.endsWith(droppedLine) === true;
     this.#outcomes.set(link, {
       outcome,
-      why: this.#whyTold(outcome, told) ?? this.#why(link, outcome),
+      why: this.#describeDetail(outcome, detail) ?? this.#describeOutcome(link, outcome),
     });
   }
 
   /** Describes a failure using the node's own explanation, if it gave one. */
-  #whyTold(outcome: Failed, told: string | null): string | undefined {
-    if (told === null) return undefined;
+  #describeDetail(outcome: Outcome, detail: string | null): string | undefined {
+    if (detail === null) return undefined;
     if (outcome === 'refused')
-      return `has ${told} groups, but the client is configured for a different number`;
-    if (outcome === 'busy' || outcome === 'expired') return told;
-    return outcome === 'notLeader' ? `is not the leader of its group, which ${told}` : undefined;
+      return `has ${detail} groups, but the client is configured for a different number`;
+    if (outcome === 'busy' || outcome === 'expired') return detail;
+    return outcome === 'notLeader' ? `is not the leader of its group, which ${detail}` : undefined;
   }
 
-  #why(link: NodeLink, outcome: Failed): string {
+  #describeOutcome(link: NodeLink, outcome: Outcome): string {
     if (outcome === 'refused') return `belongs to region '${link.otherRegion ?? ''}'`;
     if (outcome === 'noGroup') return `holds no replica of group ${this.#group}`;
     if (outcome === 'notLeader') return 'is not the leader; leader unknown';
     if (outcome === 'busy') return 'is busy';
     if (outcome === 'expired') return 'received the request after its deadline';
     if (outcome === 'throttled') return 'throttled the request';
-    return link.trouble;
+    return link.lastFailure;
   }
 
   /**
@@ -63,10 +63,12 @@ export class Attempts {
    */
   get otherRegion(): string | undefined {
     const all = [...this.#outcomes];
-    const foreign = all.find(([, { outcome }]) => outcome === 'refused');
-    if (foreign === undefined || all.length < this.#links.length) return undefined;
-    const none = all.every(([, { outcome }]) => outcome === 'refused' || outcome === 'unsent');
-    return none ? foreign[0].otherRegion : undefined;
+    const otherRegionEntry = all.find(([, { outcome }]) => outcome === 'refused');
+    if (otherRegionEntry === undefined || all.length < this.#links.length) return undefined;
+    const isNoneInRegion = all.every(
+      ([, { outcome }]) => outcome === 'refused' || outcome === 'unsent',
+    );
+    return isNoneInRegion ? otherRegionEntry[0].otherRegion : undefined;
   }
 
   /**
@@ -77,7 +79,8 @@ export class Attempts {
     const all = [...this.#outcomes.values()];
     if (all.length < this.#links.length) return false;
     return all.every(
-      ({ outcome }) => outcome === 'noGroup' || (this.#isDropped && silent.includes(outcome)),
+      ({ outcome }) =>
+        outcome === 'noGroup' || (this.#isDropped && silentOutcomes.includes(outcome)),
     );
   }
 
@@ -85,22 +88,22 @@ export class Attempts {
    * Whether the group was also explicitly dropped. Otherwise it may reappear: a crash can remove a
    * child group until its parent redoes the split.
    */
-  get isGoneForGood(): boolean {
+  get isPermanentlyGone(): boolean {
     return this.#isDropped && this.isGone;
   }
 
   /** Lists every address with its last outcome. */
   get text(): string {
-    const each = this.#links.map((link) => {
+    const lines = this.#links.map((link) => {
       const { host, port } = link.address;
       const why = this.#outcomes.get(link)?.why ?? 'was not tried';
       return `${link.id} at ${host}:${port}: ${why}`;
     });
-    return each.join('; ');
+    return lines.join('; ');
   }
 
   /** Whether no node has responded at all, which suggests wrong addresses. */
   get isSilent(): boolean {
-    return [...this.#outcomes.values()].every(({ outcome }) => silent.includes(outcome));
+    return [...this.#outcomes.values()].every(({ outcome }) => silentOutcomes.includes(outcome));
   }
 }

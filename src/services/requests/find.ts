@@ -1,12 +1,12 @@
 /** Discovers a region's nodes through its control plane. */
-import type { Address } from '../../world/wire.ts';
+import type { Address } from '../../platform/wire.ts';
 import { fetchPage } from '../region/fetchPage.ts';
-import { readAddress } from '../region/readAddress.ts';
+import { parseHostPort } from '../region/parseHostPort.ts';
 import { connect, Unavailable } from './client.ts';
 import type { Client, ClientOptions, NodeAddress } from './client.ts';
-import { keysOf } from './keysOptions.ts';
+import { loadKeyRing } from './keysOptions.ts';
 
-interface Told {
+interface RegionDescription {
   readonly region: string;
   readonly nodes: readonly NodeAddress[];
   readonly groups: readonly unknown[];
@@ -23,21 +23,24 @@ export async function find(
   control: string,
   options: Omit<ClientOptions, 'region'> = {},
 ): Promise<Client> {
-  const address = readAddress(control);
+  const address = parseHostPort(control);
   if (address === undefined) throw new RangeError(`${control} is not a valid HOST:PORT`);
-  const { region, nodes, groups } = await told(address, options);
+  const { region, nodes, groups } = await fetchRegion(address, options);
   return connect(nodes, groups.length, { ...options, region });
 }
 
-async function told(address: Address, { timeoutMs, ...o }: ClientOptions): Promise<Told> {
-  const keys = keysOf(o);
+async function fetchRegion(
+  address: Address,
+  { timeoutMs, ...options }: ClientOptions,
+): Promise<RegionDescription> {
+  const keys = loadKeyRing(options);
   try {
     const limit = timeoutMs === undefined ? {} : { timeoutMs };
-    return (await fetchPage(address, '/region', { keys, ...limit })) as Told;
+    return (await fetchPage(address, '/region', { keys, ...limit })) as RegionDescription;
   } catch (cause) {
-    const why = (cause as Error).message;
+    const reason = (cause as Error).message;
     throw new Unavailable(
-      `no control plane answers at ${address.host}:${address.port} (${why}): pass the nodes of the ` +
+      `no control plane answers at ${address.host}:${address.port} (${reason}): pass the nodes of the ` +
         "region's config to connect instead",
       { cause },
     );

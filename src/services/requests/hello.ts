@@ -4,7 +4,7 @@
  * Invariant: A connection is rejected if it starts with any other frame, or is from another region
  * or protocol version.
  */
-import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
+import { ByteReader, ByteWriter, Malformed } from '../../platform/bytes.ts';
 
 const protocolVersion = 1;
 const magic = 0x74;
@@ -19,27 +19,27 @@ export interface Hello {
   readonly from: string;
 }
 
-export function writeHello({ role, region, from }: Hello): Buffer {
-  const to = new ByteWriter();
-  return to
+export function writeHello({ role, region, from: sender }: Hello): Buffer {
+  const writer = new ByteWriter();
+  return writer
     .byte(magic)
     .count(protocolVersion)
     .byte(roles.indexOf(role))
     .text(region)
-    .text(from)
+    .text(sender)
     .take();
 }
 
 export function readHello(content: Uint8Array): Hello {
-  const from = new ByteReader(content);
-  if (from.byte() !== magic) throw new Malformed('the peer does not speak the triad protocol');
-  const version = from.count();
+  const reader = new ByteReader(content);
+  if (reader.byte() !== magic) throw new Malformed('the peer does not speak the triad protocol');
+  const version = reader.count();
   if (version !== protocolVersion) {
     throw new Malformed(`the peer uses protocol version ${version}, expected ${protocolVersion}`);
   }
-  const role = roles[from.byte()];
+  const role = roles[reader.byte()];
   if (role === undefined) throw new Malformed('unknown peer role');
-  const hello = { role, region: from.text(), from: from.text() } as const;
-  from.end();
+  const hello = { role, region: reader.text(), from: reader.text() } as const;
+  reader.end();
   return hello;
 }

@@ -4,8 +4,8 @@
  *
  * Invariant: Decoding returns what was encoded, or throws `Malformed`.
  */
-import { Malformed } from '../../world/bytes.ts';
-import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
+import { Malformed } from '../../platform/bytes.ts';
+import type { ByteReader, ByteWriter } from '../../platform/bytes.ts';
 import type { Validity } from './requestCodec.ts';
 
 export type ItemOp =
@@ -31,31 +31,31 @@ export type ItemKind = (typeof itemKinds)[number];
 export const isItemOp = (op: { readonly kind: string }): op is ItemOp =>
   (itemKinds as readonly string[]).includes(op.kind);
 
-export function writeItemOp(to: ByteWriter, op: ItemOp, valid: Validity | undefined): void {
+export function writeItemOp(writer: ByteWriter, op: ItemOp, valid: Validity | undefined): void {
   if (op.kind === 'change') {
-    to.flag(valid !== undefined);
-    if (valid !== undefined) to.count(valid.bornMs).count(valid.untilMs);
-    to.text(op.token).text(op.change);
+    writer.flag(valid !== undefined);
+    if (valid !== undefined) writer.count(valid.bornMs).count(valid.untilMs);
+    writer.text(op.token).text(op.change);
     return;
   }
-  to.flag(op.isEventual);
-  if (op.kind === 'range') to.text(op.until).flag(op.isReverse).count(op.itemsMax);
+  writer.flag(op.isEventual);
+  if (op.kind === 'range') writer.text(op.until).flag(op.isReverse).count(op.itemsMax);
 }
 
-interface Read {
+interface DecodedItemOp {
   readonly op: ItemOp;
   readonly valid?: Validity;
 }
 
-export function readItemOp(kind: ItemKind, from: ByteReader): Read {
+export function readItemOp(kind: ItemKind, reader: ByteReader): DecodedItemOp {
   if (kind === 'change') {
-    const valid = from.flag() ? { bornMs: from.count(), untilMs: from.count() } : undefined;
-    const op = { kind, token: from.exactText(), change: from.exactText() };
+    const valid = reader.flag() ? { bornMs: reader.count(), untilMs: reader.count() } : undefined;
+    const op = { kind, token: reader.exactText(), change: reader.exactText() };
     return { op, ...(valid !== undefined && { valid }) };
   }
-  const isEventual = from.flag();
+  const isEventual = reader.flag();
   if (kind === 'item') return { op: { kind, isEventual } };
-  const [until, isReverse, itemsMax] = [from.exactText(), from.flag(), from.count()];
+  const [until, isReverse, itemsMax] = [reader.exactText(), reader.flag(), reader.count()];
   return { op: { kind, isEventual, until, isReverse, itemsMax } };
 }
 
@@ -66,19 +66,21 @@ export interface ItemsPage {
   readonly isCut: boolean;
 }
 
-const base = 36;
+const lengthRadix = 36;
 
-export const pageText = ({ items, isCut }: ItemsPage): string =>
-  [isCut ? '+' : '-', ...items.map((item) => `${item.length.toString(base)}:${item}`)].join('');
+export const encodePage = ({ items, isCut }: ItemsPage): string =>
+  [isCut ? '+' : '-', ...items.map((item) => `${item.length.toString(lengthRadix)}:${item}`)].join(
+    '',
+  );
 
 export function readPage(text: string): ItemsPage {
   const items: string[] = [];
-  for (let at = 1; at < text.length;) {
-    const end = text.indexOf(':', at);
-    const length = parseInt(text.slice(at, end), base);
+  for (let offset = 1; offset < text.length;) {
+    const end = text.indexOf(':', offset);
+    const length = parseInt(text.slice(offset, end), lengthRadix);
     if (end < 0 || !(length >= 0)) throw new Malformed('malformed page of items');
     items.push(text.slice(end + 1, end + 1 + length));
-    at = end + 1 + length;
+    offset = end + 1 + length;
   }
   return { items, isCut: text.startsWith('+') };
 }

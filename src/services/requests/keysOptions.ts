@@ -1,6 +1,6 @@
 /** Client authentication for regions that use mTLS. */
-import { KeyFile, readKeys } from '../../world/keys.ts';
-import type { KeyRing } from '../../world/keys.ts';
+import { KeyFile, readKeys } from '../../platform/keys.ts';
+import type { KeyRing } from '../../platform/keys.ts';
 
 export interface KeysOptions {
   /** Path to the `client.pem` that `triad keys` creates. It is reloaded when it changes. */
@@ -12,7 +12,7 @@ export interface KeysOptions {
   readonly keys?: string;
 }
 
-export function keysOf({ keys, keysFile }: KeysOptions): KeyRing | undefined {
+export function loadKeyRing({ keys, keysFile }: KeysOptions): KeyRing | undefined {
   if (keysFile === undefined) return keys === undefined ? undefined : readKeys(keys);
   if (keys !== undefined) throw new TypeError('pass either keys or keysFile, not both');
   return new KeyFile(keysFile);

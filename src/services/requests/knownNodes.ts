@@ -5,8 +5,8 @@
  * Invariant: A node without a replica of a group lists all other nodes in its response, so that a
  * group which lives only on new nodes is not mistaken for a deleted one.
  */
-import type { Address } from '../../world/wire.ts';
-import { readAddress } from '../region/readAddress.ts';
+import type { Address } from '../../platform/wire.ts';
+import { parseHostPort } from '../region/parseHostPort.ts';
 import type { NodeEntry } from '../region/regionConfig.ts';
 import type { NodeLink } from './nodeLink.ts';
 
@@ -20,15 +20,15 @@ export interface NodeAddress {
   readonly role?: 'storage' | 'log';
 }
 
-const answering = (nodes: readonly NodeAddress[]): readonly NodeAddress[] =>
+const storageNodes = (nodes: readonly NodeAddress[]): readonly NodeAddress[] =>
   nodes.filter(({ role }) => role !== 'log');
 
 /**
  * The value of a `noGroup` response: one `ID HOST:PORT` line per node. Leaving nodes are omitted,
  * because they may never respond.
  */
-export const nodesText = (nodes: readonly NodeEntry[]): string =>
-  answering(nodes.filter(({ leaving }) => leaving !== true))
+export const formatNodeList = (nodes: readonly NodeEntry[]): string =>
+  storageNodes(nodes.filter(({ leaving }) => leaving !== true))
     .map(({ id, address: { host, port } }) => `${id} ${host}:${port}`)
     .join('\n');
 
@@ -37,15 +37,15 @@ export const nodesText = (nodes: readonly NodeEntry[]): string =>
  */
 export const droppedLine = '\ndropped';
 
-type LinkTo = (id: string, address: Address) => NodeLink;
+type LinkFactory = (id: string, address: Address) => NodeLink;
 
 export class KnownNodes {
   readonly #links: NodeLink[];
-  readonly #linkTo: LinkTo;
+  readonly #createLink: LinkFactory;
 
-  constructor(nodes: readonly NodeAddress[], linkTo: LinkTo) {
-    this.#linkTo = linkTo;
-    this.#links = answering(nodes).map(({ id, address }) => linkTo(id, address));
+  constructor(nodes: readonly NodeAddress[], createLink: LinkFactory) {
+    this.#createLink = createLink;
+    this.#links = storageNodes(nodes).map(({ id, address }) => createLink(id, address));
   }
 
   /** Always the same array, which grows as nodes are discovered. */
@@ -54,21 +54,21 @@ export class KnownNodes {
   }
 
   /** Returns the link to a node. An unknown node is added if its HOST:PORT is given. */
-  linkOf(node: string, told: string | null = null): NodeLink | undefined {
+  linkOf(node: string, hostPort: string | null = null): NodeLink | undefined {
     const known = this.#links.find(({ id }) => id === node);
-    if (known !== undefined || node === '' || told === null) return known;
-    const address = readAddress(told);
+    if (known !== undefined || node === '' || hostPort === null) return known;
+    const address = parseHostPort(hostPort);
     if (address === undefined) return undefined;
-    const link = this.#linkTo(node, address);
+    const link = this.#createLink(node, address);
     this.#links.push(link);
     return link;
   }
 
-  /** Adds the nodes listed by `nodesText`. Older nodes send no list. */
-  meet(text: string | null): void {
+  /** Adds the nodes listed by `formatNodeList`. Older nodes send no list. */
+  addNodes(text: string | null): void {
     for (const line of text?.split('\n') ?? []) {
-      const [node = '', told] = line.split(' ');
-      this.linkOf(node, told);
+      const [node = '', hostPort] = line.split(' ');
+      this.linkOf(node, hostPort);
     }
   }
 }

@@ -12,22 +12,22 @@ export interface LineageGroup extends Group, Pick<Range, 'generation'> {}
  * Receives the error from reading a group's range. If it returns, that group and the ones after it
  * are skipped.
  */
-type Unseen = (group: number, error: unknown) => void;
+type GroupErrorHandler = (group: number, error: unknown) => void;
 
 async function descendants(
   items: ItemClient,
   root: number,
-  unseen: Unseen,
+  onError: GroupErrorHandler,
 ): Promise<readonly LineageGroup[]> {
   const found: LineageGroup[] = [];
   for (let group: number | undefined = root; group !== undefined;) {
     try {
       // A group that has never split may not have stored its range yet.
-      const range: Range | undefined = await items.look(group);
+      const range: Range | undefined = await items.fetchRange(group);
       found.push({ ...init(group), generation: 1, ...range });
       group = range?.child?.group;
     } catch (error) {
-      unseen(group!, error);
+      onError(group!, error);
       break;
     }
   }
@@ -39,7 +39,7 @@ export const rootsOf = (items: ItemClient, id: string): readonly number[] => [
   ...new Set(items.groupsOf(id).map((group) => items.rootOf(group))),
 ];
 
-const rethrow: Unseen = (_, error) => {
+const rethrow: GroupErrorHandler = (_, error) => {
   throw error;
 };
 
@@ -47,9 +47,9 @@ const rethrow: Unseen = (_, error) => {
 export async function lineageOf(
   items: ItemClient,
   id: string,
-  unseen = rethrow,
+  onError = rethrow,
 ): Promise<readonly LineageGroup[]> {
-  const chains = rootsOf(items, id).map((root) => descendants(items, root, unseen));
+  const chains = rootsOf(items, id).map((root) => descendants(items, root, onError));
   return (await Promise.all(chains)).flat();
 }
 
@@ -62,14 +62,14 @@ export async function forEachGroup(
   id: string,
   work: (group: number) => Promise<void>,
 ): Promise<void> {
-  const begun = new Set<number>();
+  const visited = new Set<number>();
   const errors: unknown[] = [];
-  const next = (): number | undefined => items.groupsOf(id).find((group) => !begun.has(group));
+  const next = (): number | undefined => items.groupsOf(id).find((group) => !visited.has(group));
   for (let group = next(); group !== undefined; group = next()) {
-    begun.add(group);
+    visited.add(group);
     try {
       // Reading the range discovers any group that has split off from this one.
-      await items.look(group);
+      await items.fetchRange(group);
       await work(group);
     } catch (error) {
       errors.push(error);

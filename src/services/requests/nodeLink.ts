@@ -11,15 +11,15 @@
  * querying the nonexistent group 0, which older nodes also answer. Each retry stays valid a second
  * longer, up to the call's timeout, so that overloaded nodes still make progress.
  */
-import { tollKey } from '../admission/toll.ts';
-import { ByteReader, ByteWriter } from '../../world/bytes.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { Address, Link, Wire } from '../../world/wire.ts';
+import { chargeProbeKey } from '../admission/capacityCharge.ts';
+import { ByteReader, ByteWriter } from '../../platform/bytes.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Address, Link, Wire } from '../../platform/wire.ts';
 import { writeHello } from './hello.ts';
 import { NodeTime } from './nodeTime.ts';
 import {
-  frameBytesEnough,
-  greetingId,
+  frameFlushBytes,
+  helloResponseId,
   readResponse,
   timeGroup,
   writeRequest,
@@ -43,8 +43,8 @@ interface NodeLinkOptions {
  */
 export type Answer = Response | 'unsent' | 'unanswered' | 'refused';
 
-type Answered = (answer: Answer) => void;
-type Unasked = Extract<Answer, string>;
+type AnswerCallback = (answer: Answer) => void;
+type NoResponse = Extract<Answer, string>;
 
 /** Durations in milliseconds, on the client's clock. */
 export interface WriteTimes {
@@ -60,225 +60,233 @@ export interface WriteTimes {
 }
 
 /** How long a small request waits for one node before another is tried. */
-export const answerMs = 1_000;
+export const attemptTimeoutMs = 1_000;
 
-const sweepMs = 50;
+const sweepIntervalMs = 50;
 /**
  * Reconnect if no request is answered for this long. After a network partition heals, the old
  * connection would deliver its data late.
  */
-const silentMs = 2_000;
+const silenceTimeoutMs = 2_000;
 
 export class NodeLink {
-  readonly #o: NodeLinkOptions;
-  readonly #asked = new Map<number, { readonly answered: Answered; readonly untilMs: number }>();
-  readonly #pending = new ByteWriter();
-  #link: Promise<Link | undefined> | undefined;
-  #open: Link | undefined;
-  #region: string | undefined;
-  #trouble = 'nothing was sent to it';
-  #next = greetingId + 1;
-  #time: Promise<NodeTime | Unasked> | undefined;
+  readonly #options: NodeLinkOptions;
+  readonly #inFlight = new Map<
+    number,
+    { readonly answered: AnswerCallback; readonly untilMs: number }
+  >();
+  readonly #batch = new ByteWriter();
+  #connecting: Promise<Link | undefined> | undefined;
+  #connection: Link | undefined;
+  #otherRegion: string | undefined;
+  #lastFailure = 'nothing was sent to it';
+  #nextId = helloResponseId + 1;
+  #clockQuery: Promise<NodeTime | NoResponse> | undefined;
   /** The latest estimate of the node's clock on this connection. */
-  #known: NodeTime | undefined;
+  #clockEstimate: NodeTime | undefined;
   /** Whether that estimate can be used without waiting for a new query. */
   #isTimeKnown = false;
   /**
    * Whether the node supports capacity charges. Undefined until it was asked on this connection.
    */
-  #takesTolls: boolean | undefined;
-  #sweeping = false;
+  #supportsCharges: boolean | undefined;
+  #isSweepScheduled = false;
   /** Since when requests have been pending without any response. */
-  #askedMs: number | undefined;
+  #waitingSinceMs: number | undefined;
   #isSilent = false;
   #isClosed = false;
 
-  constructor(o: NodeLinkOptions) {
-    this.#o = o;
+  constructor(options: NodeLinkOptions) {
+    this.#options = options;
   }
 
   get id(): string {
-    return this.#o.id;
+    return this.#options.id;
   }
 
   get address(): Address {
-    return this.#o.address;
+    return this.#options.address;
   }
 
   /** The node's region, if it has reported one that differs from the client's. */
   get otherRegion(): string | undefined {
-    return this.#region;
+    return this.#otherRegion;
   }
 
   /** Why the last unanswered request failed. */
-  get trouble(): string {
-    return this.#trouble;
+  get lastFailure(): string {
+    return this.#lastFailure;
   }
 
   #dial(): Promise<Link | undefined> {
-    const { wire, address, region, role = 'client' } = this.#o;
-    this.#region = undefined;
+    const { wire, address, region, role = 'client' } = this.#options;
+    this.#otherRegion = undefined;
     const events = {
       frame: (content: Buffer, link: Link) => {
-        if (link === this.#open) this.#answers(content);
+        if (link === this.#connection) this.#handleResponses(content);
       },
-      closed: (link: Link, why?: string) => {
+      closed: (link: Link, reason?: string) => {
         // Ignore a connection that was already abandoned.
-        if (link === this.#open)
-          this.#lost(why === undefined ? 'connection closed' : `connection closed: ${why}`);
+        if (link === this.#connection)
+          this.#onDisconnected(
+            reason === undefined ? 'connection closed' : `connection closed: ${reason}`,
+          );
       },
     };
     return wire.connect(address, events).then(
       (link) => {
         link.send(writeHello({ role, region, from: role }));
-        this.#open = link;
+        this.#connection = link;
         return link;
       },
-      ({ message }: Error) => this.#lost(message),
+      ({ message }: Error) => this.#onDisconnected(message),
     );
   }
 
-  #lost(why: string): undefined {
-    this.#link = undefined;
-    this.#open = undefined;
-    this.#forgetTime();
-    this.#known = undefined;
-    this.#takesTolls = undefined;
-    this.#askedMs = undefined;
-    this.#trouble = why;
-    this.#answerAll(this.#region === undefined ? 'unanswered' : 'refused');
+  #onDisconnected(reason: string): undefined {
+    this.#connecting = undefined;
+    this.#connection = undefined;
+    this.#invalidateNodeTime();
+    this.#clockEstimate = undefined;
+    this.#supportsCharges = undefined;
+    this.#waitingSinceMs = undefined;
+    this.#lastFailure = reason;
+    this.#resolveAll(this.#otherRegion === undefined ? 'unanswered' : 'refused');
     return undefined;
   }
 
-  #answerAll(answer: 'unanswered' | 'refused'): void {
-    for (const { answered } of this.#asked.values()) answered(answer);
-    this.#asked.clear();
+  #resolveAll(answer: 'unanswered' | 'refused'): void {
+    for (const { answered: resolve } of this.#inFlight.values()) resolve(answer);
+    this.#inFlight.clear();
   }
 
-  #answers(content: Buffer): void {
+  #handleResponses(content: Buffer): void {
     this.#isSilent = false;
-    const from = new ByteReader(content);
-    while (from.left > 0) {
-      const response = readResponse(from);
-      if (response.id === greetingId && response.status === 'refused') {
-        this.#region = response.value ?? '';
-        this.#answerAll('refused');
+    const reader = new ByteReader(content);
+    while (reader.remaining > 0) {
+      const response = readResponse(reader);
+      if (response.id === helloResponseId && response.status === 'refused') {
+        this.#otherRegion = response.value ?? '';
+        this.#resolveAll('refused');
       }
-      const asked = this.#asked.get(response.id);
-      this.#asked.delete(response.id);
+      const pending = this.#inFlight.get(response.id);
+      this.#inFlight.delete(response.id);
       // Either the estimate of the node's clock was wrong, or the call is old.
-      if (response.status === 'expired') this.#forgetTime();
-      asked?.answered(response);
+      if (response.status === 'expired') this.#invalidateNodeTime();
+      pending?.answered(response);
     }
-    this.#askedMs = this.#asked.size > 0 ? this.#o.clock.nowMs() : undefined;
+    this.#waitingSinceMs = this.#inFlight.size > 0 ? this.#options.clock.nowMs() : undefined;
   }
 
   /** Sends a write with a deadline, after which the node rejects it. */
-  askWrite(question: Omit<Request, 'id' | 'valid'>, o: WriteTimes): Promise<Answer> {
-    const time = this.#known;
-    if (this.#isTimeKnown && time?.isGood === true) {
-      const { group, key, op, toll } = question;
-      const valid = time.validity(o.ageMs(), o.validMs);
-      return this.ask({ group, key, op, valid, toll }, o.timeoutMs);
+  sendWrite(request: Omit<Request, 'id' | 'valid'>, options: WriteTimes): Promise<Answer> {
+    const time = this.#clockEstimate;
+    if (this.#isTimeKnown && time?.isFresh === true) {
+      const { group, key, op, toll: charge } = request;
+      const valid = time.validity(options.ageMs(), options.validMs);
+      return this.ask({ group, key, op, valid, toll: charge }, options.timeoutMs);
     }
-    return this.#askWriteInTime(question, o);
+    return this.#sendWriteAfterClockQuery(request, options);
   }
 
-  async #askWriteInTime(
-    question: Omit<Request, 'id' | 'valid'>,
+  async #sendWriteAfterClockQuery(
+    request: Omit<Request, 'id' | 'valid'>,
     { ageMs, timeoutMs, validMs }: WriteTimes,
   ): Promise<Answer> {
-    const { clock } = this.#o;
+    const { clock } = this.#options;
     const endMs = clock.nowMs() + timeoutMs;
     // Other writes share this query, and must not inherit the longer wait of a large one.
-    const time = await this.#timeOf(Math.min(timeoutMs, answerMs));
+    const time = await this.#getNodeTime(Math.min(timeoutMs, attemptTimeoutMs));
     const leftMs = endMs - clock.nowMs();
     // A node that does not report its time is in an unknown state, so conservatively treat the
     // failed query as the write's own outcome.
     if (typeof time === 'string') return time;
     if (leftMs <= 0) return 'unsent';
     const valid = time.validity(ageMs(), validMs - timeoutMs + leftMs);
-    return this.ask({ ...question, valid }, leftMs);
+    return this.ask({ ...request, valid }, leftMs);
   }
 
   /** Returns the node's clock. Concurrent callers share one query. */
-  async #timeOf(timeoutMs: number): Promise<NodeTime | Unasked> {
-    const known = this.#time;
-    if (known !== undefined) {
-      const time = await known;
-      if (typeof time === 'string' || time.isGood) return time;
+  async #getNodeTime(timeoutMs: number): Promise<NodeTime | NoResponse> {
+    const query = this.#clockQuery;
+    if (query !== undefined) {
+      const time = await query;
+      if (typeof time === 'string' || time.isFresh) return time;
     }
-    if (this.#time === known) this.#time = this.#askTime(timeoutMs);
-    return this.#time ?? 'unsent';
+    if (this.#clockQuery === query) this.#clockQuery = this.#queryNodeTime(timeoutMs);
+    return this.#clockQuery ?? 'unsent';
   }
 
-  async #askTime(timeoutMs: number): Promise<NodeTime | Unasked> {
-    const question = { group: timeGroup, key: '', op: { kind: 'get' } } as const;
-    const answer = await this.ask(question, timeoutMs);
+  async #queryNodeTime(timeoutMs: number): Promise<NodeTime | NoResponse> {
+    const request = { group: timeGroup, key: '', op: { kind: 'get' } } as const;
+    const answer = await this.ask(request, timeoutMs);
     if (typeof answer !== 'string') {
-      const told = answer.status === 'noGroup' ? answer.value : null;
-      this.#known = new NodeTime(this.#o.clock, told, this.#known);
+      const reportedTime = answer.status === 'noGroup' ? answer.value : null;
+      this.#clockEstimate = new NodeTime(this.#options.clock, reportedTime, this.#clockEstimate);
       this.#isTimeKnown = true;
-      return this.#known;
+      return this.#clockEstimate;
     }
-    this.#forgetTime();
+    this.#invalidateNodeTime();
     return answer;
   }
 
   /** Forces a new clock query before the next write. */
-  #forgetTime(): void {
-    this.#time = undefined;
+  #invalidateNodeTime(): void {
+    this.#clockQuery = undefined;
     this.#isTimeKnown = false;
   }
 
-  ask(question: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
-    const isKnown = question.toll === undefined || this.#takesTolls !== undefined;
-    return this.#open !== undefined && isKnown
-      ? this.#send(question, timeoutMs)
-      : this.#askOnceOpen(question, timeoutMs);
+  ask(request: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
+    const isReady = request.toll === undefined || this.#supportsCharges !== undefined;
+    return this.#connection !== undefined && isReady
+      ? this.#send(request, timeoutMs)
+      : this.#connectAndSend(request, timeoutMs);
   }
 
-  async #askOnceOpen(question: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
+  async #connectAndSend(request: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
     if (this.#isClosed) return 'unsent';
-    this.#link ??= this.#dial();
-    if (!(await this.#isOpen(this.#link, timeoutMs))) return 'unsent';
-    if (question.toll !== undefined && this.#takesTolls === undefined) {
+    this.#connecting ??= this.#dial();
+    if (!(await this.#waitForConnection(this.#connecting, timeoutMs))) return 'unsent';
+    if (request.toll !== undefined && this.#supportsCharges === undefined) {
       const answer = await this.#send(
-        { group: timeGroup, key: tollKey, op: { kind: 'get' } },
+        { group: timeGroup, key: chargeProbeKey, op: { kind: 'get' } },
         timeoutMs,
       );
       if (typeof answer === 'string') return 'unsent';
-      this.#takesTolls = answer.value === tollKey;
+      this.#supportsCharges = answer.value === chargeProbeKey;
     }
-    return this.#send(question, timeoutMs);
+    return this.#send(request, timeoutMs);
   }
 
-  #send({ group, key, op, valid, toll }: Omit<Request, 'id'>, timeoutMs: number): Promise<Answer> {
-    const id = this.#next;
-    this.#next += 1;
-    if (this.#pending.length === 0) this.#o.clock.soon(this.#flush);
-    const paid = this.#takesTolls === true ? toll : undefined;
-    writeRequest(this.#pending, { id, group, key, op, valid, toll: paid });
-    if (this.#pending.length > frameBytesEnough) this.#flush();
-    const nowMs = this.#o.clock.nowMs();
+  #send(
+    { group, key, op, valid, toll: charge }: Omit<Request, 'id'>,
+    timeoutMs: number,
+  ): Promise<Answer> {
+    const id = this.#nextId;
+    this.#nextId += 1;
+    if (this.#batch.length === 0) this.#options.clock.soon(this.#flush);
+    const sentCharge = this.#supportsCharges === true ? charge : undefined;
+    writeRequest(this.#batch, { id, group, key, op, valid, toll: sentCharge });
+    if (this.#batch.length > frameFlushBytes) this.#flush();
+    const nowMs = this.#options.clock.nowMs();
     const untilMs = nowMs + timeoutMs;
-    this.#askedMs ??= nowMs;
-    this.#sweep();
-    return new Promise((answered) => this.#asked.set(id, { answered, untilMs }));
+    this.#waitingSinceMs ??= nowMs;
+    this.#scheduleSweep();
+    return new Promise((resolve) => this.#inFlight.set(id, { answered: resolve, untilMs }));
   }
 
   /** Waits for the connection with the caller's own timeout, because connecting may take longer. */
-  #isOpen(dialled: Promise<Link | undefined>, timeoutMs: number): Promise<boolean> {
-    return new Promise((done) => {
-      const late = this.#o.clock.after(timeoutMs, () => {
-        this.#trouble = `no connection in ${timeoutMs} ms`;
-        done(false);
+  #waitForConnection(connecting: Promise<Link | undefined>, timeoutMs: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const timer = this.#options.clock.after(timeoutMs, () => {
+        this.#lastFailure = `no connection in ${timeoutMs} ms`;
+        resolve(false);
       });
       const settle = (link?: Link): void => {
-        late.cancel();
-        done(link !== undefined);
+        timer.cancel();
+        resolve(link !== undefined);
       };
-      dialled.then(settle, () => settle());
+      connecting.then(settle, () => settle());
     });
   }
 
@@ -287,37 +295,37 @@ export class NodeLink {
    * the next one.
    */
   readonly #flush = (): void => {
-    if (this.#pending.length === 0) return;
-    const questions = this.#pending.take();
-    this.#open?.send(questions);
+    if (this.#batch.length === 0) return;
+    const frame = this.#batch.take();
+    this.#connection?.send(frame);
   };
 
   /** One timer checks the deadlines of all requests. */
-  #sweep(): void {
-    if (this.#sweeping) return;
-    this.#sweeping = true;
-    this.#o.clock.after(sweepMs, () => {
-      this.#sweeping = false;
-      const nowMs = this.#o.clock.nowMs();
+  #scheduleSweep(): void {
+    if (this.#isSweepScheduled) return;
+    this.#isSweepScheduled = true;
+    this.#options.clock.after(sweepIntervalMs, () => {
+      this.#isSweepScheduled = false;
+      const nowMs = this.#options.clock.nowMs();
       // Disconnect one sweep after noticing the silence, so that a process that was stalled can
       // read its responses first.
-      if (this.#isSilent) this.#giveUp();
-      for (const [id, { answered, untilMs }] of this.#asked) {
+      if (this.#isSilent) this.#dropSilentConnection();
+      for (const [id, { answered: resolve, untilMs }] of this.#inFlight) {
         if (untilMs > nowMs) continue;
-        this.#asked.delete(id);
-        this.#trouble = 'no answer in time';
-        this.#isSilent = nowMs - (this.#askedMs ?? nowMs) >= silentMs;
-        answered('unanswered');
+        this.#inFlight.delete(id);
+        this.#lastFailure = 'no answer in time';
+        this.#isSilent = nowMs - (this.#waitingSinceMs ?? nowMs) >= silenceTimeoutMs;
+        resolve('unanswered');
       }
-      if (this.#asked.size > 0 || this.#isSilent) this.#sweep();
+      if (this.#inFlight.size > 0 || this.#isSilent) this.#scheduleSweep();
     });
   }
 
-  #giveUp(): void {
-    const link = this.#open;
+  #dropSilentConnection(): void {
+    const link = this.#connection;
     this.#isSilent = false;
     if (link === undefined) return;
-    this.#lost('no answer in time');
+    this.#onDisconnected('no answer in time');
     link.close('it does not answer');
   }
 
@@ -327,12 +335,12 @@ export class NodeLink {
    */
   close(): void {
     this.#isClosed = true;
-    this.hangUp();
+    this.disconnect();
   }
 
   /** Closes the connection until the next request. */
-  hangUp(): void {
-    this.#link?.then(
+  disconnect(): void {
+    this.#connecting?.then(
       (link) => link?.close(),
       () => undefined,
     );

@@ -5,42 +5,45 @@
  * Invariant: The estimate is never ahead of the node's clock, so a request expires at its intended
  * deadline or earlier.
  */
-import type { Clock } from '../../world/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { Validity } from './requestCodec.ts';
 
 /** The node is queried again after this long. */
-const goodMs = 60_000;
+const refreshIntervalMs = 60_000;
 /** The maximum drift between two clocks, as a fraction of the elapsed time. */
-const driftShare = 0.001;
+const driftRateMax = 0.001;
 
 export class NodeTime {
   readonly #clock: Clock;
-  readonly #heardMs: number;
+  readonly #receivedMs: number;
   /**
    * A lower bound on how far the node's clock was ahead of the client's. Undefined if the node
    * reports no time.
    */
-  readonly #aheadMs: number | undefined;
+  readonly #offsetMs: number | undefined;
 
   /**
-   * `before` is the previous estimate. It is kept if it is tighter, since a slow response gives a
+   * `previous` is the previous estimate. It is kept if it is tighter, since a slow response gives a
    * weaker bound.
    */
-  constructor(clock: Clock, told: string | null, before?: NodeTime) {
+  constructor(clock: Clock, reportedTime: string | null, previous?: NodeTime) {
     this.#clock = clock;
-    this.#heardMs = clock.nowMs();
-    if (told === null) return;
-    this.#aheadMs = Math.max(Number(told) - this.#heardMs, before?.surelyAheadMs ?? -Infinity);
+    this.#receivedMs = clock.nowMs();
+    if (reportedTime === null) return;
+    this.#offsetMs = Math.max(
+      Number(reportedTime) - this.#receivedMs,
+      previous?.minOffsetMs ?? -Infinity,
+    );
   }
 
-  get isGood(): boolean {
-    return this.#clock.nowMs() < this.#heardMs + goodMs;
+  get isFresh(): boolean {
+    return this.#clock.nowMs() < this.#receivedMs + refreshIntervalMs;
   }
 
   /** The lower bound on the clock offset now, allowing for drift. */
-  get surelyAheadMs(): number | undefined {
-    if (this.#aheadMs === undefined) return undefined;
-    return this.#aheadMs - Math.ceil((this.#clock.nowMs() - this.#heardMs) * driftShare);
+  get minOffsetMs(): number | undefined {
+    if (this.#offsetMs === undefined) return undefined;
+    return this.#offsetMs - Math.ceil((this.#clock.nowMs() - this.#receivedMs) * driftRateMax);
   }
 
   /**
@@ -48,11 +51,11 @@ export class NodeTime {
    * `validMs`.
    */
   validity(ageMs: number, validMs: number): Validity | undefined {
-    const aheadMs = this.surelyAheadMs;
-    if (aheadMs === undefined) return undefined;
+    const offsetMs = this.minOffsetMs;
+    if (offsetMs === undefined) return undefined;
     const nowMs = this.#clock.nowMs();
     // A client's timeout may be fractional, but the wire format requires a non-negative integer.
-    const told = (ms: number): number => Math.max(0, Math.floor(aheadMs + ms));
-    return { bornMs: told(nowMs - ageMs), untilMs: told(nowMs + validMs) };
+    const toNodeTime = (ms: number): number => Math.max(0, Math.floor(offsetMs + ms));
+    return { bornMs: toNodeTime(nowMs - ageMs), untilMs: toNodeTime(nowMs + validMs) };
   }
 }

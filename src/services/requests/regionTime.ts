@@ -4,12 +4,12 @@
  * Invariant: The result is no later than the clocks of a majority of the machines that responded,
  * whatever this machine's wall clock says.
  */
-import type { Clock } from '../../world/clock.ts';
-import type { Address } from '../../world/wire.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { Address } from '../../platform/wire.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
 
 /** The machines are queried again after this long. */
-const goodMs = 60_000;
+const refreshIntervalMs = 60_000;
 
 export interface RegionTimeOptions {
   readonly region: Pick<RegionConfig, 'control' | 'nodes'>;
@@ -20,36 +20,36 @@ export interface RegionTimeOptions {
   readonly own?: Address | undefined;
   readonly clock: Clock;
   /** Reads the wall clock of the process at an HTTP address. */
-  readonly dateOf: (address: Address) => Promise<number>;
+  readonly fetchTime: (address: Address) => Promise<number>;
 }
 
 /**
  * Returns a function that gives the region's time, or throws if no machine responds. The machines
  * are first queried when it is called.
  */
-export function regionTime({
+export function createRegionClock({
   region,
   own,
   clock,
-  dateOf,
+  fetchTime,
 }: RegionTimeOptions): () => Promise<number> {
   const all = [region.control, ...region.nodes.map(({ http }) => http)];
-  const doors = all.filter(({ host, port }) => port !== own?.port || host !== own.host);
-  let known: { readonly untilMs: number; readonly aheadMs: Promise<number> } | undefined;
-  const ask = async (): Promise<number> => {
+  const addresses = all.filter(({ host, port }) => port !== own?.port || host !== own.host);
+  let cached: { readonly untilMs: number; readonly aheadMs: Promise<number> } | undefined;
+  const queryOffset = async (): Promise<number> => {
     const answers = await Promise.allSettled(
-      doors.map(async (door) => (await dateOf(door)) - clock.nowMs()),
+      addresses.map(async (address) => (await fetchTime(address)) - clock.nowMs()),
     );
-    const told = answers.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
-    if (told.length === 0)
+    const offsets = answers.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
+    if (offsets.length === 0)
       throw new Error(
         'no node reported its time: check that their HTTP addresses are reachable from here',
       );
-    return told.sort((a, b) => a - b)[(told.length - 1) >> 1]!;
+    return offsets.sort((a, b) => a - b)[(offsets.length - 1) >> 1]!;
   };
   return async () => {
-    if (known === undefined || clock.nowMs() >= known.untilMs)
-      known = { untilMs: clock.nowMs() + goodMs, aheadMs: ask() };
-    return (await known.aheadMs) + clock.nowMs();
+    if (cached === undefined || clock.nowMs() >= cached.untilMs)
+      cached = { untilMs: clock.nowMs() + refreshIntervalMs, aheadMs: queryOffset() };
+    return (await cached.aheadMs) + clock.nowMs();
   };
 }

@@ -4,16 +4,16 @@
  * Invariants: Decoding returns what was encoded, or throws `Malformed`. No key or value is too
  * large for a log record.
  */
-import { Malformed } from '../../world/bytes.ts';
-import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
-import { readToll, writeToll } from '../admission/toll.ts';
-import type { Toll } from '../admission/toll.ts';
+import { Malformed } from '../../platform/bytes.ts';
+import type { ByteReader, ByteWriter } from '../../platform/bytes.ts';
+import { readCapacityCharge, writeCapacityCharge } from '../admission/capacityCharge.ts';
+import type { CapacityCharge } from '../admission/capacityCharge.ts';
 import { isItemOp, readItemOp, writeItemOp } from './itemRequests.ts';
 import type { ItemOp } from './itemRequests.ts';
-import { refusalOf } from './texts.ts';
+import { findLimitViolation } from './requestLimits.ts';
 
 /** Operations that only the control plane sends: see src/services/node/hosting/hosting.ts. */
-export type Change =
+export type ControlOp =
   | { readonly kind: 'build'; readonly source: string }
   | {
       readonly kind: 'reconfigure';
@@ -30,7 +30,7 @@ export type Change =
   | { readonly kind: 'drop' }
   | Split
   | Force
-  | Without;
+  | AbandonMembers;
 
 /** `retire` and `build` in one, keeping the items. Only for nodes whose status says `resumes`. */
 export interface Resume {
@@ -58,7 +58,7 @@ export interface Split {
   readonly child: number;
 }
 
-/** Forced recovery, which only an operator requests: see src/services/node/hosting/forcing.ts. */
+/** Forced recovery, which only an operator requests: see src/services/node/hosting/forcedRecovery.ts. */
 export interface Force {
   readonly kind: 'force';
   readonly epoch: number;
@@ -70,9 +70,9 @@ export interface Force {
 
 /**
  * An operator's request to stop waiting for lost members, when a majority remains: see
- * src/services/node/hosting/doubts.ts.
+ * src/services/node/hosting/doubtTracker.ts.
  */
-export interface Without {
+export interface AbandonMembers {
   readonly kind: 'without';
   /** The members to stop waiting for. */
   readonly members: readonly string[];
@@ -81,10 +81,10 @@ export interface Without {
 }
 
 /**
- * Operations that `triad scrub` sends: see src/services/node/serving/scrubAnswers.ts. 'where'
+ * Operations that `triad scrub` sends: see src/services/node/serving/scrubRequests.ts. 'where'
  * reports a replica's role and commit index, and 'archive' has the leader archive its log.
  */
-export type ScrubAsk =
+export type ScrubOp =
   | { readonly kind: 'where' | 'archive' }
   /** The leader writes a snapshot of its items to the archive. */
   | { readonly kind: 'snapshot' }
@@ -130,17 +130,17 @@ export interface Request {
       }
     | { readonly kind: 'get' | 'eventualGet' }
     | ItemOp
-    | Change
-    | ScrubAsk;
+    | ControlOp
+    | ScrubOp;
   readonly key: string;
   /** Only for writes. If undefined, the write never expires. */
   readonly valid?: Validity | undefined;
   /** The capacity charge of an endpoint's request: see src/services/admission. */
-  readonly toll?: Toll | undefined;
+  readonly toll?: CapacityCharge | undefined;
 }
 
 /** A frame batches several requests or responses, and is sent at once when it exceeds this size. */
-export const frameBytesEnough = 1 << 20;
+export const frameFlushBytes = 1 << 20;
 
 /** A status's wire tag is its index in this list, so only ever append. */
 export const statuses = [
@@ -155,7 +155,7 @@ export const statuses = [
   'throttled',
 ] as const;
 /** No request has this ID. A response with it answers the connection's hello frame. */
-export const greetingId = 0;
+export const helloResponseId = 0;
 
 export interface Response {
   readonly id: number;
@@ -209,83 +209,86 @@ const kinds = [
 ] as const;
 const withValidity = { put: 'validPut', cas: 'validCas' } as const;
 
-export function writeRequest(to: ByteWriter, request: Request): void {
-  const { id, group, key, op, valid, toll } = request;
-  const writes = op.kind === 'put' || op.kind === 'cas';
-  const kind = writes && valid !== undefined ? withValidity[op.kind] : op.kind;
-  to.count(id).count(group);
-  if (toll === undefined) to.byte(kinds.indexOf(kind)).text(key);
+export function writeRequest(writer: ByteWriter, request: Request): void {
+  const { id, group, key, op, valid, toll: charge } = request;
+  const isWrite = op.kind === 'put' || op.kind === 'cas';
+  const kind = isWrite && valid !== undefined ? withValidity[op.kind] : op.kind;
+  writer.count(id).count(group);
+  if (charge === undefined) writer.byte(kinds.indexOf(kind)).text(key);
   else {
-    to.byte(kinds.indexOf('toll')).text(key);
-    writeToll(to, toll);
-    to.byte(kinds.indexOf(kind));
+    writer.byte(kinds.indexOf('toll')).text(key);
+    writeCapacityCharge(writer, charge);
+    writer.byte(kinds.indexOf(kind));
   }
-  if (writes && valid !== undefined) to.count(valid.bornMs).count(valid.untilMs);
-  if (isItemOp(op)) writeItemOp(to, op, valid);
-  else if (op.kind === 'put') to.text(op.token).optional(op.value);
-  else if (op.kind === 'cas') to.text(op.token).optional(op.value).optional(op.expected);
-  else if (op.kind === 'build') to.text(op.source);
-  else if (op.kind === 'retire') to.text(op.replica).count(op.epoch);
-  else if (op.kind === 'resume') to.text(op.replica).count(op.epoch).text(op.source);
-  else if (op.kind === 'handOver') to.text(op.from).text(op.to);
-  else if (op.kind === 'checksum') to.count(op.slot).count(op.waitMs);
-  else if (op.kind === 'wrong') to.text(op.replica);
-  else if (op.kind === 'load') to.count(op.enough);
-  else if (op.kind === 'split') to.count(op.generation).text(op.at).count(op.child);
-  else if (op.kind === 'again') to.count(op.first).count(op.last);
-  else if (op.kind === 'bear') to.list(op.members, (each, name) => each.text(name));
+  if (isWrite && valid !== undefined) writer.count(valid.bornMs).count(valid.untilMs);
+  if (isItemOp(op)) writeItemOp(writer, op, valid);
+  else if (op.kind === 'put') writer.text(op.token).optional(op.value);
+  else if (op.kind === 'cas') writer.text(op.token).optional(op.value).optional(op.expected);
+  else if (op.kind === 'build') writer.text(op.source);
+  else if (op.kind === 'retire') writer.text(op.replica).count(op.epoch);
+  else if (op.kind === 'resume') writer.text(op.replica).count(op.epoch).text(op.source);
+  else if (op.kind === 'handOver') writer.text(op.from).text(op.to);
+  else if (op.kind === 'checksum') writer.count(op.slot).count(op.waitMs);
+  else if (op.kind === 'wrong') writer.text(op.replica);
+  else if (op.kind === 'load') writer.count(op.enough);
+  else if (op.kind === 'split') writer.count(op.generation).text(op.at).count(op.child);
+  else if (op.kind === 'again') writer.count(op.first).count(op.last);
+  else if (op.kind === 'bear') writer.list(op.members, (each, name) => each.text(name));
   else if (op.kind === 'reconfigure') {
-    to.count(op.epoch);
-    for (const names of [op.members, op.storage]) to.list(names, (each, name) => each.text(name));
+    writer.count(op.epoch);
+    for (const names of [op.members, op.storage])
+      writer.list(names, (each, name) => each.text(name));
   } else if (op.kind === 'force') {
-    to.count(op.epoch);
+    writer.count(op.epoch);
     for (const names of [op.members, op.storage, op.lost])
-      to.list(names, (each, name) => each.text(name));
+      writer.list(names, (each, name) => each.text(name));
   } else if (op.kind === 'without') {
-    for (const names of [op.members, op.lost]) to.list(names, (each, name) => each.text(name));
+    for (const names of [op.members, op.lost]) writer.list(names, (each, name) => each.text(name));
   }
 }
 
 /** Decodes and validates a request from an untrusted sender. */
-export function readRequest(from: ByteReader): Request {
-  const request = anyRequest(from);
-  const refusal = refusalOf(request.key, request.op);
-  if (refusal !== undefined) throw new Malformed(refusal);
+export function readRequest(reader: ByteReader): Request {
+  const request = decodeRequest(reader);
+  const violation = findLimitViolation(request.key, request.op);
+  if (violation !== undefined) throw new Malformed(violation);
   return request;
 }
 
-const exactOrNull = (from: ByteReader): string | null => {
-  return from.flag() ? from.exactText() : null;
+const readOptionalExactText = (reader: ByteReader): string | null => {
+  return reader.flag() ? reader.exactText() : null;
 };
 
-function anyRequest(from: ByteReader): Request {
-  const [id, group] = [from.count(), from.count()];
-  const kind = kinds[from.byte()];
-  const key = from.exactText();
-  if (kind !== 'toll') return requestOf(kind, { id, group, key }, from);
-  const toll = readToll(from);
-  return Object.assign(requestOf(kinds[from.byte()], { id, group, key }, from), { toll });
+function decodeRequest(reader: ByteReader): Request {
+  const [id, group] = [reader.count(), reader.count()];
+  const kind = kinds[reader.byte()];
+  const key = reader.exactText();
+  if (kind !== 'toll') return decodeOperation(kind, { id, group, key }, reader);
+  const charge = readCapacityCharge(reader);
+  return Object.assign(decodeOperation(kinds[reader.byte()], { id, group, key }, reader), {
+    toll: charge,
+  });
 }
 
-function requestOf(
+function decodeOperation(
   kind: (typeof kinds)[number] | undefined,
   { id, group, key }: Pick<Request, 'id' | 'group' | 'key'>,
-  from: ByteReader,
+  reader: ByteReader,
 ): Request {
   if (kind === 'validPut' || kind === 'validCas') {
-    const valid = { bornMs: from.count(), untilMs: from.count() };
-    const op = kind === 'validPut' ? readPut(from) : readCas(from);
+    const valid = { bornMs: reader.count(), untilMs: reader.count() };
+    const op = kind === 'validPut' ? readPut(reader) : readCas(reader);
     return { id, group, key, op, valid };
   }
   switch (kind) {
     case 'change':
     case 'item':
     case 'range':
-      return { id, group, key, ...readItemOp(kind, from) };
+      return { id, group, key, ...readItemOp(kind, reader) };
     case 'put':
-      return { id, group, key, op: readPut(from) };
+      return { id, group, key, op: readPut(reader) };
     case 'cas':
-      return { id, group, key, op: readCas(from) };
+      return { id, group, key, op: readCas(reader) };
     case 'get':
     case 'eventualGet':
       return { id, group, key, op: { kind } };
@@ -295,38 +298,42 @@ function requestOf(
     case 'drop':
       return { id, group, key, op: { kind } };
     case 'wrong':
-      return { id, group, key, op: { kind, replica: from.text() } };
+      return { id, group, key, op: { kind, replica: reader.text() } };
     case 'again':
-      return { id, group, key, op: { kind, first: from.count(), last: from.count() } };
+      return { id, group, key, op: { kind, first: reader.count(), last: reader.count() } };
     case 'checksum':
-      return { id, group, key, op: { kind, slot: from.count(), waitMs: from.count() } };
+      return { id, group, key, op: { kind, slot: reader.count(), waitMs: reader.count() } };
     case 'build':
-      return { id, group, key, op: { kind, source: from.text() } };
+      return { id, group, key, op: { kind, source: reader.text() } };
     case 'retire':
-      return { id, group, key, op: { kind, replica: from.text(), epoch: from.count() } };
+      return { id, group, key, op: { kind, replica: reader.text(), epoch: reader.count() } };
     case 'resume': {
-      const op = { kind, replica: from.text(), epoch: from.count(), source: from.text() };
+      const op = { kind, replica: reader.text(), epoch: reader.count(), source: reader.text() };
       return { id, group, key, op };
     }
     case 'handOver':
-      return { id, group, key, op: { kind, from: from.text(), to: from.text() } };
+      return { id, group, key, op: { kind, from: reader.text(), to: reader.text() } };
     case 'load':
-      return { id, group, key, op: { kind, enough: from.count() } };
+      return { id, group, key, op: { kind, enough: reader.count() } };
     case 'split':
       return {
         id,
         group,
         key,
-        op: { kind, generation: from.count(), at: from.text(), child: from.count() },
+        op: { kind, generation: reader.count(), at: reader.text(), child: reader.count() },
       };
     case 'bear':
-      return { id, group, key, op: { kind, members: readNames(from) } };
+      return { id, group, key, op: { kind, members: readNames(reader) } };
     case 'without':
-      return { id, group, key, op: { kind, members: readNames(from), lost: readNames(from) } };
+      return { id, group, key, op: { kind, members: readNames(reader), lost: readNames(reader) } };
     case 'reconfigure':
     case 'force': {
-      const next = { epoch: from.count(), members: readNames(from), storage: readNames(from) };
-      const op = kind === 'force' ? { kind, ...next, lost: readNames(from) } : { kind, ...next };
+      const next = {
+        epoch: reader.count(),
+        members: readNames(reader),
+        storage: readNames(reader),
+      };
+      const op = kind === 'force' ? { kind, ...next, lost: readNames(reader) } : { kind, ...next };
       return { id, group, key, op };
     }
     default:
@@ -334,24 +341,24 @@ function requestOf(
   }
 }
 
-const readNames = (from: ByteReader): string[] => from.list((each) => each.text());
+const readNames = (reader: ByteReader): string[] => reader.list((each) => each.text());
 
-function readPut(from: ByteReader): Request['op'] {
-  return { kind: 'put', token: from.exactText(), value: exactOrNull(from) };
+function readPut(reader: ByteReader): Request['op'] {
+  return { kind: 'put', token: reader.exactText(), value: readOptionalExactText(reader) };
 }
 
-function readCas(from: ByteReader): Request['op'] {
-  const [token, value] = [from.exactText(), exactOrNull(from)];
-  return { kind: 'cas', token, value, expected: exactOrNull(from) };
+function readCas(reader: ByteReader): Request['op'] {
+  const [token, value] = [reader.exactText(), readOptionalExactText(reader)];
+  return { kind: 'cas', token, value, expected: readOptionalExactText(reader) };
 }
 
-export function writeResponse(to: ByteWriter, { id, status, value, leader }: Response): void {
-  to.count(id).byte(statuses.indexOf(status)).optional(value).text(leader);
+export function writeResponse(writer: ByteWriter, { id, status, value, leader }: Response): void {
+  writer.count(id).byte(statuses.indexOf(status)).optional(value).text(leader);
 }
 
-export function readResponse(from: ByteReader): Response {
-  const id = from.count();
-  const status = statuses[from.byte()];
+export function readResponse(reader: ByteReader): Response {
+  const id = reader.count();
+  const status = statuses[reader.byte()];
   if (status === undefined) throw new Malformed('malformed response');
-  return { id, status, value: from.optional(), leader: from.text() };
+  return { id, status, value: reader.optional(), leader: reader.text() };
 }

@@ -6,8 +6,8 @@
  * unchanged route from the first two numbers of a reply.
  */
 import type { Owner } from '../../protocol/split.ts';
-import { Malformed } from '../../world/bytes.ts';
-import type { ByteReader, ByteWriter } from '../../world/bytes.ts';
+import { Malformed } from '../../platform/bytes.ts';
+import type { ByteReader, ByteWriter } from '../../platform/bytes.ts';
 
 /** The group that owns a key hash range, and the node that leads that group. */
 export interface Route extends Owner {
@@ -19,21 +19,21 @@ export interface Route extends Owner {
 }
 
 /** Reports that a node has started or stopped leading one of a table's groups. */
-export interface RouteNews {
+export interface RouteUpdate {
   readonly table: string;
   readonly route: Route;
 }
 
-export function writeRoute(to: ByteWriter, rest: ByteWriter, route: Route): void {
+export function writeRoute(writer: ByteWriter, rest: ByteWriter, route: Route): void {
   rest.text(route.from).optional(route.until);
   rest.text(route.leader).count(route.epoch).count(route.round);
-  to.count(route.group).count(route.generation).blob(rest.take());
+  writer.count(route.group).count(route.generation).blob(rest.take());
 }
 
 /** Reads the remainder of a route whose `group` and `generation` were already read. */
-export function readRest(bytes: ByteReader, group: number, generation: number): Route {
-  const [from, until] = [bytes.text(), bytes.optional()];
-  const [leader, epoch, round] = [bytes.text(), bytes.count(), bytes.count()];
+export function readRouteDetails(reader: ByteReader, group: number, generation: number): Route {
+  const [from, until] = [reader.text(), reader.optional()];
+  const [leader, epoch, round] = [reader.text(), reader.count(), reader.count()];
   return { group, generation, from, until, leader, epoch, round };
 }
 
@@ -41,7 +41,7 @@ export function readRest(bytes: ByteReader, group: number, generation: number): 
  * The header of a batch of updates: the sending process, and the sequence number of its latest
  * change.
  */
-export interface NewsHead {
+export interface RouteUpdateHeader {
   readonly process: string;
   readonly last: number;
   /**
@@ -50,53 +50,55 @@ export interface NewsHead {
   readonly isAll: boolean;
 }
 
-export function writeNews(
-  to: ByteWriter,
-  { process, last, isAll }: NewsHead,
-  news: readonly RouteNews[],
+export function writeRouteUpdates(
+  writer: ByteWriter,
+  { process, last, isAll }: RouteUpdateHeader,
+  updates: readonly RouteUpdate[],
 ): void {
-  to.text(process).count(last).flag(isAll);
-  to.list(news, (each, { table, route }) => {
+  writer.text(process).count(last).flag(isAll);
+  writer.list(updates, (each, { table, route }) => {
     each.text(table).count(route.group).count(route.generation).text(route.from);
     each.optional(route.until).text(route.leader).count(route.epoch).count(route.round);
   });
 }
 
-export function readNews(from: ByteReader): {
-  readonly head: NewsHead;
-  readonly news: readonly RouteNews[];
+export function readRouteUpdates(reader: ByteReader): {
+  readonly head: RouteUpdateHeader;
+  readonly news: readonly RouteUpdate[];
 } {
-  const head = { process: from.text(), last: from.count(), isAll: from.flag() };
-  const news = from.list((each) => {
+  const header = { process: reader.text(), last: reader.count(), isAll: reader.flag() };
+  const updates = reader.list((each) => {
     const [table, group, generation] = [each.text(), each.count(), each.count()];
-    return { table, route: readRest(each, group, generation) };
+    return { table, route: readRouteDetails(each, group, generation) };
   });
-  from.end();
-  return { head, news };
+  reader.end();
+  return { head: header, news: updates };
 }
 
 /**
  * The latest update that a metadata instance has received from a node, which then sends the later
  * ones.
  */
-export type Heard = Pick<NewsHead, 'process' | 'last'>;
+export type RouteUpdateAck = Pick<RouteUpdateHeader, 'process' | 'last'>;
 
-export const writeHeard = (to: ByteWriter, { process, last }: Heard): ByteWriter =>
-  to.text(process).count(last);
+export const writeRouteUpdateAck = (
+  writer: ByteWriter,
+  { process, last }: RouteUpdateAck,
+): ByteWriter => writer.text(process).count(last);
 
-export function readHeard(from: ByteReader): Heard {
-  const heard = { process: from.text(), last: from.count() };
-  from.end();
-  return heard;
+export function readRouteUpdateAck(reader: ByteReader): RouteUpdateAck {
+  const ack = { process: reader.text(), last: reader.count() };
+  reader.end();
+  return ack;
 }
 
 /**
  * Replies follow the order of a router's lookups. This group number means that the table is
  * unknown.
  */
-export const nothingKnown = 0;
+export const unknownTableGroup = 0;
 
 /** Rejects a lookup key that is too short to contain a table ID. */
-export function checkAsked(key: Buffer, least: number): void {
-  if (key.length < least) throw new Malformed('malformed table key');
+export function checkLookupKey(key: Buffer, minLength: number): void {
+  if (key.length < minLength) throw new Malformed('malformed table key');
 }

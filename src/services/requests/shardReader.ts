@@ -4,12 +4,16 @@
  * Invariants: A page contains only records of its own shard. It follows the previous page without a
  * gap, or the read reports that records were trimmed.
  */
-import { severalText } from '../../item/change.ts';
-import { nthMax, readRecord, sequenceOf } from '../../item/streamRecord.ts';
+import { encodeMultiWrite } from '../../item/change.ts';
+import {
+  writeIndexMax,
+  decodeStreamRecord,
+  formatSequenceNumber,
+} from '../../item/streamRecord.ts';
 import type { StreamRecord } from '../../item/streamRecord.ts';
 import { shards } from '../../protocol/streams.ts';
 import type { Shard } from '../../protocol/streams.ts';
-import { fenceOf, inTable, itemMark, tableIdLength } from '../../storage/placement.ts';
+import { fenceOf, keyInTable, itemMark, tableIdLength } from '../../storage/placement.ts';
 import type { ItemClient } from './itemClient.ts';
 import { lineageOf } from './lineage.ts';
 
@@ -21,9 +25,9 @@ export const recordsPrefix = (stream: string): string =>
   itemMark + 'stream'.padEnd(tableIdLength, '-') + stream;
 
 /** A shard, with the generation that its group had when the shard was listed. */
-export type SeenShard = Shard & { readonly generation: number };
+export type ListedShard = Shard & { readonly generation: number };
 
-export interface Cursor extends Omit<SeenShard, 'parent' | 'last'> {
+export interface Cursor extends Omit<ListedShard, 'parent' | 'last'> {
   readonly last?: number | undefined;
   /** The sequence number after which reading continues. */
   readonly passed: string;
@@ -35,7 +39,7 @@ export interface ShardPage {
   readonly isCut: boolean;
 }
 
-export interface Oldest extends Omit<ShardPage, 'next'> {
+export interface OldestRecords extends Omit<ShardPage, 'next'> {
   readonly group: number;
   /** The group's trim horizon when the records were read. */
   readonly horizon: string | null;
@@ -44,37 +48,38 @@ export interface Oldest extends Omit<ShardPage, 'next'> {
 /** The operations that a stream's readers need, wherever its records are stored. */
 export type Shards = Pick<ShardReader, 'shards' | 'horizon' | 'latest' | 'read'>;
 
-const trimmedAtOnce = 1_000;
+const trimBatchSize = 1_000;
 
 /** A sequence number after those of all records up to `slot`. */
-export const endOfSlot = (slot = Number.MAX_SAFE_INTEGER): string => sequenceOf(slot, nthMax);
+export const endOfSlot = (slot = Number.MAX_SAFE_INTEGER): string =>
+  formatSequenceNumber(slot, writeIndexMax);
 
 export class ShardReader {
   readonly #items: ItemClient;
   readonly #table: string;
-  readonly #records: string;
+  readonly #keyPrefix: string;
   /** The key that stores the trim horizon: the sequence number of a group's last trimmed record. */
-  readonly #horizon: string;
+  readonly #horizonKey: string;
 
   constructor(items: ItemClient, ids: { readonly table: string; readonly stream: string }) {
     this.#items = items;
     this.#table = ids.table;
-    this.#records = recordsPrefix(ids.stream);
-    this.#horizon = fenceOf(inTable('', ids.stream));
+    this.#keyPrefix = recordsPrefix(ids.stream);
+    this.#horizonKey = fenceOf(keyInTable('', ids.stream));
   }
 
-  async shards(): Promise<readonly SeenShard[]> {
+  async shards(): Promise<readonly ListedShard[]> {
     const groups = await lineageOf(this.#items, this.#table);
     const generations = new Map(groups.map(({ group, generation }) => [group, generation]));
     return shards(groups).map((shard) => ({ ...shard, generation: generations.get(shard.group)! }));
   }
 
-  async #page(
+  async #readPage(
     { group, passed, last }: Pick<Cursor, 'group' | 'passed' | 'last'>,
     itemsMax: number,
     isReverse = false,
   ): Promise<Omit<ShardPage, 'next'>> {
-    const [from, until] = [`${this.#records}${passed}\0`, this.#records + endOfSlot(last)];
+    const [from, until] = [`${this.#keyPrefix}${passed}\0`, this.#keyPrefix + endOfSlot(last)];
     const { items, isCut } = await this.#items.range({
       group,
       from,
@@ -83,18 +88,18 @@ export class ShardReader {
       isReverse,
       isEventual: false,
     });
-    return { records: items.map(readRecord), isCut };
+    return { records: items.map(decodeStreamRecord), isCut };
   }
 
   /** The position just before the shard's oldest remaining record. */
   async horizon({ group, after, last }: Omit<Cursor, 'passed'>): Promise<string> {
-    const trimmed = (await this.#items.get(this.#horizon, false, group)) ?? '';
+    const trimmed = (await this.#items.get(this.#horizonKey, false, group)) ?? '';
     return [endOfSlot(after), trimmed, endOfSlot(last)].sort()[1]!;
   }
 
   /** The position just before the shard's next record. */
-  async latest(shard: SeenShard): Promise<string> {
-    const { records } = await this.#page({ ...shard, passed: endOfSlot(shard.after) }, 1, true);
+  async latest(shard: ListedShard): Promise<string> {
+    const { records } = await this.#readPage({ ...shard, passed: endOfSlot(shard.after) }, 1, true);
     return records[0]?.sequence ?? this.horizon(shard);
   }
 
@@ -104,20 +109,23 @@ export class ShardReader {
    */
   async read(cursor: Cursor, max: number): Promise<ShardPage | 'trimmed' | 'unknown'> {
     if (!this.#items.groupsOf(this.#table).includes(cursor.group))
-      return this.#readAnew(cursor, max);
-    const page = await this.#page(cursor, max);
+      return this.#refreshAndRead(cursor, max);
+    const page = await this.#readPage(cursor, max);
     // Read these after the records, so that they reveal any split or trim that affected the page.
     const [range, horizon] = await Promise.all([
-      this.#items.look(cursor.group),
+      this.#items.fetchRange(cursor.group),
       this.horizon(cursor),
     ]);
     if (cursor.last === undefined && (range?.generation ?? 1) !== cursor.generation)
-      return this.#readAnew(cursor, max);
+      return this.#refreshAndRead(cursor, max);
     if (cursor.passed < horizon) return 'trimmed';
     return { ...page, next: { ...cursor, passed: page.records.at(-1)?.sequence ?? cursor.passed } };
   }
 
-  async #readAnew({ group, after, passed }: Cursor, max: number): ReturnType<ShardReader['read']> {
+  async #refreshAndRead(
+    { group, after, passed }: Cursor,
+    max: number,
+  ): ReturnType<ShardReader['read']> {
     const shard = (await this.shards()).find(
       (each) => each.group === group && each.after === after,
     );
@@ -125,30 +133,33 @@ export class ShardReader {
   }
 
   /** Reads a group's oldest remaining records, across all its shards. */
-  async oldest(group: number, max: number): Promise<Oldest> {
-    const horizon = await this.#items.get(this.#horizon, false, group);
-    return { ...(await this.#page({ group, passed: horizon ?? '' }, max)), group, horizon };
+  async oldest(group: number, max: number): Promise<OldestRecords> {
+    const horizon = await this.#items.get(this.#horizonKey, false, group);
+    return { ...(await this.#readPage({ group, passed: horizon ?? '' }, max)), group, horizon };
   }
 
   /**
    * Deletes the first `count` of these records, at least one. Returns false if a concurrent trim
    * came first.
    */
-  async drop({ records, group, horizon: expected }: Oldest, count: number): Promise<boolean> {
+  async drop(
+    { records, group, horizon: expected }: OldestRecords,
+    count: number,
+  ): Promise<boolean> {
     const old = records.slice(0, count);
-    const also = old.map(({ sequence }) => ({ key: this.#records + sequence, value: null }));
-    const change = severalText({ expected, value: old.at(-1)!.sequence, also });
-    return (await this.#items.change(this.#horizon, change, group)).isDone;
+    const also = old.map(({ sequence }) => ({ key: this.#keyPrefix + sequence, value: null }));
+    const change = encodeMultiWrite({ expected, value: old.at(-1)!.sequence, also });
+    return (await this.#items.change(this.#horizonKey, change, group)).isDone;
   }
 
   /**
    * Deletes a batch of a group's records older than `beforeMs`. Returns false if no more remain.
    */
   async trim(group: number, beforeMs: number): Promise<boolean> {
-    const oldest = await this.oldest(group, trimmedAtOnce);
-    const kept = oldest.records.findIndex(({ atMs }) => atMs >= beforeMs);
-    const count = kept < 0 ? oldest.records.length : kept;
+    const oldest = await this.oldest(group, trimBatchSize);
+    const firstRetained = oldest.records.findIndex(({ atMs }) => atMs >= beforeMs);
+    const count = firstRetained < 0 ? oldest.records.length : firstRetained;
     if (count === 0) return false;
-    return !(await this.drop(oldest, count)) || (kept < 0 && oldest.isCut);
+    return !(await this.drop(oldest, count)) || (firstRetained < 0 && oldest.isCut);
   }
 }

@@ -9,32 +9,32 @@
 /** A value to store: a well-formed Unicode string, or binary data. */
 export type Value = string | Uint8Array;
 
-const mark = '\ufdd0';
-const bytesMark = `${mark}b`;
-const textMark = `${mark}t`;
+const marker = '\ufdd0';
+const bytesPrefix = `${marker}b`;
+const textPrefix = `${marker}t`;
 
 /**
- * Returns anything other than a string or bytes unchanged, for src/services/requests/texts.ts to
+ * Returns anything other than a string or bytes unchanged, for src/services/requests/requestLimits.ts to
  * reject.
  */
-export function keptAs<T>(value: T): Exclude<T, Uint8Array> | string {
-  if (typeof value === 'string') return value.startsWith(mark) ? textMark + value : value;
+export function encodeValue<T>(value: T): Exclude<T, Uint8Array> | string {
+  if (typeof value === 'string') return value.startsWith(marker) ? textPrefix + value : value;
   if (!(value instanceof Uint8Array)) return value as Exclude<T, Uint8Array>;
   const { buffer, byteOffset, byteLength } = value;
-  return bytesMark + Buffer.from(buffer, byteOffset, byteLength).toString('base64');
+  return bytesPrefix + Buffer.from(buffer, byteOffset, byteLength).toString('base64');
 }
 
-export function textOf(key: string, kept: string | null): string | null {
-  if (kept?.startsWith(mark) !== true) return kept;
-  if (kept.startsWith(bytesMark))
+export function decodeText(key: string, stored: string | null): string | null {
+  if (stored?.startsWith(marker) !== true) return stored;
+  if (stored.startsWith(bytesPrefix))
     throw new TypeError(`${key} holds binary data: read it with getBytes`);
-  return kept.startsWith(textMark) ? kept.slice(textMark.length) : kept;
+  return stored.startsWith(textPrefix) ? stored.slice(textPrefix.length) : stored;
 }
 
-export function bytesOf(key: string, kept: string | null): Uint8Array | null {
-  if (kept?.startsWith(bytesMark) === true) {
-    return new Uint8Array(Buffer.from(kept.slice(bytesMark.length), 'base64'));
+export function decodeBytes(key: string, stored: string | null): Uint8Array | null {
+  if (stored?.startsWith(bytesPrefix) === true) {
+    return new Uint8Array(Buffer.from(stored.slice(bytesPrefix.length), 'base64'));
   }
-  const text = textOf(key, kept);
+  const text = decodeText(key, stored);
   return text === null ? null : new TextEncoder().encode(text);
 }

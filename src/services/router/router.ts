@@ -6,12 +6,12 @@
  * Invariant: No request waits for a lookup, or fails because a lookup failed.
  */
 import type { Owner } from '../../protocol/split.ts';
-import { ByteReader, ByteWriter } from '../../world/bytes.ts';
-import type { Clock } from '../../world/clock.ts';
-import { randomBelow } from '../../world/random.ts';
-import type { Address, Link, Wire } from '../../world/wire.ts';
+import { ByteReader, ByteWriter } from '../../platform/bytes.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { randomBelow } from '../../platform/random.ts';
+import type { Address, Link, Wire } from '../../platform/wire.ts';
 import { writeHello } from '../requests/hello.ts';
-import { nothingKnown, readRest } from '../requests/routeCodec.ts';
+import { unknownTableGroup, readRouteDetails } from '../requests/routeCodec.ts';
 
 export interface RouterOptions {
   /** The instances of the metadata service, each of which has all routes. */
@@ -22,7 +22,7 @@ export interface RouterOptions {
 }
 
 /** The cached route that a request used. */
-interface Asked {
+interface Lookup {
   readonly table: string;
   readonly owner: Owner;
 }
@@ -31,78 +31,78 @@ interface Asked {
  * Lookups are batched for this long. No request waits for them, and a frame costs far more than a
  * lookup.
  */
-const togetherMs = 20;
+const batchDelayMs = 20;
 /** If an instance does not reply within this time, the router switches to another one. */
-const answerMs = 1_000;
-const dialMs = 500;
+const replyTimeoutMs = 1_000;
+const reconnectDelayMs = 500;
 /** The maximum number of pending lookups. Further ones are dropped. */
-const askedMax = 100_000;
+const pendingLookupsMax = 100_000;
 
 export class Router {
-  readonly #o: RouterOptions;
-  readonly #questions = new ByteWriter();
-  #asking: Asked[] = [];
+  readonly #options: RouterOptions;
+  readonly #encodedBatch = new ByteWriter();
+  #batch: Lookup[] = [];
   /** The lookups of each frame in flight, in the order sent. Replies arrive in the same order. */
-  #sent: { readonly asked: readonly Asked[]; readonly atMs: number }[] = [];
-  #unanswered = 0;
+  #inFlight: { readonly asked: readonly Lookup[]; readonly atMs: number }[] = [];
+  #inFlightCount = 0;
   #link: Link | undefined;
-  #at: number;
-  #dialMs = 0;
-  #isWaiting = false;
+  #instanceIndex: number;
+  #nextDialMs = 0;
+  #isFlushScheduled = false;
   #isClosed = false;
-  #called = 0;
-  #asked = 0;
-  #answered = 0;
+  #requestCount = 0;
+  #lookupCount = 0;
+  #replyCount = 0;
   /** Called when a reply differs from the route that its request used. */
   learn: (table: string, owner: Owner) => void = () => undefined;
 
-  constructor(o: RouterOptions) {
-    this.#o = o;
-    this.#at = randomBelow(o.instances.length);
+  constructor(options: RouterOptions) {
+    this.#options = options;
+    this.#instanceIndex = randomBelow(options.instances.length);
   }
 
   /** The numbers of client requests, lookups sent and replies received. */
   get counts(): { readonly called: number; readonly asked: number; readonly answered: number } {
-    return { called: this.#called, asked: this.#asked, answered: this.#answered };
+    return { called: this.#requestCount, asked: this.#lookupCount, answered: this.#replyCount };
   }
 
   /** Queues a lookup. `owner` is the cached route that the request uses. */
-  readonly ask = (table: string, place: string, owner: Owner): void => {
-    this.#called += 1;
-    if (this.#unanswered + this.#asking.length >= askedMax) return;
-    this.#questions.text(table + place);
-    this.#asking.push({ table, owner });
-    if (this.#isWaiting) return;
-    this.#isWaiting = true;
-    this.#o.clock.after(togetherMs, this.#send);
+  readonly ask = (table: string, keyHash: string, owner: Owner): void => {
+    this.#requestCount += 1;
+    if (this.#inFlightCount + this.#batch.length >= pendingLookupsMax) return;
+    this.#encodedBatch.text(table + keyHash);
+    this.#batch.push({ table, owner });
+    if (this.#isFlushScheduled) return;
+    this.#isFlushScheduled = true;
+    this.#options.clock.after(batchDelayMs, this.#flush);
   };
 
-  readonly #send = (): void => {
-    this.#isWaiting = false;
-    const questions = this.#questions.take();
-    const asked = this.#asking;
-    this.#asking = [];
-    const nowMs = this.#o.clock.nowMs();
-    const [first] = this.#sent;
-    if (first !== undefined && nowMs - first.atMs > answerMs) this.#leave();
+  readonly #flush = (): void => {
+    this.#isFlushScheduled = false;
+    const frame = this.#encodedBatch.take();
+    const lookups = this.#batch;
+    this.#batch = [];
+    const nowMs = this.#options.clock.nowMs();
+    const [first] = this.#inFlight;
+    if (first !== undefined && nowMs - first.atMs > replyTimeoutMs) this.#failOver();
     if (this.#link === undefined) return this.#dial(nowMs);
-    if (!this.#link.send(questions)) return;
-    this.#sent.push({ asked, atMs: nowMs });
-    this.#unanswered += asked.length;
-    this.#asked += asked.length;
+    if (!this.#link.send(frame)) return;
+    this.#inFlight.push({ asked: lookups, atMs: nowMs });
+    this.#inFlightCount += lookups.length;
+    this.#lookupCount += lookups.length;
   };
 
   #dial(nowMs: number): void {
-    if (this.#isClosed || nowMs < this.#dialMs) return;
-    this.#dialMs = nowMs + dialMs;
-    const { instances, wire, region } = this.#o;
-    const address = instances[this.#at % instances.length]!;
+    if (this.#isClosed || nowMs < this.#nextDialMs) return;
+    this.#nextDialMs = nowMs + reconnectDelayMs;
+    const { instances, wire, region } = this.#options;
+    const address = instances[this.#instanceIndex % instances.length]!;
     const events = {
       frame: (content: Buffer, link: Link) => {
-        if (link === this.#link) this.#take(content);
+        if (link === this.#link) this.#handleReplies(content);
       },
       closed: (link: Link) => {
-        if (link === this.#link) this.#leave();
+        if (link === this.#link) this.#failOver();
       },
     };
     wire.connect(address, events).then(
@@ -113,38 +113,38 @@ export class Router {
         link.send(writeHello({ role: 'client', region, from: 'router' }));
         this.#link = link;
       },
-      () => (this.#at += 1),
+      () => (this.#instanceIndex += 1),
     );
   }
 
   /** Switches to the next instance, and abandons the pending lookups. */
-  #leave(): void {
+  #failOver(): void {
     const link = this.#link;
     this.#link = undefined;
-    this.#sent = [];
-    this.#unanswered = 0;
-    this.#at += 1;
+    this.#inFlight = [];
+    this.#inFlightCount = 0;
+    this.#instanceIndex += 1;
     link?.close('it does not answer');
   }
 
-  #take(content: Buffer): void {
-    const bytes = new ByteReader(content);
-    for (const { table, owner } of this.#sent.shift()?.asked ?? []) {
-      this.#answered += 1;
-      this.#unanswered -= 1;
-      const group = bytes.count();
-      if (group === nothingKnown) continue;
-      const generation = bytes.count();
-      const rest = bytes.blob();
+  #handleReplies(content: Buffer): void {
+    const reader = new ByteReader(content);
+    for (const { table, owner } of this.#inFlight.shift()?.asked ?? []) {
+      this.#replyCount += 1;
+      this.#inFlightCount -= 1;
+      const group = reader.count();
+      if (group === unknownTableGroup) continue;
+      const generation = reader.count();
+      const rest = reader.blob();
       if (group === owner.group && generation === owner.generation) continue;
-      const { from, until } = readRest(new ByteReader(rest), group, generation);
+      const { from, until } = readRouteDetails(new ByteReader(rest), group, generation);
       this.learn(table, { group, generation, from, until });
     }
-    bytes.end();
+    reader.end();
   }
 
   close(): void {
     this.#isClosed = true;
-    this.#leave();
+    this.#failOver();
   }
 }

@@ -6,18 +6,18 @@
 import { Archive } from '../../storage/archive/archive.ts';
 import { scratchEngine } from '../../storage/items/scratchEngine.ts';
 import type { Scratch } from '../../storage/items/scratchEngine.ts';
-import { realClock } from '../../world/clock.ts';
-import type { KeyRing } from '../../world/keys.ts';
-import { securedWire } from '../../world/wire.ts';
+import { realClock } from '../../platform/clock.ts';
+import type { KeyRing } from '../../platform/keys.ts';
+import { securedWire } from '../../platform/wire.ts';
 import { archiveStore } from '../node/archiving/archiveStore.ts';
 import { NodeLink } from '../requests/nodeLink.ts';
 import type { RegionConfig } from '../region/regionConfig.ts';
-import { mend } from './mend.ts';
-import { References } from './references.ts';
+import { repairGroup } from './repair.ts';
+import { ReferenceCopies } from './referenceCopies.ts';
 import { GroupScrubber } from './scrubGroup.ts';
 import type { GroupScrub } from './scrubGroup.ts';
 
-export interface SeenArchive {
+export interface ArchiveCheckpoint {
   /** The first slot that the archive listed. */
   readonly first: number;
   /** The slot at which the replicas were compared. */
@@ -34,15 +34,15 @@ interface ScrubOptions {
    * The state of each group's archive at its previous scrub. Objects that were already obsolete
    * then are deleted.
    */
-  readonly seen?: Map<number, SeenArchive>;
+  readonly checkpoints?: Map<number, ArchiveCheckpoint>;
   /**
    * Called when a reference copy could not be saved as a snapshot. Until a snapshot is saved,
    * nothing more can be removed from the archive.
    */
-  readonly unsaved?: (group: number, error: unknown) => void;
+  readonly onSaveFailed?: (group: number, error: unknown) => void;
   /** Whether to repair the damage that is found, where possible. */
-  readonly mends?: boolean;
-  readonly progress?: (done: number, all: number) => void;
+  readonly shouldRepair?: boolean;
+  readonly progress?: (done: number, total: number) => void;
 }
 
 export interface ScrubReport {
@@ -50,17 +50,17 @@ export interface ScrubReport {
   readonly groups: readonly GroupScrub[];
 }
 
-const groupsMax = 4;
+const concurrencyMax = 4;
 
-export async function scrub(o: ScrubOptions): Promise<ScrubReport> {
-  const { region, signal } = o;
-  const chosen = region.groups
+export async function scrub(options: ScrubOptions): Promise<ScrubReport> {
+  const { region, signal } = options;
+  const selectedGroups = region.groups
     .map(({ number }) => number)
-    .filter((number) => o.groups?.includes(number) !== false);
-  const wire = securedWire(o.keys);
+    .filter((number) => options.groups?.includes(number) !== false);
+  const wire = securedWire(options.keys);
   const links = region.nodes.map(({ id, address }) => {
-    const to = { id, address, region: region.region, wire, clock: realClock };
-    return new NodeLink({ ...to, role: 'control' });
+    const target = { id, address, region: region.region, wire, clock: realClock };
+    return new NodeLink({ ...target, role: 'control' });
   });
   const closeLinks = (): void => links.forEach((link) => link.close());
   signal.addEventListener('abort', closeLinks, { once: true });
@@ -69,18 +69,26 @@ export async function scrub(o: ScrubOptions): Promise<ScrubReport> {
   let scratch: Scratch | undefined;
   try {
     scratch = await scratchEngine('scrub');
-    const references = new References(archive!, scratch.engine, signal);
-    const of = { links, clock: realClock, signal, archive, rebuiltAt: references.rebuiltAt };
-    const groups = await eachOf(chosen, o, async (group) => {
-      const once = async () =>
-        references.judged(await new GroupScrubber({ ...of, group }).run(), o.unsaved);
-      const found = await once();
+    const references = new ReferenceCopies(archive!, scratch.engine, signal);
+    const context = { links, clock: realClock, signal, archive, rebuildAt: references.rebuildAt };
+    const groups = await mapConcurrently(selectedGroups, options, async (group) => {
+      const scrubOnce = async () =>
+        references.finish(
+          await new GroupScrubber({ ...context, group }).run(),
+          options.onSaveFailed,
+        );
+      const firstResult = await scrubOnce();
       const mended =
-        o.mends === true && found.verdict === 'differs' ? await mend(found, of) : undefined;
-      const scrubbed = mended === undefined ? found : { ...(await once()), mended };
-      if (archive !== undefined && scrubbed.verdict === 'equal')
-        o.seen?.set(group, await tidied(archive, scrubbed, o.seen.get(group)));
-      return scrubbed;
+        options.shouldRepair === true && firstResult.verdict === 'differs'
+          ? await repairGroup(firstResult, context)
+          : undefined;
+      const result = mended === undefined ? firstResult : { ...(await scrubOnce()), mended };
+      if (archive !== undefined && result.verdict === 'equal')
+        options.checkpoints?.set(
+          group,
+          await pruneArchive(archive, result, options.checkpoints.get(group)),
+        );
+      return result;
     });
     return { region: region.region, groups };
   } finally {
@@ -95,38 +103,38 @@ export async function scrub(o: ScrubOptions): Promise<ScrubReport> {
  * Deletes archive objects that were already obsolete at the previous scrub, and returns the state
  * to pass to the next one.
  */
-async function tidied(
+async function pruneArchive(
   archive: Archive,
   { group, slot = 0 }: GroupScrub,
-  last: SeenArchive | undefined,
-): Promise<SeenArchive> {
-  if (last !== undefined) await archive.snapshots(group).removeUnfinished(last.slot);
-  return { first: await archive.removeBefore(group, last?.first ?? 1), slot };
+  previous: ArchiveCheckpoint | undefined,
+): Promise<ArchiveCheckpoint> {
+  if (previous !== undefined) await archive.snapshots(group).removeUnfinished(previous.slot);
+  return { first: await archive.removeBefore(group, previous?.first ?? 1), slot };
 }
 
 /**
  * Runs `work` on the groups in order, with limited concurrency. The first failure stops the run.
  */
-async function eachOf(
+async function mapConcurrently(
   groups: readonly number[],
   { progress, signal }: ScrubOptions,
   work: (group: number) => Promise<GroupScrub>,
 ): Promise<readonly GroupScrub[]> {
   const results = new Map<number, GroupScrub>();
-  const left = [...groups];
-  const run = async (): Promise<void> => {
-    for (let group = left.shift(); group !== undefined; group = left.shift()) {
+  const remaining = [...groups];
+  const worker = async (): Promise<void> => {
+    for (let group = remaining.shift(); group !== undefined; group = remaining.shift()) {
       signal.throwIfAborted();
       results.set(group, await work(group));
       progress?.(results.size, groups.length);
     }
   };
-  const runs = Array.from({ length: groupsMax }, () => run());
+  const workers = Array.from({ length: concurrencyMax }, () => worker());
   try {
-    await Promise.all(runs);
+    await Promise.all(workers);
   } finally {
-    left.length = 0;
-    await Promise.allSettled(runs);
+    remaining.length = 0;
+    await Promise.allSettled(workers);
   }
   return groups.flatMap((group) => results.get(group) ?? []);
 }

@@ -16,12 +16,12 @@ import type { CopyReport, Scrubber, Step } from '../../protocol/scrub.ts';
 import { ArchiveDamaged } from '../../storage/archive/archive.ts';
 import type { Archive, Finding } from '../../storage/archive/archive.ts';
 import type { ItemChecksum } from '../../storage/items/itemSnapshot.ts';
-import { sleep } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
-import type { Reading } from '../replica/copyMark.ts';
+import { sleep } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
+import type { ChecksumResult } from '../replica/checksumMarker.ts';
 import type { NodeLink } from '../requests/nodeLink.ts';
-import type { ScrubAsk } from '../requests/requestCodec.ts';
-import type { Archived, Where } from '../node/serving/scrubAnswers.ts';
+import type { ScrubOp } from '../requests/requestCodec.ts';
+import type { ArchiveResponse, ReplicaPosition } from '../node/serving/scrubRequests.ts';
 
 export interface CopyResult {
   readonly node: string;
@@ -48,7 +48,7 @@ export interface GroupScrub {
   /** Damage found in the archive itself. */
   readonly archive: readonly Finding[];
   /**
-   * The repairs that were attempted before this result was taken. See src/services/scrub/mend.ts.
+   * The repairs that were attempted before this result was taken. See src/services/scrub/repair.ts.
    */
   readonly mended?: readonly string[];
 }
@@ -60,24 +60,24 @@ interface GroupScrubOptions {
   readonly signal: AbortSignal;
   /** Undefined if the region has no archive. */
   readonly archive: Archive | undefined;
-  readonly rebuiltAt: (group: number, slot: number) => Promise<ItemChecksum>;
+  readonly rebuildAt: (group: number, slot: number) => Promise<ItemChecksum>;
 }
 
-const askMs = 2_000;
+const requestTimeoutMs = 2_000;
 /** The timeout is long because computing the checksum of a large replica is slow. */
-const checksumMs = 3_600_000;
+const checksumTimeoutMs = 3_600_000;
 /** How long a replica may take to reach the marker slot. */
 const waitMs = 2_000;
-const pauseMs = 200;
+const retryDelayMs = 200;
 const attemptsMax = 24;
 /**
  * After this many attempts in which a node did not answer, the scrub proceeds without that node.
  */
-const silentMax = 3;
+const unansweredMax = 3;
 
 interface Leader {
   readonly link: NodeLink;
-  readonly where: Where;
+  readonly where: ReplicaPosition;
   /**
    * The link to each storage replica's node, by replica name. Undefined if the node does not
    * answer.
@@ -85,13 +85,13 @@ interface Leader {
   readonly copies: ReadonlyMap<string, NodeLink | undefined>;
 }
 
-interface Marked {
+interface MarkerReadings {
   readonly slot: number;
   readonly leader: Leader;
-  readonly readings: ReadonlyMap<string, Reading | undefined>;
+  readonly readings: ReadonlyMap<string, ChecksumResult | undefined>;
 }
 
-class Passed extends Error {
+class MarkerPassedError extends Error {
   readonly applied: number;
 
   constructor(applied: number) {
@@ -101,56 +101,60 @@ class Passed extends Error {
 }
 
 export class GroupScrubber {
-  readonly #o: GroupScrubOptions;
+  readonly #options: GroupScrubOptions;
 
-  constructor(o: GroupScrubOptions) {
-    this.#o = o;
+  constructor(options: GroupScrubOptions) {
+    this.#options = options;
   }
 
   async run(): Promise<GroupScrub> {
-    const { group } = this.#o;
-    const marked = await this.#marked();
+    const { group } = this.#options;
+    const marked = await this.#readAtMarker();
     if (marked === undefined) {
       const why = 'there is no serving leader, or the replicas could not be read at the same slot';
       return { group, verdict: 'partial', copies: [], rebuilt: { why }, archive: [] };
     }
     const { slot, leader } = marked;
-    const { copy, why, damaged, findings } = await this.#rebuilt(slot, leader);
-    const copies = judged(marked, copy);
-    const isWrong =
+    const { copy, why, damaged, findings } = await this.#buildReference(slot, leader);
+    const copies = classifyReplicas(marked, copy);
+    const hasMismatch =
       damaged || copies.some(({ state }) => state === 'differs' || state === 'unjudged');
-    const isWhole = copy !== undefined && copies.every(({ state }) => state === 'equal');
-    const verdict = isWrong ? 'differs' : isWhole ? 'equal' : 'partial';
+    const isComplete = copy !== undefined && copies.every(({ state }) => state === 'equal');
+    const verdict = hasMismatch ? 'differs' : isComplete ? 'equal' : 'partial';
     const rebuilt = { ...copy, ...(why !== undefined && { why }) };
     return { group, verdict, slot, copies, rebuilt, archive: findings };
   }
 
-  async #ask<T>(link: NodeLink, op: ScrubAsk, timeoutMs = askMs): Promise<T | undefined> {
-    this.#o.signal.throwIfAborted();
-    const answer = await link.ask({ group: this.#o.group, key: '', op }, timeoutMs);
-    this.#o.signal.throwIfAborted();
+  async #request<T>(
+    link: NodeLink,
+    op: ScrubOp,
+    timeoutMs = requestTimeoutMs,
+  ): Promise<T | undefined> {
+    this.#options.signal.throwIfAborted();
+    const answer = await link.ask({ group: this.#options.group, key: '', op }, timeoutMs);
+    this.#options.signal.throwIfAborted();
     if (typeof answer === 'string' || answer.status !== 'ok') return undefined;
     return JSON.parse(answer.value ?? 'null') as T;
   }
 
   /** Finds the serving leader of the newest epoch, and the nodes of its storage replicas. */
-  async #leader(): Promise<Leader | undefined> {
-    const all = await Promise.all(
-      this.#o.links.map(async (link) => ({ link, where: await this.#where(link) })),
+  async #findLeader(): Promise<Leader | undefined> {
+    const replies = await Promise.all(
+      this.#options.links.map(async (link) => ({ link, where: await this.#queryReplica(link) })),
     );
-    const [first] = all
+    const [first] = replies
       .filter(({ where }) => where?.serving)
       .sort((a, b) => b.where!.epoch - a.where!.epoch);
     if (first?.where === undefined) return undefined;
     const { link, where } = first;
     const copies = where.storage.map((replica) => {
-      return [replica, all.find((each) => each.where?.replica === replica)?.link] as const;
+      return [replica, replies.find((reply) => reply.where?.replica === replica)?.link] as const;
     });
     return { link, where, copies: new Map(copies) };
   }
 
-  #where(link: NodeLink): Promise<Where | undefined> {
-    return this.#ask<Where>(link, { kind: 'where' });
+  #queryReplica(link: NodeLink): Promise<ReplicaPosition | undefined> {
+    return this.#request<ReplicaPosition>(link, { kind: 'where' });
   }
 
   /**
@@ -158,62 +162,65 @@ export class GroupScrubber {
    * index plus a margin, which adapts to the number of writes that arrive while the requests are in
    * flight.
    */
-  async #marked(): Promise<Marked | undefined> {
-    let [margin, silent] = [0, 0];
+  async #readAtMarker(): Promise<MarkerReadings | undefined> {
+    let [margin, unanswered] = [0, 0];
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const leader = await this.#leader();
-      const commit = leader && ((await this.#where(leader.link))?.commit ?? leader.where.commit);
+      const leader = await this.#findLeader();
+      const commit =
+        leader && ((await this.#queryReplica(leader.link))?.commit ?? leader.where.commit);
       if (leader === undefined || commit === undefined) {
-        await sleep(this.#o.clock, pauseMs);
+        await sleep(this.#options.clock, retryDelayMs);
         continue;
       }
       const slot = commit + margin;
       try {
-        const readings = await this.#readings(leader, slot);
-        const all = [...readings.values()];
-        const isMissing = all.includes(undefined);
-        silent += isMissing ? 1 : 0;
-        const isLate = all.some((reading) => reading?.kind === 'dropped');
-        if (!isLate && (!isMissing || silent >= silentMax)) return { slot, leader, readings };
+        const readings = await this.#readChecksums(leader, slot);
+        const results = [...readings.values()];
+        const isMissing = results.includes(undefined);
+        unanswered += isMissing ? 1 : 0;
+        const isLate = results.some((reading) => reading?.kind === 'dropped');
+        if (!isLate && (!isMissing || unanswered >= unansweredMax))
+          return { slot, leader, readings };
         margin = isLate ? Math.floor(margin / 4) : margin;
-        if (isMissing) await sleep(this.#o.clock, pauseMs);
+        if (isMissing) await sleep(this.#options.clock, retryDelayMs);
       } catch (error) {
-        if (!(error instanceof Passed)) throw error;
+        if (!(error instanceof MarkerPassedError)) throw error;
         margin = 2 * Math.max(margin, error.applied - slot) + 1;
       }
     }
     return undefined;
   }
 
-  async #readings(
+  async #readChecksums(
     { copies }: Leader,
     slot: number,
-  ): Promise<ReadonlyMap<string, Reading | undefined>> {
-    const asked = [...copies].map(async ([replica, link]) => {
-      const ask = { kind: 'checksum', slot, waitMs } as const;
-      const reading = link && (await this.#ask<Reading>(link, ask, checksumMs));
+  ): Promise<ReadonlyMap<string, ChecksumResult | undefined>> {
+    const requests = [...copies].map(async ([replica, link]) => {
+      const request = { kind: 'checksum', slot, waitMs } as const;
+      const reading =
+        link && (await this.#request<ChecksumResult>(link, request, checksumTimeoutMs));
       // Throwing avoids waiting for the other replicas.
-      if (reading?.kind === 'passed') throw new Passed(reading.applied);
+      if (reading?.kind === 'passed') throw new MarkerPassedError(reading.applied);
       return [replica, reading] as const;
     });
-    return new Map(await Promise.all(asked));
+    return new Map(await Promise.all(requests));
   }
 
-  async #rebuilt(slot: number, leader: Leader): Promise<Rebuilt> {
-    const { archive, group, rebuiltAt, signal } = this.#o;
-    const none = { damaged: false, findings: [] };
-    if (archive === undefined) return { ...none, why: 'the region has no archive' };
+  async #buildReference(slot: number, leader: Leader): Promise<ReferenceResult> {
+    const { archive, group, rebuildAt, signal } = this.#options;
+    const noDamage = { damaged: false, findings: [] };
+    if (archive === undefined) return { ...noDamage, why: 'the region has no archive' };
     let findings: readonly Finding[] = [];
     try {
-      const { through, why } = await this.#archived(slot, leader.link);
+      const { through, why } = await this.#archiveThrough(slot, leader.link);
       findings = await archive.verify(group);
       const damaged = findings.length > 0;
       const isBehind = through < slot;
-      const ends = `it ends at slot ${through}${why === undefined ? '' : `: ${why}`}`;
-      if (isBehind) return { damaged, findings, why: ends };
-      const born = (await archive.snapshots(group).births()).at(-1)?.slot ?? 0;
-      if (slot < born) return { damaged, findings, why: `it begins with slot ${born}` };
-      return { copy: await rebuiltAt(group, slot), damaged, findings };
+      const behindReason = `it ends at slot ${through}${why === undefined ? '' : `: ${why}`}`;
+      if (isBehind) return { damaged, findings, why: behindReason };
+      const birthSlot = (await archive.snapshots(group).births()).at(-1)?.slot ?? 0;
+      if (slot < birthSlot) return { damaged, findings, why: `it begins with slot ${birthSlot}` };
+      return { copy: await rebuildAt(group, slot), damaged, findings };
     } catch (error) {
       signal.throwIfAborted();
       const damaged = findings.length > 0 || error instanceof ArchiveDamaged;
@@ -222,22 +229,22 @@ export class GroupScrubber {
   }
 
   /** Asks the leader to archive up to `slot`, and follows the leadership if it moves. */
-  async #archived(slot: number, link: NodeLink): Promise<Archived> {
-    let archived: Archived = { through: 0 };
+  async #archiveThrough(slot: number, link: NodeLink): Promise<ArchiveResponse> {
+    let archived: ArchiveResponse = { through: 0 };
     let leader: NodeLink | undefined = link;
     for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
-      const answer: Archived | undefined =
-        leader && (await this.#ask(leader, { kind: 'archive' }, checksumMs));
+      const answer: ArchiveResponse | undefined =
+        leader && (await this.#request(leader, { kind: 'archive' }, checksumTimeoutMs));
       if (answer !== undefined && answer.through >= archived.through) archived = answer;
       if (archived.through >= slot) break;
-      await sleep(this.#o.clock, pauseMs);
-      leader = (await this.#leader())?.link;
+      await sleep(this.#options.clock, retryDelayMs);
+      leader = (await this.#findLeader())?.link;
     }
     return archived;
   }
 }
 
-interface Rebuilt {
+interface ReferenceResult {
   readonly copy?: ItemChecksum;
   /** The reason why there is no copy. */
   readonly why?: string;
@@ -246,53 +253,55 @@ interface Rebuilt {
   readonly findings: readonly Finding[];
 }
 
-function taken(step: Step<Scrubber> | undefined): Scrubber {
+function requireEnabled(step: Step<Scrubber> | undefined): Scrubber {
   if (step === undefined) throw new Error('scrub: an action that must be enabled is disabled');
   return step.state;
 }
 
-const copyOf = (reading: Reading): string =>
+const checksumLabel = (reading: ChecksumResult): string =>
   reading.kind === 'read' ? reading.sum : `no copy: ${reading.kind}`;
 
 /** Classifies each replica by comparing it with the reference copy. */
-function judged(
-  { slot, leader, readings }: Marked,
+function classifyReplicas(
+  { slot, leader, readings }: MarkerReadings,
   rebuilt: ItemChecksum | undefined,
 ): CopyResult[] {
-  const seen = [...readings].flatMap(([replica, reading]) => {
+  const readable = [...readings].flatMap(([replica, reading]) => {
     return reading === undefined || reading.kind === 'unreadable' ? [] : [replica];
   });
-  const wrong = rebuilt && accused(slot, rebuilt, readings, seen);
-  const isOne = new Set(seen.map((replica) => copyOf(readings.get(replica)!))).size === 1;
+  const mismatched = rebuilt && findMismatches(slot, rebuilt, readings, readable);
+  const replicasAgree =
+    new Set(readable.map((replica) => checksumLabel(readings.get(replica)!))).size === 1;
   return [...readings].map(([replica, reading]): CopyResult => {
-    const of = { node: leader.copies.get(replica)?.id ?? '', replica };
-    if (reading === undefined) return { ...of, state: 'unread', why: 'its node does not answer' };
-    if (reading.kind === 'damaged') return { ...of, state: 'differs', why: reading.why };
-    if (reading.kind === 'unreadable') return { ...of, state: 'unread', why: reading.why };
-    if (reading.kind !== 'read') return { ...of, state: 'unread', why: reading.kind };
+    const location = { node: leader.copies.get(replica)?.id ?? '', replica };
+    if (reading === undefined)
+      return { ...location, state: 'unread', why: 'its node does not answer' };
+    if (reading.kind === 'damaged') return { ...location, state: 'differs', why: reading.why };
+    if (reading.kind === 'unreadable') return { ...location, state: 'unread', why: reading.why };
+    if (reading.kind !== 'read') return { ...location, state: 'unread', why: reading.kind };
     const { sum, items, bytes } = reading;
-    const read = { ...of, sum, items, bytes };
-    if (wrong === undefined) return { ...read, state: isOne ? 'alike' : 'unjudged' };
-    return { ...read, state: wrong.includes(replica) ? 'differs' : 'equal' };
+    const read = { ...location, sum, items, bytes };
+    if (mismatched === undefined) return { ...read, state: replicasAgree ? 'alike' : 'unjudged' };
+    return { ...read, state: mismatched.includes(replica) ? 'differs' : 'equal' };
   });
 }
 
 /**
  * Runs the scrub protocol on the readings and returns the replicas for which it raises an alarm.
  */
-function accused(
+function findMismatches(
   slot: number,
   { sum }: ItemChecksum,
-  readings: ReadonlyMap<string, Reading | undefined>,
+  readings: ReadonlyMap<string, ChecksumResult | undefined>,
   replicas: readonly string[],
 ): readonly string[] {
-  const marked = taken(mark(init('scrubber'), { length: slot }));
+  const marked = requireEnabled(mark(init('scrubber'), { length: slot }));
   const reports = replicas.map((replica): [string, CopyReport] => {
     const reading = readings.get(replica)!;
     const at = reading.kind === 'read' ? reading.slot : slot;
-    return [replica, { at, copy: copyOf(reading) }];
+    return [replica, { at, copy: checksumLabel(reading) }];
   });
-  const heard = { ...marked, reports: Object.fromEntries(reports) };
-  const measured = taken(rebuild(heard, { archived: slot, copy: sum }));
-  return taken(compare(measured, { replicas })).alarm;
+  const withReports = { ...marked, reports: Object.fromEntries(reports) };
+  const withReference = requireEnabled(rebuild(withReports, { archived: slot, copy: sum }));
+  return requireEnabled(compare(withReference, { replicas })).alarm;
 }

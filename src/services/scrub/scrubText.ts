@@ -3,12 +3,12 @@ import type { Finding } from '../../storage/archive/archive.ts';
 import type { ScrubReport } from './scrub.ts';
 import type { CopyResult, GroupScrub } from './scrubGroup.ts';
 
-const shownMax = 20;
-const width = 10;
-const row = (cells: readonly string[]): string =>
-  `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(width) : cell)).join('')}`.trimEnd();
+const shownGroupsMax = 20;
+const columnWidth = 10;
+const formatRow = (cells: readonly string[]): string =>
+  `  ${cells.map((cell, i) => (i < cells.length - 1 ? cell.padEnd(columnWidth) : cell)).join('')}`.trimEnd();
 
-const kinds: Readonly<Record<Finding['kind'], string>> = {
+const findingPhrases: Readonly<Record<Finding['kind'], string>> = {
   hole: 'does not list',
   missing: 'has lost the segment of',
   damaged: 'has a damaged segment of',
@@ -16,10 +16,10 @@ const kinds: Readonly<Record<Finding['kind'], string>> = {
   snapshot: 'has a damaged snapshot of',
 };
 
-const findingText = ({ kind, first, last }: Finding): string =>
-  `the archive ${kinds[kind]} slots ${first} to ${last}`;
+const formatFinding = ({ kind, first, last }: Finding): string =>
+  `the archive ${findingPhrases[kind]} slots ${first} to ${last}`;
 
-const words: Readonly<Record<CopyResult['state'], string>> = {
+const stateLabels: Readonly<Record<CopyResult['state'], string>> = {
   equal: 'equal',
   differs: 'DIFFERS',
   alike: 'equal to the other live replicas',
@@ -27,40 +27,41 @@ const words: Readonly<Record<CopyResult['state'], string>> = {
   unread: 'not read',
 };
 
-function lines(scrubbed: GroupScrub): string[] {
-  const { group, verdict, slot, rebuilt, mended = [] } = scrubbed;
+function formatGroup(result: GroupScrub): string[] {
+  const { group, verdict, slot, rebuilt, mended = [] } = result;
   const size = rebuilt.items === undefined ? 'not rebuilt' : `${rebuilt.items} items`;
-  const head = row([String(group), slot === undefined ? '-' : String(slot), verdict, size]);
-  const told = verdict === 'equal' ? [] : toldOf(scrubbed);
-  return [head, ...[...mended, ...told].map((line) => `    ${line}`)];
+  const head = formatRow([String(group), slot === undefined ? '-' : String(slot), verdict, size]);
+  const details = verdict === 'equal' ? [] : describeProblems(result);
+  return [head, ...[...mended, ...details].map((line) => `    ${line}`)];
 }
 
 /** Returns the lines that explain why a group's verdict is not `equal`. */
-export function toldOf({ copies, rebuilt: { why }, archive }: GroupScrub): string[] {
-  const told = copies.map(({ node, replica, state, why: reason }) => {
-    return `${node || 'no node'} ${replica}: ${words[state]}${reason === undefined ? '' : ` (${reason})`}`;
+export function describeProblems({ copies, rebuilt: { why }, archive }: GroupScrub): string[] {
+  const details = copies.map(({ node, replica, state, why: reason }) => {
+    return `${node || 'no node'} ${replica}: ${stateLabels[state]}${reason === undefined ? '' : ` (${reason})`}`;
   });
   const read = copies.filter(({ state }) => state !== 'unread');
-  const isCommon = read.length > 1 && read.every(({ state }) => state === 'differs');
-  if (isCommon)
-    told.push('all live replicas differ from the rebuilt copy, which suggests a bug they share');
-  if (why !== undefined) told.push(`rebuilt from the archive: ${why}`);
-  return [...told, ...archive.map(findingText)];
+  const allDiffer = read.length > 1 && read.every(({ state }) => state === 'differs');
+  if (allDiffer)
+    details.push('all live replicas differ from the rebuilt copy, which suggests a bug they share');
+  if (why !== undefined) details.push(`rebuilt from the archive: ${why}`);
+  return [...details, ...archive.map(formatFinding)];
 }
 
-export function scrubText({ region, groups }: ScrubReport): string {
+export function formatScrubReport({ region, groups }: ScrubReport): string {
   const count = (verdict: GroupScrub['verdict']): number =>
-    groups.filter((each) => each.verdict === verdict).length;
-  const shown = [row(['group', 'slot', 'verdict', 'rebuilt'])];
-  const order = [...groups].sort(
+    groups.filter((result) => result.verdict === verdict).length;
+  const rows = [formatRow(['group', 'slot', 'verdict', 'rebuilt'])];
+  const sorted = [...groups].sort(
     (a, b) => Number(a.verdict === 'equal') - Number(b.verdict === 'equal'),
   );
-  for (const line of order.slice(0, shownMax).flatMap(lines)) shown.push(line);
-  if (order.length > shownMax) shown.push(`  … and ${order.length - shownMax} more groups`);
-  const sums =
+  for (const line of sorted.slice(0, shownGroupsMax).flatMap(formatGroup)) rows.push(line);
+  if (sorted.length > shownGroupsMax)
+    rows.push(`  … and ${sorted.length - shownGroupsMax} more groups`);
+  const summary =
     `${count('equal')} groups equal, ${count('differs')} differ, ` +
     `${count('partial')} not fully compared`;
-  return [`region ${region}`, '', ...shown, '', sums, ''].join('\n');
+  return [`region ${region}`, '', ...rows, '', summary, ''].join('\n');
 }
 
 /**

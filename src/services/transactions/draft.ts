@@ -5,23 +5,23 @@
  */
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
 
-export type Look = (key: string) => string | null;
+export type Lookup = (key: string) => string | null;
 
 export class Draft {
   /** The total size of the data read and written, in characters. */
   length = 0;
-  readonly #look: Look;
+  readonly #lookup: Lookup;
   readonly #values = new Map<string, string | null>();
   readonly #written = new Set<string>();
 
-  constructor(look: Look) {
-    this.#look = look;
+  constructor(lookup: Lookup) {
+    this.#lookup = lookup;
   }
 
   get(key: string): string | null {
-    const known = this.#values.get(key);
-    if (known !== undefined) return known;
-    const value = this.#look(key);
+    const cached = this.#values.get(key);
+    if (cached !== undefined) return cached;
+    const value = this.#lookup(key);
     this.#values.set(key, value);
     this.length += value?.length ?? 0;
     return value;

@@ -11,8 +11,8 @@
 import { write } from '../../protocol/transaction.ts';
 import type { Stamp, State } from '../../protocol/transaction.ts';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
-import { fenceOf, guardOf, hasPlace } from '../../storage/placement.ts';
-import type { Look } from './draft.ts';
+import { fenceOf, guardOf, hasKeyHash } from '../../storage/placement.ts';
+import type { Lookup } from './draft.ts';
 
 /** Identifies a transaction well enough to find it in the ledger. */
 export interface Holder {
@@ -21,59 +21,60 @@ export interface Holder {
   readonly stamp: Stamp;
 }
 
-export interface Guarded extends State {
+export interface GuardedItem extends State {
   /** The transaction that holds the item's lock. */
   readonly holder: Holder | undefined;
   /** Whether the lock is only for a condition check. */
   readonly isCheck?: boolean;
 }
 
-interface Locking {
+interface LockInfo {
   readonly token?: string | undefined;
   readonly isCheck?: boolean | undefined;
 }
 
-const lockedForm = /^(\S+) (\S+) (\S+) ([=+-])/;
-const floorOf = (key: string): string => fenceOf(guardOf(key));
+const lockedPattern = /^(\S+) (\S+) (\S+) ([=+-])/;
+const floorKeyOf = (key: string): string => fenceOf(guardOf(key));
 
-export function guarded(key: string, look: Look): Guarded {
-  const value = look(key);
-  const floor = look(floorOf(key)) ?? '';
-  const text = look(guardOf(key)) ?? '';
-  const match = lockedForm.exec(text);
+export function readGuardedItem(key: string, lookup: Lookup): GuardedItem {
+  const value = lookup(key);
+  const floor = lookup(floorKeyOf(key)) ?? '';
+  const text = lookup(guardOf(key)) ?? '';
+  const match = lockedPattern.exec(text);
   if (match === null) return { value, floor, stamp: text, lock: undefined, holder: undefined };
-  const [head, stamp = '', own = '', token = '', kind] = match;
+  const [head, stamp = '', lockStamp = '', token = '', kind] = match;
   const changed = kind === '+' ? text.slice(head.length) : null;
-  const lock = { stamp: own, staged: kind === '=' ? value : changed };
-  return { value, floor, stamp, lock, holder: { stamp: own, token }, isCheck: kind === '=' };
+  const lock = { stamp: lockStamp, staged: kind === '=' ? value : changed };
+  return { value, floor, stamp, lock, holder: { stamp: lockStamp, token }, isCheck: kind === '=' };
 }
 
 /**
  * Returns the timestamp of the transaction that has locked a stored guard, or undefined if it is
  * unlocked.
  */
-export const lockIn = (text: string | null): Stamp | undefined => lockedForm.exec(text ?? '')?.[2];
+export const parseLockStamp = (text: string | null): Stamp | undefined =>
+  lockedPattern.exec(text ?? '')?.[2];
 
-function guardText({ stamp, lock }: State, { token, isCheck }: Locking): string | null {
+function encodeGuard({ stamp, lock }: State, { token, isCheck }: LockInfo): string | null {
   if (lock === undefined) return stamp === '' ? null : stamp;
   const changed = lock.staged === null ? '-' : `+${lock.staged}`;
   return `${stamp} ${lock.stamp} ${token} ${isCheck === true ? '=' : changed}`;
 }
 
 /**
- * Returns the writes that update the guard and the floor, but not the item itself. `locking`
+ * Returns the writes that update the guard and the floor, but not the item itself. `lockInfo`
  * describes the transaction that holds the lock afterwards.
  */
 export function guardWrites(
   key: string,
-  before: Guarded,
+  before: GuardedItem,
   after: State,
-  locking: Locking = { token: before.holder?.token, isCheck: before.isCheck },
+  lockInfo: LockInfo = { token: before.holder?.token, isCheck: before.isCheck },
 ): readonly KeyValue[] {
   const writes: KeyValue[] = [];
   if (after.stamp !== before.stamp || after.lock !== before.lock)
-    writes.push({ key: guardOf(key), value: guardText(after, locking) });
-  if (after.floor !== before.floor) writes.push({ key: floorOf(key), value: after.floor });
+    writes.push({ key: guardOf(key), value: encodeGuard(after, lockInfo) });
+  if (after.floor !== before.floor) writes.push({ key: floorKeyOf(key), value: after.floor });
   return writes;
 }
 
@@ -81,16 +82,16 @@ export function guardWrites(
  * Reads an item's guard for a non-transactional write. Returns undefined if there is none, as for
  * most items.
  */
-export const guardedIfAny = (key: string, look: Look): Guarded | undefined =>
-  hasPlace(key) && look(guardOf(key)) !== null ? guarded(key, look) : undefined;
+export const readGuardIfPresent = (key: string, lookup: Lookup): GuardedItem | undefined =>
+  hasKeyHash(key) && lookup(guardOf(key)) !== null ? readGuardedItem(key, lookup) : undefined;
 
 /**
  * Returns the guard updates that accompany a non-transactional write, or undefined if the item is
  * locked.
  */
-export function singleWrites(
+export function guardWritesForPlainWrite(
   key: string,
-  item: Guarded,
+  item: GuardedItem,
   value: string | null,
 ): readonly KeyValue[] | undefined {
   const after = write(item, value);
@@ -101,9 +102,9 @@ export function singleWrites(
  * Encodes the lock holder, which a rejected write returns in place of the item. No stored item
  * starts with `!`.
  */
-export const holderText = ({ stamp, token }: Holder): string => `! ${stamp} ${token}`;
+export const encodeHolder = ({ stamp, token }: Holder): string => `! ${stamp} ${token}`;
 
-export function holderIn(seen: string | null | undefined): Holder | undefined {
+export function decodeHolder(seen: string | null | undefined): Holder | undefined {
   if (seen?.startsWith('! ') !== true) return undefined;
   const [, stamp = '', token = ''] = seen.split(' ');
   return { stamp, token };

@@ -8,9 +8,9 @@
  * transactions share log entries, and completion records wait up to 100 ms to join one.
  */
 import { hash } from 'node:crypto';
-import { groupOf, placeLength } from '../../storage/placement.ts';
-import { sleep } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
+import { groupOf, keyHashLength } from '../../storage/placement.ts';
+import { sleep } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import { Unavailable } from '../requests/client.ts';
 import type { StepClient } from './stepClient.ts';
 import type { Answers, LedgerStep } from './steps.ts';
@@ -21,18 +21,18 @@ import type { Answers, LedgerStep } from './steps.ts';
  */
 export type FindLedger = (isNeeded: boolean) => Promise<readonly number[] | undefined>;
 
-const makingMs = 50;
-const makingMsMax = 10_000;
+const creationPollMs = 50;
+const creationTimeoutMs = 10_000;
 
 export const digestOf = (text: string): string =>
-  hash('sha256', text, 'base64url').slice(0, placeLength);
+  hash('sha256', text, 'base64url').slice(0, keyHashLength);
 
 export class Ledger {
   readonly #find: FindLedger;
   readonly #steps: StepClient;
   readonly #clock: Clock;
   #groups: readonly number[] | undefined;
-  #making: Promise<readonly number[]> | undefined;
+  #creating: Promise<readonly number[]> | undefined;
 
   constructor(find: FindLedger, steps: StepClient, clock: Clock) {
     this.#find = find;
@@ -42,20 +42,20 @@ export class Ledger {
 
   /** Returns an empty list if the region has never had a transaction. */
   async groups(): Promise<readonly number[]> {
-    return this.#groups ?? (await this.#look(false)) ?? [];
+    return this.#groups ?? (await this.#lookUpGroups(false)) ?? [];
   }
 
-  async #look(isNeeded: boolean): Promise<readonly number[] | undefined> {
+  async #lookUpGroups(isNeeded: boolean): Promise<readonly number[] | undefined> {
     const found = await this.#find(isNeeded);
     return (this.#groups ??= found);
   }
 
-  async #make(): Promise<readonly number[]> {
-    const untilMs = this.#clock.nowMs() + makingMsMax;
-    while (this.#clock.nowMs() < untilMs) {
-      const groups = await this.#look(true);
+  async #createGroups(): Promise<readonly number[]> {
+    const deadlineMs = this.#clock.nowMs() + creationTimeoutMs;
+    while (this.#clock.nowMs() < deadlineMs) {
+      const groups = await this.#lookUpGroups(true);
       if (groups !== undefined) return groups;
-      await sleep(this.#clock, makingMs);
+      await sleep(this.#clock, creationPollMs);
     }
     throw new Unavailable(
       'the transaction ledger has no groups yet: is the control plane running?',
@@ -68,7 +68,7 @@ export class Ledger {
   ): Promise<Answers[S['is']]> {
     const groups =
       this.#groups ??
-      (await (this.#making ??= this.#make().finally(() => (this.#making = undefined))));
+      (await (this.#creating ??= this.#createGroups().finally(() => (this.#creating = undefined))));
     return this.#steps.ask(step, () => groups[groupOf(step.token, groups.length) - 1]!, options);
   }
 }

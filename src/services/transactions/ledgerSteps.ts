@@ -6,15 +6,15 @@
  * sweeper has advanced it meanwhile.
  */
 import * as transaction from '../../protocol/transaction.ts';
-import type { Decided } from '../../protocol/transaction.ts';
+import type { DecidedEntry } from '../../protocol/transaction.ts';
 import { itemMark, tableIdLength } from '../../storage/placement.ts';
 import type { Draft } from './draft.ts';
-import type { Answers, LedgerStep, Listed, StepOf } from './steps.ts';
+import type { Answers, LedgerStep, LedgerEntry, StepOf } from './steps.ts';
 
 /** The largest step by which the ledger's time advances, and therefore how far it may lag. */
 const advanceMsMax = 2_000;
 /** How long idempotency tokens are retained: ten minutes, as in DynamoDB, plus the possible lag. */
-export const keptMs = 600_000 + advanceMsMax;
+export const tokenRetentionMs = 600_000 + advanceMsMax;
 
 const prefixOf = (name: string): string => itemMark + name.padEnd(tableIdLength, '-');
 /**
@@ -24,7 +24,7 @@ const prefixOf = (name: string): string => itemMark + name.padEnd(tableIdLength,
 export const runningPrefix = prefixOf('ledger-running');
 const donePrefix = prefixOf('ledger-done');
 /** An index of the tokens of finished transactions, oldest first. */
-export const agedPrefix = prefixOf('ledger-aged');
+export const expiryPrefix = prefixOf('ledger-aged');
 /**
  * The latest timestamp seen. Every coordinator receives it from `begin`, which synchronizes their
  * clocks.
@@ -32,22 +32,22 @@ export const agedPrefix = prefixOf('ledger-aged');
 const latestKey = prefixOf('ledger-latest');
 const timeKey = prefixOf('ledger-time');
 
-export const agedKey = (atMs: number, token = ''): string =>
-  agedPrefix + String(atMs).padStart(16, '0') + token;
+export const expiryKey = (atMs: number, token = ''): string =>
+  expiryPrefix + String(atMs).padStart(16, '0') + token;
 
-export const timeIn = (draft: Draft): number => Number(draft.get(timeKey));
+export const readLedgerTime = (draft: Draft): number => Number(draft.get(timeKey));
 
-export function entryIn(draft: Draft, token: string): Listed | undefined {
+export function readLedgerEntry(draft: Draft, token: string): LedgerEntry | undefined {
   const text = draft.get(runningPrefix + token) ?? draft.get(donePrefix + token);
-  return text === null ? undefined : (JSON.parse(text) as Listed);
+  return text === null ? undefined : (JSON.parse(text) as LedgerEntry);
 }
 
 function begin(
   { token, stamp, digest, parts }: StepOf<'begin'>,
-  entry: Listed | undefined,
+  entry: LedgerEntry | undefined,
   draft: Draft,
 ): Answers['begin'] {
-  const begun = transaction.begin(entry, stamp, timeIn(draft));
+  const begun = transaction.begin(entry, stamp, readLedgerTime(draft));
   if (begun === undefined) return { is: 'found', entry: entry! };
   draft.set(runningPrefix + token, JSON.stringify({ token, digest, parts, ...begun }));
   const latest = draft.get(latestKey) ?? '';
@@ -55,12 +55,12 @@ function begin(
   return { is: 'begun', latest };
 }
 
-function rule(
+function recordDecision(
   step: StepOf<'decide' | 'recover'>,
-  entry: Listed | undefined,
+  entry: LedgerEntry | undefined,
   draft: Draft,
 ): Answers['decide'] {
-  const decided: Decided | undefined =
+  const decided: DecidedEntry | undefined =
     step.is === 'decide'
       ? transaction.decide(entry, step.stamp, step.isAgreed)
       : transaction.recover(entry, step.stamp);
@@ -71,36 +71,44 @@ function rule(
   return { is: decided.state };
 }
 
-function finish({ token, stamp }: StepOf<'finish'>, entry: Listed | undefined, draft: Draft): void {
-  const done = transaction.finish(entry, stamp, timeIn(draft));
+function finish(
+  { token, stamp }: StepOf<'finish'>,
+  entry: LedgerEntry | undefined,
+  draft: Draft,
+): void {
+  const done = transaction.finish(entry, stamp, readLedgerTime(draft));
   if (done === undefined) return;
   draft.set(runningPrefix + token, null);
   if (done === null || entry?.digest === undefined) return;
   draft.set(donePrefix + token, JSON.stringify({ ...entry, ...done, parts: [] }));
-  draft.set(agedKey(done.atMs, token), token);
+  draft.set(expiryKey(done.atMs, token), token);
 }
 
-function forget(entry: Listed | undefined, draft: Draft): void {
-  if (entry === undefined || !transaction.forget(entry, { nowMs: timeIn(draft), keptMs })) return;
+function forget(entry: LedgerEntry | undefined, draft: Draft): void {
+  if (
+    entry === undefined ||
+    !transaction.forget(entry, { nowMs: readLedgerTime(draft), keptMs: tokenRetentionMs })
+  )
+    return;
   draft.set(donePrefix + entry.token, null);
-  draft.set(agedKey(entry.atMs, entry.token), null);
+  draft.set(expiryKey(entry.atMs, entry.token), null);
 }
 
 function advance({ fromMs, byMs }: StepOf<'advance'>, draft: Draft): Answers['advance'] {
-  if (fromMs === timeIn(draft) && byMs > 0)
+  if (fromMs === readLedgerTime(draft) && byMs > 0)
     draft.set(timeKey, String(fromMs + Math.min(byMs, advanceMsMax)));
-  return { is: 'time', nowMs: timeIn(draft) };
+  return { is: 'time', nowMs: readLedgerTime(draft) };
 }
 
-export function takeLedgerStep(step: LedgerStep, draft: Draft): Answers[LedgerStep['is']] {
+export function executeLedgerStep(step: LedgerStep, draft: Draft): Answers[LedgerStep['is']] {
   if (step.is === 'advance') return advance(step, draft);
-  const entry = entryIn(draft, step.token);
+  const entry = readLedgerEntry(draft, step.token);
   switch (step.is) {
     case 'begin':
       return begin(step, entry, draft);
     case 'decide':
     case 'recover':
-      return rule(step, entry, draft);
+      return recordDecision(step, entry, draft);
     case 'look':
       return { is: 'found', entry: entry ?? null };
     case 'finish':

@@ -8,90 +8,103 @@
  * - A step for an outdated version of the table's definition has no effect.
  */
 import { indexWrites } from '../../item/indexes.ts';
-import type { Indexing, Replicating } from '../../item/indexes.ts';
-import { readStored } from '../../item/storedText.ts';
+import type { Indexing, GlobalTableInfo } from '../../item/indexes.ts';
+import { decodeStoredItem } from '../../item/storedText.ts';
 import type { Attributes } from '../../item/value.ts';
 import { merge, unmark } from '../../protocol/globalTable.ts';
 import { accept, learn, promise } from '../../protocol/strongTable.ts';
 import type { State } from '../../protocol/strongTable.ts';
 import type { KeyValue } from '../../protocol/replication/commandLog.ts';
-import { fenceOf, inTable } from '../../storage/placement.ts';
-import type { Look } from './draft.ts';
-import { guardedIfAny, singleWrites } from './guards.ts';
-import type { StepPlace } from './itemSteps.ts';
+import { fenceOf, keyInTable } from '../../storage/placement.ts';
+import type { Lookup } from './draft.ts';
+import { readGuardIfPresent, guardWritesForPlainWrite } from './guards.ts';
+import type { StepContext } from './itemSteps.ts';
 import type { Answers, StepOf } from './steps.ts';
 import {
-  acceptorAt,
+  readAcceptorState,
   acceptorWrites,
-  copyAt,
+  readCopy,
   markWrites,
   stampWrite,
   voteFor,
 } from '../global/copies.ts';
-import type { Copy } from '../global/copies.ts';
+import type { ItemCopy } from '../global/copies.ts';
 
 export type ReplicaStep = StepOf<'copy' | 'merge' | 'unmark' | 'vote'>;
 
-interface Decided {
+interface StepResult {
   readonly answer: Answers[ReplicaStep['is']];
   readonly writes?: readonly KeyValue[];
 }
 
-interface At extends StepPlace {
-  readonly look: Look;
+interface ReplicaStepContext extends StepContext {
+  readonly lookup: Lookup;
   readonly fence: number;
   readonly indexing: Indexing;
-  readonly replicas: Replicating;
+  readonly replicas: GlobalTableInfo;
 }
 
 const done = { is: 'done' } as const;
 
-const itemIn = (text: string | null): Attributes | undefined =>
-  text === null ? undefined : readStored(text);
+const parseItem = (text: string | null): Attributes | undefined =>
+  text === null ? undefined : decodeStoredItem(text);
 
-function copy({ key, to }: StepOf<'copy'>, { replicas, look }: At): Decided {
-  const isMarked = look(inTable(key, to)) !== null;
-  return { answer: { is: 'copy', copy: copyAt(key, replicas, look), isMarked } };
+function copy({ key, to }: StepOf<'copy'>, { replicas, lookup }: ReplicaStepContext): StepResult {
+  const isMarked = lookup(keyInTable(key, to)) !== null;
+  return { answer: { is: 'copy', copy: readCopy(key, replicas, lookup), isMarked } };
 }
 
 /** Clears any accepted proposal for this version or an earlier one, since it is now decided. */
-function learnWrites(key: string, chosen: Copy, { replicas, look }: At): readonly KeyValue[] {
-  const before = acceptorAt(key, replicas, look);
+function learnWrites(
+  key: string,
+  chosen: ItemCopy,
+  { replicas, lookup }: ReplicaStepContext,
+): readonly KeyValue[] {
+  const before = readAcceptorState(key, replicas, lookup);
   return acceptorWrites(key, replicas, before, learn(before, voteFor(chosen)) ?? before);
 }
 
-function mergeIn({ key, copy: sent, marks }: StepOf<'merge'>, at: At): Decided {
-  const { replicas, look, indexing } = at;
-  const own = copyAt(key, replicas, look);
-  if (merge(own, sent) === own) return { answer: done };
-  const guarded = guardedIfAny(key, look);
-  const guards = guarded === undefined ? [] : singleWrites(key, guarded, sent.value);
+function executeMerge(
+  { key, copy: sent, marks }: StepOf<'merge'>,
+  context: ReplicaStepContext,
+): StepResult {
+  const { replicas, lookup, indexing } = context;
+  const local = readCopy(key, replicas, lookup);
+  if (merge(local, sent) === local) return { answer: done };
+  const guarded = readGuardIfPresent(key, lookup);
+  const guards = guarded === undefined ? [] : guardWritesForPlainWrite(key, guarded, sent.value);
   if (guards === undefined) return { answer: { is: 'locked', by: guarded!.holder! } };
   const writes = [
     { key, value: sent.value },
     stampWrite(key, replicas, sent),
     ...markWrites(key, marks, sent.value),
-    ...indexWrites(indexing, itemIn(own.value), itemIn(sent.value), at),
-    ...(replicas.isStrong === true ? learnWrites(key, sent, at) : []),
+    ...indexWrites(indexing, parseItem(local.value), parseItem(sent.value), context),
+    ...(replicas.isStrong === true ? learnWrites(key, sent, context) : []),
     ...guards,
   ];
   return { answer: done, writes };
 }
 
-function unmarkIn({ key, to, sent }: StepOf<'unmark'>, { replicas, look }: At): Decided {
-  const isCarried = unmark(copyAt(key, replicas, look), sent);
-  return { answer: done, writes: isCarried ? [{ key: inTable(key, to), value: null }] : [] };
+function executeUnmark(
+  { key, to, sent }: StepOf<'unmark'>,
+  { replicas, lookup }: ReplicaStepContext,
+): StepResult {
+  const isDelivered = unmark(readCopy(key, replicas, lookup), sent);
+  return { answer: done, writes: isDelivered ? [{ key: keyInTable(key, to), value: null }] : [] };
 }
 
-function voted(before: State<Copy>, { ballot, proposal }: StepOf<'vote'>): State<Copy> | undefined {
+function nextAcceptorState(
+  before: State<ItemCopy>,
+  { ballot, proposal }: StepOf<'vote'>,
+): State<ItemCopy> | undefined {
   if (ballot === undefined) return before;
   if (proposal === undefined) return promise(before, ballot);
   return accept(before, voteFor(proposal, ballot));
 }
 
-function vote(step: StepOf<'vote'>, { replicas, look }: At): Decided {
-  const before = acceptorAt(step.key, replicas, look);
-  const after = voted(before, step);
+function vote(step: StepOf<'vote'>, { replicas, lookup }: ReplicaStepContext): StepResult {
+  const before = readAcceptorState(step.key, replicas, lookup);
+  const after = nextAcceptorState(before, step);
   if (after === undefined) return { answer: { is: 'refused', promised: before.promised } };
   return {
     answer: step.proposal === undefined ? { is: 'vote', vote: after.vote } : done,
@@ -99,28 +112,28 @@ function vote(step: StepOf<'vote'>, { replicas, look }: At): Decided {
   };
 }
 
-function decided(step: ReplicaStep, at: At): Decided {
+function dispatch(step: ReplicaStep, context: ReplicaStepContext): StepResult {
   switch (step.is) {
     case 'copy':
-      return copy(step, at);
+      return copy(step, context);
     case 'merge':
-      return mergeIn(step, at);
+      return executeMerge(step, context);
     case 'unmark':
-      return unmarkIn(step, at);
+      return executeUnmark(step, context);
     case 'vote':
-      return vote(step, at);
+      return vote(step, context);
   }
 }
 
-export function takeReplicaStep(step: ReplicaStep, place: StepPlace): Decided['answer'] {
-  const { draft } = place;
-  const look: Look = (key) => draft.get(key);
+export function executeReplicaStep(step: ReplicaStep, context: StepContext): StepResult['answer'] {
+  const { draft } = context;
+  const lookup: Lookup = (key) => draft.get(key);
   const { version, indexing } = step.shape;
-  const fence = Number(look(fenceOf(step.key)));
+  const fence = Number(lookup(fenceOf(step.key)));
   if (version < fence) return { is: 'stale' };
   const replicas = indexing?.replicas;
   if (indexing === undefined || replicas === undefined) throw new Error('its table is not global');
-  const { answer, writes = [] } = decided(step, { ...place, look, fence, indexing, replicas });
+  const { answer, writes = [] } = dispatch(step, { ...context, lookup, fence, indexing, replicas });
   for (const { key, value } of writes) draft.set(key, value);
   return answer;
 }

@@ -7,20 +7,20 @@
  * - The caller never sees a `moved` answer, because the step is resent to the key's new owner.
  * - A `begin` that may have been executed is never sent again.
  */
-import { Refused } from '../../item/refused.ts';
+import { ValidationError } from '../../item/validationError.ts';
 import { readRange } from '../../storage/rangeText.ts';
-import type { Clock } from '../../world/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import { DiskFull, OutcomeUnknown, Unavailable } from '../requests/client.ts';
 import { diskFullReason } from '../requests/diskFullText.ts';
 import type { ItemClient } from '../requests/itemClient.ts';
-import { changeBytesMax } from '../requests/texts.ts';
-import { stepsKey, stepsMax, stepsText } from './steps.ts';
+import { changeBytesMax } from '../requests/requestLimits.ts';
+import { stepsKey, stepsMax, encodeSteps } from './steps.ts';
 import type { Answer, Answers, ItemStep, Step } from './steps.ts';
 
 /** The size limit of a batch, in characters. A larger step is sent alone. */
-const lengthMax = 1 << 19;
+const batchLengthMax = 1 << 19;
 /** The limit on attempts for one step, which covers redirects and lost answers. */
-const triesMax = 64;
+const attemptsMax = 64;
 
 /** A round ends after this time, so that a slow group does not delay the others. */
 const roundMsMax = 20;
@@ -28,24 +28,24 @@ const roundMsMax = 20;
 /** How long a background step, for which no client is waiting, may wait to join a batch. */
 const idleMsMax = 100;
 
-interface Waiting {
+interface QueuedStep {
   readonly text: string;
   /** Whether this is a background step, which does not yet trigger a batch by itself. */
   isIdle: boolean;
   /** Receives undefined if the step was executed but its answer was lost. */
-  readonly done: (answer: Answer | undefined) => void;
-  readonly failed: (error: unknown) => void;
+  readonly resolve: (answer: Answer | undefined) => void;
+  readonly reject: (error: unknown) => void;
 }
 
-function takeBatch(queue: Waiting[]): readonly Waiting[] {
+function takeBatch(queue: QueuedStep[]): readonly QueuedStep[] {
   let length = 0;
   const end = queue.findIndex(
-    ({ text }, i) => (length += text.length) > lengthMax || i >= stepsMax,
+    ({ text }, i) => (length += text.length) > batchLengthMax || i >= stepsMax,
   );
   return queue.splice(0, end < 0 ? queue.length : Math.max(1, end));
 }
 
-function failureOf({ is }: Step, why: string): Error {
+function stepError({ is }: Step, why: string): Error {
   const reason = diskFullReason(why);
   return reason === undefined ? new Error(`a ${is} has failed: ${why}`) : new DiskFull(reason);
 }
@@ -55,11 +55,11 @@ type Items = Pick<ItemClient, 'change' | 'route' | 'learn'>;
 export class StepClient {
   readonly #items: Items;
   readonly #clock: Clock;
-  readonly #queues = new Map<number, Waiting[]>();
+  readonly #queues = new Map<number, QueuedStep[]>();
   /** The groups that have a batch in flight. */
-  readonly #asked = new Set<number>();
+  readonly #inFlight = new Set<number>();
   #isInRound = false;
-  #hasIdle = false;
+  #isIdleTimerSet = false;
 
   constructor(items: Items, clock: Clock) {
     this.#items = items;
@@ -76,23 +76,23 @@ export class StepClient {
     { isIdle = false } = {},
   ): Promise<Answers[S['is']]> {
     let text = JSON.stringify(step);
-    if (text.length > lengthMax && Buffer.byteLength(stepsText([text])) > changeBytesMax)
-      throw new Refused('Transaction request cannot be larger than 4 MB');
-    for (let tries = 0; tries < triesMax; tries += 1) {
-      const answer = await this.#queue(groupOf(), text, isIdle);
+    if (text.length > batchLengthMax && Buffer.byteLength(encodeSteps([text])) > changeBytesMax)
+      throw new ValidationError('Transaction request cannot be larger than 4 MB');
+    for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+      const answer = await this.#enqueue(groupOf(), text, isIdle);
       if (answer === undefined) {
         if (step.is === 'begin') text = JSON.stringify({ is: 'look', token: step.token });
       } else if (answer.is === 'moved') this.#items.learn(readRange(answer.range));
-      else if (answer.is === 'broken') throw failureOf(step, answer.why);
+      else if (answer.is === 'broken') throw stepError(step, answer.why);
       else return answer as Answers[S['is']];
     }
-    throw new OutcomeUnknown(`no group has answered a ${step.is} in ${triesMax} tries`);
+    throw new OutcomeUnknown(`no group has answered a ${step.is} in ${attemptsMax} tries`);
   }
 
-  #queue(group: number, text: string, isIdle: boolean): Promise<Answer | undefined> {
-    return new Promise((done, failed) => {
+  #enqueue(group: number, text: string, isIdle: boolean): Promise<Answer | undefined> {
+    return new Promise((resolve, reject) => {
       const queue = this.#queues.get(group) ?? [];
-      queue.push({ text, isIdle, done, failed });
+      queue.push({ text, isIdle, resolve, reject });
       this.#queues.set(group, queue);
       if (isIdle) this.#sendIdleLater();
       else this.#sendSoon();
@@ -100,18 +100,18 @@ export class StepClient {
   }
 
   #sendIdleLater(): void {
-    if (this.#hasIdle) return;
-    this.#hasIdle = true;
+    if (this.#isIdleTimerSet) return;
+    this.#isIdleTimerSet = true;
     this.#clock.after(idleMsMax, () => {
-      this.#hasIdle = false;
-      for (const queue of this.#queues.values()) for (const each of queue) each.isIdle = false;
+      this.#isIdleTimerSet = false;
+      for (const queue of this.#queues.values()) for (const queued of queue) queued.isIdle = false;
       this.#sendSoon();
     });
   }
 
-  get #due(): readonly (readonly [group: number, queue: Waiting[]])[] {
+  get #readyQueues(): readonly (readonly [group: number, queue: QueuedStep[]])[] {
     return [...this.#queues].filter(
-      ([group, queue]) => !this.#asked.has(group) && queue.some(({ isIdle }) => !isIdle),
+      ([group, queue]) => !this.#inFlight.has(group) && queue.some(({ isIdle }) => !isIdle),
     );
   }
 
@@ -120,12 +120,12 @@ export class StepClient {
    * answers join it.
    */
   #sendSoon(): void {
-    if (this.#isInRound || this.#due.length === 0) return;
+    if (this.#isInRound || this.#readyQueues.length === 0) return;
     this.#isInRound = true;
-    this.#clock.soon(() => this.#round());
+    this.#clock.soon(() => this.#runRound());
   }
 
-  #round(): void {
+  #runRound(): void {
     let isOver = false;
     const end = (): void => {
       if (isOver) return;
@@ -135,36 +135,40 @@ export class StepClient {
       this.#sendSoon();
     };
     const timer = this.#clock.after(roundMsMax, end);
-    Promise.all(this.#due.map(([group, queue]) => this.#sendFrom(group, queue))).then(end, end);
+    Promise.all(this.#readyQueues.map(([group, queue]) => this.#sendNextBatch(group, queue))).then(
+      end,
+      end,
+    );
   }
 
-  async #sendFrom(group: number, queue: Waiting[]): Promise<void> {
+  async #sendNextBatch(group: number, queue: QueuedStep[]): Promise<void> {
     const batch = takeBatch(queue);
-    this.#asked.add(group);
+    this.#inFlight.add(group);
     try {
-      const left = await this.#send(group, batch);
+      const deferred = await this.#send(group, batch);
       // A background step's timer may have expired while the step was in flight.
-      queue.unshift(...left.map((each) => ({ ...each, isIdle: false })));
+      queue.unshift(...deferred.map((queued) => ({ ...queued, isIdle: false })));
     } catch (error) {
       // The queued steps have been waiting for the same group, so they fail too instead of waiting
       // again.
-      for (const { failed } of [...batch, ...queue.splice(0)]) failed(error);
+      for (const { reject } of [...batch, ...queue.splice(0)]) reject(error);
     }
-    this.#asked.delete(group);
+    this.#inFlight.delete(group);
     if (queue.length === 0) this.#queues.delete(group);
     this.#sendSoon();
   }
 
   /** Sends a batch and returns the steps that did not fit into the log entry. */
-  async #send(group: number, batch: readonly Waiting[]): Promise<readonly Waiting[]> {
-    const change = stepsText(batch.map(({ text }) => text));
+  async #send(group: number, batch: readonly QueuedStep[]): Promise<readonly QueuedStep[]> {
+    const change = encodeSteps(batch.map(({ text }) => text));
     const { seen } = await this.#items.change(stepsKey, change, group);
     if (seen === null)
       throw new Unavailable(
         `the leader of group ${group} does not support transactions: upgrade it to this version`,
       );
     const answers = JSON.parse(seen ?? '[]') as readonly Answer[];
-    for (const [i, { done }] of batch.entries()) if (answers[i]?.is !== 'again') done(answers[i]);
+    for (const [i, { resolve }] of batch.entries())
+      if (answers[i]?.is !== 'again') resolve(answers[i]);
     return batch.filter((_, i) => answers[i]?.is === 'again');
   }
 }

@@ -6,33 +6,33 @@
  */
 import type { Indexing } from '../../item/indexes.ts';
 import type { Decision, Entry, Stamp } from '../../protocol/transaction.ts';
-import { fenceOf, inTable } from '../../storage/placement.ts';
-import type { Toll } from '../admission/toll.ts';
-import type { Copy, Voted } from '../global/copies.ts';
+import { fenceOf, keyInTable } from '../../storage/placement.ts';
+import type { CapacityCharge } from '../admission/capacityCharge.ts';
+import type { ItemCopy, VoteReply } from '../global/copies.ts';
 import type { Holder } from './guards.ts';
 
 export const stepsMax = 256;
 
 /** One item of a transaction, identified by its table's name and its key. */
-export interface Part {
+export interface TransactionPart {
   readonly table: string;
   readonly key: string;
 }
 
 /** The part of a table's definition that a write to one item depends on. */
-export interface Shape {
+export interface TableShape {
   readonly version: number;
   readonly indexing?: Indexing | undefined;
 }
 
-interface InTable {
+interface ItemTarget {
   readonly key: string;
-  readonly shape: Shape;
+  readonly shape: TableShape;
 }
 
-interface Prepare extends Holder, InTable {
+interface Prepare extends Holder, ItemTarget {
   /** The capacity charge for this step. */
-  readonly toll?: Toll | undefined;
+  readonly toll?: CapacityCharge | undefined;
   /** The change, encoded by src/item/change.ts. */
   readonly change: string;
   /** Whether the step only checks a condition and writes nothing. */
@@ -42,12 +42,12 @@ interface Prepare extends Holder, InTable {
 }
 
 /** The arguments of each kind of step. */
-export interface Asks {
+export interface StepArguments {
   readonly prepare: Prepare;
-  readonly release: InTable & { readonly stamp: Stamp; readonly decision: Decision };
-  readonly read: { readonly key: string; readonly toll?: Toll | undefined };
+  readonly release: ItemTarget & { readonly stamp: Stamp; readonly decision: Decision };
+  readonly read: { readonly key: string; readonly toll?: CapacityCharge | undefined };
   readonly confirm: { readonly key: string; readonly position: number };
-  readonly begin: Holder & Pick<Listed, 'digest' | 'parts'>;
+  readonly begin: Holder & Pick<LedgerEntry, 'digest' | 'parts'>;
   /** `isAgreed` says that every item voted yes. */
   readonly decide: Holder & { readonly isAgreed: boolean };
   readonly recover: Holder;
@@ -57,30 +57,35 @@ export interface Asks {
   readonly advance: { readonly fromMs: number; readonly byMs: number };
   // The next four steps replicate global tables; see src/services/transactions/replicaSteps.ts.
   // `to` and `marks` name the table's replicas in other regions.
-  readonly copy: InTable & { readonly to: string };
-  readonly merge: InTable & { readonly copy: Copy; readonly marks: readonly string[] };
-  readonly unmark: InTable & { readonly to: string; readonly sent: Pick<Copy, 'time' | 'region'> };
-  readonly vote: InTable & {
+  readonly copy: ItemTarget & { readonly to: string };
+  readonly merge: ItemTarget & { readonly copy: ItemCopy; readonly marks: readonly string[] };
+  readonly unmark: ItemTarget & {
+    readonly to: string;
+    readonly sent: Pick<ItemCopy, 'time' | 'region'>;
+  };
+  readonly vote: ItemTarget & {
     readonly ballot?: number | undefined;
-    readonly proposal?: Copy | undefined;
+    readonly proposal?: ItemCopy | undefined;
   };
   /** A no-op that any group accepts. It occupies a slot, which the archive will later contain. */
   readonly mark: object;
 }
 
-export type Step = { [K in keyof Asks]: { readonly is: K } & Asks[K] }[keyof Asks];
+export type Step = {
+  [K in keyof StepArguments]: { readonly is: K } & StepArguments[K];
+}[keyof StepArguments];
 export type StepOf<K extends Step['is']> = Extract<Step, { is: K }>;
 export type ItemStep = Extract<Step, { key: string }>;
 export type LedgerStep = Exclude<Step, ItemStep | StepOf<'mark'>>;
 
-export interface Listed extends Entry, Holder {
+export interface LedgerEntry extends Entry, Holder {
   /**
    * The digest of the request. Undefined if the client sent no idempotency token, in which case the
    * entry is deleted when the transaction finishes.
    */
   readonly digest?: string | undefined;
   /** Empty once the transaction is done. */
-  readonly parts: readonly Part[];
+  readonly parts: readonly TransactionPart[];
 }
 
 export interface Locked {
@@ -93,7 +98,7 @@ interface Stale {
   readonly is: 'stale';
 }
 
-interface Unpaid {
+interface Throttled {
   readonly is: 'throttled';
 }
 
@@ -111,9 +116,9 @@ export type Vote =
   | { readonly is: 'invalid'; readonly why: string }
   | { readonly is: 'late'; readonly stamp: Stamp }
   | Locked
-  | Unpaid;
+  | Throttled;
 
-export interface Seen {
+export interface ReadResult {
   readonly is: 'seen';
   readonly value: string | null;
   /** The position in the group's log at which the item was read. */
@@ -122,31 +127,32 @@ export interface Seen {
 
 interface Found {
   readonly is: 'found';
-  readonly entry: Listed | null;
+  readonly entry: LedgerEntry | null;
 }
 
 /** `over` means that the transaction has finished and its decision is no longer recorded. */
-interface Ruling {
+interface DecisionAnswer {
   readonly is: Decision | 'over';
 }
 
 export interface Answers {
   readonly prepare: Vote | Stale;
   readonly release: Done | Stale;
-  readonly read: Seen | Locked | Unpaid;
+  readonly read: ReadResult | Locked | Throttled;
   readonly confirm: Done | Locked | { readonly is: 'written' };
   /** `latest` is the latest timestamp that the ledger group has seen. */
   readonly begin: { readonly is: 'begun'; readonly latest: Stamp } | Found;
-  readonly decide: Ruling;
-  readonly recover: Ruling;
+  readonly decide: DecisionAnswer;
+  readonly recover: DecisionAnswer;
   readonly finish: Done;
   readonly look: Found;
   readonly forget: Done;
   readonly mark: { readonly is: 'marked'; readonly slot: number };
-  readonly copy: { readonly is: 'copy'; readonly copy: Copy; readonly isMarked: boolean } | Stale;
+  readonly copy:
+    { readonly is: 'copy'; readonly copy: ItemCopy; readonly isMarked: boolean } | Stale;
   readonly merge: Done | Locked | Stale;
   readonly unmark: Done | Stale;
-  readonly vote: Voted | Stale;
+  readonly vote: VoteReply | Stale;
   readonly advance: { readonly is: 'time'; readonly nowMs: number };
 }
 
@@ -162,9 +168,9 @@ export type Answer =
  * Steps are sent as a change to this key, which every group owns and which never has a value. A
  * node that predates transactions treats the change as a delete, which is harmless.
  */
-export const stepsKey = fenceOf(inTable('', 'steps'));
+export const stepsKey = fenceOf(keyInTable('', 'steps'));
 
 /** Encodes a batch of steps, each of which is already JSON. */
-export const stepsText = (steps: readonly string[]): string => `{"steps":[${steps.join()}]}`;
+export const encodeSteps = (steps: readonly string[]): string => `{"steps":[${steps.join()}]}`;
 
-export const areSteps = (text: string): boolean => text.startsWith('{"steps"');
+export const isStepBatch = (text: string): boolean => text.startsWith('{"steps"');

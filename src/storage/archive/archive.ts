@@ -13,29 +13,29 @@
 import { init, list as listing } from '../../protocol/wal.ts';
 import { decodeOwner, encodeOwner, ownerName } from './archiveOwner.ts';
 import type { ArchiveOwner } from './archiveOwner.ts';
-import { ArchiveDamaged, ArchiveList, hexOf } from './archiveList.ts';
+import { ArchiveDamaged, SegmentCatalog, sha256Hex } from './segmentCatalog.ts';
 import { ArchiveSnapshots } from './archiveSnapshots.ts';
 import {
   lostKind,
   lostName,
   lostPrefix,
   manifestName,
-  archivedName,
+  archiveSegmentName,
   groupName,
   groupsPrefix,
-  rangeOfName,
+  parseSegmentName,
   segmentsPrefix,
 } from './archiveManifest.ts';
 import { sealJson } from '../sealedJson.ts';
 import type { ListedRange, Mark } from './archiveManifest.ts';
-import { decodeSegment, encodeSegment, encoding } from './archiveSegment.ts';
+import { decodeSegment, encodeSegment, encodeSegmentInChunks } from './archiveSegment.ts';
 import type { ArchivedEntry } from './archiveSegment.ts';
-import { comparing, inTurns } from '../inPieces.ts';
-import type { Turn } from '../inPieces.ts';
+import { compareInChunks, runYielding } from '../chunkedTask.ts';
+import type { YieldControl } from '../chunkedTask.ts';
 import { removeLeftovers } from './leftovers.ts';
-import { holeAmong, segmentsAfter, segmentsOf } from './namedSegments.ts';
+import { findHole, findUnlistedSegments, findSegmentsOfPage } from './namedSegments.ts';
 import type { ObjectStore } from './objectStore.ts';
-import { contiguous, firstOf, lastOf, withMarks } from './listedRanges.ts';
+import { contiguousPrefix, firstSlotOf, lastSlotOf, withMarks } from './listedRanges.ts';
 
 export { ArchiveDamaged };
 
@@ -47,9 +47,9 @@ export interface Finding {
 }
 
 /** The default, for callers that have no other work to yield to. */
-const noTurn: Turn = () => Promise.resolve();
+const neverYield: YieldControl = () => Promise.resolve();
 
-const removedAtOnce = 1_000;
+const deleteBatchSize = 1_000;
 
 export interface ArchivedPart {
   readonly entries: readonly ArchivedEntry[];
@@ -57,7 +57,7 @@ export interface ArchivedPart {
   readonly marks: readonly Mark[];
 }
 
-export interface KeepFrom {
+export interface RetentionCutoff {
   /**
    * Segments chosen before this time are removed from the manifest, provided that a snapshot covers
    * them.
@@ -67,9 +67,9 @@ export interface KeepFrom {
   readonly agreedFromMs?: () => Promise<number>;
 }
 
-interface Adding extends KeepFrom {
+interface AddOptions extends RetentionCutoff {
   /** Yields to other work between chunks of encoding and verification. */
-  readonly turn?: Turn;
+  readonly yieldControl?: YieldControl;
   /** The times at which the entries, and possibly earlier ones, were known to be chosen. */
   readonly marks?: readonly Mark[];
 }
@@ -96,7 +96,7 @@ export class Archive {
    * Writes the owner record. The caller must have found the archive without an owner, or with this
    * one.
    */
-  async own(owner: ArchiveOwner): Promise<void> {
+  async setOwner(owner: ArchiveOwner): Promise<void> {
     await this.#store.put(ownerName, encodeOwner(owner));
   }
 
@@ -121,9 +121,9 @@ export class Archive {
    * Yields the entries of each of a group's segments, newest segment first. Skips damaged segments.
    */
   async *newestFirst(group: number): AsyncGenerator<readonly ArchivedEntry[]> {
-    const listed = await this.#listed(group);
-    for await (const { first, last, digest } of this.#list(group).newestFirst(listed)) {
-      const name = archivedName(group, first, last);
+    const listed = await this.#listRanges(group);
+    for await (const { first, last, digest } of this.#catalog(group).newestFirst(listed)) {
+      const name = archiveSegmentName(group, first, last);
       const bytes = await this.#store.get(name);
       const segment = bytes && decodeSegment(bytes, name, digest);
       if (segment?.group === group) yield segment.entries;
@@ -134,24 +134,27 @@ export class Archive {
    * Returns the last slot up to which the group's log is archived without a hole, or 0 if there is
    * none.
    */
-  async through(group: number): Promise<number> {
-    return lastOf(await this.#listed(group));
+  async lastSegmentSlot(group: number): Promise<number> {
+    return lastSlotOf(await this.#listRanges(group));
   }
 
-  /** Like `through`, but returns the slot of the initial snapshot if there are no segments yet. */
-  async lastHeld(group: number): Promise<number> {
-    return (await this.through(group)) || this.#lastBirth(group);
+  /** Like `lastSegmentSlot`, but returns the slot of the initial snapshot if there are no segments yet. */
+  async lastArchivedSlot(group: number): Promise<number> {
+    return (await this.lastSegmentSlot(group)) || this.#lastBirthSlot(group);
   }
 
   /**
-   * Like `lastHeld`, but reads only the manifest, which is much cheaper and may be one segment
+   * Like `lastArchivedSlot`, but reads only the manifest, which is much cheaper and may be one segment
    * behind.
    */
-  async lastListed(group: number): Promise<number> {
-    return lastOf(contiguous((await this.#list(group).read()) ?? [])) || this.#lastBirth(group);
+  async lastManifestSlot(group: number): Promise<number> {
+    return (
+      lastSlotOf(contiguousPrefix((await this.#catalog(group).read()) ?? [])) ||
+      this.#lastBirthSlot(group)
+    );
   }
 
-  async #lastBirth(group: number): Promise<number> {
+  async #lastBirthSlot(group: number): Promise<number> {
     return (await this.snapshots(group).births()).at(-1)?.slot ?? 0;
   }
 
@@ -163,34 +166,36 @@ export class Archive {
     if (slot === 0) return true;
     const base = (await this.snapshots(group).slots()).findLast((each) => each <= slot) ?? 0;
     if (base === slot) return true;
-    const listed = await this.#listed(group);
-    return listed.length > 0 && firstOf(listed) <= base + 1;
+    const listed = await this.#listRanges(group);
+    return listed.length > 0 && firstSlotOf(listed) <= base + 1;
   }
 
   /**
    * Returns the slot of the snapshot from which the log is unbroken up to `last`, or 0 if the log
    * is complete from the start.
    */
-  async logBegins(group: number, last: number): Promise<number> {
+  async logBaseSlot(group: number, last: number): Promise<number> {
     const snapshots = this.snapshots(group);
-    const born = (await snapshots.births()).findLast(({ slot }) => slot <= last)?.slot ?? 0;
-    const listed = await this.#listed(group);
-    const isWhole = listed.length > 0 && firstOf(listed) === 1;
-    return isWhole ? born : Math.max(born, await snapshots.oldestFor(firstOf(listed)));
+    const birthSlot = (await snapshots.births()).findLast(({ slot }) => slot <= last)?.slot ?? 0;
+    const listed = await this.#listRanges(group);
+    const startsAtFirstSlot = listed.length > 0 && firstSlotOf(listed) === 1;
+    return startsAtFirstSlot
+      ? birthSlot
+      : Math.max(birthSlot, await snapshots.oldestFor(firstSlotOf(listed)));
   }
 
   /**
    * Returns whether all of a group's segments were archived by a version that recorded no
    * timestamps.
    */
-  async isUntimed(group: number): Promise<boolean> {
-    const listed = (await this.#list(group).read()) ?? [];
+  async lacksTimestamps(group: number): Promise<boolean> {
+    const listed = (await this.#catalog(group).read()) ?? [];
     return listed.length > 0 && listed.every(({ marks }) => marks === undefined);
   }
 
   /** Returns the first slot that the archive lists for the group, or 1 if it lists none. */
-  async firstOf(group: number): Promise<number> {
-    return firstOf(await this.#listed(group));
+  async firstListedSlot(group: number): Promise<number> {
+    return firstSlotOf(await this.#listRanges(group));
   }
 
   /**
@@ -200,38 +205,44 @@ export class Archive {
   async add(
     group: number,
     entries: readonly ArchivedEntry[],
-    { turn = noTurn, marks = [], ...keepFrom }: Adding = {},
+    { yieldControl = neverYield, marks = [], ...cutoff }: AddOptions = {},
   ): Promise<number> {
-    const { bytes, digest } = await inTurns(encoding(group, entries), turn);
+    const { bytes, digest } = await runYielding(
+      encodeSegmentInChunks(group, entries),
+      yieldControl,
+    );
     const first = entries[0]?.slot ?? 0;
     const last = first + entries.length - 1;
     const owner = await this.#store.get(ownerName);
     // Do this before reading the manifest that will be rewritten: verifying a snapshot is slow, and
     // another replica may become leader meanwhile.
-    const keptSlot = await this.#keptSlot(group, keepFrom);
-    const list = this.#list(group);
-    let segments = contiguous((await list.read()) ?? []);
-    const listed = lastOf(segments);
-    if (first !== listed + 1) segments = await this.#dated(group, listed, marks);
-    const begins = segments.length === 0 && first > 1 && (await this.snapshots(group).reach(first));
-    if (first !== lastOf(segments) + 1 && !begins) return lastOf(segments);
+    const firstRetainedSlot = await this.#firstRetainedSlot(group, cutoff);
+    const list = this.#catalog(group);
+    let segments = contiguousPrefix((await list.read()) ?? []);
+    const lastListedSlot = lastSlotOf(segments);
+    if (first !== lastListedSlot + 1)
+      segments = await this.#segmentsWithMarks(group, lastListedSlot, marks);
+    const startsAtSnapshot =
+      segments.length === 0 && first > 1 && (await this.snapshots(group).coverSlotsBefore(first));
+    if (first !== lastSlotOf(segments) + 1 && !startsAtSnapshot) return lastSlotOf(segments);
     // List the first segment now, because two segments without a manifest would look like a lost
     // manifest.
-    if (listed === 0 && segments.length > 0) await list.write(segments);
-    const name = archivedName(group, first, last);
+    if (lastListedSlot === 0 && segments.length > 0) await list.write(segments);
+    const name = archiveSegmentName(group, first, last);
     await this.#store.put(name, bytes);
     const read = await this.#store.get(name);
-    const intact = read !== undefined && (await inTurns(comparing(read, bytes), turn));
+    const intact =
+      read !== undefined && (await runYielding(compareInChunks(read, bytes), yieldControl));
     const state = { ...init(), manifest: first - 1 };
     if (listing(state, { range: { from: first, to: last }, intact }) === undefined) {
       throw new ArchiveDamaged(`${name} failed read-back verification`);
     }
-    const kept = segments.filter((each) => each.last >= keptSlot);
-    await list.write([...kept, withMarks({ first, last, digest }, marks)]);
+    const retained = segments.filter((each) => each.last >= firstRetainedSlot);
+    await list.write([...retained, withMarks({ first, last, digest }, marks)]);
     const [manifest, ownerNow] = await Promise.all([list.read(), this.#store.get(ownerName)]);
     if (owner !== undefined && ownerNow?.equals(owner) !== true)
       await this.#undoIfEmptied(group, { first, last });
-    return lastOf(contiguous(manifest ?? []));
+    return lastSlotOf(contiguousPrefix(manifest ?? []));
   }
 
   /**
@@ -246,20 +257,24 @@ export class Archive {
     if ((await this.#store.list(segmentsPrefix(group), needed)).length === needed) return;
     if ((await this.snapshots(group).slots()).length > 0) return;
     await this.#store.delete(manifestName(group));
-    await this.#store.delete(archivedName(group, first, last));
+    await this.#store.delete(archiveSegmentName(group, first, last));
     throw new ArchiveDamaged(`the archive was emptied while group ${group} was being archived`);
   }
 
   /** Returns all segments, adding timestamps from `marks` to the unlisted ones. */
-  async #dated(group: number, listed: number, marks: readonly Mark[]): Promise<ListedRange[]> {
-    const all = await this.#listed(group);
+  async #segmentsWithMarks(
+    group: number,
+    lastListedSlot: number,
+    marks: readonly Mark[],
+  ): Promise<ListedRange[]> {
+    const all = await this.#listRanges(group);
     // A leader that wrote one segment and stopped before listing it left no timestamps, so that
     // segment counts as archived now. For segments from a lost or overwritten manifest, the times
     // are known only as far back as `marks` reaches.
-    const isOneLeft = listed > 0 && all.at(-2)?.last === listed;
-    const known = isOneLeft ? 0 : (marks[0]?.slot ?? Infinity);
+    const isOneUnlisted = lastListedSlot > 0 && all.at(-2)?.last === lastListedSlot;
+    const firstTimedSlot = isOneUnlisted ? 0 : (marks[0]?.slot ?? Infinity);
     return all.map((range) =>
-      range.marks === undefined && range.last > listed && range.last >= known
+      range.marks === undefined && range.last > lastListedSlot && range.last >= firstTimedSlot
         ? withMarks(range, marks)
         : range,
     );
@@ -278,11 +293,14 @@ export class Archive {
    * last intact snapshot before the cutoff. The entry in that slot is retained too, because a
    * replica that continues from the snapshot recognizes the archive by its last chosen entry.
    */
-  async #keptSlot(group: number, { keepFromMs, agreedFromMs }: KeepFrom): Promise<number> {
+  async #firstRetainedSlot(
+    group: number,
+    { keepFromMs, agreedFromMs }: RetentionCutoff,
+  ): Promise<number> {
     let slots = keepFromMs === undefined ? [] : await this.#snapshotsBefore(group, keepFromMs);
     if (slots.length > 0 && agreedFromMs !== undefined)
       slots = await this.#snapshotsBefore(group, await agreedFromMs());
-    for (const slot of slots) if (await this.snapshots(group).isWhole(slot)) return slot;
+    for (const slot of slots) if (await this.snapshots(group).isIntact(slot)) return slot;
     return 0;
   }
 
@@ -291,11 +309,11 @@ export class Archive {
    * newest first.
    */
   async #snapshotsBefore(group: number, atMs: number): Promise<readonly number[]> {
-    const segments = contiguous((await this.#list(group).read()) ?? []);
-    const then = (await this.#list(group).slotAt(segments, atMs))?.slot ?? 0;
-    const slots = then === 0 ? [] : await this.snapshots(group).slots();
+    const segments = contiguousPrefix((await this.#catalog(group).read()) ?? []);
+    const cutoffSlot = (await this.#catalog(group).slotAt(segments, atMs))?.slot ?? 0;
+    const slots = cutoffSlot === 0 ? [] : await this.snapshots(group).slots();
     return slots
-      .filter((slot) => slot <= then && segments.some(({ last }) => last < slot))
+      .filter((slot) => slot <= cutoffSlot && segments.some(({ last }) => last < slot))
       .reverse();
   }
 
@@ -305,25 +323,25 @@ export class Archive {
    * then in progress has finished.
    */
   async removeBefore(group: number, first: number): Promise<number> {
-    const now = firstOf((await this.#list(group).read()) ?? []);
-    if (first === 1 || now < first) return now;
+    const currentFirst = firstSlotOf((await this.#catalog(group).read()) ?? []);
+    if (first === 1 || currentFirst < first) return currentFirst;
     const snapshots = this.snapshots(group);
     const isOld = (name: string): boolean => Number(/-(\d{16})\.\w+$/.exec(name)?.[1]) < first;
     // Names are sorted, so the oldest segments come first.
-    for (let left = true; left;) {
-      const names = await this.#store.list(segmentsPrefix(group), removedAtOnce);
+    for (let hasMore = true; hasMore;) {
+      const names = await this.#store.list(segmentsPrefix(group), deleteBatchSize);
       const old = names.filter(isOld);
       for (const name of old) await this.#store.delete(name);
-      left = old.length >= removedAtOnce;
+      hasMore = old.length >= deleteBatchSize;
     }
     for (const slot of await snapshots.slots()) {
       if (slot < first - 1) await snapshots.remove(slot);
     }
-    return now;
+    return currentFirst;
   }
 
-  #list(group: number): ArchiveList {
-    return new ArchiveList(this.#store, group);
+  #catalog(group: number): SegmentCatalog {
+    return new SegmentCatalog(this.#store, group);
   }
 
   /**
@@ -331,14 +349,14 @@ export class Archive {
    * that time were never recorded, were lost or have expired.
    */
   async slotAt(group: number, atMs: number): Promise<number | undefined> {
-    const list = this.#list(group);
-    const manifest = contiguous((await list.read()) ?? []);
-    const unlisted = await segmentsAfter(this.#store, group, manifest);
+    const list = this.#catalog(group);
+    const manifest = contiguousPrefix((await list.read()) ?? []);
+    const unlisted = await findUnlistedSegments(this.#store, group, manifest);
     // A single segment beyond the manifest is still being added, and does not count as archived.
     const isAdding = manifest.length > 0 && unlisted.length === 1;
     const listed = isAdding ? manifest : [...manifest, ...unlisted];
-    if (listed.length === 0) return this.#unwrittenAt(group, atMs);
-    const slot = await this.#markedAt(group, listed, atMs);
+    if (listed.length === 0) return this.#slotWithoutSegmentsAt(group, atMs);
+    const slot = await this.#markedSlotAt(group, listed, atMs);
     if (slot === undefined) return undefined;
     // If the next segment has no timestamps, it may have been chosen by then too, so the answer is
     // unknown.
@@ -350,42 +368,43 @@ export class Archive {
    * Handles a group without listed segments. If a split created it, its archive starts with a
    * snapshot.
    */
-  async #unwrittenAt(group: number, atMs: number): Promise<number | undefined> {
+  async #slotWithoutSegmentsAt(group: number, atMs: number): Promise<number | undefined> {
     // Segments exist, so both the manifest and the start of the log are lost.
     if ((await this.#store.list(segmentsPrefix(group), 1)).length > 0) return undefined;
     const snapshots = this.snapshots(group);
-    const only = (await snapshots.slots()).at(-1) ?? (await snapshots.births()).at(-1)?.slot;
-    return only === undefined ? 0 : snapshots.bornBy(atMs, only);
+    const snapshotSlot =
+      (await snapshots.slots()).at(-1) ?? (await snapshots.births()).at(-1)?.slot;
+    return snapshotSlot === undefined ? 0 : snapshots.initialSlotAt(atMs, snapshotSlot);
   }
 
   /**
    * Returns the slot of the last mark up to `atMs`, or else the slot at which the group started.
    */
-  async #markedAt(
+  async #markedSlotAt(
     group: number,
     listed: readonly ListedRange[],
     atMs: number,
   ): Promise<number | undefined> {
-    const slot = (await this.#list(group).slotAt(listed, atMs))?.slot ?? 0;
-    if (firstOf(listed) === 1) return slot;
-    const oldest = await this.snapshots(group).oldestFor(firstOf(listed));
-    return slot >= oldest ? slot : this.snapshots(group).bornBy(atMs, oldest);
+    const slot = (await this.#catalog(group).slotAt(listed, atMs))?.slot ?? 0;
+    if (firstSlotOf(listed) === 1) return slot;
+    const oldest = await this.snapshots(group).oldestFor(firstSlotOf(listed));
+    return slot >= oldest ? slot : this.snapshots(group).initialSlotAt(atMs, oldest);
   }
 
   /** Returns when the group's last archived entry was chosen, or undefined if that is unknown. */
   async newestMs(group: number): Promise<number | undefined> {
-    return (await this.#listed(group)).flatMap(({ marks = [] }) => marks).at(-1)?.atMs;
+    return (await this.#listRanges(group)).flatMap(({ marks = [] }) => marks).at(-1)?.atMs;
   }
 
   /**
    * Returns the earliest time to which a group can be restored, or undefined if the archive has its
    * whole log or the time is unknown.
    */
-  async keptSinceMs(group: number): Promise<number | undefined> {
-    const listed = await this.#listed(group);
-    if (firstOf(listed) === 1) return undefined;
-    const oldest = await this.snapshots(group).oldestFor(firstOf(listed));
-    for await (const { marks = [] } of this.#list(group).segments(listed, oldest)) {
+  async earliestRestoreMs(group: number): Promise<number | undefined> {
+    const listed = await this.#listRanges(group);
+    if (firstSlotOf(listed) === 1) return undefined;
+    const oldest = await this.snapshots(group).oldestFor(firstSlotOf(listed));
+    for await (const { marks = [] } of this.#catalog(group).segments(listed, oldest)) {
       const mark = marks.find(({ slot }) => slot >= oldest);
       if (mark !== undefined) return mark.atMs;
     }
@@ -396,9 +415,9 @@ export class Archive {
    * Returns the manifest's ranges up to the first hole, followed by any unlisted segments that
    * continue them.
    */
-  async #listed(group: number): Promise<ListedRange[]> {
-    const manifest = contiguous((await this.#list(group).read()) ?? []);
-    return [...manifest, ...(await segmentsAfter(this.#store, group, manifest))];
+  async #listRanges(group: number): Promise<ListedRange[]> {
+    const manifest = contiguousPrefix((await this.#catalog(group).read()) ?? []);
+    return [...manifest, ...(await findUnlistedSegments(this.#store, group, manifest))];
   }
 
   /**
@@ -411,14 +430,14 @@ export class Archive {
   /** Like `entries`, but yields the entries segment by segment, with their timestamps. */
   async *parts(group: number, from: number, to: number): AsyncGenerator<ArchivedPart> {
     let next = from;
-    const listed = await this.#listed(group);
-    for await (const { first, last, digest, marks = [] } of this.#list(group).segments(
+    const listed = await this.#listRanges(group);
+    for await (const { first, last, digest, marks = [] } of this.#catalog(group).segments(
       listed,
       from,
     )) {
       if (next > to || first > next) break;
       if (last < next) continue;
-      const name = archivedName(group, first, last);
+      const name = archiveSegmentName(group, first, last);
       const bytes = await this.#store.get(name);
       const segment = bytes && decodeSegment(bytes, name, digest);
       if (segment?.group !== group || segment.first !== first) {
@@ -440,51 +459,54 @@ export class Archive {
    * found.
    */
   async verify(group: number): Promise<Finding[]> {
-    const list = this.#list(group);
+    const list = this.#catalog(group);
     const manifest = await list.read();
     const names = await this.#store.list(segmentsPrefix(group));
     const findings: Finding[] = [];
     // A leader that stopped before writing the first manifest left only segments that start at the
     // group's first slot.
     const births = await this.snapshots(group).births();
-    const firsts = [1, ...births.map(({ slot }) => slot + 1)];
-    const isBeginning = names.every((name) => firsts.includes(rangeOfName(name)?.first ?? 1));
-    if (manifest === undefined && !isBeginning) {
+    const firstSlots = [1, ...births.map(({ slot }) => slot + 1)];
+    const hasOnlyFirstSegments = names.every((name) =>
+      firstSlots.includes(parseSegmentName(name)?.first ?? 1),
+    );
+    if (manifest === undefined && !hasOnlyFirstSegments) {
       findings.push({ kind: 'manifest', first: 1, last: 1 });
     }
-    const listed = manifest ?? (await this.#listed(group));
+    const listed = manifest ?? (await this.#listRanges(group));
     const snapshots = this.snapshots(group);
     for (const slot of await snapshots.slots()) {
-      if (!(await snapshots.isWhole(slot)))
+      if (!(await snapshots.isIntact(slot)))
         findings.push({ kind: 'snapshot', first: 1, last: slot });
     }
     const lost = new Set(await this.#store.list(lostPrefix(group)));
-    const wrong = (kind: 'missing' | 'damaged', range: ListedRange): void => {
+    const reportUnlessLost = (kind: 'missing' | 'damaged', range: ListedRange): void => {
       const { first, last } = range;
       if (!lost.has(lostName(group, range))) findings.push({ kind, first, last });
     };
-    let next = firstOf(listed);
-    if (next > 1 && !(await snapshots.reach(next))) next = 1;
-    const damaged = ({ first, last }: ListedRange): void => {
+    let next = firstSlotOf(listed);
+    if (next > 1 && !(await snapshots.coverSlotsBefore(next))) next = 1;
+    const onDamagedPage = ({ first, last }: ListedRange): void => {
       findings.push({ kind: 'manifest', first, last });
       next = last + 1;
     };
-    for await (const segment of list.segments(listed, 1, damaged)) {
+    for await (const segment of list.segments(listed, 1, onDamagedPage)) {
       const { first, last, digest } = segment;
       if (first > next) findings.push({ kind: 'hole', first: next, last: first - 1 });
       if (last < next) findings.push({ kind: 'manifest', first, last });
-      const bytes = await this.#store.get(archivedName(group, first, last));
-      if (bytes === undefined) wrong('missing', segment);
-      else if (hexOf(bytes) !== digest) wrong('damaged', segment);
+      const bytes = await this.#store.get(archiveSegmentName(group, first, last));
+      if (bytes === undefined) reportUnlessLost('missing', segment);
+      else if (sha256Hex(bytes) !== digest) reportUnlessLost('damaged', segment);
       next = last + 1;
     }
-    const hole = holeAmong(names, next);
+    const hole = findHole(names, next);
     if (hole !== undefined) findings.push({ kind: 'hole', ...hole });
     // A group that was created by a split and never written to has its initial snapshot, but no
     // segments.
-    const born = listed.length === 0 && !names.some(rangeOfName) ? births.at(-1)?.slot : undefined;
-    if (born !== undefined && !(await snapshots.reach(born + 1))) {
-      findings.push({ kind: 'hole', first: 1, last: born });
+    const birthSlot =
+      listed.length === 0 && !names.some(parseSegmentName) ? births.at(-1)?.slot : undefined;
+    if (birthSlot !== undefined && !(await snapshots.coverSlotsBefore(birthSlot + 1))) {
+      findings.push({ kind: 'hole', first: 1, last: birthSlot });
     }
     return findings;
   }
@@ -493,21 +515,22 @@ export class Archive {
    * Rewrites the manifest from what is left of it and from the segments' names. Returns false if
    * segments are missing.
    */
-  async relist(group: number): Promise<boolean> {
-    const list = this.#list(group);
+  async rebuildManifest(group: number): Promise<boolean> {
+    const list = this.#catalog(group);
     const listed: ListedRange[] = [];
-    for (const each of await this.#listed(group)) {
-      const isWhole = each.level === undefined || (await list.isWhole(each));
-      const ranges = isWhole ? [each] : await segmentsOf(this.#store, group, each);
+    for (const entry of await this.#listRanges(group)) {
+      const isIntact = entry.level === undefined || (await list.isPageIntact(entry));
+      const ranges = isIntact ? [entry] : await findSegmentsOfPage(this.#store, group, entry);
       for (const range of ranges) listed.push(range);
     }
-    if (lastOf(contiguous(listed)) < lastOf(listed) || listed.length === 0) return false;
+    if (lastSlotOf(contiguousPrefix(listed)) < lastSlotOf(listed) || listed.length === 0)
+      return false;
     await list.write(listed);
     return true;
   }
 
   /** Records that a segment is permanently lost, so that `verify` stops reporting it. */
-  async giveUp(group: number, range: Pick<Finding, 'first' | 'last'>): Promise<void> {
+  async markLost(group: number, range: Pick<Finding, 'first' | 'last'>): Promise<void> {
     await this.#store.put(lostName(group, range), sealJson(lostKind, range));
   }
 
@@ -517,32 +540,35 @@ export class Archive {
    * giving older data.
    */
   async skipTo(group: number, snapshot: Mark): Promise<void> {
-    const listed = await this.#listed(group);
-    const [first, last] = [lastOf(listed) + 1, snapshot.slot];
+    const listed = await this.#listRanges(group);
+    const [first, last] = [lastSlotOf(listed) + 1, snapshot.slot];
     if (listed.length === 0 || first > last) return;
     const fromMs = (listed.flatMap(({ marks = [] }) => marks).at(-1)?.atMs ?? 0) + 1;
     const marks = [
       { slot: first, atMs: fromMs },
       { slot: last, atMs: Math.max(fromMs, snapshot.atMs) },
     ];
-    await this.giveUp(group, { first, last });
-    await this.#list(group).write([...listed, { first, last, digest: '', marks }]);
+    await this.markLost(group, { first, last });
+    await this.#catalog(group).write([...listed, { first, last, digest: '', marks }]);
   }
 
   /**
    * Rewrites a damaged or missing segment from a live replica's entries, and returns whether that
    * succeeded.
    */
-  async mend(group: number, entries: readonly ArchivedEntry[]): Promise<boolean> {
+  async repairSegment(group: number, entries: readonly ArchivedEntry[]): Promise<boolean> {
     const bytes = encodeSegment(group, entries);
     const [first = 0, last = 0] = [entries[0]?.slot, entries.at(-1)?.slot];
-    let wanted: ListedRange | undefined;
-    for await (const one of this.#list(group).segments(await this.#listed(group), first)) {
-      if (one.first === first && one.last === last) wanted = one;
-      if (one.first >= first) break;
+    let expected: ListedRange | undefined;
+    for await (const segment of this.#catalog(group).segments(
+      await this.#listRanges(group),
+      first,
+    )) {
+      if (segment.first === first && segment.last === last) expected = segment;
+      if (segment.first >= first) break;
     }
-    if (wanted !== undefined && wanted.digest !== hexOf(bytes)) return false;
-    const name = archivedName(group, first, last);
+    if (expected !== undefined && expected.digest !== sha256Hex(bytes)) return false;
+    const name = archiveSegmentName(group, first, last);
     await this.#store.put(name, bytes);
     return (await this.#store.get(name))?.equals(bytes) === true;
   }

@@ -18,13 +18,13 @@
  * Timestamps live only in the paged manifest, so segments can be rebuilt byte for byte. Segments
  * missing from a manifest are found by name, so competing leaders need no conditional put.
  */
-import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
-import { opened, sealed } from './archiveSegment.ts';
-import { prefixBytes, readCount, writePrefix } from '../fileFormat.ts';
+import { ByteReader, ByteWriter, Malformed } from '../../platform/bytes.ts';
+import { openSealed, sealWithDigest } from './archiveSegment.ts';
+import { prefixBytes, readUint64, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 
 export const archiveManifestKind: FileKind = { magic: 'triadarm', format: 3 };
-const wholeFormat = 2;
+const pagedFormat = 2;
 const fixedBytes = 24;
 const entryBytes = 48;
 
@@ -51,16 +51,16 @@ export interface ListedRange {
   readonly marks?: readonly Mark[];
 }
 
-export const padded = (value: number, digits: number): string =>
+export const zeroPad = (value: number, digits: number): string =>
   String(value).padStart(digits, '0');
 /** The prefix of every object name that belongs to a group. */
 export const groupsPrefix = 'group-';
-export const groupName = (group: number): string => `${groupsPrefix}${padded(group, 10)}`;
+export const groupName = (group: number): string => `${groupsPrefix}${zeroPad(group, 10)}`;
 
 export const manifestName = (group: number): string => `${groupName(group)}.manifest`;
 export const segmentsPrefix = (group: number): string => `${groupName(group)}-`;
-export const archivedName = (group: number, first: number, last: number): string =>
-  `${segmentsPrefix(group)}${padded(first, 16)}-${padded(last, 16)}.segment`;
+export const archiveSegmentName = (group: number, first: number, last: number): string =>
+  `${segmentsPrefix(group)}${zeroPad(first, 16)}-${zeroPad(last, 16)}.segment`;
 
 /** The file kind of the marker that records a permanently lost segment. */
 export const lostKind: FileKind = { magic: 'triadlst', format: 1 };
@@ -68,31 +68,39 @@ export const lostPrefix = (group: number): string => `${groupName(group)}.lost-`
 export const lostName = (
   group: number,
   { first, last }: Pick<ListedRange, 'first' | 'last'>,
-): string => `${lostPrefix(group)}${padded(first, 16)}-${padded(last, 16)}`;
+): string => `${lostPrefix(group)}${zeroPad(first, 16)}-${zeroPad(last, 16)}`;
 
 /** Parses the slot range from a segment's name. */
-export function rangeOfName(name: string): { first: number; last: number } | undefined {
+export function parseSegmentName(name: string): { first: number; last: number } | undefined {
   const [, first, last] = /-(\d{16})-(\d{16})\.segment$/.exec(name) ?? [];
   return first === undefined ? undefined : { first: Number(first), last: Number(last) };
 }
 
 export const pageName = (group: number, { first, last, level = 0 }: ListedRange): string =>
-  `${segmentsPrefix(group)}${padded(first, 16)}-${padded(last, 16)}.page${level}`;
+  `${segmentsPrefix(group)}${zeroPad(first, 16)}-${zeroPad(last, 16)}.page${level}`;
 
-function writeListed(to: ByteWriter, { first, last, digest, level = 0, marks = [] }: ListedRange) {
-  to.count(level).count(first).count(last).text(digest);
-  let before: Mark = { slot: first, atMs: 0 };
-  to.list(marks, (each, mark) => {
-    each.count(mark.slot - before.slot).count(mark.atMs - before.atMs);
-    before = mark;
+function writeRange(
+  writer: ByteWriter,
+  { first, last, digest, level = 0, marks = [] }: ListedRange,
+) {
+  writer.count(level).count(first).count(last).text(digest);
+  let previous: Mark = { slot: first, atMs: 0 };
+  writer.list(marks, (markWriter, mark) => {
+    markWriter.count(mark.slot - previous.slot).count(mark.atMs - previous.atMs);
+    previous = mark;
   });
 }
 
-function readListed(from: ByteReader): ListedRange {
-  const [level, first, last, digest] = [from.count(), from.count(), from.count(), from.text()];
+function readRange(reader: ByteReader): ListedRange {
+  const [level, first, last, digest] = [
+    reader.count(),
+    reader.count(),
+    reader.count(),
+    reader.text(),
+  ];
   let mark: Mark = { slot: first, atMs: 0 };
-  const marks = from.list((each) => {
-    mark = { slot: mark.slot + each.count(), atMs: mark.atMs + each.count() };
+  const marks = reader.list((markReader) => {
+    mark = { slot: mark.slot + markReader.count(), atMs: mark.atMs + markReader.count() };
     return mark;
   });
   return { first, last, digest, ...(level > 0 && { level }), ...(marks.length > 0 && { marks }) };
@@ -100,19 +108,21 @@ function readListed(from: ByteReader): ListedRange {
 
 /** A page may start at any slot, so it never needs format 3. */
 export function encodeArchivePage(group: number, listed: readonly ListedRange[]): Buffer {
-  return encodeList(group, listed, wholeFormat);
+  return encodeList(group, listed, pagedFormat);
 }
 
 export function encodeArchiveManifest(group: number, listed: readonly ListedRange[]): Buffer {
-  const isWhole = (listed[0]?.first ?? 1) === 1;
-  return encodeList(group, listed, isWhole ? wholeFormat : archiveManifestKind.format);
+  const startsAtFirstSlot = (listed[0]?.first ?? 1) === 1;
+  return encodeList(group, listed, startsAtFirstSlot ? pagedFormat : archiveManifestKind.format);
 }
 
 function encodeList(group: number, listed: readonly ListedRange[], format: number): Buffer {
   const prefix = Buffer.alloc(prefixBytes);
   writePrefix(prefix, { ...archiveManifestKind, format });
-  const to = new ByteWriter();
-  return sealed(Buffer.concat([prefix, to.count(group).list(listed, writeListed).take()])).bytes;
+  const writer = new ByteWriter();
+  return sealWithDigest(
+    Buffer.concat([prefix, writer.count(group).list(listed, writeRange).take()]),
+  ).bytes;
 }
 
 /** Returns undefined if the bytes are damaged or belong to another group. Throws `NewerFormat`. */
@@ -121,25 +131,25 @@ export function decodeArchiveManifest(
   group: number,
   name = manifestName(group),
 ): ListedRange[] | undefined {
-  const bytes = opened(source, archiveManifestKind, name);
+  const bytes = openSealed(source, archiveManifestKind, name);
   if (bytes === undefined) return undefined;
-  if (bytes.readUInt32LE(8) === 1) return decodeFirst(bytes, group);
-  const from = new ByteReader(bytes.subarray(prefixBytes));
+  if (bytes.readUInt32LE(8) === 1) return decodeFormat1(bytes, group);
+  const reader = new ByteReader(bytes.subarray(prefixBytes));
   try {
-    return from.count() === group ? from.list(readListed) : undefined;
+    return reader.count() === group ? reader.list(readRange) : undefined;
   } catch (error) {
     if (error instanceof Malformed) return undefined;
     throw error;
   }
 }
 
-function decodeFirst(bytes: Buffer, group: number): ListedRange[] | undefined {
+function decodeFormat1(bytes: Buffer, group: number): ListedRange[] | undefined {
   if (bytes.length < fixedBytes || bytes.readUInt32LE(16) !== group) return undefined;
   const count = bytes.readUInt32LE(20);
   if (bytes.length !== fixedBytes + count * entryBytes) return undefined;
   return Array.from({ length: count }, (_, index) => {
-    const at = fixedBytes + index * entryBytes;
-    const digest = bytes.toString('hex', at + 16, at + entryBytes);
-    return { first: readCount(bytes, at), last: readCount(bytes, at + 8), digest };
+    const offset = fixedBytes + index * entryBytes;
+    const digest = bytes.toString('hex', offset + 16, offset + entryBytes);
+    return { first: readUint64(bytes, offset), last: readUint64(bytes, offset + 8), digest };
   });
 }

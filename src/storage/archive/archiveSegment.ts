@@ -12,9 +12,9 @@
  */
 import { createHash } from 'node:crypto';
 import type { Hash } from 'node:crypto';
-import type { Pieces } from '../inPieces.ts';
-import { atOnce, pieceBytes } from '../inPieces.ts';
-import { hasPrefix, prefixBytes, readCount, writeCount, writePrefix } from '../fileFormat.ts';
+import type { ChunkedTask } from '../chunkedTask.ts';
+import { runSync, taskChunkBytes } from '../chunkedTask.ts';
+import { hasPrefix, prefixBytes, readUint64, writeUint64, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import { checksum } from '../log/record.ts';
 
@@ -39,7 +39,7 @@ interface SlotRange {
 
 export const digestOf = (bytes: Uint8Array): Buffer => createHash('sha256').update(bytes).digest();
 
-interface Sealed {
+interface SealedBytes {
   readonly bytes: Buffer;
   /** The SHA-256 of `bytes` in hexadecimal, by which a manifest identifies the object. */
   readonly digest: string;
@@ -49,107 +49,114 @@ interface Sealed {
  * Returns the hash of the data so far, which is the trailer or `seal`, and the digest of the data
  * followed by that trailer. No byte is hashed twice.
  */
-function digestsOf(hash: Hash, seal?: Uint8Array): { seal: Buffer; digest: string } {
-  const own = hash.copy().digest();
-  return { seal: own, digest: hash.update(seal ?? own).digest('hex') };
+function finishDigests(hash: Hash, seal?: Uint8Array): { seal: Buffer; digest: string } {
+  const contentHash = hash.copy().digest();
+  return { seal: contentHash, digest: hash.update(seal ?? contentHash).digest('hex') };
 }
 
 /** Appends a SHA-256 trailer to the bytes. */
-export function sealed(bytes: Buffer): Sealed {
-  const { seal, digest } = digestsOf(createHash('sha256').update(bytes));
+export function sealWithDigest(bytes: Buffer): SealedBytes {
+  const { seal, digest } = finishDigests(createHash('sha256').update(bytes));
   return { bytes: Buffer.concat([bytes, seal]), digest };
 }
 
 /**
- * Verifies and strips the trailer that `sealed` appended. Returns undefined if the bytes are
- * damaged or their digest is not `listed`. Throws `NewerFormat`.
+ * Verifies and strips the trailer that `sealWithDigest` appended. Returns undefined if the bytes are
+ * damaged or their digest is not `expectedDigest`. Throws `NewerFormat`.
  */
-export function opened(
+export function openSealed(
   source: Buffer,
   kind: FileKind,
   name: string,
-  listed?: string,
+  expectedDigest?: string,
 ): Buffer | undefined {
   const bytes = source.subarray(0, Math.max(0, source.length - digestBytes));
   const stored = source.subarray(bytes.length);
-  const { seal, digest } = digestsOf(createHash('sha256').update(bytes), stored);
-  if (listed !== undefined && digest !== listed) return undefined;
+  const { seal, digest } = finishDigests(createHash('sha256').update(bytes), stored);
+  if (expectedDigest !== undefined && digest !== expectedDigest) return undefined;
   if (!hasPrefix(source, kind, name) || bytes.length < prefixBytes) return undefined;
   return seal.equals(stored) ? bytes : undefined;
 }
 
-function headOf(group: number, first: number, last: number): Buffer {
-  const head = Buffer.alloc(fixedBytes);
-  writePrefix(head, archiveKind);
-  head.writeUInt32LE(group, 16);
-  writeCount(head, first, 24);
-  writeCount(head, last, 32);
-  return head;
+function encodeHeader(group: number, first: number, last: number): Buffer {
+  const header = Buffer.alloc(fixedBytes);
+  writePrefix(header, archiveKind);
+  header.writeUInt32LE(group, 16);
+  writeUint64(header, first, 24);
+  writeUint64(header, last, 32);
+  return header;
 }
 
-function writeEntry(target: Buffer, { slot, kind, body, sum }: ArchivedEntry, at: number): number {
+function writeEntry(
+  target: Buffer,
+  { slot, kind, body, sum }: ArchivedEntry,
+  offset: number,
+): number {
   if (checksum(body) !== sum) throw new RangeError(`archive: the entry of slot ${slot} is damaged`);
-  target.writeUInt32LE(kind, at);
-  target.writeUInt32LE(body.length, at + 4);
-  target.writeUInt32LE(sum, at + 8);
-  target.set(body, at + entryBytes);
-  return at + entryBytes + body.length;
+  target.writeUInt32LE(kind, offset);
+  target.writeUInt32LE(body.length, offset + 4);
+  target.writeUInt32LE(sum, offset + 8);
+  target.set(body, offset + entryBytes);
+  return offset + entryBytes + body.length;
 }
 
 /**
  * Encodes the entries of consecutive slots, and throws if one fails its checksum. A segment can be
  * megabytes long, so the work is split into chunks between which the caller can yield.
  */
-export function* encoding(group: number, entries: readonly ArchivedEntry[]): Pieces<Sealed> {
+export function* encodeSegmentInChunks(
+  group: number,
+  entries: readonly ArchivedEntry[],
+): ChunkedTask<SealedBytes> {
   const [first, last] = [entries[0]?.slot, entries.at(-1)?.slot];
   if (first === undefined || last === undefined) throw new RangeError('archive: no entries');
   let length = fixedBytes + digestBytes;
   for (const { body } of entries) length += entryBytes + body.length;
   const bytes = Buffer.allocUnsafeSlow(length);
   const hash = createHash('sha256');
-  bytes.set(headOf(group, first, last));
-  let [at, hashed] = [fixedBytes, 0];
+  bytes.set(encodeHeader(group, first, last));
+  let [offset, hashed] = [fixedBytes, 0];
   for (const [index, entry] of entries.entries()) {
     if (entry.slot !== first + index) {
       throw new RangeError(`archive: slot ${entry.slot} is out of order`);
     }
-    at = writeEntry(bytes, entry, at);
-    if (at - hashed < pieceBytes) continue;
-    hash.update(bytes.subarray(hashed, at));
-    yield at - hashed;
-    hashed = at;
+    offset = writeEntry(bytes, entry, offset);
+    if (offset - hashed < taskChunkBytes) continue;
+    hash.update(bytes.subarray(hashed, offset));
+    yield offset - hashed;
+    hashed = offset;
   }
-  const { seal, digest } = digestsOf(hash.update(bytes.subarray(hashed, at)));
-  bytes.set(seal, at);
+  const { seal, digest } = finishDigests(hash.update(bytes.subarray(hashed, offset)));
+  bytes.set(seal, offset);
   return { bytes, digest };
 }
 
 export const encodeSegment = (group: number, entries: readonly ArchivedEntry[]): Buffer =>
-  atOnce(encoding(group, entries)).bytes;
+  runSync(encodeSegmentInChunks(group, entries)).bytes;
 
-interface ReadSegment extends SlotRange {
+interface DecodedSegment extends SlotRange {
   readonly entries: readonly ArchivedEntry[];
 }
 
 /**
- * Returns undefined if the bytes are damaged or their digest is not `listed`. Throws `NewerFormat`.
+ * Returns undefined if the bytes are damaged or their digest is not `expectedDigest`. Throws `NewerFormat`.
  */
 export function decodeSegment(
   source: Buffer,
   name: string,
-  listed?: string,
-): ReadSegment | undefined {
-  const bytes = opened(source, archiveKind, name, listed);
+  expectedDigest?: string,
+): DecodedSegment | undefined {
+  const bytes = openSealed(source, archiveKind, name, expectedDigest);
   if (bytes === undefined || bytes.length < fixedBytes) return undefined;
-  const [first, last] = [readCount(bytes, 24), readCount(bytes, 32)];
+  const [first, last] = [readUint64(bytes, 24), readUint64(bytes, 32)];
   const entries: ArchivedEntry[] = [];
-  for (let at = fixedBytes; at < bytes.length;) {
-    const [kind, length, sum] = [0, 4, 8].map((field) => bytes.readUInt32LE(at + field));
+  for (let offset = fixedBytes; offset < bytes.length;) {
+    const [kind, length, sum] = [0, 4, 8].map((field) => bytes.readUInt32LE(offset + field));
     if (kind === undefined || length === undefined || sum === undefined) return undefined;
-    const body = bytes.subarray(at + entryBytes, at + entryBytes + length);
+    const body = bytes.subarray(offset + entryBytes, offset + entryBytes + length);
     if (checksum(body) !== sum) return undefined;
     entries.push({ slot: first + entries.length, kind, body, sum });
-    at += entryBytes + length;
+    offset += entryBytes + length;
   }
   if (first + entries.length - 1 !== last) return undefined;
   return { group: bytes.readUInt32LE(16), first, last, entries };

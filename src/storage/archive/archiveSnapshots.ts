@@ -12,54 +12,54 @@
  * descriptor with the fields of `ItemChecksum` and the digest of each part. Both end with a SHA-256
  * of everything before it (32 bytes).
  */
-import { ByteReader, ByteWriter, Malformed } from '../../world/bytes.ts';
+import { ByteReader, ByteWriter, Malformed } from '../../platform/bytes.ts';
 import { prefixBytes, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import type { Item, ItemChecksum } from '../items/itemSnapshot.ts';
 import { readAhead } from '../readAhead.ts';
-import { ArchiveDamaged, hexOf } from './archiveList.ts';
-import { groupName, padded } from './archiveManifest.ts';
+import { ArchiveDamaged, sha256Hex } from './segmentCatalog.ts';
+import { groupName, zeroPad } from './archiveManifest.ts';
 import type { Mark } from './archiveManifest.ts';
-import { opened, sealed } from './archiveSegment.ts';
+import { openSealed, sealWithDigest } from './archiveSegment.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 export const snapshotKind: FileKind = { magic: 'triadsnp', format: 1 };
-const birthMs = 1_000;
+const birthToleranceMs = 1_000;
 const partBytes = 4 << 20;
 
-interface Snapshot extends ItemChecksum {
+interface SnapshotDescriptor extends ItemChecksum {
   readonly parts: readonly string[];
 }
 
-interface Stored {
+interface StoredObject {
   readonly name: string;
   readonly source: Buffer;
   /** For a part, the digest that the snapshot's descriptor lists. */
   readonly digest?: string;
 }
 
-const damaged = (name: string): Error => new ArchiveDamaged(`${name} is missing or damaged`);
+const damagedError = (name: string): Error => new ArchiveDamaged(`${name} is missing or damaged`);
 
 const birthsPrefix = (group: number): string => `${groupName(group)}.born-`;
 const snapshotsPrefix = (group: number): string => `${groupName(group)}.snapshot-`;
 const snapshotName = (group: number, slot: number): string =>
-  `${snapshotsPrefix(group)}${padded(slot, 16)}`;
+  `${snapshotsPrefix(group)}${zeroPad(slot, 16)}`;
 const itemsPrefix = (group: number): string => `${groupName(group)}.items-`;
 const partsPrefix = (group: number, slot: number): string =>
-  `${itemsPrefix(group)}${padded(slot, 16)}-`;
+  `${itemsPrefix(group)}${zeroPad(slot, 16)}-`;
 const partName = (group: number, slot: number, part: number): string =>
-  `${partsPrefix(group, slot)}${padded(part, 8)}`;
+  `${partsPrefix(group, slot)}${zeroPad(part, 8)}`;
 
-function begun(): Buffer {
+function encodePrefix(): Buffer {
   const prefix = Buffer.alloc(prefixBytes);
   writePrefix(prefix, snapshotKind);
   return prefix;
 }
 
-const writeItem = (to: ByteWriter, { key, value }: Item): void => {
-  to.blob(key).blob(value);
+const writeItem = (writer: ByteWriter, { key, value }: Item): void => {
+  writer.blob(key).blob(value);
 };
-const readItem = (from: ByteReader): Item => ({ key: from.blob(), value: from.blob() });
+const readItem = (reader: ByteReader): Item => ({ key: reader.blob(), value: reader.blob() });
 
 export class ArchiveSnapshots {
   readonly #store: ObjectStore;
@@ -86,7 +86,7 @@ export class ArchiveSnapshots {
   }
 
   /** Returns whether some snapshot covers all slots before `first`. */
-  async reach(first: number): Promise<boolean> {
+  async coverSlotsBefore(first: number): Promise<boolean> {
     return (await this.oldestFor(first)) < Infinity;
   }
 
@@ -95,7 +95,7 @@ export class ArchiveSnapshots {
    */
   async addBirth({ slot, atMs }: Mark): Promise<void> {
     await this.#store.put(
-      `${birthsPrefix(this.#group)}${padded(slot, 16)}-${atMs}`,
+      `${birthsPrefix(this.#group)}${zeroPad(slot, 16)}-${atMs}`,
       new Uint8Array(),
     );
   }
@@ -116,9 +116,10 @@ export class ArchiveSnapshots {
    * Returns `slot` if it is an initial snapshot that is valid at `atMs`. Such a snapshot represents
    * its group from one second before it was taken until the group's next write.
    */
-  async bornBy(atMs: number, slot: number | undefined): Promise<number | undefined> {
+  async initialSlotAt(atMs: number, slot: number | undefined): Promise<number | undefined> {
     const births = await this.births();
-    return births.find((birth) => birth.slot === slot && birth.atMs <= atMs + birthMs)?.slot;
+    return births.find((birth) => birth.slot === slot && birth.atMs <= atMs + birthToleranceMs)
+      ?.slot;
   }
 
   /** Writes a snapshot from items in key order and their checksum. */
@@ -126,38 +127,41 @@ export class ArchiveSnapshots {
     const { slot } = sum;
     const parts: string[] = [];
     let [part, bytes]: [Item[], number] = [[], 0];
-    const end = async (): Promise<void> => {
-      const to = new ByteWriter().count(this.#group).count(slot).count(parts.length);
-      const content = sealed(Buffer.concat([begun(), to.list(part, writeItem).take()]));
-      await this.#put(partName(this.#group, slot, parts.length), content.bytes);
+    const flushPart = async (): Promise<void> => {
+      const writer = new ByteWriter().count(this.#group).count(slot).count(parts.length);
+      const content = sealWithDigest(
+        Buffer.concat([encodePrefix(), writer.list(part, writeItem).take()]),
+      );
+      await this.#putVerified(partName(this.#group, slot, parts.length), content.bytes);
       parts.push(content.digest);
       [part, bytes] = [[], 0];
     };
     for await (const item of items) {
       part.push(item);
       bytes += item.key.length + item.value.length;
-      if (bytes >= partBytes) await end();
+      if (bytes >= partBytes) await flushPart();
     }
-    if (part.length > 0) await end();
-    await this.#finish({ ...sum, parts });
+    if (part.length > 0) await flushPart();
+    await this.#writeDescriptor({ ...sum, parts });
   }
 
   /** Writes the descriptor, which commits the parts. */
-  async #finish({ slot, sum, items, bytes, parts }: Snapshot): Promise<void> {
+  async #writeDescriptor({ slot, sum, items, bytes, parts }: SnapshotDescriptor): Promise<void> {
     // Cleanup may have mistaken a very slow writer for a dead one, and deleted its parts.
     if ((await this.#store.list(partsPrefix(this.#group, slot))).length < parts.length)
       throw new Error(`parts of the snapshot of slot ${slot} were removed while it was written`);
-    const to = new ByteWriter().count(this.#group).count(slot).text(sum);
-    to.count(items)
+    const writer = new ByteWriter().count(this.#group).count(slot).text(sum);
+    writer
+      .count(items)
       .count(bytes)
-      .list(parts, (each, digest) => each.text(digest));
-    await this.#put(
+      .list(parts, (listWriter, digest) => listWriter.text(digest));
+    await this.#putVerified(
       snapshotName(this.#group, slot),
-      sealed(Buffer.concat([begun(), to.take()])).bytes,
+      sealWithDigest(Buffer.concat([encodePrefix(), writer.take()])).bytes,
     );
   }
 
-  async #put(name: string, bytes: Buffer): Promise<void> {
+  async #putVerified(name: string, bytes: Buffer): Promise<void> {
     await this.#store.put(name, bytes);
     if ((await this.#store.get(name))?.equals(bytes) === true) return;
     throw new ArchiveDamaged(`${name} failed read-back verification`);
@@ -165,27 +169,27 @@ export class ArchiveSnapshots {
 
   async #get(name: string): Promise<Buffer> {
     const source = await this.#store.get(name);
-    if (source === undefined) throw damaged(name);
+    if (source === undefined) throw damagedError(name);
     return source;
   }
 
-  #read<T>(stored: Stored, slot: number, read: (from: ByteReader) => T): T {
+  #decode<T>(stored: StoredObject, slot: number, read: (reader: ByteReader) => T): T {
     const { name, source, digest } = stored;
-    const bytes = opened(source, snapshotKind, name, digest);
+    const bytes = openSealed(source, snapshotKind, name, digest);
     try {
-      const from = new ByteReader(bytes?.subarray(prefixBytes) ?? Buffer.alloc(0));
-      if (from.count() === this.#group && from.count() === slot) return read(from);
+      const reader = new ByteReader(bytes?.subarray(prefixBytes) ?? Buffer.alloc(0));
+      if (reader.count() === this.#group && reader.count() === slot) return read(reader);
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
     }
-    throw damaged(name);
+    throw damagedError(name);
   }
 
-  async facts(slot: number): Promise<Snapshot> {
+  async readDescriptor(slot: number): Promise<SnapshotDescriptor> {
     const name = snapshotName(this.#group, slot);
-    return this.#read({ name, source: await this.#get(name) }, slot, (from) => {
-      const [sum, items, bytes] = [from.text(), from.count(), from.count()];
-      return { slot, sum, items, bytes, parts: from.list((each) => each.text()) };
+    return this.#decode({ name, source: await this.#get(name) }, slot, (reader) => {
+      const [sum, items, bytes] = [reader.text(), reader.count(), reader.count()];
+      return { slot, sum, items, bytes, parts: reader.list((listReader) => listReader.text()) };
     });
   }
 
@@ -200,27 +204,27 @@ export class ArchiveSnapshots {
   }
 
   async *#parts(slot: number, copyTo: ArchiveSnapshots | undefined): AsyncGenerator<Item[]> {
-    const facts = await this.facts(slot);
-    for (const [part, digest] of facts.parts.entries()) {
+    const descriptor = await this.readDescriptor(slot);
+    for (const [part, digest] of descriptor.parts.entries()) {
       const name = partName(this.#group, slot, part);
       const source = await this.#get(name);
-      const items = this.#read({ name, source, digest }, slot, (from) => {
-        if (from.count() !== part) throw new Malformed('unexpected snapshot part');
-        return from.list(readItem);
+      const items = this.#decode({ name, source, digest }, slot, (reader) => {
+        if (reader.count() !== part) throw new Malformed('unexpected snapshot part');
+        return reader.list(readItem);
       });
-      if (copyTo !== undefined) await copyTo.#put(name, source);
+      if (copyTo !== undefined) await copyTo.#putVerified(name, source);
       yield items;
     }
-    if (copyTo !== undefined) await copyTo.#finish(facts);
+    if (copyTo !== undefined) await copyTo.#writeDescriptor(descriptor);
   }
 
   /** Returns whether the descriptor and all parts exist and are intact. */
-  async isWhole(slot: number): Promise<boolean> {
+  async isIntact(slot: number): Promise<boolean> {
     try {
-      const { parts } = await this.facts(slot);
+      const { parts } = await this.readDescriptor(slot);
       for (const [part, digest] of parts.entries()) {
         const bytes = await this.#store.get(partName(this.#group, slot, part));
-        if (bytes === undefined || hexOf(bytes) !== digest) return false;
+        if (bytes === undefined || sha256Hex(bytes) !== digest) return false;
       }
       return true;
     } catch (error) {

@@ -8,10 +8,10 @@
  * one small object however many groups it has.
  */
 import type { Mark, Slots } from '../../protocol/regionRestore.ts';
-import { randomName } from '../../world/random.ts';
+import { randomName } from '../../platform/random.ts';
 import type { FileKind } from '../fileFormat.ts';
 import { openJson, sealJson } from '../sealedJson.ts';
-import { padded } from './archiveManifest.ts';
+import { zeroPad } from './archiveManifest.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 export const completeKind: FileKind = { magic: 'triadcpl', format: 1 };
@@ -20,7 +20,7 @@ export const headName = 'archive-complete';
 
 /** With this many digits, a directory store keeps about three hours of marks in one folder. */
 const timeDigits = 14;
-const namesAtOnce = 1_000;
+const listPageSize = 1_000;
 /** While the control plane runs, a mark that lists all groups is written at least this often. */
 export const fullMarkMs = 3_600_000;
 
@@ -48,15 +48,15 @@ export interface Head {
 
 type Row = readonly [group: number, slot: number, reach: number];
 
-interface Encoded extends Pick<StoredMark, 'atMs' | 'reachMs' | 'previous'> {
+interface EncodedMark extends Pick<StoredMark, 'atMs' | 'reachMs' | 'previous'> {
   readonly rows: readonly Row[];
   /** The full mark that supplies all other rows, except those of the `ended` groups. */
   readonly base?: string;
   readonly ended?: readonly number[];
 }
 
-const nameFrom = (atMs: number): string =>
-  marksPrefix + padded(Math.min(Math.max(0, Math.floor(atMs)), 10 ** timeDigits - 1), timeDigits);
+const namePrefixAt = (atMs: number): string =>
+  marksPrefix + zeroPad(Math.min(Math.max(0, Math.floor(atMs)), 10 ** timeDigits - 1), timeDigits);
 
 const timeOf = (name: string): number =>
   Number(name.slice(marksPrefix.length, marksPrefix.length + timeDigits));
@@ -64,7 +64,7 @@ const timeOf = (name: string): number =>
 const rowsOf = ({ slots, reach }: Mark): readonly Row[] =>
   [...reach].map(([group, last]) => [group, slots.get(group) ?? 0, last]);
 
-function differenceOf(mark: Mark, base: StoredMark): Pick<Encoded, 'rows' | 'base' | 'ended'> {
+function differenceOf(mark: Mark, base: StoredMark): Pick<EncodedMark, 'rows' | 'base' | 'ended'> {
   const rows = rowsOf(mark).filter(
     ([group, slot, last]) => base.slots.get(group) !== slot || base.reach.get(group) !== last,
   );
@@ -98,9 +98,14 @@ export class CompleteMarks {
   async add(mark: TimedMark, previous?: Head): Promise<StoredMark> {
     const { atMs, reachMs } = mark;
     const difference = await this.#difference(mark);
-    const encoded: Encoded = { atMs, reachMs, previous, ...(difference ?? { rows: rowsOf(mark) }) };
+    const encoded: EncodedMark = {
+      atMs,
+      reachMs,
+      previous,
+      ...(difference ?? { rows: rowsOf(mark) }),
+    };
     // Two control planes may publish in the same millisecond.
-    const stored = { ...mark, previous, name: `${nameFrom(atMs)}-${randomName()}` };
+    const stored = { ...mark, previous, name: `${namePrefixAt(atMs)}-${randomName()}` };
     await this.#store.put(stored.name, sealJson(completeKind, encoded));
     if (difference === undefined) this.#base = stored;
     await this.setHead({ mark: stored.name, throughMs: atMs });
@@ -116,30 +121,30 @@ export class CompleteMarks {
     if (base === undefined || Math.abs(mark.atMs - base.atMs) >= fullMarkMs) return undefined;
     const difference = differenceOf(mark, base);
     if (4 * difference.rows.length > mark.reach.size) return undefined;
-    return (await this.#encoded(base.name)) && difference;
+    return (await this.#readEncoded(base.name)) && difference;
   }
 
-  async #encoded(name: string): Promise<Encoded | undefined> {
+  async #readEncoded(name: string): Promise<EncodedMark | undefined> {
     const bytes = await this.#store.get(name);
-    return bytes && (openJson(completeKind, bytes, name) as Encoded | undefined);
+    return bytes && (openJson(completeKind, bytes, name) as EncodedMark | undefined);
   }
 
   /** Returns undefined if the mark or its base is absent or damaged. */
   async read(name: string): Promise<StoredMark | undefined> {
-    const own = await this.#encoded(name);
-    const base = own?.base === undefined ? { rows: [] } : await this.#encoded(own.base);
-    if (own === undefined || base === undefined) return undefined;
-    const ended = new Set(own.ended);
-    const rows = [...base.rows, ...own.rows].filter(([group]) => !ended.has(group));
-    const { atMs, reachMs, previous } = own;
+    const encoded = await this.#readEncoded(name);
+    const base = encoded?.base === undefined ? { rows: [] } : await this.#readEncoded(encoded.base);
+    if (encoded === undefined || base === undefined) return undefined;
+    const ended = new Set(encoded.ended);
+    const rows = [...base.rows, ...encoded.rows].filter(([group]) => !ended.has(group));
+    const { atMs, reachMs, previous } = encoded;
     const slots = new Map(rows.map(([group, slot]) => [group, slot]));
     const reach = new Map(rows.map(([group, , last]) => [group, last]));
     return { name, atMs, reachMs, previous, slots, reach };
   }
 
   async *#names(fromMs: number): AsyncGenerator<string> {
-    for (let after = nameFrom(fromMs); ;) {
-      const names = await this.#store.list(marksPrefix, namesAtOnce, after);
+    for (let after = namePrefixAt(fromMs); ;) {
+      const names = await this.#store.list(marksPrefix, listPageSize, after);
       if (names.length === 0) return;
       yield* names;
       after = names.at(-1)!;
@@ -181,9 +186,9 @@ export class CompleteMarks {
    * and its base.
    */
   async removeBefore(atMs: number): Promise<void> {
-    for await (const { atMs: keptMs } of this.upTo(atMs - fullMarkMs)) {
+    for await (const { atMs: retainedMs } of this.upTo(atMs - fullMarkMs)) {
       for await (const name of this.#names(0)) {
-        if (timeOf(name) >= keptMs - fullMarkMs) break;
+        if (timeOf(name) >= retainedMs - fullMarkMs) break;
         await this.#store.delete(name);
       }
       return;

@@ -6,61 +6,61 @@
  */
 import { access, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { realDisk } from '../../world/disk.ts';
+import { realDisk } from '../../platform/disk.ts';
 import { diskStore } from './objectStore.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 /**
  * The length of the name prefix that selects the folder. It is just enough to identify the group.
  */
-const folderLength = 16;
+const folderNameLength = 16;
 
 function folderOf(name: string): string {
-  if (name.length < folderLength)
+  if (name.length < folderNameLength)
     throw new RangeError(`${name} is not a valid object name for a directory store`);
-  return name.slice(0, folderLength);
+  return name.slice(0, folderNameLength);
 }
 
-export function directoryStore(directory: string, diskAt = realDisk): ObjectStore {
-  const opened = new Map<string, Promise<ObjectStore>>();
+export function directoryStore(directory: string, openDisk = realDisk): ObjectStore {
+  const stores = new Map<string, Promise<ObjectStore>>();
   const open = async (folder: string): Promise<ObjectStore> => {
-    const root = await diskAt(directory);
-    const store = diskStore(await diskAt(join(directory, folder)));
+    const root = await openDisk(directory);
+    const store = diskStore(await openDisk(join(directory, folder)));
     await root.syncFolder();
     return store;
   };
-  const making = (folder: string): Promise<ObjectStore> => {
-    let store = opened.get(folder);
+  const getOrCreate = (folder: string): Promise<ObjectStore> => {
+    let store = stores.get(folder);
     if (store === undefined) {
-      opened.set(folder, (store = open(folder)));
+      stores.set(folder, (store = open(folder)));
       // Do not cache a failure, so that the next call tries again.
-      store.catch(() => opened.delete(folder));
+      store.catch(() => stores.delete(folder));
     }
     return store;
   };
   /** Reads do not create folders. */
-  const existing = async (folder: string): Promise<ObjectStore | undefined> => {
-    if (opened.has(folder)) return making(folder);
-    const isThere = await access(join(directory, folder)).then(
+  const getIfExists = async (folder: string): Promise<ObjectStore | undefined> => {
+    if (stores.has(folder)) return getOrCreate(folder);
+    const exists = await access(join(directory, folder)).then(
       () => true,
       (error: NodeJS.ErrnoException) => {
         if (error.code === 'ENOENT') return false;
         throw error;
       },
     );
-    return isThere ? making(folder) : undefined;
+    return exists ? getOrCreate(folder) : undefined;
   };
   /**
    * A cached folder may have disappeared with its disk, so ENOENT reopens the folder and retries
    * once.
    */
-  const retried = <T>(folder: string, work: () => Promise<T>): Promise<T> =>
+  const withReopen = <T>(folder: string, work: () => Promise<T>): Promise<T> =>
     work().catch((error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT' || !opened.delete(folder)) throw error;
+      if (error.code !== 'ENOENT' || !stores.delete(folder)) throw error;
       return work();
     });
   const listIn = (folder: string, prefix: string, max: number, after: string): Promise<string[]> =>
-    retried(folder, async () => (await existing(folder))?.list(prefix, max, after) ?? []);
+    withReopen(folder, async () => (await getIfExists(folder))?.list(prefix, max, after) ?? []);
   /** Lists across all matching folders, for a prefix that is too short to select one. */
   const listAll = async (prefix: string, max: number, after: string): Promise<string[]> => {
     const folders = await readdir(directory).catch((error: NodeJS.ErrnoException) => {
@@ -68,22 +68,22 @@ export function directoryStore(directory: string, diskAt = realDisk): ObjectStor
       throw error;
     });
     const names: string[] = [];
-    for (const folder of folders.filter((each) => each.startsWith(prefix)).sort()) {
+    for (const folder of folders.filter((name) => name.startsWith(prefix)).sort()) {
       if (names.length >= max) break;
-      if (folder < after.slice(0, folderLength)) continue;
+      if (folder < after.slice(0, folderNameLength)) continue;
       for (const name of await listIn(folder, folder, max, after)) names.push(name);
     }
     return names;
   };
   return {
     put: async (name, bytes) =>
-      retried(folderOf(name), async () => (await making(folderOf(name))).put(name, bytes)),
-    get: async (name) => (await existing(folderOf(name)))?.get(name),
+      withReopen(folderOf(name), async () => (await getOrCreate(folderOf(name))).put(name, bytes)),
+    get: async (name) => (await getIfExists(folderOf(name)))?.get(name),
     list: async (prefix, max = Infinity, after = '') =>
-      prefix.length < folderLength
+      prefix.length < folderNameLength
         ? listAll(prefix, max, after)
         : listIn(folderOf(prefix), prefix, max, after),
     delete: async (name) =>
-      retried(folderOf(name), async () => (await existing(folderOf(name)))?.delete(name)),
+      withReopen(folderOf(name), async () => (await getIfExists(folderOf(name)))?.delete(name)),
   };
 }

@@ -5,7 +5,7 @@
  * manifest. It removes them itself, unless it crashes first. They would then be mistaken for
  * another region's data, or hide the loss, and the archive would never be seeded again.
  */
-import { groupName, groupsPrefix, rangeOfName } from './archiveManifest.ts';
+import { groupName, groupsPrefix, parseSegmentName } from './archiveManifest.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 /** Far more than can be in flight at once. */
@@ -25,7 +25,7 @@ export async function removeLeftovers(
   const groups = new Set<string>();
   for (const name of names.filter((each) => !each.endsWith('.manifest'))) {
     const group = name.slice(0, groupName(0).length);
-    const isLaterSegment = (rangeOfName(name)?.first ?? 0) > 1;
+    const isLaterSegment = (parseSegmentName(name)?.first ?? 0) > 1;
     if (!isLaterSegment || groups.has(group)) return;
     groups.add(group);
   }

@@ -1,15 +1,15 @@
 /** Helpers for the ordered slot ranges that an archive manifest lists. */
 import type { ListedRange, Mark } from './archiveManifest.ts';
 
-export const lastOf = (segments: readonly ListedRange[]): number => segments.at(-1)?.last ?? 0;
+export const lastSlotOf = (segments: readonly ListedRange[]): number => segments.at(-1)?.last ?? 0;
 
-export const firstOf = (segments: readonly ListedRange[]): number => segments[0]?.first ?? 1;
+export const firstSlotOf = (segments: readonly ListedRange[]): number => segments[0]?.first ?? 1;
 
 /** Returns the ranges up to the first hole. Each one continues or overlaps its predecessor. */
-export function contiguous(listed: readonly ListedRange[]): ListedRange[] {
+export function contiguousPrefix(listed: readonly ListedRange[]): ListedRange[] {
   const hole = listed.findIndex(({ first, last }, index) => {
-    const before = listed[index - 1]?.last ?? first - 1;
-    return first > before + 1 || last <= before;
+    const previousLast = listed[index - 1]?.last ?? first - 1;
+    return first > previousLast + 1 || last <= previousLast;
   });
   return listed.slice(0, hole < 0 ? undefined : hole);
 }
@@ -18,9 +18,9 @@ export function contiguous(listed: readonly ListedRange[]): ListedRange[] {
  * Attaches the marks that fall within a range. Its last slot gets the time of the next mark, by
  * which it was certainly chosen.
  */
-export function withMarks(range: ListedRange, known: readonly Mark[]): ListedRange {
-  const marks = known.filter(({ slot }) => slot >= range.first && slot < range.last);
-  const covering = known.find(({ slot }) => slot >= range.last);
+export function withMarks(range: ListedRange, allMarks: readonly Mark[]): ListedRange {
+  const marks = allMarks.filter(({ slot }) => slot >= range.first && slot < range.last);
+  const covering = allMarks.find(({ slot }) => slot >= range.last);
   if (covering !== undefined) marks.push({ slot: range.last, atMs: covering.atMs });
   return marks.length === 0 ? range : { ...range, marks };
 }

@@ -3,12 +3,12 @@
  *
  * Invariant: The segments returned are contiguous and carry no timestamps.
  */
-import { hexOf } from './archiveList.ts';
-import { padded, rangeOfName, segmentsPrefix } from './archiveManifest.ts';
+import { sha256Hex } from './segmentCatalog.ts';
+import { zeroPad, parseSegmentName, segmentsPrefix } from './archiveManifest.ts';
 import type { ListedRange } from './archiveManifest.ts';
 import { decodeSegment } from './archiveSegment.ts';
 import { ArchiveSnapshots } from './archiveSnapshots.ts';
-import { lastOf } from './listedRanges.ts';
+import { lastSlotOf } from './listedRanges.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 /**
@@ -20,10 +20,10 @@ const overlappedMax = 128;
 
 /** Returns a name that sorts before all segments that start at `slot` or later. */
 const nameBefore = (group: number, slot: number): string =>
-  `${segmentsPrefix(group)}${padded(slot, 16)}`;
+  `${segmentsPrefix(group)}${zeroPad(slot, 16)}`;
 
 /** Returns the intact, unlisted segments that continue the listed ones. */
-export async function segmentsAfter(
+export async function findUnlistedSegments(
   store: ObjectStore,
   group: number,
   listed: readonly ListedRange[],
@@ -32,19 +32,20 @@ export async function segmentsAfter(
   const after = nameBefore(group, listed.at(-overlappedMax)?.first ?? 0);
   // Names sort by first slot, so no later segment can fill a hole.
   for (const name of await store.list(segmentsPrefix(group), Infinity, after)) {
-    const range = rangeOfName(name);
-    const through = found.at(-1)?.last ?? lastOf(listed);
-    if (range === undefined || range.last <= through) continue;
-    if (range.first > through + 1) {
-      const begins = through === 0 && (await new ArchiveSnapshots(store, group).reach(range.first));
-      if (!begins) break;
+    const range = parseSegmentName(name);
+    const lastSlot = found.at(-1)?.last ?? lastSlotOf(listed);
+    if (range === undefined || range.last <= lastSlot) continue;
+    if (range.first > lastSlot + 1) {
+      const startsAtSnapshot =
+        lastSlot === 0 && (await new ArchiveSnapshots(store, group).coverSlotsBefore(range.first));
+      if (!startsAtSnapshot) break;
     }
     const bytes = await store.get(name);
     const segment = bytes && decodeSegment(bytes, name);
     if (bytes === undefined || segment === undefined) continue;
     const { first, last } = segment;
     if (segment.group !== group || first !== range.first || last !== range.last) continue;
-    found.push({ first, last, digest: hexOf(bytes) });
+    found.push({ first, last, digest: sha256Hex(bytes) });
   }
   return found;
 }
@@ -53,12 +54,12 @@ export async function segmentsAfter(
  * Returns the first range at or after `from` that no segment covers although later segments exist.
  * Segments of different leaders may overlap.
  */
-export function holeAmong(
+export function findHole(
   names: readonly string[],
   from: number,
 ): Pick<ListedRange, 'first' | 'last'> | undefined {
   let next = from;
-  for (const { first, last } of names.flatMap((name) => rangeOfName(name) ?? [])) {
+  for (const { first, last } of names.flatMap((name) => parseSegmentName(name) ?? [])) {
     if (first > next) return { first: next, last: first - 1 };
     next = Math.max(next, last + 1);
   }
@@ -66,7 +67,7 @@ export function holeAmong(
 }
 
 /** Finds the segments that a lost or damaged page listed. */
-export async function segmentsOf(
+export async function findSegmentsOfPage(
   store: ObjectStore,
   group: number,
   page: ListedRange,
@@ -74,10 +75,10 @@ export async function segmentsOf(
   const found: ListedRange[] = [];
   const after = nameBefore(group, page.first);
   for (const name of await store.list(segmentsPrefix(group), Infinity, after)) {
-    const range = rangeOfName(name);
+    const range = parseSegmentName(name);
     if (range === undefined || range.first !== (found.at(-1)?.last ?? page.first - 1) + 1) continue;
     const bytes = range.last <= page.last ? await store.get(name) : undefined;
-    if (bytes !== undefined) found.push({ ...range, digest: hexOf(bytes) });
+    if (bytes !== undefined) found.push({ ...range, digest: sha256Hex(bytes) });
   }
   return found;
 }

@@ -9,9 +9,9 @@
  * The implementations pass one shared test suite. They are `diskStore` below, which keeps each
  * object as a file in one folder, directoryStore.ts and s3Store.ts.
  */
-import type { Disk } from '../../world/disk.ts';
-import { randomName } from '../../world/random.ts';
-import { readWhole, unfinished, writeWhole } from '../wholeFile.ts';
+import type { Disk } from '../../platform/disk.ts';
+import { randomName } from '../../platform/random.ts';
+import { readWhole, temporarySuffix, writeWhole } from '../wholeFile.ts';
 
 export interface ObjectStore {
   put(name: string, bytes: Uint8Array): Promise<void>;
@@ -31,16 +31,16 @@ export function diskStore(disk: Disk): ObjectStore {
   return {
     async put(name, bytes) {
       // The temporary name is unique, because another process may be writing the same object.
-      const other = `${name}.${randomName()}${unfinished}`;
-      await writeWhole(disk, other, bytes);
-      await disk.rename(other, name);
+      const temporaryName = `${name}.${randomName()}${temporarySuffix}`;
+      await writeWhole(disk, temporaryName, bytes);
+      await disk.rename(temporaryName, name);
       await disk.syncFolder();
     },
     get: (name) => readWhole(disk, name),
     async list(prefix, _max, after = '') {
       const names = await disk.list();
       return names.filter(
-        (name) => name.startsWith(prefix) && name > after && !name.endsWith(unfinished),
+        (name) => name.startsWith(prefix) && name > after && !name.endsWith(temporarySuffix),
       );
     },
     async delete(name) {

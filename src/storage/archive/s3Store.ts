@@ -18,8 +18,8 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import { hash } from 'node:crypto';
-import { realClock } from '../../world/clock.ts';
-import type { Clock } from '../../world/clock.ts';
+import { realClock } from '../../platform/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 export interface S3StoreOptions {
@@ -44,16 +44,16 @@ export class S3Failed extends Error {
 const connectionTimeout = 5_000;
 const requestTimeout = 60_000;
 const maxAttempts = 3;
-const objectMs = 180_000;
+const objectTimeoutMs = 180_000;
 
 /** The default region for a custom endpoint, where the region usually does not matter. */
-const anyRegion = 'us-east-1';
+const defaultRegion = 'us-east-1';
 
-export function clientOf({ endpoint, region, forcePathStyle }: S3StoreOptions): S3Client {
-  const named = region ?? (endpoint === undefined ? undefined : anyRegion);
+export function createS3Client({ endpoint, region, forcePathStyle }: S3StoreOptions): S3Client {
+  const regionName = region ?? (endpoint === undefined ? undefined : defaultRegion);
   return new S3Client({
     ...(endpoint !== undefined && { endpoint }),
-    ...(named !== undefined && { region: named }),
+    ...(regionName !== undefined && { region: regionName }),
     forcePathStyle,
     maxAttempts,
     requestHandler: { connectionTimeout, requestTimeout, throwOnRequestTimeout: true },
@@ -68,10 +68,14 @@ export function clientOf({ endpoint, region, forcePathStyle }: S3StoreOptions): 
 export const putCommand = (Bucket: string, Key: string, Body: Uint8Array): PutObjectCommand =>
   new PutObjectCommand({ Bucket, Key, Body, ContentMD5: hash('md5', Body, 'base64') });
 
-function failureText(what: string, { bucket, endpoint }: S3StoreOptions, cause: Error): string {
+function formatFailure(
+  operation: string,
+  { bucket, endpoint }: S3StoreOptions,
+  cause: Error,
+): string {
   const where = endpoint === undefined ? bucket : `${bucket} at ${endpoint}`;
   return (
-    `${what} in the bucket ${where} failed: ${cause.name}: ${cause.message}. ` +
+    `${operation} in the bucket ${where} failed: ${cause.name}: ${cause.message}. ` +
     "Check the archive of the region's config, and the credentials."
   );
 }
@@ -80,14 +84,14 @@ function failureText(what: string, { bucket, endpoint }: S3StoreOptions, cause: 
  * Runs requests with a timeout that covers the response body, which the client's own timeouts do
  * not.
  */
-export function limited(o: S3StoreOptions) {
-  const { clock = realClock, limitMs = objectMs } = o;
+export function createRequestRunner(options: S3StoreOptions) {
+  const { clock = realClock, limitMs = objectTimeoutMs } = options;
   // AbortSignal.any would leave an entry in a long-lived signal for every request.
   const running = new Set<AbortController>();
   let isClosed = false;
   const runRequest = async <T>(
-    what: string,
-    answer: (sendOptions: { readonly abortSignal: AbortSignal }) => Promise<T>,
+    operation: string,
+    send: (sendOptions: { readonly abortSignal: AbortSignal }) => Promise<T>,
   ): Promise<T> => {
     const request = new AbortController();
     running.add(request);
@@ -96,10 +100,10 @@ export function limited(o: S3StoreOptions) {
       request.abort(new Error(`no complete response in ${limitMs / 1_000} s`));
     });
     try {
-      return await answer({ abortSignal: request.signal });
+      return await send({ abortSignal: request.signal });
     } catch (error) {
       const cause = (request.signal.aborted ? request.signal.reason : error) as Error;
-      throw new S3Failed(failureText(what, o, cause), { cause });
+      throw new S3Failed(formatFailure(operation, options, cause), { cause });
     } finally {
       timer.cancel();
       running.delete(request);
@@ -112,10 +116,10 @@ export function limited(o: S3StoreOptions) {
   return { runRequest, close };
 }
 
-export function s3Store(o: S3StoreOptions): ObjectStore {
-  const { bucket: Bucket, prefix, pageMax: MaxKeys } = o;
-  const client = clientOf(o);
-  const { runRequest, close } = limited(o);
+export function s3Store(options: S3StoreOptions): ObjectStore {
+  const { bucket: Bucket, prefix, pageMax: MaxKeys } = options;
+  const client = createS3Client(options);
+  const { runRequest, close } = createRequestRunner(options);
   return {
     async put(name, bytes) {
       const put = putCommand(Bucket, prefix + name, bytes);
@@ -136,25 +140,25 @@ export function s3Store(o: S3StoreOptions): ObjectStore {
         ),
       );
     },
-    async list(begin, max = Infinity, after = '') {
+    async list(namePrefix, max = Infinity, after = '') {
       const names: string[] = [];
-      for (let ContinuationToken: string | undefined, more = true; more;) {
+      for (let ContinuationToken: string | undefined, hasMore = true; hasMore;) {
         const page = new ListObjectsV2Command({
           Bucket,
-          Prefix: prefix + begin,
+          Prefix: prefix + namePrefix,
           ...(after !== '' && ContinuationToken === undefined && { StartAfter: prefix + after }),
           ...(MaxKeys !== undefined && { MaxKeys }),
           ...(ContinuationToken !== undefined && { ContinuationToken }),
         });
         const { Contents = [], NextContinuationToken } = await runRequest(
-          `listing ${begin}`,
+          `listing ${namePrefix}`,
           (sendOptions) => client.send(page, sendOptions),
         );
-        const given = Contents.flatMap(({ Key }) => Key?.slice(prefix.length) ?? []);
+        const pageNames = Contents.flatMap(({ Key }) => Key?.slice(prefix.length) ?? []);
         // Some services ignore `StartAfter`.
-        names.push(...given.filter((name) => name > after));
+        names.push(...pageNames.filter((name) => name > after));
         ContinuationToken = NextContinuationToken;
-        more = NextContinuationToken !== undefined && names.length < max;
+        hasMore = NextContinuationToken !== undefined && names.length < max;
       }
       return names.sort();
     },

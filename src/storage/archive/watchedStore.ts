@@ -5,7 +5,7 @@
  * Invariant: A stalled request is reported but never abandoned, because an abandoned write could
  * complete later and overwrite a newer one.
  */
-import type { Clock } from '../../world/clock.ts';
+import type { Clock } from '../../platform/clock.ts';
 import type { ObjectStore } from './objectStore.ts';
 
 /** A request that takes this long counts as stalled. */
@@ -18,28 +18,29 @@ export interface WatchedStore extends ObjectStore {
 
 export function watchedStore(store: ObjectStore, clock: Clock): WatchedStore {
   /** The requests in flight, oldest first. Their number is bounded by the callers' concurrency. */
-  const asked = new Map<symbol, { readonly what: string; readonly sinceMs: number }>();
-  const watched = async <T>(what: string, work: () => Promise<T>): Promise<T> => {
-    const id = Symbol(what);
-    asked.set(id, { what, sinceMs: clock.nowMs() });
+  const inFlight = new Map<symbol, { readonly operation: string; readonly sinceMs: number }>();
+  const track = async <T>(operation: string, work: () => Promise<T>): Promise<T> => {
+    const id = Symbol(operation);
+    inFlight.set(id, { operation, sinceMs: clock.nowMs() });
     try {
       return await work();
     } finally {
-      asked.delete(id);
+      inFlight.delete(id);
     }
   };
   return {
-    put: (name, bytes) => watched(`putting ${name}`, () => store.put(name, bytes)),
-    get: (name) => watched(`getting ${name}`, () => store.get(name)),
-    list: (prefix, max, after) =>
-      watched(`listing ${prefix}`, () => store.list(prefix, max, after)),
-    delete: (name) => watched(`deleting ${name}`, () => store.delete(name)),
+    put: (name, bytes) => track(`putting ${name}`, () => store.put(name, bytes)),
+    get: (name) => track(`getting ${name}`, () => store.get(name)),
+    list: (prefix, max, after) => track(`listing ${prefix}`, () => store.list(prefix, max, after)),
+    delete: (name) => track(`deleting ${name}`, () => store.delete(name)),
     close: () => store.close?.(),
     get stalled() {
-      const [oldest] = asked.values();
-      const forMs = clock.nowMs() - (oldest?.sinceMs ?? Infinity);
-      if (oldest === undefined || forMs < stalledMs) return undefined;
-      return new Error(`${oldest.what} has had no answer for ${Math.floor(forMs / 1_000)} s`);
+      const [oldest] = inFlight.values();
+      const elapsedMs = clock.nowMs() - (oldest?.sinceMs ?? Infinity);
+      if (oldest === undefined || elapsedMs < stalledMs) return undefined;
+      return new Error(
+        `${oldest.operation} has had no answer for ${Math.floor(elapsedMs / 1_000)} s`,
+      );
     },
   };
 }

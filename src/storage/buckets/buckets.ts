@@ -32,8 +32,8 @@ export const bucketsFolder = 'buckets';
  * A permanent failure, which a retry cannot fix. `code` is the failure code that AWS would report
  * for the job.
  */
-export class BucketRefused extends Error {
-  override readonly name = 'BucketRefused';
+export class PermanentBucketError extends Error {
+  override readonly name = 'PermanentBucketError';
   readonly code: string;
 
   constructor(code: string, message: string, options?: ErrorOptions) {
@@ -44,7 +44,7 @@ export class BucketRefused extends Error {
 
 /** AWS's limit for one import. */
 const filesMax = 50_000;
-const readBytes = 4 << 20;
+const readChunkBytes = 4 << 20;
 /** File systems allow 255 bytes, and a temporary file has a longer name than the final one. */
 const nameBytesMax = 200;
 /** S3 allows keys of 1,024 bytes, which must include the archive's own prefix. */
@@ -54,13 +54,13 @@ const keyBytesMax = 700;
  * Returns why a bucket name is invalid, if it is. Upper case is forbidden, because a
  * case-insensitive file system would confuse two buckets.
  */
-export const bucketFault = (bucket: string): string | undefined =>
+export const bucketNameProblem = (bucket: string): string | undefined =>
   /^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(bucket)
     ? undefined
     : 'a bucket name must have 3 to 63 lower-case letters, digits, dots and hyphens';
 
 /** Returns why a key prefix is invalid, or undefined if it is valid. */
-export function prefixFault(prefix: string): string | undefined {
+export function keyPrefixProblem(prefix: string): string | undefined {
   if (Buffer.byteLength(prefix) > keyBytesMax) return `it has more than ${keyBytesMax} bytes`;
   if (/[\p{Cc}\\]/u.test(prefix)) return 'it has a backslash or a control character';
   const names = prefix.split('/');
@@ -71,14 +71,14 @@ export function prefixFault(prefix: string): string | undefined {
   return undefined;
 }
 
-function pathOf(bucket: string, key: string): string {
-  const fault = bucketFault(bucket) ?? prefixFault(key);
-  if (fault !== undefined)
-    throw new BucketRefused('S3InvalidKey', `s3://${bucket}/${key}: ${fault}`);
+function validatedPath(bucket: string, key: string): string {
+  const problem = bucketNameProblem(bucket) ?? keyPrefixProblem(key);
+  if (problem !== undefined)
+    throw new PermanentBucketError('S3InvalidKey', `s3://${bucket}/${key}: ${problem}`);
   return `${bucket}/${key}`;
 }
 
-/** All methods throw `BucketRefused` for permanent failures. */
+/** All methods throw `PermanentBucketError` for permanent failures. */
 export class Buckets {
   readonly #files: BucketFiles;
 
@@ -87,27 +87,33 @@ export class Buckets {
   }
 
   async put(bucket: string, key: string, bytes: Uint8Array): Promise<void> {
-    await this.#files.put(pathOf(bucket, key), bytes);
+    await this.#files.put(validatedPath(bucket, key), bytes);
   }
 
   /** Returns the files in key order. */
   async list(bucket: string, prefix: string): Promise<readonly BucketFile[]> {
-    const path = pathOf(bucket, prefix);
+    const path = validatedPath(bucket, prefix);
     const found: BucketFile[] = [];
     for await (const file of this.#files.list(bucket, prefix))
       if (found.push(file) > filesMax)
-        throw new BucketRefused('S3TooManyObjects', `s3://${path} has over ${filesMax} files`);
+        throw new PermanentBucketError(
+          'S3TooManyObjects',
+          `s3://${path} has over ${filesMax} files`,
+        );
     return found.sort((a, b) => (a.key < b.key ? -1 : 1));
   }
 
   async *read(bucket: string, { key, bytes }: BucketFile): AsyncGenerator<Uint8Array> {
-    const path = pathOf(bucket, key);
-    for (let from = 0; from < bytes; from += readBytes) {
-      const length = Math.min(readBytes, bytes - from);
-      const piece = await this.#files.read(path, from, length);
-      if (piece.length !== length)
-        throw new BucketRefused('S3ObjectChanged', `s3://${path} has changed while it was read`);
-      yield piece;
+    const path = validatedPath(bucket, key);
+    for (let from = 0; from < bytes; from += readChunkBytes) {
+      const length = Math.min(readChunkBytes, bytes - from);
+      const chunk = await this.#files.read(path, from, length);
+      if (chunk.length !== length)
+        throw new PermanentBucketError(
+          'S3ObjectChanged',
+          `s3://${path} has changed while it was read`,
+        );
+      yield chunk;
     }
   }
 

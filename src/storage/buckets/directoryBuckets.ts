@@ -6,14 +6,14 @@
  */
 import { lstat, open, opendir } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { realDisk } from '../../world/disk.ts';
+import { realDisk } from '../../platform/disk.ts';
 import { diskStore } from '../archive/objectStore.ts';
-import { BucketRefused, bucketsFolder } from './buckets.ts';
+import { PermanentBucketError, bucketsFolder } from './buckets.ts';
 import type { BucketFile, BucketFiles } from './buckets.ts';
 
 /** Matches the temporary files of `diskStore`. */
-const unfinishedName = /\.[0-9a-f]{32}\.new$/;
-const lastingFaults = [
+const temporaryNamePattern = /\.[0-9a-f]{32}\.new$/;
+const permanentErrorCodes = [
   'EACCES',
   'EPERM',
   'EROFS',
@@ -28,47 +28,49 @@ const lastingFaults = [
  * Converts a permanent error, replacing the system's message, which would reveal the archive's path
  * to clients.
  */
-function refusal(error: unknown, path: string): unknown {
+function toBucketError(error: unknown, path: string): unknown {
   const { code = '' } = error as NodeJS.ErrnoException;
-  return lastingFaults.includes(code)
-    ? new BucketRefused('S3AccessDenied', `s3://${path} cannot be used: ${code}`, { cause: error })
+  return permanentErrorCodes.includes(code)
+    ? new PermanentBucketError('S3AccessDenied', `s3://${path} cannot be used: ${code}`, {
+        cause: error,
+      })
     : error;
 }
 
-function unlessMissing(error: NodeJS.ErrnoException): undefined {
+function ignoreMissing(error: NodeJS.ErrnoException): undefined {
   if (error.code !== 'ENOENT') throw error;
 }
 
-async function refuseLinks(root: string, path: string): Promise<void> {
-  for (let above = dirname(path); above.includes('/'); above = dirname(above))
-    if ((await lstat(join(root, above)).catch(unlessMissing))?.isSymbolicLink() === true)
-      throw new BucketRefused('S3AccessDenied', `s3://${above} is a link`);
+async function rejectSymlinks(root: string, path: string): Promise<void> {
+  for (let parent = dirname(path); parent.includes('/'); parent = dirname(parent))
+    if ((await lstat(join(root, parent)).catch(ignoreMissing))?.isSymbolicLink() === true)
+      throw new PermanentBucketError('S3AccessDenied', `s3://${parent} is a link`);
 }
 
-async function* filesIn(
+async function* listFiles(
   bucket: string,
   { folder, prefix }: { readonly folder: string; readonly prefix: string },
 ): AsyncGenerator<BucketFile> {
-  for await (const entry of (await opendir(join(bucket, folder)).catch(unlessMissing)) ?? []) {
+  for await (const entry of (await opendir(join(bucket, folder)).catch(ignoreMissing)) ?? []) {
     const key = folder + entry.name;
-    const isWanted = key.startsWith(prefix);
+    const matchesPrefix = key.startsWith(prefix);
     // No string can name this entry. Fail instead of silently omitting its contents.
-    if (isWanted && entry.name.includes('\uFFFD'))
-      throw new BucketRefused('S3InvalidKey', `the name ${key} is not in UTF-8: rename it`);
-    if (entry.isDirectory() && (isWanted || prefix.startsWith(`${key}/`)))
-      yield* filesIn(bucket, { folder: `${key}/`, prefix });
-    if (!entry.isFile() || !isWanted || unfinishedName.test(key)) continue;
-    const bytes = (await lstat(join(bucket, key)).catch(unlessMissing))?.size;
+    if (matchesPrefix && entry.name.includes('\uFFFD'))
+      throw new PermanentBucketError('S3InvalidKey', `the name ${key} is not in UTF-8: rename it`);
+    if (entry.isDirectory() && (matchesPrefix || prefix.startsWith(`${key}/`)))
+      yield* listFiles(bucket, { folder: `${key}/`, prefix });
+    if (!entry.isFile() || !matchesPrefix || temporaryNamePattern.test(key)) continue;
+    const bytes = (await lstat(join(bucket, key)).catch(ignoreMissing))?.size;
     if (bytes !== undefined) yield { key, bytes };
   }
 }
 
-async function readPiece(path: string, from: number, length: number): Promise<Uint8Array> {
-  const file = await open(path).catch(unlessMissing);
+async function readChunk(path: string, from: number, length: number): Promise<Uint8Array> {
+  const file = await open(path).catch(ignoreMissing);
   if (file === undefined) return new Uint8Array();
   try {
-    const pieces = await file.createReadStream({ start: from, end: from + length - 1 }).toArray();
-    return Buffer.concat(pieces as Buffer[]);
+    const chunks = await file.createReadStream({ start: from, end: from + length - 1 }).toArray();
+    return Buffer.concat(chunks as Buffer[]);
   } finally {
     await file.close();
   }
@@ -80,21 +82,21 @@ export function directoryBuckets(directory: string): BucketFiles {
   return {
     async put(path, bytes) {
       try {
-        await refuseLinks(root, path);
+        await rejectSymlinks(root, path);
         await diskStore(await realDisk(join(root, dirname(path)))).put(basename(path), bytes);
       } catch (error) {
-        throw refusal(error, path);
+        throw toBucketError(error, path);
       }
     },
     read: (path, from, length) =>
-      readPiece(join(root, path), from, length).catch((error: unknown) => {
-        throw refusal(error, path);
+      readChunk(join(root, path), from, length).catch((error: unknown) => {
+        throw toBucketError(error, path);
       }),
     async *list(bucket, prefix) {
       try {
-        yield* filesIn(join(root, bucket), { folder: '', prefix });
+        yield* listFiles(join(root, bucket), { folder: '', prefix });
       } catch (error) {
-        throw refusal(error, `${bucket}/${prefix}`);
+        throw toBucketError(error, `${bucket}/${prefix}`);
       }
     },
   };

@@ -9,7 +9,7 @@
  * Invariant: No item belongs to two groups.
  */
 import { owns } from '../../protocol/split.ts';
-import { hasPlace, placeOfKey, tablePrefixOf } from '../placement.ts';
+import { hasKeyHash, keyHashOfKey, tablePrefixOf } from '../placement.ts';
 import { itemKey, itemsFrom, itemsUntil, keyOf, latin1Of } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
 
@@ -25,69 +25,70 @@ export interface Extent {
   readonly until: string | null;
 }
 
-export const wholeOf = (space: number): Extent => ({ space, from: '', until: null });
+export const fullExtent = (space: number): Extent => ({ space, from: '', until: null });
 
 /** Numbers above this one are spare spaces, and never belong to a group. */
-export const sparesAfter = 0x8000_0000;
+export const groupNumberMax = 0x8000_0000;
 
 /** The extents of a store's groups. Most groups have none. */
 export class Extents {
-  readonly #all = new Map<number, Extent>();
+  readonly #byGroup = new Map<number, Extent>();
 
   get size(): number {
-    return this.#all.size;
+    return this.#byGroup.size;
   }
 
   get(group: number): Extent | undefined {
-    return this.#all.get(group);
+    return this.#byGroup.get(group);
   }
 
   set(group: number, extent: Extent): void {
-    this.#all.set(group, extent);
+    this.#byGroup.set(group, extent);
   }
 
   delete(group: number): void {
-    this.#all.delete(group);
+    this.#byGroup.delete(group);
   }
 
   /** A number that no group uses and under which no items are stored. */
-  get spare(): number {
-    const used = [...this.#all].flatMap(([group, { space }]) => [group, space]);
-    return used.reduce((most, each) => Math.max(most, each), sparesAfter) + 1;
+  get spareSpace(): number {
+    const used = [...this.#byGroup].flatMap(([group, { space }]) => [group, space]);
+    return used.reduce((highest, number) => Math.max(highest, number), groupNumberMax) + 1;
   }
 
   /**
    * Returns a group's extent. A new group gets a spare space if its own still holds the items of a
-   * child that split from it earlier. `there` contains the groups that already exist.
+   * child that split from it earlier. `existingGroups` contains the groups that already exist.
    */
-  of(group: number, there: ReadonlyMap<number, unknown>): Extent | undefined {
-    const extent = this.#all.get(group);
-    if (extent !== undefined || this.#all.size === 0 || there.has(group)) return extent;
-    if ([...this.#all.values()].every(({ space }) => space !== group)) return undefined;
-    const own = wholeOf(this.spare);
-    this.#all.set(group, own);
-    return own;
+  resolve(group: number, existingGroups: ReadonlyMap<number, unknown>): Extent | undefined {
+    const extent = this.#byGroup.get(group);
+    if (extent !== undefined || this.#byGroup.size === 0 || existingGroups.has(group))
+      return extent;
+    if ([...this.#byGroup.values()].every(({ space }) => space !== group)) return undefined;
+    const allocated = fullExtent(this.spareSpace);
+    this.#byGroup.set(group, allocated);
+    return allocated;
   }
 }
 
 /** Returns whether a latin1 `key` is within the range. A key without a key hash always is. */
-export const isWithin = (places: Pick<Extent, 'from' | 'until'>, key: string): boolean =>
-  !hasPlace(key) || owns(places, placeOfKey(key));
+export const isWithin = (range: Pick<Extent, 'from' | 'until'>, key: string): boolean =>
+  !hasKeyHash(key) || owns(range, keyHashOfKey(key));
 
-const numberOf = (group: number, extent: Extent | undefined, key: string): number =>
-  extent !== undefined && extent.space !== group && hasPlace(key) ? extent.space : group;
+const spaceOf = (group: number, extent: Extent | undefined, key: string): number =>
+  extent !== undefined && extent.space !== group && hasKeyHash(key) ? extent.space : group;
 
 /** Returns the key under which the store keeps a group's item. `key` is in latin1. */
 export const storedKey = (group: number, extent: Extent | undefined, key: string): Buffer =>
-  itemKey(numberOf(group, extent, key), key);
+  itemKey(spaceOf(group, extent, key), key);
 
 /** A range of stored keys. */
-export interface Segment {
+export interface StoredKeyRange {
   readonly gte: Buffer;
   readonly lt: Buffer;
 }
 
-export interface SegmentsAsk {
+export interface RangeQuery {
   readonly group: number;
   readonly extent: Extent | undefined;
   readonly snapshot?: ReturnType<Engine['snapshot']>;
@@ -98,26 +99,33 @@ export interface SegmentsAsk {
 }
 
 /** Appended to a prefix, this sorts after all keys with that prefix. */
-const last = '\u00ff';
+const prefixEnd = '\u00ff';
 
 /** Returns the ranges of stored keys that hold the requested items of a group, in key order. */
-export async function segmentsOf(engine: Engine, o: SegmentsAsk): Promise<readonly Segment[]> {
-  const { group, extent, from, until } = o;
+export async function storedRangesOf(
+  engine: Engine,
+  query: RangeQuery,
+): Promise<readonly StoredKeyRange[]> {
+  const { group, extent, from, until } = query;
   if (extent === undefined) {
     const gte = from === undefined ? itemsFrom(group) : itemKey(group, from);
     return [{ gte, lt: until === undefined ? itemsUntil(group) : itemKey(group, until) }];
   }
   const [low, high] = [from && latin1Of(from), until && latin1Of(until)];
-  const isOne =
+  const isSingleTable =
     low !== undefined && high !== undefined && tablePrefixOf(low) === tablePrefixOf(high);
-  const prefixes = isOne ? [tablePrefixOf(low)] : await prefixesOf(engine, o, extent);
-  return prefixes.flatMap((prefix): Segment[] => {
-    const first = hasPlace(prefix) ? prefix + extent.from : prefix;
-    const end = prefix + ((hasPlace(prefix) ? extent.until : undefined) ?? last);
-    const begins = low !== undefined && low > first ? low : first;
-    const ends = high !== undefined && high < end ? high : end;
-    if (begins >= ends) return [];
-    return [{ gte: storedKey(group, extent, begins), lt: storedKey(group, extent, ends) }];
+  const prefixes = isSingleTable
+    ? [tablePrefixOf(low)]
+    : await findTablePrefixes(engine, query, extent);
+  return prefixes.flatMap((prefix): StoredKeyRange[] => {
+    const first = hasKeyHash(prefix) ? prefix + extent.from : prefix;
+    const end = prefix + ((hasKeyHash(prefix) ? extent.until : undefined) ?? prefixEnd);
+    const lowerBound = low !== undefined && low > first ? low : first;
+    const upperBound = high !== undefined && high < end ? high : end;
+    if (lowerBound >= upperBound) return [];
+    return [
+      { gte: storedKey(group, extent, lowerBound), lt: storedKey(group, extent, upperBound) },
+    ];
   });
 }
 
@@ -125,10 +133,10 @@ export async function segmentsOf(engine: Engine, o: SegmentsAsk): Promise<readon
  * Throws if a block in the range is unreadable. LevelDB skips such a block, and reports the error
  * only to an iterator that reaches the end of its range.
  */
-export async function readThrough(
+export async function verifyReadable(
   engine: Engine,
-  { gte, lt }: Segment,
-  snapshot: SegmentsAsk['snapshot'],
+  { gte, lt }: StoredKeyRange,
+  snapshot: RangeQuery['snapshot'],
 ): Promise<void> {
   await engine.keys({ gte, lt, ...(snapshot && { snapshot }) }).all();
 }
@@ -137,9 +145,9 @@ export async function readThrough(
  * Returns the key prefixes of all tables and indexes in which the group may have items. There are
  * few of them.
  */
-async function prefixesOf(
+async function findTablePrefixes(
   engine: Engine,
-  { group, snapshot, written = [] }: SegmentsAsk,
+  { group, snapshot, written = [] }: RangeQuery,
   { space }: Extent,
 ): Promise<readonly string[]> {
   const found = new Set<string>();
@@ -149,11 +157,11 @@ async function prefixesOf(
     for (let gte = itemsFrom(number); ;) {
       const [next] = await engine.keys({ gte, lt, limit: 1, ...(snapshot && { snapshot }) }).all();
       if (next === undefined) break;
-      await readThrough(engine, { gte, lt: next }, snapshot);
+      await verifyReadable(engine, { gte, lt: next }, snapshot);
       const prefix = tablePrefixOf(latin1Of(keyOf(next)));
       // Either space may also contain keys of another group.
-      if (number === (hasPlace(prefix) ? space : group)) found.add(prefix);
-      gte = itemKey(number, prefix + last);
+      if (number === (hasKeyHash(prefix) ? space : group)) found.add(prefix);
+      gte = itemKey(number, prefix + prefixEnd);
     }
   }
   return [...found].sort();

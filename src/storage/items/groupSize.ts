@@ -3,14 +3,14 @@
  * from LevelDB's table files, and a small one is scanned.
  */
 import {
-  hasPlace,
-  placeLength,
-  placeLetters as letters,
-  placeOfKey,
+  hasKeyHash,
+  keyHashLength,
+  keyHashAlphabet,
+  keyHashOfKey,
   tablePrefixOf,
 } from '../placement.ts';
-import { isWithin, segmentsOf, storedKey, wholeOf } from './extent.ts';
-import type { Extent, Segment } from './extent.ts';
+import { isWithin, storedRangesOf, storedKey, fullExtent } from './extent.ts';
+import type { Extent, StoredKeyRange } from './extent.ts';
 import { keyOf } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
 
@@ -27,15 +27,15 @@ export interface GroupSize {
  * Estimates miss recent writes, which are in no table file yet. For a group larger than this, the
  * error is small.
  */
-const usualReadMax = 64 << 20;
-const placesMax = 12;
+const defaultScanBytesMax = 64 << 20;
+const splitHashLengthMax = 12;
 /** A smaller share of the data does not justify a separate group. */
 const shareMin = 0.1;
 
-interface SizeAsk {
+interface SizeOptions {
   readonly extent: Extent | undefined;
   /** The size below which the caller does not need a split point. */
-  readonly enough: number;
+  readonly splittableBytesMin: number;
   /** A group whose estimated size is at most this is scanned. */
   readonly readMax?: number;
 }
@@ -43,16 +43,19 @@ interface SizeAsk {
 export async function groupSize(
   engine: Engine,
   group: number,
-  { extent = wholeOf(group), enough, readMax = usualReadMax }: SizeAsk,
+  { extent = fullExtent(group), splittableBytesMin, readMax = defaultScanBytesMax }: SizeOptions,
 ): Promise<GroupSize> {
   // Keys without a key hash, such as stream records, would stay behind in any split.
-  const segments = (await segmentsOf(engine, { group, extent })).filter(({ gte }) =>
-    hasPlace(keyOf(gte).toString('latin1')),
+  const ranges = (await storedRangesOf(engine, { group, extent })).filter(({ gte }) =>
+    hasKeyHash(keyOf(gte).toString('latin1')),
   );
-  const bytes = await bytesIn(engine, segments);
-  if (bytes <= readMax && enough <= readMax) return sizeByItems(engine, segments, extent);
+  const bytes = await estimateBytes(engine, ranges);
+  if (bytes <= readMax && splittableBytesMin <= readMax)
+    return measureByScan(engine, ranges, extent);
   const middle =
-    bytes < enough ? undefined : await middleOf(engine, group, { extent, segments, bytes });
+    bytes < splittableBytesMin
+      ? undefined
+      : await estimateMiddle(engine, group, { extent, ranges, bytes });
   return { bytes, middle };
 }
 
@@ -60,88 +63,98 @@ export async function groupSize(
  * Returns the estimated size of the ranges, or 0 for the in-memory engine, which has no table
  * files.
  */
-async function bytesIn(engine: Engine, segments: readonly Segment[]): Promise<number> {
+async function estimateBytes(engine: Engine, ranges: readonly StoredKeyRange[]): Promise<number> {
   if (!('approximateSize' in engine)) return 0;
-  const sizes = await Promise.all(segments.map(({ gte, lt }) => engine.approximateSize(gte, lt)));
+  const sizes = await Promise.all(ranges.map(({ gte, lt }) => engine.approximateSize(gte, lt)));
   return sizes.reduce((sum, size) => sum + size, 0);
 }
 
-async function sizeByItems(
+async function measureByScan(
   engine: Engine,
-  segments: readonly Segment[],
+  ranges: readonly StoredKeyRange[],
   extent: Extent,
 ): Promise<GroupSize> {
   const sizes = new Map<string, number>();
   let bytes = 0;
-  for (const segment of segments) {
-    for await (const [stored, value] of engine.iterator(segment)) {
+  for (const range of ranges) {
+    for await (const [stored, value] of engine.iterator(range)) {
       const key = keyOf(stored).toString('latin1');
       const size = stored.length + value.length;
       bytes += size;
       if (!isWithin(extent, key)) continue;
-      const place = placeOfKey(key);
-      sizes.set(place, (sizes.get(place) ?? 0) + size);
+      const keyHash = keyHashOfKey(key);
+      sizes.set(keyHash, (sizes.get(keyHash) ?? 0) + size);
     }
   }
-  const places = [...sizes].sort(([a], [b]) => (a < b ? -1 : 1));
-  const all = places.reduce((sum, [, size]) => sum + size, 0);
-  let before = 0;
-  const cuts = places.map(([place, size]): Cut => {
-    before += size;
-    return { place, share: (before - size) / all };
+  const keyHashes = [...sizes].sort(([a], [b]) => (a < b ? -1 : 1));
+  const total = keyHashes.reduce((sum, [, size]) => sum + size, 0);
+  let cumulativeBytes = 0;
+  const cuts = keyHashes.map(([keyHash, size]): Cut => {
+    cumulativeBytes += size;
+    return { keyHash, share: (cumulativeBytes - size) / total };
   });
-  return { bytes, middle: bestOf(cuts) };
+  return { bytes, middle: bestSplitPoint(cuts) };
 }
 
 /** A candidate split point, and the fraction of the data that sorts before it. */
 interface Cut {
-  readonly place: string;
+  readonly keyHash: string;
   readonly share: number;
 }
 
 /**
  * Returns the most balanced split point, or undefined if even that leaves one side almost empty.
  */
-function bestOf(cuts: readonly Cut[]): string | undefined {
-  const apart = ({ share }: Cut): number => Math.abs(share - 1 / 2);
+function bestSplitPoint(cuts: readonly Cut[]): string | undefined {
+  const imbalance = ({ share }: Cut): number => Math.abs(share - 1 / 2);
   const best = cuts.reduce<Cut | undefined>(
-    (a, b) => (a === undefined || apart(b) < apart(a) ? b : a),
+    (a, b) => (a === undefined || imbalance(b) < imbalance(a) ? b : a),
     undefined,
   );
-  return best !== undefined && apart(best) <= 1 / 2 - shareMin ? best.place : undefined;
+  return best !== undefined && imbalance(best) <= 1 / 2 - shareMin ? best.keyHash : undefined;
 }
 
-async function middleOf(
+async function estimateMiddle(
   engine: Engine,
   group: number,
-  o: { readonly extent: Extent; readonly segments: readonly Segment[]; readonly bytes: number },
+  options: {
+    readonly extent: Extent;
+    readonly ranges: readonly StoredKeyRange[];
+    readonly bytes: number;
+  },
 ): Promise<string | undefined> {
-  const { extent, segments, bytes } = o;
-  const before = (place: string): Promise<number> =>
-    bytesIn(
+  const { extent, ranges, bytes } = options;
+  const bytesBefore = (keyHash: string): Promise<number> =>
+    estimateBytes(
       engine,
-      segments.map(({ gte }) => {
+      ranges.map(({ gte }) => {
         const prefix = tablePrefixOf(keyOf(gte).toString('latin1'));
-        return { gte, lt: storedKey(group, extent, prefix + place) };
+        return { gte, lt: storedKey(group, extent, prefix + keyHash) };
       }),
     );
   let middle = '';
-  for (let i = 0; i < placesMax; i += 1) {
-    let [low, high] = [0, letters.length - 1];
+  for (let i = 0; i < splitHashLengthMax; i += 1) {
+    let [low, high] = [0, keyHashAlphabet.length - 1];
     while (low < high) {
-      const at = Math.ceil((low + high) / 2);
-      const place = middle + letters[at]!;
-      const isEarly = place <= extent.from || (await before(place)) <= bytes / 2;
-      if (isEarly && (extent.until === null || place < extent.until)) low = at;
-      else high = at - 1;
+      const index = Math.ceil((low + high) / 2);
+      const keyHash = middle + keyHashAlphabet[index]!;
+      const isAtOrBeforeMiddle =
+        keyHash <= extent.from || (await bytesBefore(keyHash)) <= bytes / 2;
+      if (isAtOrBeforeMiddle && (extent.until === null || keyHash < extent.until)) low = index;
+      else high = index - 1;
     }
-    middle += letters[low]!;
+    middle += keyHashAlphabet[low]!;
   }
   // All items of one partition key share a key hash and cannot be separated, so try a cut on either
   // side of it.
-  const places = [middle, middle.padEnd(placeLength, letters.at(-1))].filter((place) => {
-    return place > extent.from && (extent.until === null || place < extent.until);
-  });
-  const cuts = places.map(async (place) => ({ place, share: (await before(place)) / bytes }));
-  return bestOf(await Promise.all(cuts));
+  const keyHashes = [middle, middle.padEnd(keyHashLength, keyHashAlphabet.at(-1))].filter(
+    (keyHash) => {
+      return keyHash > extent.from && (extent.until === null || keyHash < extent.until);
+    },
+  );
+  const cuts = keyHashes.map(async (keyHash) => ({
+    keyHash,
+    share: (await bytesBefore(keyHash)) / bytes,
+  }));
+  return bestSplitPoint(await Promise.all(cuts));
 }

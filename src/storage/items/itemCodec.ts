@@ -16,7 +16,7 @@
  *   value is empty.
  */
 import { crc32 } from 'node:zlib';
-import { readCount, writeCount } from '../fileFormat.ts';
+import { readUint64, writeUint64 } from '../fileFormat.ts';
 import type { Extent } from './extent.ts';
 
 /** A string represents its UTF-8 bytes. */
@@ -25,23 +25,23 @@ export type ItemValue = Uint8Array | string;
 export const bytesOf = (value: ItemValue): Uint8Array =>
   typeof value === 'string' ? Buffer.from(value) : value;
 
-const beyondAscii = /[\u0080-\uffff]/;
+const nonAsciiPattern = /[\u0080-\uffff]/;
 
 /**
  * Converts a key to a latin1 string, which sorts like the key's bytes. ASCII keys need no
  * conversion.
  */
 export function latin1Of(key: ItemValue): string {
-  if (typeof key === 'string' && !beyondAscii.test(key)) return key;
+  if (typeof key === 'string' && !nonAsciiPattern.test(key)) return key;
   const { buffer, byteOffset, length } = bytesOf(key);
   return Buffer.from(buffer, byteOffset, length).toString('latin1');
 }
 
-const itemMark = 1;
-const groupMark = 0;
-const receiptMark = 2;
-const markBytes = 5;
-const sumBytes = 4;
+const itemTag = 1;
+const groupTag = 0;
+const receiptTag = 2;
+const keyHeaderBytes = 5;
+const checksumBytes = 4;
 
 /** The stored data is corrupted, and the replica must be rebuilt. */
 export class ItemsDamaged extends Error {
@@ -51,68 +51,70 @@ export class ItemsDamaged extends Error {
 /**
  * Converts LevelDB's own corruption errors to `ItemsDamaged`, and returns other errors unchanged.
  */
-export function asDamage(error: unknown, where: string): unknown {
+export function asDamage(error: unknown, activity: string): unknown {
   if ((error as { code?: string }).code !== 'LEVEL_CORRUPTION') return error;
-  return new ItemsDamaged(`the item store is damaged (detected while ${where})`, { cause: error });
+  return new ItemsDamaged(`the item store is damaged (detected while ${activity})`, {
+    cause: error,
+  });
 }
 
-function marked(mark: number, group: number, rest = 0): Buffer {
-  const bytes = Buffer.allocUnsafe(markBytes + rest);
-  bytes.writeUInt8(mark, 0);
+function allocateKey(tag: number, group: number, extraBytes = 0): Buffer {
+  const bytes = Buffer.allocUnsafe(keyHeaderBytes + extraBytes);
+  bytes.writeUInt8(tag, 0);
   bytes.writeUInt32BE(group, 1);
   return bytes;
 }
 
 /** `key` is either bytes or their latin1 string. */
 export function itemKey(group: number, key: Uint8Array | string): Buffer {
-  const bytes = marked(itemMark, group, key.length);
-  if (typeof key === 'string') bytes.write(key, markBytes, 'latin1');
-  else bytes.set(key, markBytes);
+  const bytes = allocateKey(itemTag, group, key.length);
+  if (typeof key === 'string') bytes.write(key, keyHeaderBytes, 'latin1');
+  else bytes.set(key, keyHeaderBytes);
   return bytes;
 }
 
 /** Strips the tag and the group from a stored key. */
-export const keyOf = (stored: Buffer): Buffer => stored.subarray(markBytes);
+export const keyOf = (stored: Buffer): Buffer => stored.subarray(keyHeaderBytes);
 
 /** `itemsFrom` and `itemsUntil` bound the stored keys of a group's items. */
-export const itemsFrom = (group: number): Buffer => marked(itemMark, group);
+export const itemsFrom = (group: number): Buffer => allocateKey(itemTag, group);
 export const itemsUntil = (group: number): Buffer =>
-  group === 0xffff_ffff ? Buffer.of(itemMark + 1) : marked(itemMark, group + 1);
+  group === 0xffff_ffff ? Buffer.of(itemTag + 1) : allocateKey(itemTag, group + 1);
 
 /**
  * An empty value is skipped. Once its `buffer` has been accessed, an empty array has a null
  * address, for which `crc32` returns 0 regardless of the initial value.
  */
-function sumOf(key: Uint8Array, value: Uint8Array): number {
-  const ofKey = crc32(key);
-  return value.length === 0 ? ofKey : crc32(value, ofKey);
+function computeChecksum(key: Uint8Array, value: Uint8Array): number {
+  const keyChecksum = crc32(key);
+  return value.length === 0 ? keyChecksum : crc32(value, keyChecksum);
 }
 
-function sealed(key: Buffer, value: ItemValue): Buffer {
+function addChecksum(key: Buffer, value: ItemValue): Buffer {
   const length = typeof value === 'string' ? Buffer.byteLength(value) : value.length;
-  const bytes = Buffer.allocUnsafe(sumBytes + length);
-  if (typeof value === 'string') bytes.write(value, sumBytes);
-  else bytes.set(value, sumBytes);
-  bytes.writeUInt32LE(sumOf(key, bytes.subarray(sumBytes)), 0);
+  const bytes = Buffer.allocUnsafe(checksumBytes + length);
+  if (typeof value === 'string') bytes.write(value, checksumBytes);
+  else bytes.set(value, checksumBytes);
+  bytes.writeUInt32LE(computeChecksum(key, bytes.subarray(checksumBytes)), 0);
   return bytes;
 }
 
-function opened(key: Buffer, stored: Buffer): Buffer {
-  const value = stored.subarray(sumBytes);
-  const sum = stored.length < sumBytes ? undefined : stored.readUInt32LE(0);
-  // Earlier versions could store checksum 0 for an empty value; see `sumOf`.
-  const wasBegunAgain = value.length === 0 && sum === 0;
-  if (wasBegunAgain || sum === sumOf(key, value)) return value;
+function verifyChecksum(key: Buffer, stored: Buffer): Buffer {
+  const value = stored.subarray(checksumBytes);
+  const sum = stored.length < checksumBytes ? undefined : stored.readUInt32LE(0);
+  // Earlier versions could store checksum 0 for an empty value; see `computeChecksum`.
+  const hasLegacyZeroChecksum = value.length === 0 && sum === 0;
+  if (hasLegacyZeroChecksum || sum === computeChecksum(key, value)) return value;
   throw new ItemsDamaged(
     `the item store is damaged at key ${key.toString('hex')}. Stop the node, wipe ` +
       'its item store, and let it rebuild from its peers.',
   );
 }
 
-export const sealItem = sealed;
-export const openItem = opened;
+export const sealItem = addChecksum;
+export const openItem = verifyChecksum;
 
-interface GroupFacts {
+interface GroupMetadata {
   /**
    * `partial` means that the group's items are being installed or removed. A restart removes them.
    */
@@ -121,17 +123,17 @@ interface GroupFacts {
   readonly extent?: Extent | undefined;
 }
 
-export const groupKey = (group: number): Buffer => marked(groupMark, group);
-export const groupsFrom = Buffer.of(groupMark);
-export const groupsUntil = Buffer.of(groupMark + 1);
+export const groupKey = (group: number): Buffer => allocateKey(groupTag, group);
+export const groupsFrom = Buffer.of(groupTag);
+export const groupsUntil = Buffer.of(groupTag + 1);
 export const groupOf = (key: Buffer): number => key.readUInt32BE(1);
 
 const receiptBytes = 9;
 
-export const receiptRange = { gte: Buffer.of(receiptMark), lt: Buffer.of(receiptMark + 1) };
+export const receiptRange = { gte: Buffer.of(receiptTag), lt: Buffer.of(receiptTag + 1) };
 
 export function receiptKey(batch: number): Buffer {
-  const key = Buffer.alloc(receiptBytes, receiptMark);
+  const key = Buffer.alloc(receiptBytes, receiptTag);
   key.writeBigUInt64BE(BigInt(batch), 1);
   return key;
 }
@@ -141,37 +143,40 @@ export function receiptNumber(key: Buffer): number {
   throw new ItemsDamaged(`the item store is damaged at key ${key.toString('hex')}`);
 }
 
-const factsBytes = 12;
+const metadataBytes = 12;
 const spaceBytes = 4;
-const endMark = '\0';
+const boundSeparator = '\0';
 
 function encodeExtent({ space, from, until }: Extent): Buffer {
-  const places = Buffer.from(until === null ? from : from + endMark + until);
-  const bytes = Buffer.alloc(spaceBytes + places.length);
+  const bounds = Buffer.from(until === null ? from : from + boundSeparator + until);
+  const bytes = Buffer.alloc(spaceBytes + bounds.length);
   bytes.writeUInt32LE(space, 0);
-  bytes.set(places, spaceBytes);
+  bytes.set(bounds, spaceBytes);
   return bytes;
 }
 
 function decodeExtent(bytes: Buffer): Extent {
-  const [from = '', until = null] = bytes.subarray(spaceBytes).toString().split(endMark);
+  const [from = '', until = null] = bytes.subarray(spaceBytes).toString().split(boundSeparator);
   return { space: bytes.readUInt32LE(0), from, until };
 }
 
-export function encodeFacts(group: number, { state, applied, extent }: GroupFacts): Buffer {
-  const bytes = Buffer.alloc(factsBytes);
+export function encodeGroupMetadata(
+  group: number,
+  { state, applied, extent }: GroupMetadata,
+): Buffer {
+  const bytes = Buffer.alloc(metadataBytes);
   bytes.writeUInt8(state === 'live' ? 0 : 1, 0);
-  writeCount(bytes, applied, 4);
-  const whole = extent === undefined ? bytes : Buffer.concat([bytes, encodeExtent(extent)]);
-  return sealed(groupKey(group), whole);
+  writeUint64(bytes, applied, 4);
+  const value = extent === undefined ? bytes : Buffer.concat([bytes, encodeExtent(extent)]);
+  return addChecksum(groupKey(group), value);
 }
 
-export function decodeFacts(key: Buffer, stored: Buffer): GroupFacts {
-  const bytes = opened(key, stored);
-  const facts = {
+export function decodeGroupMetadata(key: Buffer, stored: Buffer): GroupMetadata {
+  const bytes = verifyChecksum(key, stored);
+  const metadata = {
     state: bytes[0] === 0 ? 'live' : 'partial',
-    applied: readCount(bytes, 4),
+    applied: readUint64(bytes, 4),
   } as const;
-  if (bytes.length === factsBytes) return facts;
-  return { ...facts, extent: decodeExtent(bytes.subarray(factsBytes)) };
+  if (bytes.length === metadataBytes) return metadata;
+  return { ...metadata, extent: decodeExtent(bytes.subarray(metadataBytes)) };
 }

@@ -6,8 +6,8 @@
  */
 import { ClassicLevel } from 'classic-level';
 import { MemoryLevel } from 'memory-level';
-import { realDisk } from '../../world/disk.ts';
-import type { Disk } from '../../world/disk.ts';
+import { realDisk } from '../../platform/disk.ts';
+import type { Disk } from '../../platform/disk.ts';
 import { hasPrefix, prefixBytes, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import { ItemsDamaged } from './itemCodec.ts';
@@ -17,7 +17,7 @@ import { readWhole, replaceFile } from '../wholeFile.ts';
 /** In format 2, a group may store its items in another group's space. See extent.ts. */
 export const itemFormat: FileKind = { magic: 'triaditm', format: 2 };
 const firstFormat: FileKind = { ...itemFormat, format: 1 };
-export const formatName = 'items-format';
+export const formatFileName = 'items-format';
 
 const encodings = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
 const tuning = { writeBufferSize: 16 << 20, cacheSize: 32 << 20, maxFileSize: 8 << 20 };
@@ -32,53 +32,53 @@ class StoreUnreadable extends Error {
   override readonly name = 'StoreUnreadable';
 }
 
-function openingFailure(folder: string, { cause, message }: Error): Error {
+function toOpenError(folder: string, { cause, message }: Error): Error {
   const code = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
-  const why = cause instanceof Error ? cause.message : message;
-  const because = { cause };
+  const reason = cause instanceof Error ? cause.message : message;
+  const errorOptions = { cause };
   if (code === 'LEVEL_LOCKED') {
     return new StoreInUse(
       `${folder} is in use by another process: stop that process, or use another folder.`,
-      because,
+      errorOptions,
     );
   }
   // "No such file" means that a file in LevelDB's manifest is missing.
-  if (code === 'LEVEL_CORRUPTION' || /No such file/.test(why)) {
+  if (code === 'LEVEL_CORRUPTION' || /No such file/.test(reason)) {
     return new ItemsDamaged(
-      `the item store in ${folder} is damaged: ${why}. Wipe it, and let it rebuild from its peers.`,
-      because,
+      `the item store in ${folder} is damaged: ${reason}. Wipe it, and let it rebuild from its peers.`,
+      errorOptions,
     );
   }
-  return new StoreUnreadable(`cannot open the item store in ${folder}: ${why}`, because);
+  return new StoreUnreadable(`cannot open the item store in ${folder}: ${reason}`, errorOptions);
 }
 
 /** Opens an in-memory engine. */
 export async function memoryEngine(): Promise<Engine> {
   const level = new MemoryLevel<Buffer, Buffer>({ ...encodings, storeEncoding: 'buffer' });
   await level.open();
-  const settled = { compactRange: () => Promise.resolve() };
-  return Object.assign(level, settled) as unknown as Engine;
+  const noCompaction = { compactRange: () => Promise.resolve() };
+  return Object.assign(level, noCompaction) as unknown as Engine;
 }
 
 /**
  * Returns whether a store was created on this disk. Throws if its format file is damaged or too
  * new.
  */
-export async function isBegun(disk: Disk): Promise<boolean> {
-  const format = await readWhole(disk, formatName);
-  if (format === undefined || hasPrefix(format, itemFormat, formatName))
+export async function isStoreInitialized(disk: Disk): Promise<boolean> {
+  const format = await readWhole(disk, formatFileName);
+  if (format === undefined || hasPrefix(format, itemFormat, formatFileName))
     return format !== undefined;
   throw new ItemsDamaged(
-    `${formatName} is damaged. Stop the node, wipe its item store, ` +
+    `${formatFileName} is damaged. Stop the node, wipe its item store, ` +
       'and let it rebuild from its peers.',
   );
 }
 
 /** Without `CURRENT`, LevelDB would create a new database and delete the files of the old one. */
-async function refuseWithoutCurrent(folder: string): Promise<void> {
+async function requireCurrentFile(folder: string): Promise<void> {
   const names = await realDisk(folder)
     .then((store) => store.list())
-    .catch((error: Error) => Promise.reject(openingFailure(folder, error)));
+    .catch((error: Error) => Promise.reject(toOpenError(folder, error)));
   if (names.includes('CURRENT') || !names.some((name) => /\.(ldb|log)$/.test(name))) return;
   throw new ItemsDamaged(
     `the item store in ${folder} is damaged: CURRENT is missing. Wipe it, and let it rebuild from its peers.`,
@@ -87,24 +87,24 @@ async function refuseWithoutCurrent(folder: string): Promise<void> {
 
 /** `folder` is LevelDB's own directory. The format file is stored next to it, on `disk`. */
 export async function diskEngine(disk: Disk, folder: string): Promise<Engine> {
-  const begun = await isBegun(disk);
-  await refuseWithoutCurrent(folder);
+  const isInitialized = await isStoreInitialized(disk);
+  await requireCurrentFile(folder);
   const level = new ClassicLevel<Buffer, Buffer>(folder, { ...encodings, ...tuning });
   try {
     await level.open();
   } catch (error) {
-    throw openingFailure(folder, error as Error);
+    throw toOpenError(folder, error as Error);
   }
-  if (!begun) await writeFormat(disk, firstFormat);
+  if (!isInitialized) await writeFormat(disk, firstFormat);
   return level;
 }
 
 async function writeFormat(disk: Disk, kind: FileKind): Promise<void> {
   const bytes = Buffer.alloc(prefixBytes);
   writePrefix(bytes, kind);
-  await replaceFile(disk, formatName, bytes);
+  await replaceFile(disk, formatFileName, bytes);
   await disk.syncFolder();
 }
 
 /** Upgrades the format file, after which earlier versions refuse to open the store. */
-export const widen = (disk: Disk): Promise<void> => writeFormat(disk, itemFormat);
+export const upgradeItemFormat = (disk: Disk): Promise<void> => writeFormat(disk, itemFormat);

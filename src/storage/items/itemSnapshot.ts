@@ -5,14 +5,14 @@
  * Invariant: Later writes do not affect the view.
  */
 import { createHash } from 'node:crypto';
-import { isAtPlace } from '../placement.ts';
-import { isWithin, readThrough, segmentsOf, storedKey } from './extent.ts';
-import type { Extent, Segment } from './extent.ts';
+import { hasKeyHashPrefix } from '../placement.ts';
+import { isWithin, verifyReadable, storedRangesOf, storedKey } from './extent.ts';
+import type { Extent, StoredKeyRange } from './extent.ts';
 import { asDamage, bytesOf, keyOf, latin1Of, openItem } from './itemCodec.ts';
 import type { ItemValue } from './itemCodec.ts';
 import type { Engine } from './itemStore.ts';
 import { Overlay } from './overlay.ts';
-import type { Item, Written } from './overlay.ts';
+import type { Item, PendingWrite } from './overlay.ts';
 
 export type { Item };
 
@@ -29,7 +29,7 @@ interface ItemRange {
   readonly until?: Uint8Array;
   readonly reverse?: boolean;
   /** The number of items that the caller expects to need, which limits read-ahead. */
-  readonly atOnce?: number;
+  readonly expectedItems?: number;
 }
 
 type Writes = ReadonlyMap<string, ItemValue | undefined>;
@@ -43,13 +43,13 @@ export class ItemSnapshot {
   readonly #group: number;
   readonly #extent: Extent | undefined;
   readonly #engine: Engine;
-  readonly #stored: ReturnType<Engine['snapshot']>;
+  readonly #engineSnapshot: ReturnType<Engine['snapshot']>;
   readonly #onClose: (() => void) | undefined;
   readonly #writes = new Map<string, ItemValue | undefined>();
 
   constructor(
     engine: Engine,
-    o: {
+    options: {
       readonly group: number;
       readonly extent?: Extent | undefined;
       readonly slot: number;
@@ -59,30 +59,31 @@ export class ItemSnapshot {
       readonly onClose?: () => void;
     },
   ) {
-    this.slot = o.slot;
-    this.#group = o.group;
-    this.#extent = o.extent;
+    this.slot = options.slot;
+    this.#group = options.group;
+    this.#extent = options.extent;
     this.#engine = engine;
-    this.#onClose = o.onClose;
-    this.#stored = engine.snapshot();
+    this.#onClose = options.onClose;
+    this.#engineSnapshot = engine.snapshot();
     // The newer layer comes last, and wins.
-    for (const layer of o.layers)
+    for (const layer of options.layers)
       layer?.forEach((value, key) => {
-        if (o.place === undefined || isAtPlace(key, o.place)) this.#writes.set(key, value);
+        if (options.place === undefined || hasKeyHashPrefix(key, options.place))
+          this.#writes.set(key, value);
       });
   }
 
   /** Reads one item, and throws if it is damaged. */
   async get(key: Uint8Array): Promise<Uint8Array | undefined> {
-    const text = latin1Of(key);
-    if (this.#writes.has(text)) {
-      const value = this.#writes.get(text);
+    const latin1Key = latin1Of(key);
+    if (this.#writes.has(latin1Key)) {
+      const value = this.#writes.get(latin1Key);
       return value === undefined ? undefined : bytesOf(value);
     }
-    if (this.#extent !== undefined && !isWithin(this.#extent, text)) return undefined;
-    const stored = storedKey(this.#group, this.#extent, text);
+    if (this.#extent !== undefined && !isWithin(this.#extent, latin1Key)) return undefined;
+    const stored = storedKey(this.#group, this.#extent, latin1Key);
     try {
-      const value = await this.#engine.get(stored, { snapshot: this.#stored });
+      const value = await this.#engine.get(stored, { snapshot: this.#engineSnapshot });
       return value && openItem(stored, value);
     } catch (error) {
       throw asDamage(error, 'reading an item');
@@ -94,42 +95,43 @@ export class ItemSnapshot {
     for await (const batch of this.batches(range)) for (const item of batch) yield item;
   }
 
-  #segments({ from, until }: ItemRange): Promise<readonly Segment[]> {
-    const [group, extent, snapshot] = [this.#group, this.#extent, this.#stored];
+  #storedRanges({ from, until }: ItemRange): Promise<readonly StoredKeyRange[]> {
+    const [group, extent, snapshot] = [this.#group, this.#extent, this.#engineSnapshot];
     const written = this.#writes.keys();
-    return segmentsOf(this.#engine, { group, extent, snapshot, written, from, until });
+    return storedRangesOf(this.#engine, { group, extent, snapshot, written, from, until });
   }
 
   /**
    * Like `items`, but yields one batch per disk read. The caller must consume each batch before
-   * requesting the next. A caller that stops early and relies on the result must call `confirm`.
+   * requesting the next. A caller that stops early and relies on the result must call `verifyRange`.
    */
   async *batches(range: ItemRange = {}): AsyncGenerator<Iterable<Item>> {
-    const { reverse = false, atOnce = readItemsMax } = range;
-    const [snapshot, size] = [this.#stored, Math.min(atOnce, readItemsMax)];
+    const { reverse = false, expectedItems = readItemsMax } = range;
+    const [snapshot, size] = [this.#engineSnapshot, Math.min(expectedItems, readItemsMax)];
     try {
-      const segments = await this.#segments(range);
-      for (const { gte, lt } of reverse ? segments.toReversed() : segments) {
-        const overlay = new Overlay(this.#writtenWithin(gte, lt), reverse);
+      const storedRanges = await this.#storedRanges(range);
+      for (const { gte, lt } of reverse ? storedRanges.toReversed() : storedRanges) {
+        const overlay = new Overlay(this.#writesWithin(gte, lt), reverse);
         const options = { gte, lt, reverse, snapshot, highWaterMarkBytes: readBytesMax };
         const iterator = this.#engine.iterator(options);
         try {
-          for (let read; (read = await iterator.nextv(size)).length > 0;) yield overlay.over(read);
+          for (let entries; (entries = await iterator.nextv(size)).length > 0;)
+            yield overlay.merge(entries);
         } finally {
           await iterator.close();
         }
-        yield overlay.rest();
+        yield overlay.remaining();
       }
     } catch (error) {
       throw asDamage(error, 'reading a group');
     }
   }
 
-  /** Throws if a read of this range may have skipped a damaged block. See `readThrough`. */
-  async confirm(range: ItemRange): Promise<void> {
+  /** Throws if a read of this range may have skipped a damaged block. See `verifyReadable`. */
+  async verifyRange(range: ItemRange): Promise<void> {
     try {
-      for (const segment of await this.#segments(range))
-        await readThrough(this.#engine, segment, this.#stored);
+      for (const storedRange of await this.#storedRanges(range))
+        await verifyReadable(this.#engine, storedRange, this.#engineSnapshot);
     } catch (error) {
       throw asDamage(error, 'reading a group');
     }
@@ -150,15 +152,15 @@ export class ItemSnapshot {
     return { slot: this.slot, sum: hash.digest('hex'), items, bytes };
   }
 
-  #writtenWithin(gte: Buffer, lt: Buffer): Written[] {
-    const written: Written[] = [];
+  #writesWithin(gte: Buffer, lt: Buffer): PendingWrite[] {
+    const written: PendingWrite[] = [];
     if (this.#writes.size === 0) return written;
     // A busy group has thousands of pending writes and a range needs few, so filter them as strings
     // before encoding any keys.
     const [from, until] = [latin1Of(keyOf(gte)), latin1Of(keyOf(lt))];
-    for (const [text, value] of this.#writes) {
-      if (text < from || (until !== '' && text >= until)) continue;
-      const stored = storedKey(this.#group, this.#extent, text);
+    for (const [latin1Key, value] of this.#writes) {
+      if (latin1Key < from || (until !== '' && latin1Key >= until)) continue;
+      const stored = storedKey(this.#group, this.#extent, latin1Key);
       if (Buffer.compare(stored, gte) < 0 || Buffer.compare(stored, lt) >= 0) continue;
       written.push({ stored, value });
     }
@@ -166,6 +168,6 @@ export class ItemSnapshot {
   }
 
   close(): Promise<void> {
-    return this.#stored.close().finally(this.#onClose);
+    return this.#engineSnapshot.close().finally(this.#onClose);
   }
 }

@@ -13,7 +13,7 @@ export interface Item {
   readonly value: Uint8Array;
 }
 
-export interface Written {
+export interface PendingWrite {
   /** The key as it is encoded in the store. */
   readonly stored: Buffer;
   /** Undefined for a delete. */
@@ -21,35 +21,36 @@ export interface Written {
 }
 
 export class Overlay {
-  readonly #order: number;
-  readonly #written: readonly Written[];
+  readonly #direction: number;
+  readonly #writes: readonly PendingWrite[];
   #next = 0;
 
-  constructor(written: readonly Written[], reverse: boolean) {
-    this.#order = reverse ? -1 : 1;
-    this.#written = written.toSorted((a, b) => this.#order * Buffer.compare(a.stored, b.stored));
+  constructor(writes: readonly PendingWrite[], reverse: boolean) {
+    this.#direction = reverse ? -1 : 1;
+    this.#writes = writes.toSorted((a, b) => this.#direction * Buffer.compare(a.stored, b.stored));
   }
 
   /**
    * Yields the merged items up to the last of these stored entries. Throws if an entry is damaged.
    */
-  *over(entries: readonly (readonly [Buffer, Buffer])[]): Generator<Item> {
+  *merge(entries: readonly (readonly [Buffer, Buffer])[]): Generator<Item> {
     for (const [stored, value] of entries) {
       let isReplaced = false;
-      for (; this.#next < this.#written.length; this.#next += 1) {
-        const one = this.#written[this.#next]!;
-        const before = this.#order * Buffer.compare(one.stored, stored);
-        if (before > 0) break;
-        isReplaced ||= before === 0;
-        if (one.value !== undefined) yield { key: keyOf(one.stored), value: bytesOf(one.value) };
+      for (; this.#next < this.#writes.length; this.#next += 1) {
+        const write = this.#writes[this.#next]!;
+        const comparison = this.#direction * Buffer.compare(write.stored, stored);
+        if (comparison > 0) break;
+        isReplaced ||= comparison === 0;
+        if (write.value !== undefined)
+          yield { key: keyOf(write.stored), value: bytesOf(write.value) };
       }
       if (!isReplaced) yield { key: keyOf(stored), value: openItem(stored, value) };
     }
   }
 
   /** Yields the writes that come after the last stored entry. */
-  *rest(): Generator<Item> {
-    for (const { stored, value } of this.#written.slice(this.#next))
+  *remaining(): Generator<Item> {
+    for (const { stored, value } of this.#writes.slice(this.#next))
       if (value !== undefined) yield { key: keyOf(stored), value: bytesOf(value) };
   }
 }

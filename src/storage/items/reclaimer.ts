@@ -4,8 +4,8 @@
  * contents, so nothing here has to survive a crash: after a restart, the ranges that belong to no
  * group are compacted again.
  */
-import { hasPlace, tablePrefixOf } from '../placement.ts';
-import type { Segment } from './extent.ts';
+import { hasKeyHash, tablePrefixOf } from '../placement.ts';
+import type { StoredKeyRange } from './extent.ts';
 import {
   groupKey,
   groupOf,
@@ -35,35 +35,35 @@ const sliceKeyBytes = 48;
 /** No group has this number. */
 const noGroup = 0xffff_ffff;
 /** Compacting a range beyond all keys flushes the write buffer and rewrites no table. */
-const afterAll = Buffer.of(0xff);
+const keyAfterAll = Buffer.of(0xff);
 
-interface Deleted extends Segment {
+interface DeletedRange extends StoredKeyRange {
   bytes: number;
 }
 
 /** The range of the table or index that a stored key belongs to, or else of its whole group. */
-function tableOf(stored: Buffer): Segment {
+function tableRangeOf(stored: Buffer): StoredKeyRange {
   const [number, key] = [groupOf(stored), latin1Of(keyOf(stored))];
-  const prefix = hasPlace(key) ? tablePrefixOf(key) : '';
+  const prefix = hasKeyHash(key) ? tablePrefixOf(key) : '';
   return { gte: itemKey(number, prefix), lt: itemKey(number, `${prefix}\u00ff`) };
 }
 
 /** Returns a key halfway through the range, or undefined if its bounds are too close. */
-function middleOf({ gte, lt }: Segment): Buffer | undefined {
-  const numberOf = (key: Buffer): bigint =>
+function middleOf({ gte, lt }: StoredKeyRange): Buffer | undefined {
+  const toBigInt = (key: Buffer): bigint =>
     BigInt(`0x${Buffer.concat([key], sliceKeyBytes).toString('hex')}`);
-  const hex = ((numberOf(gte) + numberOf(lt)) / 2n).toString(16);
+  const hex = ((toBigInt(gte) + toBigInt(lt)) / 2n).toString(16);
   const middle = Buffer.from(hex.padStart(2 * sliceKeyBytes, '0'), 'hex');
-  return numberOf(middle) > numberOf(gte) ? middle : undefined;
+  return toBigInt(middle) > toBigInt(gte) ? middle : undefined;
 }
 
 export class Reclaimer {
   readonly #engine: Engine;
   /** False for in-memory engines, which free deleted data immediately. */
   readonly #hasFiles: boolean;
-  #removed: Segment[] = [];
+  #removed: StoredKeyRange[] = [];
   /** Estimates of deleted data, keyed by the first key of each range as latin1. */
-  readonly #deleted = new Map<string, Deleted>();
+  readonly #deleted = new Map<string, DeletedRange>();
   readonly #snapshots = new Set<object>();
   /** The snapshots that a pass waits for, and how to resume it. */
   #awaited: { readonly snapshots: Set<object>; readonly resume: () => void } | undefined;
@@ -90,21 +90,21 @@ export class Reclaimer {
   }
 
   /** Records that all keys of a range were deleted. */
-  removed(segment: Segment): void {
+  noteRangeRemoved(range: StoredKeyRange): void {
     if (!this.#hasFiles) return;
-    this.#removed.push(segment);
+    this.#removed.push(range);
     for (const [name, { gte }] of this.#deleted)
-      if (gte.compare(segment.gte) >= 0 && gte.compare(segment.lt) < 0) this.#deleted.delete(name);
+      if (gte.compare(range.gte) >= 0 && gte.compare(range.lt) < 0) this.#deleted.delete(name);
   }
 
   /** Records that these stored keys are about to be deleted. */
-  deleting(keys: readonly Buffer[]): void {
+  noteDeletes(keys: readonly Buffer[]): void {
     if (!this.#hasFiles) return;
     const stride = Math.ceil(keys.length / samplesMax);
-    for (let at = 0; at < keys.length; at += stride) {
-      const bytes = stride * this.#storedBytes(keys[at]!);
+    for (let index = 0; index < keys.length; index += stride) {
+      const bytes = stride * this.#storedBytes(keys[index]!);
       if (bytes === 0) continue;
-      const table = tableOf(keys[at]!);
+      const table = tableRangeOf(keys[index]!);
       const name = latin1Of(table.gte);
       this.#deleted.set(name, { ...table, bytes: bytes + (this.#deleted.get(name)?.bytes ?? 0) });
     }
@@ -121,7 +121,7 @@ export class Reclaimer {
   }
 
   /** Registers an open snapshot, and returns the function to call when it is closed. */
-  opened(): () => void {
+  trackSnapshot(): () => void {
     const snapshot = {};
     this.#snapshots.add(snapshot);
     return () => {
@@ -141,14 +141,14 @@ export class Reclaimer {
   async pass(isUrgent: boolean): Promise<boolean> {
     const ranges = [...this.#removed.splice(0), ...(await this.#takeDeleted(isUrgent))];
     if (ranges.length === 0) return false;
-    await this.#olderSnapshots();
+    await this.#waitForOpenSnapshots();
     if (!this.#isClosed) await this.#flush();
     for (const range of ranges) await this.#compact(range);
     return true;
   }
 
-  async #takeDeleted(isUrgent: boolean): Promise<Segment[]> {
-    const taken: Segment[] = [];
+  async #takeDeleted(isUrgent: boolean): Promise<StoredKeyRange[]> {
+    const taken: StoredKeyRange[] = [];
     for (const [name, range] of this.#deleted) {
       if (range.bytes < (isUrgent ? rangeBytesMin : deletedBytesMin)) continue;
       if (!isUrgent && range.bytes < deletedShareMin * (await this.#sizeOf(range))) continue;
@@ -162,7 +162,7 @@ export class Reclaimer {
    * Waits for the currently open snapshots to close, because a compaction keeps everything that
    * they can read.
    */
-  async #olderSnapshots(): Promise<void> {
+  async #waitForOpenSnapshots(): Promise<void> {
     if (this.#snapshots.size === 0 || this.#isClosed) return;
     const snapshots = new Set(this.#snapshots);
     await new Promise<void>((resume) => (this.#awaited = { snapshots, resume }));
@@ -175,12 +175,12 @@ export class Reclaimer {
    * starts with group metadata, so a tombstone in that range forces the merge.
    */
   async #flush(): Promise<void> {
-    await this.#engine.compactRange(afterAll, afterAll);
+    await this.#engine.compactRange(keyAfterAll, keyAfterAll);
     await this.#engine.del(groupKey(noGroup));
     await this.#engine.compactRange(groupsFrom, groupsUntil);
   }
 
-  async #compact(range: Segment): Promise<void> {
+  async #compact(range: StoredKeyRange): Promise<void> {
     const bytes = await this.#sizeOf(range);
     if (bytes < rangeBytesMin) return;
     const middle = bytes > sliceBytesMax ? middleOf(range) : undefined;
@@ -189,7 +189,7 @@ export class Reclaimer {
     await this.#compact({ gte: middle, lt: range.lt });
   }
 
-  async #sizeOf({ gte, lt }: Segment): Promise<number> {
+  async #sizeOf({ gte, lt }: StoredKeyRange): Promise<number> {
     return this.#isClosed ? 0 : this.#engine.approximateSize(gte, lt);
   }
 

@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { realDisk } from '../../world/disk.ts';
+import { realDisk } from '../../platform/disk.ts';
 import { diskEngine } from './itemEngine.ts';
 import type { Engine } from './itemStore.ts';
 

@@ -6,23 +6,29 @@
  * data.
  */
 import { basename, join } from 'node:path';
-import type { Clock } from '../../world/clock.ts';
-import { realDisk } from '../../world/disk.ts';
-import type { Disk } from '../../world/disk.ts';
-import { removeFolder } from '../../world/removeFolder.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { realDisk } from '../../platform/disk.ts';
+import type { Disk } from '../../platform/disk.ts';
+import { removeFolder } from '../../platform/removeFolder.ts';
 import { readWhole, replaceFile } from '../wholeFile.ts';
 import { latestBatch } from './batchChain.ts';
-import { asDamage, decodeFacts, groupsFrom, groupsUntil, ItemsDamaged } from './itemCodec.ts';
-import { diskEngine, formatName, isBegun } from './itemEngine.ts';
+import {
+  asDamage,
+  decodeGroupMetadata,
+  groupsFrom,
+  groupsUntil,
+  ItemsDamaged,
+} from './itemCodec.ts';
+import { diskEngine, formatFileName, isStoreInitialized } from './itemEngine.ts';
 import type { Engine } from './itemStore.ts';
-import { countStart, isUnusable } from './suddenEnds.ts';
+import { countStart, isUnusable } from './crashLoop.ts';
 import { damagedTables } from './tableCheck.ts';
 
 /**
  * This marker file in a node's folder says that its item store no longer accepts writes. See
  * `openItems`.
  */
-const markName = 'items-damaged';
+const markerName = 'items-damaged';
 const asidePrefix = 'items.aside-';
 /**
  * Lists the damaged tables of a store that was set aside. It is written there after the rename, so it
@@ -32,15 +38,15 @@ const reportName = 'damaged-tables';
 
 /** Marks the store, so that the next start sets it aside. */
 export async function markDamaged(disk: Disk): Promise<void> {
-  await replaceFile(disk, markName, Buffer.alloc(0));
+  await replaceFile(disk, markerName, Buffer.alloc(0));
   await disk.syncFolder();
 }
 
 /** Opens the item store. If it is unusable, sets it aside and opens an empty one. */
 export async function openItems(disk: Disk, folder: string, clock: Clock): Promise<Engine> {
   // Reject a newer format before modifying anything.
-  await isBegun(disk).catch(damagedOnly);
-  const isMarked = (await disk.list()).includes(markName);
+  await isStoreInitialized(disk).catch(ignoreDamage);
+  const isMarked = (await disk.list()).includes(markerName);
   // Check the tables before `countStart`, whose timer a large store would use up, and before
   // `isUnusable`, which rewrites the tables with new checksums.
   const tables = await checkTables(folder).catch((error: unknown) => {
@@ -50,16 +56,20 @@ export async function openItems(disk: Disk, folder: string, clock: Clock): Promi
   });
   const start = await countStart(disk, clock);
   try {
-    const engine = await opened(disk, folder, { ...tables, isMarked, isSuspect: start.isSuspect });
+    const engine = await openOrReplace(disk, folder, {
+      ...tables,
+      isMarked,
+      isSuspect: start.isSuspect,
+    });
     const close = engine.close.bind(engine);
-    return Object.assign(engine, { close: () => close().finally(start.ended) });
+    return Object.assign(engine, { close: () => close().finally(start.resetCount) });
   } catch (error) {
-    await start.ended();
+    await start.resetCount();
     throw error;
   }
 }
 
-function damagedOnly(error: unknown): void {
+function ignoreDamage(error: unknown): void {
   if (!(error instanceof ItemsDamaged)) throw error;
 }
 
@@ -74,13 +84,13 @@ interface Findings extends TableCheck {
   readonly isSuspect: boolean;
 }
 
-async function opened(disk: Disk, folder: string, findings: Findings): Promise<Engine> {
+async function openOrReplace(disk: Disk, folder: string, findings: Findings): Promise<Engine> {
   const { damaged, isAccepted, isMarked, isSuspect } = findings;
   if (isMarked || !isAccepted || (isSuspect && (await isUnusable(folder))))
     await setAside(disk, folder, damaged);
-  if (isMarked) await disk.remove(markName);
-  return readable(disk, folder).catch(async (error: unknown) => {
-    damagedOnly(error);
+  if (isMarked) await disk.remove(markerName);
+  return openVerified(disk, folder).catch(async (error: unknown) => {
+    ignoreDamage(error);
     await setAside(disk, folder, damaged);
     return diskEngine(disk, folder);
   });
@@ -94,12 +104,12 @@ async function checkTables(folder: string): Promise<TableCheck> {
 }
 
 /** Opens the store, and checks that no batch is missing and that the groups' metadata is intact. */
-async function readable(disk: Disk, folder: string): Promise<Engine> {
+async function openVerified(disk: Disk, folder: string): Promise<Engine> {
   const engine = await diskEngine(disk, folder);
   try {
     await latestBatch(engine);
     for await (const [key, value] of engine.iterator({ gte: groupsFrom, lt: groupsUntil })) {
-      decodeFacts(key, value);
+      decodeGroupMetadata(key, value);
     }
     return engine;
   } catch (error) {
@@ -112,11 +122,14 @@ async function setAside(disk: Disk, folder: string, damaged: readonly string[]):
   const names = await disk.list();
   // Use the highest number instead of the count, because older stores may have been removed
   // already.
-  const taken = Math.max(0, ...names.map((name) => Number(name.split(asidePrefix)[1] ?? 0)));
+  const highestNumber = Math.max(
+    0,
+    ...names.map((name) => Number(name.split(asidePrefix)[1] ?? 0)),
+  );
   const store = basename(folder);
-  const aside = `${asidePrefix}${taken + 1}`;
+  const aside = `${asidePrefix}${highestNumber + 1}`;
   if (names.includes(store)) await disk.rename(store, aside);
-  if (names.includes(formatName)) await disk.remove(formatName);
+  if (names.includes(formatFileName)) await disk.remove(formatFileName);
   await disk.syncFolder();
   if (damaged.length === 0) return;
   const report = Buffer.from(`${damaged.join('\n')}\n`);
@@ -124,7 +137,7 @@ async function setAside(disk: Disk, folder: string, damaged: readonly string[]):
 }
 
 /** Returns the folder names of the stores that were set aside. */
-export async function asides(disk: Disk): Promise<readonly string[]> {
+export async function listAsideStores(disk: Disk): Promise<readonly string[]> {
   return (await disk.list()).filter((name) => name.startsWith(asidePrefix));
 }
 
@@ -132,6 +145,6 @@ export async function asides(disk: Disk): Promise<readonly string[]> {
  * Deletes the stores that were set aside. Call it only when other nodes hold all their data and it
  * has been rebuilt here. `folder` is the active item store's folder.
  */
-export async function dropAsides(disk: Disk, folder: string): Promise<void> {
-  for (const name of await asides(disk)) await removeFolder(join(folder, '..', name));
+export async function removeAsideStores(disk: Disk, folder: string): Promise<void> {
+  for (const name of await listAsideStores(disk)) await removeFolder(join(folder, '..', name));
 }

@@ -17,17 +17,17 @@ export class StoreDamaged extends StoreStopped {
   override readonly name = 'StoreDamaged';
 }
 
-const wordsOf = (cause: unknown): string =>
+const messageOf = (cause: unknown): string =>
   cause instanceof Error ? cause.message : String(cause);
 
 export const isDamage = (cause: unknown): boolean =>
-  /^Corruption/.test(wordsOf(cause)) || (cause as { code?: string }).code === 'LEVEL_CORRUPTION';
+  /^Corruption/.test(messageOf(cause)) || (cause as { code?: string }).code === 'LEVEL_CORRUPTION';
 
-export function failureOf(cause: unknown): StoreStopped {
-  const why = wordsOf(cause);
-  if (/No space left|quota exceeded/i.test(why)) {
+export function toStoreError(cause: unknown): StoreStopped {
+  const message = messageOf(cause);
+  if (/No space left|quota exceeded/i.test(message)) {
     return new StoreFull('the disk of the item store is full', { cause });
   }
-  if (isDamage(cause)) return new StoreDamaged(`the item store is damaged: ${why}`, { cause });
-  return new StoreStopped(`the item store failed permanently: ${why}`, { cause });
+  if (isDamage(cause)) return new StoreDamaged(`the item store is damaged: ${message}`, { cause });
+  return new StoreStopped(`the item store failed permanently: ${message}`, { cause });
 }

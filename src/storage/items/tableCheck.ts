@@ -9,7 +9,7 @@
  * new table with valid checksums. The formats are those of LevelDB 1.20, in `doc/table_format.md`,
  * `doc/log_format.md` and `db/version_edit.cc`.
  */
-import type { Disk } from '../../world/disk.ts';
+import type { Disk } from '../../platform/disk.ts';
 import { readAhead } from '../readAhead.ts';
 import { readWhole } from '../wholeFile.ts';
 import { crc32c } from './crc32c.ts';

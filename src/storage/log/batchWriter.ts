@@ -9,14 +9,14 @@
 import { refuse, submit, write } from '../../protocol/wal.ts';
 import type { State } from '../../protocol/wal.ts';
 import { LogStopped } from './log.ts';
-import type { LogReading } from './logReading.ts';
+import type { LogScanResult } from './logScanResult.ts';
 import { noteSlot } from './readLog.ts';
-import type { SegmentFacts } from './readLog.ts';
+import type { SegmentInfo } from './readLog.ts';
 import { checksum, noGroup, recordBytes, writeRecord } from './record.ts';
 import type { Owner } from './record.ts';
 
 const limits = { pendingMax: 1, positionMax: Number.MAX_SAFE_INTEGER };
-const nobody: Owner = { group: noGroup, kind: 0, slot: 0 };
+const unknownOwner: Owner = { group: noGroup, kind: 0, slot: 0 };
 
 export interface BatchEntry {
   readonly owner: Owner;
@@ -26,14 +26,14 @@ export interface BatchEntry {
 
 export class BatchWriter {
   /** The position of each group's last record. */
-  readonly #lastOf: Map<number, number>;
-  #before: Owner;
-  #previous: number;
+  readonly #lastPositions: Map<number, number>;
+  #previousOwner: Owner;
+  #previousChecksum: number;
 
-  constructor({ chain, lastOf }: LogReading) {
-    this.#lastOf = lastOf;
-    this.#before = chain.previous ?? nobody;
-    this.#previous = chain.previous?.sum ?? 0;
+  constructor({ chain, lastPositions }: LogScanResult) {
+    this.#lastPositions = lastPositions;
+    this.#previousOwner = chain.previous ?? unknownOwner;
+    this.#previousChecksum = chain.previous?.sum ?? 0;
   }
 
   /**
@@ -41,7 +41,7 @@ export class BatchWriter {
    */
   encode(
     batch: readonly BatchEntry[],
-    { listed, slots }: SegmentFacts,
+    { listed, slots }: SegmentInfo,
     state: State,
   ): { readonly bytes: Buffer; readonly state: State } {
     let length = 0;
@@ -64,13 +64,13 @@ export class BatchWriter {
         throw new Error('batchWriter: a running log must either write or refuse each entry');
       const { kind, group, slot } = owner;
       const { position, through } = output.record;
-      const back = position - (this.#lastOf.get(group) ?? position);
-      const [before, previous] = [this.#before, this.#previous];
+      const back = position - (this.#lastPositions.get(group) ?? position);
+      const [before, previous] = [this.#previousOwner, this.#previousChecksum];
       const fields = { kind, group, slot, position, through, back, before, previous, bodySum: sum };
-      this.#previous = writeRecord(bytes, offset, { fields, body, salt: listed.salt });
-      this.#before = owner;
+      this.#previousChecksum = writeRecord(bytes, offset, { fields, body, salt: listed.salt });
+      this.#previousOwner = owner;
       if (group !== noGroup) {
-        this.#lastOf.set(group, position);
+        this.#lastPositions.set(group, position);
         noteSlot(slots, group, slot);
       }
       ({ state } = step);

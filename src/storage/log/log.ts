@@ -59,7 +59,7 @@ export interface LogOptions {
   /** Awaited before each write; entries appended meanwhile share its fsync. Must not reject. */
   readonly gather?: () => Promise<void>;
   /** Called for every append, with the promise that resolves once the entry is durable. */
-  readonly onAppend?: (kept: Promise<number>) => void;
+  readonly onAppend?: (durable: Promise<number>) => void;
   /** Called on opening with every valid or repaired record, in order. */
   readonly onRecord?: (entry: LogEntry, position: number) => void;
   /**
@@ -70,7 +70,7 @@ export interface LogOptions {
 }
 
 /** The state of a group that decides whether segments with its records may be deleted. */
-export interface Kept {
+export interface GroupRetention {
   /** The last slot that the group's archive manifest lists, confirmed by reading it back. */
   readonly archived: number;
   /** The slot of the group's durable local snapshot. */
@@ -104,10 +104,10 @@ export interface Log {
    */
   begin(image: LogEntry): Promise<number>;
   /**
-   * Deletes the oldest segments whose records are all obsolete, and returns their number. `keptOf`
+   * Deletes the oldest segments whose records are all obsolete, and returns their number. `retentionOf`
    * is called for each group with records in them, and returns undefined for a deleted group.
    */
-  truncate(keptOf: (group: number) => Kept | undefined): Promise<number>;
+  truncate(retentionOf: (group: number) => GroupRetention | undefined): Promise<number>;
   close(): Promise<void>;
 }
 

@@ -12,11 +12,11 @@
  * and zeros (4); and a checksum of everything before it (4).
  */
 import { crc32 } from 'node:zlib';
-import type { Disk } from '../../world/disk.ts';
-import { hasPrefix, readCount, writeCount, writePrefix } from '../fileFormat.ts';
+import type { Disk } from '../../platform/disk.ts';
+import { hasPrefix, readUint64, writeUint64, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import { LogUnreadable } from './log.ts';
-import { segmentFirst } from './segment.ts';
+import { parseFirstPosition } from './segment.ts';
 import { readWhole, replaceFile } from '../wholeFile.ts';
 
 export const manifestNames = ['manifest-a', 'manifest-b'] as const;
@@ -40,39 +40,40 @@ export function encodeManifest({ log, generation, segments }: LogManifest): Buff
   const bytes = Buffer.alloc(fixedBytes + segments.length * entryBytes + 4);
   writePrefix(bytes, manifestKind);
   bytes.write(log, 16, 'hex');
-  writeCount(bytes, generation, 32);
+  writeUint64(bytes, generation, 32);
   bytes.writeUInt32LE(segments.length, 40);
   for (const [index, { first, salt }] of segments.entries()) {
-    writeCount(bytes, first, fixedBytes + index * entryBytes);
+    writeUint64(bytes, first, fixedBytes + index * entryBytes);
     bytes.writeUInt32LE(salt, fixedBytes + index * entryBytes + 8);
   }
-  const sumAt = bytes.length - 4;
-  bytes.writeUInt32LE(crc32(bytes.subarray(0, sumAt)), sumAt);
+  const checksumOffset = bytes.length - 4;
+  bytes.writeUInt32LE(crc32(bytes.subarray(0, checksumOffset)), checksumOffset);
   return bytes;
 }
 
 /** Returns undefined if the bytes are damaged. Throws `NewerFormat`. */
 function decodeManifest(bytes: Buffer, name: string): LogManifest | undefined {
   if (!hasPrefix(bytes, manifestKind, name) || bytes.length < fixedBytes + 4) return undefined;
-  const sumAt = bytes.length - 4;
-  if (crc32(bytes.subarray(0, sumAt)) !== bytes.readUInt32LE(sumAt)) return undefined;
+  const checksumOffset = bytes.length - 4;
+  if (crc32(bytes.subarray(0, checksumOffset)) !== bytes.readUInt32LE(checksumOffset))
+    return undefined;
   const count = bytes.readUInt32LE(40);
   if (bytes.length !== fixedBytes + count * entryBytes + 4) return undefined;
   const segments = Array.from({ length: count }, (_, index) => {
-    const at = fixedBytes + index * entryBytes;
-    return { first: readCount(bytes, at), salt: bytes.readUInt32LE(at + 8) };
+    const offset = fixedBytes + index * entryBytes;
+    return { first: readUint64(bytes, offset), salt: bytes.readUInt32LE(offset + 8) };
   });
-  return { log: bytes.toString('hex', 16, 32), generation: readCount(bytes, 32), segments };
+  return { log: bytes.toString('hex', 16, 32), generation: readUint64(bytes, 32), segments };
 }
 
-interface ReadManifest {
+interface LoadedManifest {
   readonly manifest: LogManifest;
   /** The copies that are missing, damaged or outdated, and must be rewritten. */
   readonly stale: readonly string[];
 }
 
 /** Returns the newer of the two copies, or undefined if the folder has no log. Modifies nothing. */
-export async function readManifest(disk: Disk): Promise<ReadManifest | undefined> {
+export async function readManifest(disk: Disk): Promise<LoadedManifest | undefined> {
   const copies: { name: string; manifest: LogManifest | undefined }[] = [];
   let present = 0;
   for (const name of manifestNames) {
@@ -84,9 +85,9 @@ export async function readManifest(disk: Disk): Promise<ReadManifest | undefined
     .flatMap(({ manifest }) => manifest ?? [])
     .sort((a, b) => b.generation - a.generation)[0];
   if (newest === undefined) {
-    const lost =
-      present > 0 || (await disk.list()).some((name) => segmentFirst(name) !== undefined);
-    if (!lost) return undefined;
+    const isLost =
+      present > 0 || (await disk.list()).some((name) => parseFirstPosition(name) !== undefined);
+    if (!isLost) return undefined;
     throw new LogUnreadable(
       "no copy of the log's manifest is readable. Wipe the folder and " +
         'let the replica rebuild from its peers.',

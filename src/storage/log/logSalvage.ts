@@ -8,7 +8,7 @@ import type { LogFolder } from './logFolder.ts';
 import type { ListedSegment } from './logManifest.ts';
 import {
   alignmentBytes,
-  bodySumAt,
+  bodyChecksumOffset,
   checksum,
   hadHeaderSum,
   headerBytes,
@@ -17,7 +17,7 @@ import {
   recordBytes,
 } from './record.ts';
 import { scanSegment } from './segment.ts';
-import type { Scanned } from './segment.ts';
+import type { ScannedRecord } from './segment.ts';
 
 /** The surviving properties that identify a damaged record. */
 export interface Fingerprint {
@@ -39,7 +39,7 @@ export interface Salvaged {
 
 type Remains = Pick<Fingerprint, 'bytes' | 'sums'> & Pick<Salvaged, 'body'>;
 
-const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<Scanned> =>
+const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<ScannedRecord> =>
   scanSegment({ bytes, salt }, { position: first, previous: undefined });
 
 /**
@@ -47,10 +47,10 @@ const scan = (bytes: Buffer, { first, salt }: ListedSegment): Iterable<Scanned> 
  * although padding makes the body's length ambiguous. `headerSum` is the checksum of the original
  * header, according to the next record.
  */
-function headerless(record: Buffer, salt: number, headerSum: number): Remains | undefined {
+function salvageHeaderless(record: Buffer, salt: number, headerSum: number): Remains | undefined {
   // A valid header in the wrong place is a misdirected write: it describes another record.
   if (record.length <= headerBytes || readHeader(record, 0, salt) !== 'bad') return undefined;
-  const field = record.readUInt32LE(bodySumAt);
+  const field = record.readUInt32LE(bodyChecksumOffset);
   const bodies = Array.from({ length: alignmentBytes }, (_, padding) =>
     record.subarray(headerBytes, record.length - padding),
   );
@@ -62,19 +62,24 @@ function headerless(record: Buffer, salt: number, headerSum: number): Remains | 
   return { bytes: record.length, sums: [field, ...sums], body };
 }
 
-function remainsOf(bytes: Buffer, salt: number, one: Scanned, next?: Scanned): Remains | undefined {
-  const { header, end } = one;
+function salvageRecord(
+  bytes: Buffer,
+  salt: number,
+  scanned: ScannedRecord,
+  next?: ScannedRecord,
+): Remains | undefined {
+  const { header, end } = scanned;
   if (header !== undefined) {
     const length = recordBytes(header.bodyLength);
-    const begin = end - length + headerBytes;
-    const body = bytes.subarray(begin, begin + header.bodyLength);
+    const bodyOffset = end - length + headerBytes;
+    const body = bytes.subarray(bodyOffset, bodyOffset + header.bodyLength);
     const isIntact = checksum(body) === header.bodySum;
     return { bytes: length, sums: [header.bodySum], body: isIntact ? body : undefined };
   }
   // Without a header, `end` is where the record begins, and only the next one shows where it ends.
   if (next?.header === undefined) return undefined;
   const record = bytes.subarray(end, next.end - recordBytes(next.header.bodyLength));
-  return headerless(record, salt, next.header.previous);
+  return salvageHeaderless(record, salt, next.header.previous);
 }
 
 export class LogSalvage {
@@ -88,18 +93,23 @@ export class LogSalvage {
    * Returns the fingerprints of the damaged records, omitting those of which too little is left to
    * recognize a copy.
    */
-  async damaged(damage: readonly Damage[]): Promise<readonly Salvaged[]> {
+  async salvageDamaged(damage: readonly Damage[]): Promise<readonly Salvaged[]> {
     const { segments } = this.#folder;
     const found: Salvaged[] = [];
     for (const [index, listed] of segments.entries()) {
       const until = segments[index + 1]?.first ?? Infinity;
-      const own = damage.filter(({ position }) => position >= listed.first && position < until);
-      const bytes = own.length > 0 ? await this.#folder.read(listed) : undefined;
+      const segmentDamage = damage.filter(
+        ({ position }) => position >= listed.first && position < until,
+      );
+      const bytes = segmentDamage.length > 0 ? await this.#folder.read(listed) : undefined;
       if (bytes === undefined) continue;
-      const records = new Map([...scan(bytes, listed)].map((one) => [one.position, one]));
-      for (const { position, group, kind, slot } of own) {
-        const one = records.get(position);
-        const remains = one && remainsOf(bytes, listed.salt, one, records.get(position + 1));
+      const records = new Map(
+        [...scan(bytes, listed)].map((scanned) => [scanned.position, scanned]),
+      );
+      for (const { position, group, kind, slot } of segmentDamage) {
+        const scanned = records.get(position);
+        const remains =
+          scanned && salvageRecord(bytes, listed.salt, scanned, records.get(position + 1));
         if (!remains || group === undefined || kind === undefined || slot === undefined) continue;
         const { body, ...rest } = remains;
         found.push({ fingerprint: { position, group, kind, slot, ...rest }, body });
@@ -109,16 +119,19 @@ export class LogSalvage {
   }
 
   /**
-   * Calls `take` with every intact record of these groups, in order. Only one segment is in memory
+   * Calls `onEntry` with every intact record of these groups, in order. Only one segment is in memory
    * at a time.
    */
-  async intact(groups: ReadonlySet<number>, take: (entry: LogEntry) => void): Promise<void> {
+  async forEachIntact(
+    groups: ReadonlySet<number>,
+    onEntry: (entry: LogEntry) => void,
+  ): Promise<void> {
     for (const listed of this.#folder.segments) {
       const bytes = await this.#folder.read(listed);
       for (const { header, body } of bytes === undefined ? [] : scan(bytes, listed)) {
         if (header === undefined || body === undefined) continue;
         const { group, kind, slot, bodySum: sum } = header;
-        if (group !== noGroup && groups.has(group)) take({ group, kind, slot, body, sum });
+        if (group !== noGroup && groups.has(group)) onEntry({ group, kind, slot, body, sum });
       }
     }
   }

@@ -13,27 +13,27 @@ import type { LogFolder } from './logFolder.ts';
 import type { ListedSegment } from './logManifest.ts';
 import { segmentName } from './segment.ts';
 
-export const pieceBytes = 1 << 20;
+export const scrubChunkBytes = 1 << 20;
 
 export class LogScrub {
   readonly #folder: LogFolder;
-  readonly #rotten = new Set<ListedSegment>();
-  #found = 0;
+  readonly #corruptSegments = new Set<ListedSegment>();
+  #foundCount = 0;
 
   constructor(folder: LogFolder) {
     this.#folder = folder;
   }
 
   /** The names of the files that were found damaged and that the next start would read. */
-  get rotten(): readonly string[] {
-    const listed = this.#rotten.size === 0 ? [] : this.#folder.segments;
-    const segments = listed.filter((segment) => this.#rotten.has(segment));
-    return [...this.#folder.rottenManifests, ...segments.map(({ first }) => segmentName(first))];
+  get corruptFiles(): readonly string[] {
+    const listed = this.#corruptSegments.size === 0 ? [] : this.#folder.segments;
+    const segments = listed.filter((segment) => this.#corruptSegments.has(segment));
+    return [...this.#folder.corruptManifests, ...segments.map(({ first }) => segmentName(first))];
   }
 
   /** The number of files found damaged since the log was opened. */
   get found(): number {
-    return this.#found;
+    return this.#foundCount;
   }
 
   /**
@@ -41,8 +41,8 @@ export class LogScrub {
    * rewrites the manifest.
    */
   get wantsNewSegment(): boolean {
-    const { segments, rottenManifests } = this.#folder;
-    return rottenManifests.length > 0 || this.#rotten.has(segments.at(-1)!);
+    const { segments, corruptManifests: rottenManifests } = this.#folder;
+    return rottenManifests.length > 0 || this.#corruptSegments.has(segments.at(-1)!);
   }
 
   /**
@@ -51,27 +51,28 @@ export class LogScrub {
    */
   async *pass(): AsyncGenerator<void, void> {
     const folder = this.#folder;
-    for (const segment of this.#rotten) if (!folder.sumOf(segment)) this.#rotten.delete(segment);
-    this.#found += await folder.checkManifests();
+    for (const segment of this.#corruptSegments)
+      if (!folder.checksumOf(segment)) this.#corruptSegments.delete(segment);
+    this.#foundCount += await folder.checkManifests();
     for (const segment of folder.segments) {
-      if (this.#rotten.has(segment)) continue;
-      const isWhole = yield* this.#isWhole(segment);
-      if (isWhole || folder.sumOf(segment) === undefined) continue;
-      this.#rotten.add(segment);
-      this.#found += 1;
+      if (this.#corruptSegments.has(segment)) continue;
+      const isIntact = yield* this.#verifySegment(segment);
+      if (isIntact || folder.checksumOf(segment) === undefined) continue;
+      this.#corruptSegments.add(segment);
+      this.#foundCount += 1;
     }
   }
 
-  async *#isWhole(segment: ListedSegment): AsyncGenerator<void, boolean> {
-    const { bytes, sum } = this.#folder.sumOf(segment) ?? { bytes: 0, sum: 0 };
-    let read = 0;
-    for (let at = 0; at < bytes; at += pieceBytes) {
+  async *#verifySegment(segment: ListedSegment): AsyncGenerator<void, boolean> {
+    const { bytes, sum } = this.#folder.checksumOf(segment) ?? { bytes: 0, sum: 0 };
+    let actualSum = 0;
+    for (let offset = 0; offset < bytes; offset += scrubChunkBytes) {
       yield;
-      const length = Math.min(pieceBytes, bytes - at);
-      const piece = await this.#folder.stored(segmentName(segment.first), at, length);
-      if (piece?.length !== length) return false;
-      read = crc32(piece, read);
+      const length = Math.min(scrubChunkBytes, bytes - offset);
+      const chunk = await this.#folder.readUncached(segmentName(segment.first), offset, length);
+      if (chunk?.length !== length) return false;
+      actualSum = crc32(chunk, actualSum);
     }
-    return read === sum;
+    return actualSum === sum;
   }
 }

@@ -34,13 +34,13 @@ interface RebuildOptions {
 export async function rebuiltChecksum(
   archive: Archive,
   engine: Engine,
-  o: RebuildOptions,
+  options: RebuildOptions,
 ): Promise<ItemChecksum> {
-  const copy = new RebuiltCopy(archive, engine, o);
+  const rebuilt = new RebuiltCopy(archive, engine, options);
   try {
-    return await copy.build();
+    return await rebuilt.build();
   } finally {
-    await copy.close();
+    await rebuilt.close();
   }
 }
 
@@ -49,38 +49,38 @@ export class RebuiltCopy {
   range: Range | undefined;
   readonly #archive: Archive;
   readonly #engine: Engine;
-  readonly #o: RebuildOptions;
-  #sum: ItemChecksum | undefined;
+  readonly #options: RebuildOptions;
+  #checksum: ItemChecksum | undefined;
   /** The cost of the entries replayed after the snapshot. */
-  #replayed = 0;
+  #replayCost = 0;
 
-  constructor(archive: Archive, engine: Engine, o: RebuildOptions) {
+  constructor(archive: Archive, engine: Engine, options: RebuildOptions) {
     this.#archive = archive;
     this.#engine = engine;
-    this.#o = o;
+    this.#options = options;
   }
 
   async build(): Promise<ItemChecksum> {
-    await this.#replay(await this.#installed());
-    this.range = await this.#own();
-    const copy = this.#items();
-    this.#sum = await copy.checksum().finally(() => copy.close());
-    return this.#sum;
+    await this.#replay(await this.#installSnapshot());
+    this.range = await this.#readRange();
+    const snapshot = this.#openSnapshot();
+    this.#checksum = await snapshot.checksum().finally(() => snapshot.close());
+    return this.#checksum;
   }
 
-  #items(): ItemSnapshot {
-    const { group, upTo } = this.#o;
+  #openSnapshot(): ItemSnapshot {
+    const { group, upTo } = this.#options;
     const extent = this.range && { space: group, from: this.range.from, until: this.range.until };
     return new ItemSnapshot(this.#engine, { group, extent, slot: upTo, layers: [] });
   }
 
   /** Yields the items of the table whose keys start with `prefix`. */
-  async *under(prefix: string): AsyncGenerator<Item> {
-    const copy = this.#items();
+  async *itemsWithPrefix(prefix: string): AsyncGenerator<Item> {
+    const snapshot = this.#openSnapshot();
     try {
-      yield* copy.items({ from: Buffer.from(prefix), until: Buffer.from(`${prefix}\u007f`) });
+      yield* snapshot.items({ from: Buffer.from(prefix), until: Buffer.from(`${prefix}\u007f`) });
     } finally {
-      await copy.close();
+      await snapshot.close();
     }
   }
 
@@ -88,13 +88,13 @@ export class RebuiltCopy {
    * Reads the group's key range, which excludes the items that it gave away in splits. Returns
    * undefined if none is recorded.
    */
-  async #own(): Promise<Range | undefined> {
-    const copy = this.#items();
+  async #readRange(): Promise<Range | undefined> {
+    const snapshot = this.#openSnapshot();
     try {
-      const text = await copy.get(Buffer.from(rangeKey));
+      const text = await snapshot.get(Buffer.from(rangeKey));
       return text && readRange(Buffer.from(text).toString());
     } finally {
-      await copy.close();
+      await snapshot.close();
     }
   }
 
@@ -102,8 +102,8 @@ export class RebuiltCopy {
    * Loads the newest intact snapshot up to the target slot, and returns its slot, or 0 if there is
    * none.
    */
-  async #installed(): Promise<number> {
-    const { group, upTo } = this.#o;
+  async #installSnapshot(): Promise<number> {
+    const { group, upTo } = this.#options;
     const snapshots = this.#archive.snapshots(group);
     for (const slot of [...(await snapshots.slots())].reverse()) {
       if (slot > upTo) continue;
@@ -119,18 +119,18 @@ export class RebuiltCopy {
   }
 
   async #replay(after: number): Promise<void> {
-    const { group, upTo, writesOf } = this.#o;
+    const { group, upTo, writesOf } = this.#options;
     if (after >= upTo) return;
     const entries = this.#archive.entries(group, after + 1, upTo);
     const writes = async function* (): AsyncGenerator<ItemWrite> {
       for await (const entry of entries) yield* writesOf(entry);
     };
-    this.#replayed = await this.#write(writes());
+    this.#replayCost = await this.#write(writes());
   }
 
   /** Applies the writes and returns their cost. */
   async #write(writes: AsyncIterable<ItemWrite | Item>): Promise<number> {
-    const { group, signal, prefix } = this.#o;
+    const { group, signal, prefix } = this.#options;
     let batch = this.#engine.batch();
     let [bytes, cost] = [0, 0];
     for await (const { key, value } of writes) {
@@ -156,19 +156,19 @@ export class RebuiltCopy {
    * therefore never grow much larger than the group, and idle groups cause no writes.
    */
   async save(): Promise<void> {
-    const sum = this.#sum;
+    const sum = this.#checksum;
     if (sum === undefined || sum.slot === 0) return;
-    if (this.#replayed === 0 || this.#replayed < sum.bytes + itemCost * sum.items) return;
-    const copy = this.#items();
+    if (this.#replayCost === 0 || this.#replayCost < sum.bytes + itemCost * sum.items) return;
+    const snapshot = this.#openSnapshot();
     try {
-      await this.#archive.snapshots(this.#o.group).add(sum, copy.items());
+      await this.#archive.snapshots(this.#options.group).add(sum, snapshot.items());
     } finally {
-      await copy.close();
+      await snapshot.close();
     }
   }
 
   async close(): Promise<void> {
-    const { group } = this.#o;
+    const { group } = this.#options;
     await this.#engine.clear({ gte: itemsFrom(group), lt: itemsUntil(group) });
   }
 }

@@ -23,7 +23,7 @@
  * The fields about other records let recovery identify the owner of a lost record.
  */
 import { crc32 } from 'node:zlib';
-import { readCount, writeCount } from '../fileFormat.ts';
+import { readUint64, writeUint64 } from '../fileFormat.ts';
 
 export const headerBytes = 64;
 export const alignmentBytes = 8;
@@ -36,13 +36,13 @@ export const noGroup = 0xffff_ffff;
 /** The slot of an entry whose creator specified none. */
 export const unknownSlot = Number.MAX_SAFE_INTEGER;
 /** Kinds from this value on are reserved for internal records. */
-export const ownKinds = 128;
+export const firstInternalKind = 128;
 
 /** The offset of the body's checksum in a header. */
-export const bodySumAt = 12;
+export const bodyChecksumOffset = 12;
 
 const magic = 0x5741;
-const sumAt = 60;
+const headerChecksumOffset = 60;
 
 /** The fields that identify which entry a record holds. */
 export interface Owner {
@@ -94,24 +94,31 @@ export function writeRecord(
   target.writeUInt8(before.kind, offset + 3);
   target.writeUInt32LE(body.length, offset + 4);
   target.writeUInt32LE(fields.group, offset + 8);
-  target.writeUInt32LE(fields.bodySum, offset + bodySumAt);
-  writeCount(target, fields.position, offset + 16);
-  writeCount(target, fields.slot, offset + 24);
-  writeCount(target, fields.through, offset + 32);
+  target.writeUInt32LE(fields.bodySum, offset + bodyChecksumOffset);
+  writeUint64(target, fields.position, offset + 16);
+  writeUint64(target, fields.slot, offset + 24);
+  writeUint64(target, fields.through, offset + 32);
   target.writeUInt32LE(fields.back, offset + 40);
   target.writeUInt32LE(before.group, offset + 44);
-  writeCount(target, before.slot, offset + 48);
+  writeUint64(target, before.slot, offset + 48);
   target.writeUInt32LE(fields.previous, offset + 56);
-  const sum = crc32(target.subarray(offset, offset + sumAt), salt);
-  target.writeUInt32LE(sum, offset + sumAt);
+  const sum = crc32(target.subarray(offset, offset + headerChecksumOffset), salt);
+  target.writeUInt32LE(sum, offset + headerChecksumOffset);
   target.set(body, offset + headerBytes);
   target.fill(0, offset + headerBytes + body.length, offset + recordBytes(body.length));
   return sum;
 }
 
-type HeaderReading = RecordHeader | 'short' | 'bad';
+type HeaderResult = RecordHeader | 'short' | 'bad';
 
-const isMeant = ({ position, through, slot, back, before, bodyLength }: RecordHeader): boolean =>
+const isPlausible = ({
+  position,
+  through,
+  slot,
+  back,
+  before,
+  bodyLength,
+}: RecordHeader): boolean =>
   Number.isSafeInteger(position) &&
   Number.isSafeInteger(slot) &&
   Number.isSafeInteger(before.slot) &&
@@ -123,29 +130,29 @@ const isMeant = ({ position, through, slot, back, before, bodyLength }: RecordHe
  * Reads the header at `offset`. Returns `short` if the buffer ends inside it, and `bad` if it is
  * invalid.
  */
-export function readHeader(source: Buffer, offset: number, salt: number): HeaderReading {
+export function readHeader(source: Buffer, offset: number, salt: number): HeaderResult {
   if (source.length - offset < headerBytes) return 'short';
   if (source.readUInt16LE(offset) !== magic) return 'bad';
-  const sum = source.readUInt32LE(offset + sumAt);
-  if (crc32(source.subarray(offset, offset + sumAt), salt) !== sum) return 'bad';
+  const sum = source.readUInt32LE(offset + headerChecksumOffset);
+  if (crc32(source.subarray(offset, offset + headerChecksumOffset), salt) !== sum) return 'bad';
   const header: RecordHeader = {
     kind: source.readUInt8(offset + 2),
     bodyLength: source.readUInt32LE(offset + 4),
     group: source.readUInt32LE(offset + 8),
-    bodySum: source.readUInt32LE(offset + bodySumAt),
-    position: readCount(source, offset + 16),
-    slot: readCount(source, offset + 24),
-    through: readCount(source, offset + 32),
+    bodySum: source.readUInt32LE(offset + bodyChecksumOffset),
+    position: readUint64(source, offset + 16),
+    slot: readUint64(source, offset + 24),
+    through: readUint64(source, offset + 32),
     back: source.readUInt32LE(offset + 40),
     before: {
       kind: source.readUInt8(offset + 3),
       group: source.readUInt32LE(offset + 44),
-      slot: readCount(source, offset + 48),
+      slot: readUint64(source, offset + 48),
     },
     previous: source.readUInt32LE(offset + 56),
     sum,
   };
-  return isMeant(header) ? header : 'bad';
+  return isPlausible(header) ? header : 'bad';
 }
 
 /**
@@ -153,11 +160,18 @@ export function readHeader(source: Buffer, offset: number, salt: number): Header
  * checksum, or its other fields yield it.
  */
 export function hadHeaderSum(header: Buffer, salt: number, sum: number): boolean {
-  return header.readUInt32LE(sumAt) === sum || crc32(header.subarray(0, sumAt), salt) === sum;
+  return (
+    header.readUInt32LE(headerChecksumOffset) === sum ||
+    crc32(header.subarray(0, headerChecksumOffset), salt) === sum
+  );
 }
 
 /** Returns whether a record's padding is all zeros. */
-export function isPadded(source: Buffer, offset: number, { bodyLength }: RecordHeader): boolean {
+export function hasIntactPadding(
+  source: Buffer,
+  offset: number,
+  { bodyLength }: RecordHeader,
+): boolean {
   const end = offset + recordBytes(bodyLength);
   for (let at = offset + headerBytes + bodyLength; at < end; at += 1) {
     if (source[at] !== 0) return false;

@@ -10,14 +10,14 @@
  * from offset 64.
  */
 import { crc32 } from 'node:zlib';
-import { hasPrefix, readCount, writeCount, writePrefix } from '../fileFormat.ts';
+import { hasPrefix, readUint64, writeUint64, writePrefix } from '../fileFormat.ts';
 import type { FileKind } from '../fileFormat.ts';
 import {
   alignmentBytes,
   bodyAt,
   checksum,
   headerBytes,
-  isPadded,
+  hasIntactPadding,
   readHeader,
   recordBytes,
 } from './record.ts';
@@ -25,9 +25,9 @@ import type { RecordHeader } from './record.ts';
 
 export const segmentHeaderBytes = 64;
 export const segmentKind: FileKind = { magic: 'triadwal', format: 1 };
-const sumAt = 60;
-const digits = 16;
-export const segmentEnding = '.wal';
+const checksumOffset = 60;
+const nameDigits = 16;
+export const segmentExtension = '.wal';
 
 /** A gap of more positions than this is too large to be treated as ordinary damage. */
 export const missingMax = 1 << 20;
@@ -40,33 +40,34 @@ interface SegmentHeader {
 }
 
 export const segmentName = (first: number): string =>
-  String(first).padStart(digits, '0') + segmentEnding;
+  String(first).padStart(nameDigits, '0') + segmentExtension;
 
 /** Parses the first position from a segment's name. Returns undefined for any other file. */
-export function segmentFirst(name: string): number | undefined {
-  return /^\d{16}\.wal$/.test(name) ? Number(name.slice(0, digits)) : undefined;
+export function parseFirstPosition(name: string): number | undefined {
+  return /^\d{16}\.wal$/.test(name) ? Number(name.slice(0, nameDigits)) : undefined;
 }
 
 export function encodeSegmentHeader({ log, first, salt }: SegmentHeader): Buffer {
   const bytes = Buffer.alloc(segmentHeaderBytes);
   writePrefix(bytes, segmentKind);
   bytes.write(log, 16, 'hex');
-  writeCount(bytes, first, 32);
+  writeUint64(bytes, first, 32);
   bytes.writeUInt32LE(salt, 40);
-  bytes.writeUInt32LE(crc32(bytes.subarray(0, sumAt)), sumAt);
+  bytes.writeUInt32LE(crc32(bytes.subarray(0, checksumOffset)), checksumOffset);
   return bytes;
 }
 
 /** Returns undefined if the header is damaged. Throws `NewerFormat`. */
 export function decodeSegmentHeader(source: Buffer, name: string): SegmentHeader | undefined {
   if (!hasPrefix(source, segmentKind, name) || source.length < segmentHeaderBytes) return undefined;
-  if (crc32(source.subarray(0, sumAt)) !== source.readUInt32LE(sumAt)) return undefined;
+  if (crc32(source.subarray(0, checksumOffset)) !== source.readUInt32LE(checksumOffset))
+    return undefined;
   const log = source.toString('hex', 16, 32);
-  return { log, first: readCount(source, 32), salt: source.readUInt32LE(40) };
+  return { log, first: readUint64(source, 32), salt: source.readUInt32LE(40) };
 }
 
 /** The result of scanning one position. */
-export interface Scanned {
+export interface ScannedRecord {
   readonly position: number;
   readonly valid: boolean;
   /** False if the file ends inside the record. */
@@ -88,7 +89,7 @@ export interface Chain {
   readonly previous: RecordHeader | undefined;
 }
 
-type Found =
+type RecordResult =
   | { readonly kind: 'valid'; readonly header: RecordHeader; readonly body: Uint8Array }
   /** The header is intact but the body is not, so the start of the next record is known. */
   | { readonly kind: 'damaged'; readonly header: RecordHeader }
@@ -102,7 +103,11 @@ interface Source {
   readonly salt: number;
 }
 
-function recordAt({ bytes, salt }: Source, offset: number, { position, previous }: Chain): Found {
+function recordAt(
+  { bytes, salt }: Source,
+  offset: number,
+  { position, previous }: Chain,
+): RecordResult {
   const header = readHeader(bytes, offset, salt);
   if (typeof header === 'string') return { kind: header };
   if (header.position > position + missingMax) return { kind: 'bad' };
@@ -111,7 +116,7 @@ function recordAt({ bytes, salt }: Source, offset: number, { position, previous 
   if (previous !== undefined && header.previous !== previous.sum) return { kind: 'bad' };
   const body = bodyAt(bytes, offset, header);
   if (body === undefined) return { kind: 'short' };
-  const valid = checksum(body) === header.bodySum && isPadded(bytes, offset, header);
+  const valid = checksum(body) === header.bodySum && hasIntactPadding(bytes, offset, header);
   return valid ? { kind: 'valid', header, body } : { kind: 'damaged', header };
 }
 
@@ -130,7 +135,7 @@ function resync({ bytes, salt }: Source, offset: number, { position }: Chain): n
 }
 
 /** Scans one segment, whose first record is expected to match `start`. */
-export function* scanSegment(source: Source, start: Chain): Generator<Scanned, Chain> {
+export function* scanSegment(source: Source, start: Chain): Generator<ScannedRecord, Chain> {
   const { bytes } = source;
   let chain = start;
   let offset = segmentHeaderBytes;
@@ -149,7 +154,7 @@ export function* scanSegment(source: Source, start: Chain): Generator<Scanned, C
       yield { position, valid: false, whole: true, header, end: offset };
       chain = { position: next, previous: header };
     } else if (found.kind === 'later') {
-      yield* missing(position, found.position, offset);
+      yield* missingRecords(position, found.position, offset);
       chain = { position: found.position, previous: undefined };
     } else {
       const at = found.kind === 'short' ? -1 : resync(source, offset, chain);
@@ -162,7 +167,11 @@ export function* scanSegment(source: Source, start: Chain): Generator<Scanned, C
 }
 
 /** Yields the positions from `from` up to, but excluding, `until` as invalid records. */
-export function* missing(from: number, until: number, end: number): Generator<Scanned> {
+export function* missingRecords(
+  from: number,
+  until: number,
+  end: number,
+): Generator<ScannedRecord> {
   for (let position = from; position < until; position += 1) {
     yield { position, valid: false, whole: true, end };
   }

@@ -13,9 +13,9 @@ export interface Case {
   /** The last step is the request under test. The earlier steps set it up and must succeed. */
   readonly steps: readonly Step[];
   /** The complete expected response to the last step. */
-  readonly answer?: object;
+  readonly response?: object;
   /** Fields that the response to the last step must contain. */
-  readonly part?: object;
+  readonly partialResponse?: object;
   /** Whether to repeat the last step until its response matches. */
   readonly isEventual?: boolean;
   /** The expected error of the last step: its name, and a prefix of its message. */
@@ -24,20 +24,20 @@ export interface Case {
 
 export const key = { k: { S: 'KEY' } };
 
-export const put = (attributes: object, more: object = {}): Step => [
+export const put = (attributes: object, extra: object = {}): Step => [
   'PutItem',
-  { TableName: 'plain', Item: { ...key, ...attributes }, ...more },
+  { TableName: 'plain', Item: { ...key, ...attributes }, ...extra },
 ];
-export const get = (more: object = {}): Step => [
+export const get = (extra: object = {}): Step => [
   'GetItem',
-  { TableName: 'plain', Key: key, ConsistentRead: true, ...more },
+  { TableName: 'plain', Key: key, ConsistentRead: true, ...extra },
 ];
-export const update = (UpdateExpression: string, values?: object, more: object = {}): Step => [
+export const update = (UpdateExpression: string, values?: object, extra: object = {}): Step => [
   'UpdateItem',
   {
     ...{ TableName: 'plain', Key: key, UpdateExpression, ReturnValues: 'ALL_NEW' },
     ...(values && { ExpressionAttributeValues: values }),
-    ...more,
+    ...extra,
   },
 ];
-export const attributes = (all: object): object => ({ Attributes: { ...key, ...all } });
+export const attributes = (values: object): object => ({ Attributes: { ...key, ...values } });

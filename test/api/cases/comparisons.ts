@@ -17,7 +17,7 @@ const item = {
   m: { M: { one: { N: '1' }, two: { SS: ['a'] }, part2: { M: { k: { BOOL: true } } } } },
   ...{ e: { S: '' }, same: { S: 'Äpfel' }, zero: { N: '0' }, l0: { L: [] } },
 };
-const stored = { ...item, n: { N: '-1.5' } };
+const storedItem = { ...item, n: { N: '-1.5' } };
 
 type Row = readonly [condition: string, holds: boolean, value?: object, other?: object];
 const types = Object.entries({
@@ -112,27 +112,28 @@ const rows: readonly Row[] = [
 ];
 
 const valuesOf = ([, , a, b]: Row): object => ({ ...(a && { ':a': a }), ...(b && { ':b': b }) });
-const told = (row: Row): string => `${row[0]} is ${row[1]} for ${JSON.stringify(valuesOf(row))}`;
+const describeRow = (row: Row): string =>
+  `${row[0]} is ${row[1]} for ${JSON.stringify(valuesOf(row))}`;
 const page = 'Expressions.OperatorsAndFunctions';
 
-const tested = rows.map((row): Case => {
+const conditionCases = rows.map((row): Case => {
   const values = valuesOf(row);
-  const more = {
+  const parameters = {
     ConditionExpression: row[0],
     ReturnValues: 'ALL_OLD',
     ...(Object.keys(values).length > 0 && { ExpressionAttributeValues: values }),
   };
   return {
-    ...{ says: `ConditionExpression: ${told(row)}`, page },
-    steps: [put(item), put({}, more)],
+    ...{ says: `ConditionExpression: ${describeRow(row)}`, page },
+    steps: [put(item), put({}, parameters)],
     ...(row[1]
-      ? { answer: attributes(stored) }
+      ? { response: attributes(storedItem) }
       : { refused: ['ConditionalCheckFailedException', 'The conditional request failed'] }),
   };
 });
 
-const filtered = rows.map((row): Case => ({
-  ...{ says: `FilterExpression: ${told(row)}`, page },
+const filterCases = rows.map((row): Case => ({
+  ...{ says: `FilterExpression: ${describeRow(row)}`, page },
   steps: [
     put(item),
     [
@@ -145,7 +146,7 @@ const filtered = rows.map((row): Case => ({
       },
     ],
   ],
-  answer: { Count: row[1] ? 1 : 0, ScannedCount: 1 },
+  response: { Count: row[1] ? 1 : 0, ScannedCount: 1 },
 }));
 
-export const comparisons: readonly Case[] = [...tested, ...filtered];
+export const comparisons: readonly Case[] = [...conditionCases, ...filterCases];

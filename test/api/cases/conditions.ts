@@ -8,13 +8,13 @@ const item = {
 };
 
 /** Builds a case that expects a conditional put on `item` to succeed exactly if `holds` is true. */
-const tested = (
-  says: string,
+const conditionCase = (
+  title: string,
   condition: string,
   values: object | undefined,
   holds: boolean,
 ): Case => ({
-  ...{ says, page },
+  ...{ says: title, page },
   steps: [
     put(item),
     put(
@@ -27,82 +27,87 @@ const tested = (
     ),
   ],
   ...(holds
-    ? { answer: attributes(item) }
+    ? { response: attributes(item) }
     : { refused: ['ConditionalCheckFailedException'] as const }),
 });
 const five = { ':a': { N: '5' } };
 
 export const conditions: readonly Case[] = [
-  tested('a = b - true if a is equal to b', 'a = :a', { ':a': { N: '5.0' } }, true),
-  tested('a = b - a value is equal to itself', ':a = :a', five, true),
-  tested('The operand of a function may be in parentheses', 'size((l)) < :a', five, true),
-  tested('The only operand of IN may be in parentheses', 'a IN ((:a))', five, true),
-  tested('a <> b - true if a is not equal to b', 'a <> :a', five, false),
-  tested('a < b - true if a is less than b', 'a < :a', { ':a': { N: '10' } }, true),
-  tested('a <= b - true if a is less than or equal to b', 'a <= :a', { ':a': { N: '-5' } }, false),
-  tested(
+  conditionCase('a = b - true if a is equal to b', 'a = :a', { ':a': { N: '5.0' } }, true),
+  conditionCase('a = b - a value is equal to itself', ':a = :a', five, true),
+  conditionCase('The operand of a function may be in parentheses', 'size((l)) < :a', five, true),
+  conditionCase('The only operand of IN may be in parentheses', 'a IN ((:a))', five, true),
+  conditionCase('a <> b - true if a is not equal to b', 'a <> :a', five, false),
+  conditionCase('a < b - true if a is less than b', 'a < :a', { ':a': { N: '10' } }, true),
+  conditionCase(
+    'a <= b - true if a is less than or equal to b',
+    'a <= :a',
+    { ':a': { N: '-5' } },
+    false,
+  ),
+  conditionCase(
     'a >= b - true if a is greater than or equal to b',
     'a >= :a',
     { ':a': { S: '1' } },
     false,
   ),
-  tested(
+  conditionCase(
     'a BETWEEN b AND c - true if a is greater than or equal to b, and less than or equal to c.',
     'a BETWEEN :a AND :b',
     { ...five, ':b': { N: '6' } },
     true,
   ),
-  tested(
+  conditionCase(
     'a IN (b, c, d) - true if a is equal to any value in the list',
     'a IN (:b, :a)',
     { ...five, ':b': { S: 'x' } },
     true,
   ),
-  tested(
+  conditionCase(
     'True if the item contains the attribute specified by path.',
     'attribute_exists(l[1])',
     undefined,
     true,
   ),
-  tested(
+  conditionCase(
     'True if the attribute specified by path does not exist in the item.',
     'attribute_not_exists(l[2]) AND attribute_not_exists(k)',
     undefined,
     false,
   ),
-  tested(
+  conditionCase(
     'True if the attribute at the specified path is of a particular data type.',
     'attribute_type(l, :a)',
     { ':a': { S: 'L' } },
     true,
   ),
-  tested(
+  conditionCase(
     'True if the attribute specified by path begins with a particular substring.',
     'begins_with(s, :a)',
     { ':a': { S: 'Comp' } },
     true,
   ),
-  tested(
+  conditionCase(
     'Check whether the product is available in red.',
     'contains(colours, :a)',
     { ':a': { S: 'Red' } },
     true,
   ),
-  tested(
+  conditionCase(
     'If the attribute is of type Binary, size returns the number of bytes in the attribute value.',
     'size(b) = :a',
     { ':a': { N: '3' } },
     true,
   ),
-  tested(
+  conditionCase(
     'If the attribute is of type List or Map, size returns the number of child elements.',
     'size(l) > :a',
     { ':a': { N: '2' } },
     false,
   ),
-  tested('a OR b AND c: evaluates to true', 'a = :a OR a = :a AND s = :a', five, true),
-  tested('(a OR b) AND c: evaluates to false', '(a = :a OR a = :a) AND s = :a', five, false),
-  tested('NOT a - true if a is false; false if a is true.', 'NOT a = :a', five, false),
+  conditionCase('a OR b AND c: evaluates to true', 'a = :a OR a = :a AND s = :a', five, true),
+  conditionCase('(a OR b) AND c: evaluates to false', '(a = :a OR a = :a) AND s = :a', five, false),
+  conditionCase('NOT a - true if a is false; false if a is true.', 'NOT a = :a', five, false),
   {
     says: 'These function names are case-sensitive.',
     page,
@@ -141,6 +146,6 @@ export const conditions: readonly Case[] = [
     says: 'The attributes to retrieve can include scalars, sets, or elements of a JSON document.',
     page: 'API_GetItem',
     steps: [put(item), get({ ProjectionExpression: 'l[1], a, nothing' })],
-    answer: { Item: { l: { L: [{ N: '1' }] }, a: { N: '5' } } },
+    response: { Item: { l: { L: [{ N: '1' }] }, a: { N: '5' } } },
   },
 ];

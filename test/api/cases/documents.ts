@@ -4,8 +4,8 @@ import type { Case } from './case.ts';
 
 const page = 'Expressions.UpdateExpressions';
 const N = (n: number): object => ({ N: String(n) });
-const L = (...all: number[]): object => ({ L: all.map(N) });
-const M = (all: object): object => ({ M: all });
+const L = (...elements: number[]): object => ({ L: elements.map(N) });
+const M = (entries: object): object => ({ M: entries });
 
 type Row = readonly [before: object, expression: string, values: object | undefined, after: object];
 const rows: readonly Row[] = [
@@ -55,24 +55,26 @@ const rows: readonly Row[] = [
   [{}, 'DELETE a :a', { ':a': { SS: ['x'] } }, {}],
 ];
 
-const wrongPath = 'The document path provided in the update expression is invalid for update';
-const notThere = 'The provided expression refers to an attribute that does not exist in the item';
-const wrongType = 'An operand in the update expression has an incorrect data type';
-const refused: readonly (readonly [object, string, object | undefined, string])[] = [
-  [{}, 'SET a.b = :a', { ':a': N(1) }, wrongPath],
-  [{ a: N(1) }, 'SET a.b = :a', { ':a': N(1) }, wrongPath],
-  [{ a: M({}) }, 'SET a[0] = :a', { ':a': N(1) }, wrongPath],
-  [{ a: L(1) }, 'SET a.b = :a', { ':a': N(1) }, wrongPath],
-  [{}, 'REMOVE a.b', undefined, wrongPath],
-  [{}, 'SET a = a + :a', { ':a': N(1) }, notThere],
-  [{}, 'SET a = b', undefined, notThere],
-  [{ a: L(1) }, 'SET b = a[1]', undefined, notThere],
-  [{}, 'SET a = list_append(a, :a)', { ':a': L(1) }, notThere],
-  [{ a: { S: 'x' } }, 'SET a = a + :a', { ':a': N(1) }, wrongType],
-  [{ a: N(1) }, 'SET a = list_append(a, :a)', { ':a': L(1) }, wrongType],
-  [{ a: { S: 'x' } }, 'ADD a :a', { ':a': N(1) }, wrongType],
-  [{ a: { SS: ['x'] } }, 'ADD a :a', { ':a': { NS: ['1'] } }, wrongType],
-  [{ a: N(1) }, 'DELETE a :a', { ':a': { NS: ['1'] } }, wrongType],
+const invalidPathMessage =
+  'The document path provided in the update expression is invalid for update';
+const missingAttributeMessage =
+  'The provided expression refers to an attribute that does not exist in the item';
+const wrongTypeMessage = 'An operand in the update expression has an incorrect data type';
+const invalidUpdates: readonly (readonly [object, string, object | undefined, string])[] = [
+  [{}, 'SET a.b = :a', { ':a': N(1) }, invalidPathMessage],
+  [{ a: N(1) }, 'SET a.b = :a', { ':a': N(1) }, invalidPathMessage],
+  [{ a: M({}) }, 'SET a[0] = :a', { ':a': N(1) }, invalidPathMessage],
+  [{ a: L(1) }, 'SET a.b = :a', { ':a': N(1) }, invalidPathMessage],
+  [{}, 'REMOVE a.b', undefined, invalidPathMessage],
+  [{}, 'SET a = a + :a', { ':a': N(1) }, missingAttributeMessage],
+  [{}, 'SET a = b', undefined, missingAttributeMessage],
+  [{ a: L(1) }, 'SET b = a[1]', undefined, missingAttributeMessage],
+  [{}, 'SET a = list_append(a, :a)', { ':a': L(1) }, missingAttributeMessage],
+  [{ a: { S: 'x' } }, 'SET a = a + :a', { ':a': N(1) }, wrongTypeMessage],
+  [{ a: N(1) }, 'SET a = list_append(a, :a)', { ':a': L(1) }, wrongTypeMessage],
+  [{ a: { S: 'x' } }, 'ADD a :a', { ':a': N(1) }, wrongTypeMessage],
+  [{ a: { SS: ['x'] } }, 'ADD a :a', { ':a': { NS: ['1'] } }, wrongTypeMessage],
+  [{ a: N(1) }, 'DELETE a :a', { ':a': { NS: ['1'] } }, wrongTypeMessage],
   [
     { a: { N: '9e125' } },
     'ADD a :a',
@@ -81,7 +83,7 @@ const refused: readonly (readonly [object, string, object | undefined, string])[
   ],
 ];
 
-const shown = (before: object, expression: string): string =>
+const describeUpdate = (before: object, expression: string): string =>
   `${expression} on ${JSON.stringify(before)}`;
 const paths: readonly (readonly [paths: string, found: object])[] = [
   ['a.b', { a: M({ b: L(1, 2) }) }],
@@ -94,16 +96,16 @@ const paths: readonly (readonly [paths: string, found: object])[] = [
 
 export const documents: readonly Case[] = [
   ...rows.map(([before, expression, values, after]): Case => ({
-    ...{ says: shown(before, expression), page },
+    ...{ says: describeUpdate(before, expression), page },
     steps: [put(before), update(expression, values)],
-    answer: attributes(after),
+    response: attributes(after),
   })),
-  ...refused.map(([before, expression, values, message]): Case => ({
-    ...{ says: `Rejects ${shown(before, expression)}`, page },
+  ...invalidUpdates.map(([before, expression, values, message]): Case => ({
+    ...{ says: `Rejects ${describeUpdate(before, expression)}`, page },
     steps: [put(before), update(expression, values)],
     refused: ['ValidationException', message],
   })),
-  ...paths.map(([ProjectionExpression, found]): Case => ({
+  ...paths.map(([ProjectionExpression, expectedItem]): Case => ({
     ...{ says: `Projects ${ProjectionExpression}`, page: 'Expressions.ProjectionExpressions' },
     steps: [
       put({ a: M({ b: L(1, 2), c: N(3) }), l: L(1, 2, 3), 'x.y': N(1) }),
@@ -114,16 +116,19 @@ export const documents: readonly Case[] = [
         }),
       }),
     ],
-    answer: { Item: found },
+    response: { Item: expectedItem },
   })),
   {
-    ...{ says: 'An update that only removes attributes does not create an item', page: 'API_UpdateItem' },
+    ...{
+      says: 'An update that only removes attributes does not create an item',
+      page: 'API_UpdateItem',
+    },
     steps: [update('REMOVE a'), get()],
-    answer: {},
+    response: {},
   },
   {
     ...{ says: 'An update creates the item if it does not exist', page: 'API_UpdateItem' },
     steps: [update('ADD a :a', { ':a': N(1) }), get()],
-    answer: { Item: { ...key, a: N(1) } },
+    response: { Item: { ...key, a: N(1) } },
   },
 ];

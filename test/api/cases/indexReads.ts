@@ -1,7 +1,7 @@
 /** Cases for valid and invalid queries of secondary indexes. */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
-import { invalid, one, S } from './parts.ts';
+import { invalid, one, S } from './builders.ts';
 
 const index = (IndexName: string, keys: readonly string[], ProjectionType: string): object => ({
   IndexName,
@@ -12,7 +12,7 @@ const index = (IndexName: string, keys: readonly string[], ProjectionType: strin
   Projection: { ProjectionType },
 });
 
-export const sharedGlobal = [
+export const sharedGlobalIndexTables = [
   {
     ...{ TableName: 'with-global', BillingMode: 'PAY_PER_REQUEST' },
     AttributeDefinitions: ['k', 's', 'g', 't'].map((AttributeName) => {
@@ -30,73 +30,77 @@ export const sharedGlobal = [
   },
 ];
 
-const queried = (IndexName: string, more: object): Step => [
+const queryIndex = (IndexName: string, extra: object): Step => [
   'Query',
   {
     ...{ TableName: 'with-global', IndexName },
     KeyConditionExpression: `${IndexName === 'local' ? 'k' : 'g'} = :k`,
     ExpressionAttributeValues: { ':k': key.k },
-    ...more,
+    ...extra,
   },
 ];
-const refused = (IndexName: string, more: object, message: string): Case => ({
-  says: `${IndexName}: ${JSON.stringify(more)}`,
-  ...{ page: 'SecondaryIndexes', steps: [queried(IndexName, more)] },
+const errorCase = (IndexName: string, extra: object, message: string): Case => ({
+  says: `${IndexName}: ${JSON.stringify(extra)}`,
+  ...{ page: 'SecondaryIndexes', steps: [queryIndex(IndexName, extra)] },
   refused: ['ValidationException', message],
 });
 const filter = { FilterExpression: 'attribute_exists(a) OR b = a' };
-const start = { ...key, s: S('x') };
-const faults: readonly Case[] = [
-  refused('keys-only', { ConsistentRead: true }, 'Consistent reads are not supported on global'),
-  refused(
+const startKey = { ...key, s: S('x') };
+const errors: readonly Case[] = [
+  errorCase('keys-only', { ConsistentRead: true }, 'Consistent reads are not supported on global'),
+  errorCase(
     'keys-only',
     { Select: 'ALL_ATTRIBUTES' },
     `${invalid}Select type ALL_ATTRIBUTES is not supported for global secondary index keys-only because its projection type is not ALL`,
   ),
-  refused(
+  errorCase(
     'keys-only',
     { ProjectionExpression: 'k, a, b.c' },
     `${invalid}Global secondary index keys-only does not project [a, b]`,
   ),
   ...['keys-only', 'local'].map((name) =>
-    refused(
+    errorCase(
       name,
       filter,
       `${invalid}Secondary index ${name} does not project one or more filter attributes: [a, b]`,
     ),
   ),
-  refused(
+  errorCase(
     'whole',
     { FilterExpression: 't = :k' },
     'Filter Expression can only contain non-primary key attributes: Primary key attribute: t',
   ),
-  refused('whole', { ExclusiveStartKey: start }, 'The provided starting key is invalid'),
-  refused(
+  errorCase('whole', { ExclusiveStartKey: startKey }, 'The provided starting key is invalid'),
+  errorCase(
     'whole',
-    { ExclusiveStartKey: { ...start, g: S('other'), t: S('x') } },
+    { ExclusiveStartKey: { ...startKey, g: S('other'), t: S('x') } },
     'The provided starting key is outside query boundaries based on provided conditions',
   ),
-  refused(
+  errorCase(
     'whole',
     { ExclusiveStartKey: { ...key, s: one, g: key.k, t: S('x') } },
     'The provided starting key is invalid: The provided key element does not match the schema',
   ),
-  refused('none', {}, 'The table does not have the specified index: none'),
+  errorCase('none', {}, 'The table does not have the specified index: none'),
 ];
 
-const put = (s: string, more: object): Step => [
+const put = (s: string, extra: object): Step => [
   'PutItem',
-  { TableName: 'with-global', Item: { ...key, s: S(s), ...more } },
+  { TableName: 'with-global', Item: { ...key, s: S(s), ...extra } },
 ];
-const fetched: Case = {
+const fetchCase: Case = {
   says: 'For every matching item, DynamoDB must perform an additional read of the table: a fetch.',
   page: 'LSI',
   steps: [
     put('1', { t: S('1'), a: one }),
     put('2', { t: S('2'), a: S('x'.repeat(5_000)) }),
-    queried('local', { ProjectionExpression: 's, a', Limit: 1, ReturnConsumedCapacity: 'INDEXES' }),
+    queryIndex('local', {
+      ProjectionExpression: 's, a',
+      Limit: 1,
+      ReturnConsumedCapacity: 'INDEXES',
+    }),
   ],
-  answer: {
+  response: {
     Items: [{ s: S('1'), a: one }],
     ...{ Count: 1, ScannedCount: 1, LastEvaluatedKey: { ...key, s: S('1'), t: S('1') } },
     ConsumedCapacity: {
@@ -106,4 +110,4 @@ const fetched: Case = {
   },
 };
 
-export const indexReads: readonly Case[] = [...faults, fetched];
+export const indexReads: readonly Case[] = [...errors, fetchCase];

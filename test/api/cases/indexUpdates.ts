@@ -4,51 +4,63 @@ import type { Case, Step } from './case.ts';
 
 const onDemand = { BillingMode: 'PAY_PER_REQUEST' };
 const units = { ReadCapacityUnits: 2, WriteCapacityUnits: 3 };
-const index = (IndexName: string, more: object = {}): object => ({
+const index = (IndexName: string, extra: object = {}): object => ({
   ...{ IndexName, Projection: { ProjectionType: 'ALL' } },
   KeySchema: [{ AttributeName: 'g', KeyType: 'HASH' }],
-  ...more,
+  ...extra,
 });
-const keys = (...names: string[]): object => ({
+const attributeDefinitions = (...names: string[]): object => ({
   AttributeDefinitions: names.map((AttributeName) => ({ AttributeName, AttributeType: 'S' })),
 });
-const make = (TableName: string, more: object = onDemand): Step => [
+const createTable = (TableName: string, extra: object = onDemand): Step => [
   'CreateTable',
-  { TableName, ...keys('k'), KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }], ...more },
+  {
+    TableName,
+    ...attributeDefinitions('k'),
+    KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+    ...extra,
+  },
 ];
-const withIndex = (TableName: string, more: object = onDemand, ofIndex: object = {}): Step =>
-  make(TableName, {
-    ...keys('k', 'g'),
-    GlobalSecondaryIndexes: [index('by-g', ofIndex)],
-    ...more,
+const createIndexedTable = (
+  TableName: string,
+  extra: object = onDemand,
+  indexSettings: object = {},
+): Step =>
+  createTable(TableName, {
+    ...attributeDefinitions('k', 'g'),
+    GlobalSecondaryIndexes: [index('by-g', indexSettings)],
+    ...extra,
   });
-const update = (TableName: string, updates: readonly object[], more: object = keys('g')): Step => [
-  'UpdateTable',
-  { TableName, GlobalSecondaryIndexUpdates: updates, ...more },
-];
-const create = (name: string, more: object = {}): object => ({ Create: index(name, more) });
+const update = (
+  TableName: string,
+  updates: readonly object[],
+  extra: object = attributeDefinitions('g'),
+): Step => ['UpdateTable', { TableName, GlobalSecondaryIndexUpdates: updates, ...extra }];
+const create = (name: string, extra: object = {}): object => ({ Create: index(name, extra) });
 const remove = (IndexName: string): object => ({ Delete: { IndexName } });
 const provisioned = { ProvisionedThroughput: units };
 
-const taken: readonly Case[] = [
+const accepted: readonly Case[] = [
   {
     says: 'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set, even if the request also creates an index.',
     page: 'API_UpdateTable',
     steps: [
-      make('indexed-switch'),
+      createTable('indexed-switch'),
       update('indexed-switch', [create('by-g', provisioned)], {
-        ...keys('g'),
+        ...attributeDefinitions('g'),
         BillingMode: 'PROVISIONED',
         ...provisioned,
       }),
     ],
-    part: { TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'CREATING' }] } },
+    partialResponse: {
+      TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'CREATING' }] },
+    },
   },
   {
     says: 'CREATING - The index is being created. Backfilling: Indicates whether the index is currently backfilling.',
     page: 'API_GlobalSecondaryIndexDescription',
-    steps: [make('indexed1'), update('indexed1', [create('by-g')])],
-    part: {
+    steps: [createTable('indexed1'), update('indexed1', [create('by-g')])],
+    partialResponse: {
       TableDescription: {
         TableStatus: 'UPDATING',
         GlobalSecondaryIndexes: [
@@ -61,7 +73,7 @@ const taken: readonly Case[] = [
     says: 'UPDATING - The index is being updated.',
     page: 'API_GlobalSecondaryIndexDescription',
     steps: [
-      withIndex('indexed-anew', provisioned, provisioned),
+      createIndexedTable('indexed-anew', provisioned, provisioned),
       update(
         'indexed-anew',
         [
@@ -75,19 +87,23 @@ const taken: readonly Case[] = [
         {},
       ),
     ],
-    part: { TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'UPDATING' }] } },
+    partialResponse: {
+      TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'UPDATING' }] },
+    },
   },
   {
     says: 'DELETING - The index is being deleted.',
     page: 'API_GlobalSecondaryIndexDescription',
-    steps: [withIndex('indexed2'), update('indexed2', [remove('by-g')], {})],
-    part: { TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'DELETING' }] } },
+    steps: [createIndexedTable('indexed2'), update('indexed2', [remove('by-g')], {})],
+    partialResponse: {
+      TableDescription: { GlobalSecondaryIndexes: [{ IndexStatus: 'DELETING' }] },
+    },
   },
   {
     says: 'Update: The name of an existing global secondary index, along with new provisioned throughput settings',
     page: 'API_GlobalSecondaryIndexUpdate',
     steps: [
-      withIndex('indexed3', provisioned, provisioned),
+      createIndexedTable('indexed3', provisioned, provisioned),
       update('indexed3', [
         {
           Update: {
@@ -98,7 +114,7 @@ const taken: readonly Case[] = [
       ]),
       ['DescribeTable', { TableName: 'indexed3' }],
     ],
-    part: {
+    partialResponse: {
       Table: {
         GlobalSecondaryIndexes: [
           {
@@ -112,8 +128,8 @@ const taken: readonly Case[] = [
   {
     says: 'For indexes that were created during a CreateTable operation, the Backfilling attribute does not appear in the DescribeTable output.',
     page: 'API_GlobalSecondaryIndexDescription',
-    steps: [withIndex('indexed4'), ['DescribeTable', { TableName: 'indexed4' }]],
-    part: {
+    steps: [createIndexedTable('indexed4'), ['DescribeTable', { TableName: 'indexed4' }]],
+    partialResponse: {
       Table: { GlobalSecondaryIndexes: [expect.not.objectContaining({ Backfilling: false })] },
     },
   },
@@ -121,7 +137,7 @@ const taken: readonly Case[] = [
     says: 'Global secondary indexes inherit the read/write capacity mode from the base table.',
     page: 'GSI.OnlineOps',
     steps: [
-      withIndex('indexed5', provisioned, provisioned),
+      createIndexedTable('indexed5', provisioned, provisioned),
       ['UpdateTable', { TableName: 'indexed5', ...onDemand }],
       ['UpdateTable', { TableName: 'indexed5', BillingMode: 'PROVISIONED', ...provisioned }],
     ],
@@ -132,15 +148,15 @@ const taken: readonly Case[] = [
   },
 ];
 
-const refused: readonly Case[] = [
+const rejected: readonly Case[] = [
   ...Object.entries({ create: create('two', provisioned), remove: remove('by-g') }).map(
     ([name, action]): Case => ({
       says: `You can only perform one of the following operations at once: modify the provisioned throughput, ${name} an index.`,
       page: 'API_UpdateTable',
       steps: [
-        withIndex(`indexed-${name}`, provisioned, provisioned),
+        createIndexedTable(`indexed-${name}`, provisioned, provisioned),
         update(`indexed-${name}`, [action], {
-          ...keys('g'),
+          ...attributeDefinitions('g'),
           ProvisionedThroughput: { ...units, ReadCapacityUnits: 9 },
         }),
       ],
@@ -153,7 +169,7 @@ const refused: readonly Case[] = [
   {
     says: 'You can create or delete only one global secondary index per UpdateTable operation.',
     page: 'API_UpdateTable',
-    steps: [make('indexed6'), update('indexed6', [create('one'), create('two')])],
+    steps: [createTable('indexed6'), update('indexed6', [create('one'), create('two')])],
     refused: [
       'LimitExceededException',
       'Subscriber limit exceeded: Only 1 online index can be created or deleted simultaneously per table',
@@ -162,31 +178,31 @@ const refused: readonly Case[] = [
   {
     says: 'One action for each index can be requested.',
     page: 'API_UpdateTable',
-    steps: [withIndex('indexed7'), update('indexed7', [remove('by-g'), create('by-g')])],
+    steps: [createIndexedTable('indexed7'), update('indexed7', [remove('by-g'), create('by-g')])],
     refused: ['ValidationException', 'One or more parameter values were invalid: Only one global'],
   },
   {
     says: 'AttributeDefinitions must include the key element(s) of the new index.',
     page: 'API_UpdateTable',
-    steps: [make('indexed8'), update('indexed8', [create('by-g')], {})],
+    steps: [createTable('indexed8'), update('indexed8', [create('by-g')], {})],
     refused: ['ValidationException', 'Invalid KeySchema: Some index key attribute have no'],
   },
   {
     says: 'The operation tried to access a nonexistent table or index.',
     page: 'API_UpdateTable',
-    steps: [make('indexed9'), update('indexed9', [remove('by-g')], {})],
+    steps: [createTable('indexed9'), update('indexed9', [remove('by-g')], {})],
     refused: ['ResourceNotFoundException', 'Requested resource not found'],
   },
   {
     says: 'The name must be unique among all other indexes on this table.',
     page: 'API_CreateGlobalSecondaryIndexAction',
-    steps: [withIndex('indexed10'), update('indexed10', [create('by-g')])],
+    steps: [createIndexedTable('indexed10'), update('indexed10', [create('by-g')])],
     refused: ['ValidationException'],
   },
   {
     says: 'If using provisioned mode, you must provide ProvisionedThroughput settings for the index',
     page: 'GSI.OnlineOps',
-    steps: [make('indexed11', provisioned), update('indexed11', [create('by-g')])],
+    steps: [createTable('indexed11', provisioned), update('indexed11', [create('by-g')])],
     refused: [
       'ValidationException',
       'One or more parameter values were invalid: Both ReadCapacityUnits and WriteCapacityUnits must be specified for index: by-g',
@@ -196,7 +212,7 @@ const refused: readonly Case[] = [
     says: 'An attribute must have the same type in all keys of a table and its indexes.',
     page: 'API_AttributeDefinition',
     steps: [
-      make('indexed12'),
+      createTable('indexed12'),
       update('indexed12', [create('by-g')], {
         AttributeDefinitions: [
           { AttributeName: 'k', AttributeType: 'N' },
@@ -209,14 +225,17 @@ const refused: readonly Case[] = [
   {
     says: 'For each index in the array, you can request one action',
     page: 'API_UpdateTable',
-    steps: [withIndex('indexed13'), update('indexed13', [{ ...remove('by-g'), ...create('two') }])],
+    steps: [
+      createIndexedTable('indexed13'),
+      update('indexed13', [{ ...remove('by-g'), ...create('two') }]),
+    ],
     refused: ['ValidationException'],
   },
   {
     says: 'An update that leaves the throughput of an index unchanged is rejected.',
     page: 'API_UpdateTable',
     steps: [
-      withIndex('indexed14', provisioned, provisioned),
+      createIndexedTable('indexed14', provisioned, provisioned),
       update('indexed14', [{ Update: { IndexName: 'by-g', ...provisioned } }]),
     ],
     refused: [
@@ -226,4 +245,4 @@ const refused: readonly Case[] = [
   },
 ];
 
-export const indexUpdates: readonly Case[] = [...taken, ...refused];
+export const indexUpdates: readonly Case[] = [...accepted, ...rejected];

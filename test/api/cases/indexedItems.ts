@@ -1,124 +1,131 @@
 /** Cases for the constraints that secondary indexes place on the items of their table. */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
-import { invalid, one, S } from './parts.ts';
+import { invalid, one, S } from './builders.ts';
 
 const Key = { ...key, s: S('1') };
-const text = (bytes: number): object => S('x'.repeat(bytes));
-const put = (TableName: string, more: object): Step => [
+const stringOfSize = (bytes: number): object => S('x'.repeat(bytes));
+const put = (TableName: string, extra: object): Step => [
   'PutItem',
-  { TableName, Item: { ...Key, ...more } },
+  { TableName, Item: { ...Key, ...extra } },
 ];
-const update = (TableName: string, UpdateExpression: string, value?: object, more = {}): Step => [
+const update = (TableName: string, UpdateExpression: string, value?: object, extra = {}): Step => [
   'UpdateItem',
   {
     TableName,
     Key,
     UpdateExpression,
     ...(value && { ExpressionAttributeValues: { ':v': value } }),
-    ...more,
+    ...extra,
   },
 ];
-const refused = (says: string, page: string, steps: readonly Step[], message: string): Case => {
-  return { says, page, steps, refused: ['ValidationException', message] };
+const errorCase = (title: string, page: string, steps: readonly Step[], message: string): Case => {
+  return { says: title, page, steps, refused: ['ValidationException', message] };
 };
 
-const global = 'with-global';
-const notValid = 'One or more parameter values are not valid. ';
-const empty = 'The AttributeValue for a key attribute cannot contain an empty string value.';
+const globalIndexTable = 'with-global';
+const notValidPrefix = 'One or more parameter values are not valid. ';
+const emptyKeyMessage =
+  'The AttributeValue for a key attribute cannot contain an empty string value.';
 const attempted = 'The update expression attempted to update';
 
 const keys: readonly Case[] = [
-  refused(
+  errorCase(
     'The partition key of an index is limited to 2048 bytes',
     'github.com/wellcomecollection/platform/issues/2285',
-    [put(global, { g: text(2_049) })],
+    [put(globalIndexTable, { g: stringOfSize(2_049) })],
     `${invalid}Size limit exceeded for Index Key g Actual Size: 2049 bytes Max Size: 2048 bytes IndexName: keys-only`,
   ),
-  refused(
+  errorCase(
     'The sort key of an index is limited to 1024 bytes',
     'GSI.OnlineOps.ViolationDetection',
-    [update(global, 'SET t = :v', text(1_025))],
+    [update(globalIndexTable, 'SET t = :v', stringOfSize(1_025))],
     `${invalid}Size limit exceeded for Index Key t Actual Size: 1025 bytes Max Size: 1024 bytes`,
   ),
-  refused(
+  errorCase(
     'A query of an index rejects an empty key',
     'github.com/praetorian-inc/chariot-ui/issues/353',
     [
       [
         'Query',
         {
-          TableName: global,
+          TableName: globalIndexTable,
           IndexName: 'whole',
           KeyConditionExpression: 'g = :v',
           ExpressionAttributeValues: { ':v': S('') },
         },
       ],
     ],
-    `${notValid}A value specified for a secondary index key is not supported. ${empty} IndexName: whole, IndexKey: g`,
+    `${notValidPrefix}A value specified for a secondary index key is not supported. ${emptyKeyMessage} IndexName: whole, IndexKey: g`,
   ),
-  refused(
+  errorCase(
     'must have a length greater than zero if the attribute is used as a key attribute for a table or index',
     'HowItWorks.NamingRulesDataTypes',
-    [update(global, 'SET g = :v', S(''))],
-    `${notValid}${attempted} a secondary index key to a value that is not supported. ${empty}`,
+    [update(globalIndexTable, 'SET g = :v', S(''))],
+    `${notValidPrefix}${attempted} a secondary index key to a value that is not supported. ${emptyKeyMessage}`,
   ),
-  refused(
+  errorCase(
     'the data types for the index key attributes must match, even if the condition is false',
     'GSI',
-    [update(global, 'SET g = :v', one, { ConditionExpression: 'attribute_exists(k)' })],
+    [update(globalIndexTable, 'SET g = :v', one, { ConditionExpression: 'attribute_exists(k)' })],
     `${invalid}Type mismatch for Index Key g Expected: S Actual: N IndexName: keys-only`,
   ),
-  refused(
+  errorCase(
     `${attempted} the secondary index key to unsupported type.`,
     'API_TransactWriteItems',
-    [put(global, { a: one }), update(global, 'SET g = a')],
+    [put(globalIndexTable, { a: one }), update(globalIndexTable, 'SET g = a')],
     `${attempted} the secondary index key to unsupported type`,
   ),
-  refused(
+  errorCase(
     `${attempted} the secondary index key beyond allowed size limits.`,
     'API_TransactWriteItems',
-    [put(global, { a: text(2_049) }), update(global, 'SET g = a')],
+    [put(globalIndexTable, { a: stringOfSize(2_049) }), update(globalIndexTable, 'SET g = a')],
     `${attempted} the secondary index key beyond allowed size limits`,
   ),
 ];
 
-const local = 'with-local';
+const localIndexTable = 'with-local';
 /**
  * The longest string in `b` that fits the limit. An item with `n` and `b` takes 15 bytes besides
  * that string. Its entry in `by-n` is a full copy, and its entry in `by-n-with-a` takes 14 bytes.
  */
-const most = (400 * 1_024 - 14) / 2 - 15;
-const together =
+const maxStringBytes = (400 * 1_024 - 14) / 2 - 15;
+const combinedLimit =
   "There is a 400 KB limit on the total of the size of an item's data in the table and of corresponding entries in all local secondary indexes";
 
 const sizes: readonly Case[] = [
   {
-    says: `${together}: an item at the limit is accepted`,
+    says: `${combinedLimit}: an item at the limit is accepted`,
     page: 'Constraints',
-    steps: [put(local, { n: one, b: text(most) })],
-    answer: {},
+    steps: [put(localIndexTable, { n: one, b: stringOfSize(maxStringBytes) })],
+    response: {},
   },
-  refused(
-    `${together}: a larger put is rejected`,
+  errorCase(
+    `${combinedLimit}: a larger put is rejected`,
     'Constraints',
-    [put(local, { n: one, b: text(most + 1) })],
+    [put(localIndexTable, { n: one, b: stringOfSize(maxStringBytes + 1) })],
     'Item size has exceeded the maximum allowed size',
   ),
-  refused(
-    `${together}: an update that adds the item to an index is rejected`,
+  errorCase(
+    `${combinedLimit}: an update that adds the item to an index is rejected`,
     'Constraints',
-    [put(local, { b: text(most + 1) }), update(local, 'SET n = :v', one)],
+    [
+      put(localIndexTable, { b: stringOfSize(maxStringBytes + 1) }),
+      update(localIndexTable, 'SET n = :v', one),
+    ],
     'Item size to update has exceeded the maximum allowed size',
   ),
   {
-    says: `${together}: a transaction that exceeds it is cancelled`,
+    says: `${combinedLimit}: a transaction that exceeds it is cancelled`,
     page: 'Constraints',
     steps: [
-      put(local, { b: text(most + 1) }),
-      ['TransactWriteItems', { TransactItems: [{ Update: update(local, 'SET n = :v', one)[1] }] }],
+      put(localIndexTable, { b: stringOfSize(maxStringBytes + 1) }),
+      [
+        'TransactWriteItems',
+        { TransactItems: [{ Update: update(localIndexTable, 'SET n = :v', one)[1] }] },
+      ],
     ],
-    part: { CancellationReasons: [{ Code: 'ValidationError' }] },
+    partialResponse: { CancellationReasons: [{ Code: 'ValidationError' }] },
   },
 ];
 

@@ -5,118 +5,124 @@
 import { key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
-const typed = (step: Step, message: string): Case => ({
+const typeErrorCase = (step: Step, message: string): Case => ({
   ...{ says: `${step[0]} ${JSON.stringify(step[1])}`, page: 'Programming.LowLevelAPI' },
   ...{ steps: [step], refused: ['SerializationException', message] },
 });
-const bounded = (step: Step, message: string): Case => ({
+const constraintErrorCase = (step: Step, message: string): Case => ({
   ...{ says: `${step[0]} ${JSON.stringify(step[1]).slice(0, 200)}`, page: `API_${step[0]}` },
   ...{ steps: [step], refused: ['ValidationException', message] },
 });
-const notExpected = 'Start of structure or map found where not expected';
-const failed = 'failed to satisfy constraint: Member must';
+const unexpectedMapMessage = 'Start of structure or map found where not expected';
+const memberMust = 'failed to satisfy constraint: Member must';
 
 const types: readonly Case[] = [
-  typed(['DescribeTable', { TableName: {} }], notExpected),
-  typed(['CreateTable', { KeySchema: 'x' }], 'Unexpected field type'),
-  typed(['CreateTable', { KeySchema: {} }], notExpected),
-  typed(['CreateTable', { ProvisionedThroughput: [] }], 'Start of list found where not expected'),
-  typed(
+  typeErrorCase(['DescribeTable', { TableName: {} }], unexpectedMapMessage),
+  typeErrorCase(['CreateTable', { KeySchema: 'x' }], 'Unexpected field type'),
+  typeErrorCase(['CreateTable', { KeySchema: {} }], unexpectedMapMessage),
+  typeErrorCase(
+    ['CreateTable', { ProvisionedThroughput: [] }],
+    'Start of list found where not expected',
+  ),
+  typeErrorCase(
     ['CreateTable', { ProvisionedThroughput: { ReadCapacityUnits: 'x' } }],
     'STRING_VALUE cannot be converted to Long',
   ),
-  typed(put({ a: { B: [1] } }), 'Start of list found where not expected'),
-  typed(
+  typeErrorCase(put({ a: { B: [1] } }), 'Start of list found where not expected'),
+  typeErrorCase(
     put({ a: { B: 'abc' } }),
     'Base64 encoded length is expected a multiple of 4 bytes but found: 3',
   ),
-  typed(put({ a: { B: 'ab*=' } }), "Invalid Base64 character: '*'"),
-  typed(put({ a: { B: 'ab==' } }), 'Invalid last non-pad Base64 character dectected'),
-  typed(
+  typeErrorCase(put({ a: { B: 'ab*=' } }), "Invalid Base64 character: '*'"),
+  typeErrorCase(put({ a: { B: 'ab==' } }), 'Invalid last non-pad Base64 character dectected'),
+  typeErrorCase(
     put({ a: { M: { b: { L: [{ NULL: 1 }] } } } }),
     'NUMBER_VALUE cannot be converted to Boolean',
   ),
-  typed(
+  typeErrorCase(
     ['PutItem', { Expected: { a: { Exists: 1 } } }],
     'NUMBER_VALUE cannot be converted to Boolean',
   ),
-  typed(['BatchWriteItem', { RequestItems: { plain: {} } }], notExpected),
+  typeErrorCase(['BatchWriteItem', { RequestItems: { plain: {} } }], unexpectedMapMessage),
 ];
 
-const absent = "The parameter 'TableName' is required but was not present in the request";
+const missingTableNameMessage =
+  "The parameter 'TableName' is required but was not present in the request";
 const schema = { AttributeDefinitions: [], KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }] };
-const ofTables = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'].flatMap((name) => [
-  bounded([name, {}], absent),
-  ...['ab', 'x'.repeat(256)].map((TableName) =>
-    bounded(
-      [name, { ...schema, TableName }],
-      `1 validation error detected: Value '${TableName}' at 'tableName' failed to satisfy constraint: Member must have length`,
+const tableNameCases = ['CreateTable', 'DeleteTable', 'DescribeTable', 'UpdateTable'].flatMap(
+  (name) => [
+    constraintErrorCase([name, {}], missingTableNameMessage),
+    ...['ab', 'x'.repeat(256)].map((TableName) =>
+      constraintErrorCase(
+        [name, { ...schema, TableName }],
+        `1 validation error detected: Value '${TableName}' at 'tableName' failed to satisfy constraint: Member must have length`,
+      ),
     ),
-  ),
-]);
-const of =
+  ],
+);
+const keySchemaValue =
   "Value '[KeySchemaElement(attributeName=a, keyType=HASH), KeySchemaElement(attributeName=b, keyType=RANGE), KeySchemaElement(attributeName=c, keyType=RANGE)]' at 'keySchema'";
 const keys = [
   { AttributeName: 'a', KeyType: 'HASH' },
   { AttributeName: 'b', KeyType: 'RANGE' },
   { AttributeName: 'c', KeyType: 'RANGE' },
 ];
-const each =
+const batchSizeConstraints =
   'Member must have length less than or equal to 25, Member must have length greater than or equal to 1';
 
-const bounds: readonly Case[] = [
-  ...ofTables,
-  bounded(
+const constraints: readonly Case[] = [
+  ...tableNameCases,
+  constraintErrorCase(
     ['DescribeTable', { TableName: 'ab*' }],
-    `1 validation error detected: Value 'ab*' at 'tableName' ${failed} satisfy regular expression pattern: [a-zA-Z0-9_.-]+`,
+    `1 validation error detected: Value 'ab*' at 'tableName' ${memberMust} satisfy regular expression pattern: [a-zA-Z0-9_.-]+`,
   ),
-  bounded(
+  constraintErrorCase(
     ['GetItem', { TableName: '', Key: key }],
-    `1 validation error detected: Value '' at 'tableName' ${failed} have length greater than or equal to 1`,
+    `1 validation error detected: Value '' at 'tableName' ${memberMust} have length greater than or equal to 1`,
   ),
-  bounded(
+  constraintErrorCase(
     ['ListTables', { ExclusiveStartTableName: 'a*' }],
-    `2 validation errors detected: Value 'a*' at 'exclusiveStartTableName' ${failed} satisfy regular expression pattern: [a-zA-Z0-9_.-]+; Value 'a*' at 'exclusiveStartTableName' ${failed} have length greater than or equal to 3`,
+    `2 validation errors detected: Value 'a*' at 'exclusiveStartTableName' ${memberMust} satisfy regular expression pattern: [a-zA-Z0-9_.-]+; Value 'a*' at 'exclusiveStartTableName' ${memberMust} have length greater than or equal to 3`,
   ),
-  bounded(
+  constraintErrorCase(
     ['PutItem', { ReturnValues: 'x' }],
-    `3 validation errors detected: Value null at 'tableName' ${failed} not be null; Value null at 'item' ${failed} not be null; Value 'x' at 'returnValues' ${failed} satisfy enum value set: [ALL_NEW, UPDATED_OLD, ALL_OLD, NONE, UPDATED_NEW]`,
+    `3 validation errors detected: Value null at 'tableName' ${memberMust} not be null; Value null at 'item' ${memberMust} not be null; Value 'x' at 'returnValues' ${memberMust} satisfy enum value set: [ALL_NEW, UPDATED_OLD, ALL_OLD, NONE, UPDATED_NEW]`,
   ),
-  bounded(
+  constraintErrorCase(
     ['CreateTable', { TableName: 'wrong', AttributeDefinitions: [], KeySchema: keys }],
-    `1 validation error detected: ${of} ${failed} have length less than or equal to 2`,
+    `1 validation error detected: ${keySchemaValue} ${memberMust} have length less than or equal to 2`,
   ),
-  bounded(
+  constraintErrorCase(
     [
       'CreateTable',
       { TableName: 'wrong', AttributeDefinitions: [], KeySchema: [{ KeyType: 'x' }] },
     ],
-    `2 validation errors detected: Value null at 'keySchema.1.member.attributeName' ${failed} not be null; Value 'x' at 'keySchema.1.member.keyType' ${failed} satisfy enum value set: [HASH, RANGE]`,
+    `2 validation errors detected: Value null at 'keySchema.1.member.attributeName' ${memberMust} not be null; Value 'x' at 'keySchema.1.member.keyType' ${memberMust} satisfy enum value set: [HASH, RANGE]`,
   ),
-  bounded(
+  constraintErrorCase(
     ['BatchWriteItem', { RequestItems: {} }],
-    `1 validation error detected: Value at 'RequestItems' ${failed} have length greater than or equal to 1`,
+    `1 validation error detected: Value at 'RequestItems' ${memberMust} have length greater than or equal to 1`,
   ),
-  bounded(
+  constraintErrorCase(
     ['BatchWriteItem', { RequestItems: { plain: null } }],
-    `1 validation error detected: Value at 'RequestItems.plain.member' ${failed} not be null`,
+    `1 validation error detected: Value at 'RequestItems.plain.member' ${memberMust} not be null`,
   ),
-  bounded(
+  constraintErrorCase(
     ['BatchExecuteStatement', { Statements: [null] }],
-    `1 validation error detected: Value null at 'statements.1.member' ${failed} not be null`,
+    `1 validation error detected: Value null at 'statements.1.member' ${memberMust} not be null`,
   ),
-  bounded(
+  constraintErrorCase(
     ['BatchWriteItem', { RequestItems: { plain: [] } }],
-    `1 validation error detected: Value at 'RequestItems' failed to satisfy constraint: Map value must satisfy constraint: [${each}]`,
+    `1 validation error detected: Value at 'RequestItems' failed to satisfy constraint: Map value must satisfy constraint: [${batchSizeConstraints}]`,
   ),
-  bounded(
+  constraintErrorCase(
     ['BatchWriteItem', { RequestItems: { plain: [{ PutRequest: {} }] } }],
-    `1 validation error detected: Value at 'RequestItems.plain.member.1.member.PutRequest.Item' ${failed} not be null`,
+    `1 validation error detected: Value at 'RequestItems.plain.member.1.member.PutRequest.Item' ${memberMust} not be null`,
   ),
-  bounded(
+  constraintErrorCase(
     ['UntagResource', { ResourceArn: 'x', TagKeys: [''] }],
     "1 validation error detected: Value '[]' at 'tagKeys' failed to satisfy constraint: Member must satisfy constraint: [Member must have length less than or equal to 128, Member must have length greater than or equal to 1]",
   ),
 ];
 
-export const inputs: readonly Case[] = [...types, ...bounds];
+export const inputs: readonly Case[] = [...types, ...constraints];

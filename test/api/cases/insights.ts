@@ -2,8 +2,11 @@
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
-const keyOf = (AttributeName: string, KeyType = 'HASH'): object => ({ AttributeName, KeyType });
-const make = (TableName: string): Step => [
+const keyElement = (AttributeName: string, KeyType = 'HASH'): object => ({
+  AttributeName,
+  KeyType,
+});
+const createTable = (TableName: string): Step => [
   'CreateTable',
   {
     TableName,
@@ -12,27 +15,27 @@ const make = (TableName: string): Step => [
       AttributeName,
       AttributeType: 'S',
     })),
-    KeySchema: [keyOf('k'), keyOf('s', 'RANGE')],
+    KeySchema: [keyElement('k'), keyElement('s', 'RANGE')],
     GlobalSecondaryIndexes: [
-      { IndexName: 'by-s', KeySchema: [keyOf('s')], Projection: { ProjectionType: 'ALL' } },
+      { IndexName: 'by-s', KeySchema: [keyElement('s')], Projection: { ProjectionType: 'ALL' } },
     ],
   },
 ];
 const TableName = 'insights';
-const update = (ContributorInsightsAction: string, more: object = {}): Step => [
+const update = (ContributorInsightsAction: string, extra: object = {}): Step => [
   'UpdateContributorInsights',
-  { TableName, ContributorInsightsAction, ...more },
+  { TableName, ContributorInsightsAction, ...extra },
 ];
-const describe = (more: object = {}): Step => [
+const describe = (extra: object = {}): Step => [
   'DescribeContributorInsights',
-  { TableName, ...more },
+  { TableName, ...extra },
 ];
-const list = (more: object = {}): Step => ['ListContributorInsights', { TableName, ...more }];
+const list = (extra: object = {}): Step => ['ListContributorInsights', { TableName, ...extra }];
 
-const all = { ContributorInsightsMode: 'ACCESSED_AND_THROTTLED_KEYS' };
-const throttled = { ContributorInsightsMode: 'THROTTLED_KEYS' };
+const allKeysMode = { ContributorInsightsMode: 'ACCESSED_AND_THROTTLED_KEYS' };
+const throttledKeysMode = { ContributorInsightsMode: 'THROTTLED_KEYS' };
 const index = { IndexName: 'by-s' };
-const is = (ContributorInsightsStatus: string): object => ({
+const withStatus = (ContributorInsightsStatus: string): object => ({
   TableName,
   ContributorInsightsStatus,
 });
@@ -42,35 +45,38 @@ const rules = (owner: string, ...kinds: string[]): object => ({
       expect.stringMatching(`^DynamoDBContributorInsights-${kind}-${owner}-\\d+$`) as unknown,
   ),
 });
-const both = [update('ENABLE'), update('ENABLE', { ...index, ...throttled })];
+const enableTableAndIndex = [
+  update('ENABLE'),
+  update('ENABLE', { ...index, ...throttledKeysMode }),
+];
 const page = 'API_UpdateContributorInsights';
 
 export const insights: readonly Case[] = [
   {
     says: 'a new table has insights disabled',
     page,
-    steps: [make(TableName), describe()],
-    answer: is('DISABLED'),
+    steps: [createTable(TableName), describe()],
+    response: withStatus('DISABLED'),
   },
   {
     says: 'a new table has no insights to list',
     page,
     steps: [list()],
-    answer: { ContributorInsightsSummaries: [] },
+    response: { ContributorInsightsSummaries: [] },
   },
   {
     says: 'all keys are counted unless a mode is given',
     page,
     steps: [update('ENABLE')],
-    answer: { ...is('ENABLING'), ...all },
+    response: { ...withStatus('ENABLING'), ...allKeysMode },
   },
   {
     says: 'List of names of the associated contributor insights rules.',
     page,
     steps: [update('ENABLE'), describe()],
-    part: {
-      ...is('ENABLED'),
-      ...all,
+    partialResponse: {
+      ...withStatus('ENABLED'),
+      ...allKeysMode,
       ...rules(TableName, 'PKC', 'SKC', 'PKT', 'SKT'),
       LastUpdateDateTime: expect.any(Number) as unknown,
     },
@@ -78,31 +84,39 @@ export const insights: readonly Case[] = [
   {
     says: 'an index has its own mode',
     page,
-    steps: [...both, describe(index)],
-    part: { ...is('ENABLED'), ...index, ...throttled, ...rules('insights-by-s', 'PKT') },
+    steps: [...enableTableAndIndex, describe(index)],
+    partialResponse: {
+      ...withStatus('ENABLED'),
+      ...index,
+      ...throttledKeysMode,
+      ...rules('insights-by-s', 'PKT'),
+    },
   },
   {
     says: 'a list of ContributorInsightsSummary for a table and all its global secondary indexes',
     page,
-    steps: [...both, list()],
-    answer: {
+    steps: [...enableTableAndIndex, list()],
+    response: {
       ContributorInsightsSummaries: [
-        { ...is('ENABLED'), ...all },
-        { ...is('ENABLED'), ...index, ...throttled },
+        { ...withStatus('ENABLED'), ...allKeysMode },
+        { ...withStatus('ENABLED'), ...index, ...throttledKeysMode },
       ],
     },
   },
   {
     says: 'A token to go to the next page if there is one.',
     page,
-    steps: [...both, list({ MaxResults: 1 })],
-    part: { ContributorInsightsSummaries: [all], NextToken: expect.any(String) as unknown },
+    steps: [...enableTableAndIndex, list({ MaxResults: 1 })],
+    partialResponse: {
+      ContributorInsightsSummaries: [allKeysMode],
+      NextToken: expect.any(String) as unknown,
+    },
   },
   {
     says: 'insights can be disabled again',
     page,
     steps: [update('ENABLE'), update('DISABLE'), describe()],
-    part: is('DISABLED'),
+    partialResponse: withStatus('DISABLED'),
   },
   ...[
     describe({ IndexName: 'none' }),

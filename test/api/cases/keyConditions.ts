@@ -3,41 +3,41 @@
  */
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
-import { inNumbers, N, one, queryNumbers, S } from './parts.ts';
+import { putNumbered, N, one, queryNumbers, S } from './builders.ts';
 
 const k = { ':k': key.k };
-const asked = (
+const query = (
   condition: string,
   values: object = {},
-  more: object = {},
+  extra: object = {},
   table = 'numbers',
 ): Step => [
   'Query',
   {
     ...{ TableName: table, ConsistentRead: true, KeyConditionExpression: condition },
     ExpressionAttributeValues: { ...k, ...values },
-    ...more,
+    ...extra,
   },
 ];
-const refused = (says: string, step: Step, message: string): Case => ({
-  ...{ says, page: 'Query.KeyConditionExpressions', steps: [step] },
+const errorCase = (title: string, step: Step, message: string): Case => ({
+  ...{ says: title, page: 'Query.KeyConditionExpressions', steps: [step] },
   refused: ['ValidationException', message],
 });
 const n = { ':n': one };
 const condition = 'Invalid condition in KeyConditionExpression: ';
-const operator = 'Invalid operator used in KeyConditionExpression: ';
-const empty =
+const invalidOperatorPrefix = 'Invalid operator used in KeyConditionExpression: ';
+const emptyKeyPrefix =
   'One or more parameter values are not valid. The AttributeValue for a key attribute cannot contain an empty string value. Key: ';
 
 const conditions: readonly Case[] = (
   [
-    ['k = :k OR n = :n', n, `${operator}OR`],
-    ['NOT k = :k', {}, `${operator}NOT`],
-    ['k = :k AND n <> :n', n, `${operator}<>`],
-    ['k = :k AND n IN (:n)', n, `${operator}IN`],
-    ['k = :k AND contains(n, :n)', n, `${operator}contains`],
-    ['k = :k AND attribute_exists(n)', {}, `${operator}attribute_exists`],
-    ['k = :k AND attribute_not_exists(n)', {}, `${operator}attribute_not_exists`],
+    ['k = :k OR n = :n', n, `${invalidOperatorPrefix}OR`],
+    ['NOT k = :k', {}, `${invalidOperatorPrefix}NOT`],
+    ['k = :k AND n <> :n', n, `${invalidOperatorPrefix}<>`],
+    ['k = :k AND n IN (:n)', n, `${invalidOperatorPrefix}IN`],
+    ['k = :k AND contains(n, :n)', n, `${invalidOperatorPrefix}contains`],
+    ['k = :k AND attribute_exists(n)', {}, `${invalidOperatorPrefix}attribute_exists`],
+    ['k = :k AND attribute_not_exists(n)', {}, `${invalidOperatorPrefix}attribute_not_exists`],
     ['k = :k AND size(n) = :n', n, 'KeyConditionExpressions cannot contain nested operations'],
     ['k = :k AND n = a', {}, `${condition}Multiple attribute names used in one condition`],
     ['k = :k AND :n = :m', { ...n, ':m': N('2') }, `${condition}No key attribute specified`],
@@ -67,49 +67,53 @@ const conditions: readonly Case[] = (
     ['k >= :k', {}, 'Query key condition not supported'],
   ] as const
 ).map(([text, values, message]) =>
-  refused(`Rejects the key condition: ${text}`, asked(text, values), message),
+  errorCase(`Rejects the key condition: ${text}`, query(text, values), message),
 );
 
 const values: readonly Case[] = [
-  refused(
+  errorCase(
     'The key condition is parsed before other expressions',
-    asked('k = ', {}, { FilterExpression: 'a = ', ProjectionExpression: 'a a' }),
+    query('k = ', {}, { FilterExpression: 'a = ', ProjectionExpression: 'a a' }),
     'Invalid KeyConditionExpression: Syntax error; token: "<EOF>"',
   ),
-  refused('A key cannot be an empty string', asked('k = :k', { ':k': S('') }), `${empty}k`),
-  refused(
-    'The prefix in begins_with cannot be empty',
-    asked('k = :k AND begins_with(s, :s)', { ':s': S('') }, {}, 'texts'),
-    `${empty}s`,
+  errorCase(
+    'A key cannot be an empty string',
+    query('k = :k', { ':k': S('') }),
+    `${emptyKeyPrefix}k`,
   ),
-  refused(
+  errorCase(
+    'The prefix in begins_with cannot be empty',
+    query('k = :k AND begins_with(s, :s)', { ':s': S('') }, {}, 'texts'),
+    `${emptyKeyPrefix}s`,
+  ),
+  errorCase(
     'A key value must have the type that the table defines',
-    asked('k = :k AND n = :n', { ':n': S('1') }),
+    query('k = :k AND n = :n', { ':n': S('1') }),
     'One or more parameter values were invalid: Condition parameter type does not match schema type',
   ),
-  refused(
+  errorCase(
     'A partition key is limited to 2048 bytes',
-    asked('k = :k', { ':k': S('x'.repeat(2049)) }),
+    query('k = :k', { ':k': S('x'.repeat(2049)) }),
     'One or more parameter values were invalid: Size of hashkey has exceeded the maximum size limit',
   ),
 ];
 
-const from = (at: string): object => ({ ExclusiveStartKey: { ...key, n: N(at) } });
-const three = ['1', '2', '3'].map((each) => inNumbers(each));
-const found = (...all: string[]): object => ({
-  Items: all.map((each) => ({ ...key, n: N(each) })),
-  ...{ Count: all.length, ScannedCount: all.length },
+const startKey = (sortKey: string): object => ({ ExclusiveStartKey: { ...key, n: N(sortKey) } });
+const putThreeItems = ['1', '2', '3'].map((sortKey) => putNumbered(sortKey));
+const queryResult = (...sortKeys: string[]): object => ({
+  Items: sortKeys.map((sortKey) => ({ ...key, n: N(sortKey) })),
+  ...{ Count: sortKeys.length, ScannedCount: sortKeys.length },
 });
 const page = 'API_Query';
-const starts: readonly Case[] = [
-  refused(
+const startingKeys: readonly Case[] = [
+  errorCase(
     'A starting key must be in the queried range',
-    asked('k = :k AND n > :n', { ':n': N('2') }, from('1')),
+    query('k = :k AND n > :n', { ':n': N('2') }, startKey('1')),
     'The provided starting key does not match the range key predicate',
   ),
-  refused(
+  errorCase(
     'A starting key that is only a prefix of the begins_with value is out of range',
-    asked(
+    query(
       'k = :k AND begins_with(s, :s)',
       { ':s': S('abc') },
       { ExclusiveStartKey: { ...key, s: S('a') } },
@@ -119,44 +123,49 @@ const starts: readonly Case[] = [
   ),
   {
     says: 'A starting key need not belong to an existing item.',
-    ...{ page, steps: [...three, queryNumbers(from('1.5'))] },
-    answer: found('2', '3'),
+    ...{ page, steps: [...putThreeItems, queryNumbers(startKey('1.5'))] },
+    response: queryResult('2', '3'),
   },
   {
     says: 'A page may end with the last item that a condition allows.',
-    ...{ page, steps: [...three, asked('k = :k AND n <= :n', { ':n': N('2') }, from('2'))] },
-    answer: found(),
+    ...{
+      page,
+      steps: [...putThreeItems, query('k = :k AND n <= :n', { ':n': N('2') }, startKey('2'))],
+    },
+    response: queryResult(),
   },
   {
     says: 'The value may come before the attribute in a comparison.',
-    ...{ page, steps: [...three, asked(':n < n AND k = :k', { ':n': N('2') })] },
-    answer: found('3'),
+    ...{ page, steps: [...putThreeItems, query(':n < n AND k = :k', { ':n': N('2') })] },
+    response: queryResult('3'),
   },
 ];
 
 const kilobytes = (count: number): object => S('x'.repeat(count << 10));
-const large = Array.from({ length: 60 }, (_, i) => ({ ...key, n: N(String(i)) }));
+const largeItemKeys = Array.from({ length: 60 }, (_, i) => ({ ...key, n: N(String(i)) }));
 const batches: readonly Case[] = [
   {
     says: 'If you ask to retrieve 100 items, but each individual item is 300 KB in size, the system returns 52 items (so as not to exceed the 16 MB limit).',
     page: 'API_BatchGetItem',
     steps: [
-      ...large.map((item): Step => [
+      ...largeItemKeys.map((item): Step => [
         'PutItem',
         { TableName: 'with-large', Item: { ...item, a: kilobytes(300) } },
       ]),
       [
         'BatchGetItem',
         {
-          RequestItems: { 'with-large': { Keys: large, ProjectionExpression: 'n' } },
+          RequestItems: { 'with-large': { Keys: largeItemKeys, ProjectionExpression: 'n' } },
           ReturnConsumedCapacity: 'TOTAL',
         },
       ],
     ],
     // The limit applies to the size of whole items, regardless of the projection.
-    answer: {
-      Responses: { 'with-large': large.slice(0, 52).map((item) => ({ n: item.n })) },
-      UnprocessedKeys: { 'with-large': { Keys: large.slice(52), ProjectionExpression: 'n' } },
+    response: {
+      Responses: { 'with-large': largeItemKeys.slice(0, 52).map((item) => ({ n: item.n })) },
+      UnprocessedKeys: {
+        'with-large': { Keys: largeItemKeys.slice(52), ProjectionExpression: 'n' },
+      },
       ConsumedCapacity: [{ TableName: 'with-large', CapacityUnits: 52 * 38 }],
     },
   },
@@ -171,4 +180,9 @@ const batches: readonly Case[] = [
   },
 ];
 
-export const keyConditions: readonly Case[] = [...conditions, ...values, ...starts, ...batches];
+export const keyConditions: readonly Case[] = [
+  ...conditions,
+  ...values,
+  ...startingKeys,
+  ...batches,
+];

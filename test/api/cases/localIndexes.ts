@@ -4,11 +4,11 @@
  */
 import type { Case, Step } from './case.ts';
 
-const index = (IndexName: string, sort: string, Projection: object, hash = 'k'): object => ({
+const index = (IndexName: string, sortKey: string, Projection: object, hash = 'k'): object => ({
   IndexName,
   KeySchema: [
     { AttributeName: hash, KeyType: 'HASH' },
-    { AttributeName: sort, KeyType: 'RANGE' },
+    { AttributeName: sortKey, KeyType: 'RANGE' },
   ],
   Projection,
 });
@@ -32,27 +32,27 @@ const indexes = [
   index('by-t', 't', { ProjectionType: 'KEYS_ONLY' }),
   index('by-n-with-a', 'n', { ProjectionType: 'INCLUDE', NonKeyAttributes: ['a'] }),
 ];
-export const sharedLocal = [table('with-local', indexes)];
+export const sharedLocalIndexTables = [table('with-local', indexes)];
 
-const item = (s: string, more: object): object => ({ k: { S: 'KEY' }, s: { S: s }, ...more });
-const put = (s: string, more: object): Step => [
+const item = (s: string, extra: object): object => ({ k: { S: 'KEY' }, s: { S: s }, ...extra });
+const put = (s: string, extra: object): Step => [
   'PutItem',
-  { TableName: 'with-local', Item: item(s, more) },
+  { TableName: 'with-local', Item: item(s, extra) },
 ];
-const query = (IndexName: string, more: object = {}): Step => [
+const query = (IndexName: string, extra: object = {}): Step => [
   'Query',
   {
     ...{ TableName: 'with-local', IndexName, ConsistentRead: true },
     KeyConditionExpression: 'k = :k',
     ExpressionAttributeValues: { ':k': { S: 'KEY' } },
-    ...more,
+    ...extra,
   },
 ];
-const found = (...Items: readonly object[]): object => ({
+const queryResult = (...Items: readonly object[]): object => ({
   ...{ Items, Count: Items.length, ScannedCount: Items.length },
 });
 
-const three = [
+const putItems = [
   put('a', { n: { N: '10' }, a: { S: 'x' }, b: { S: 'y' } }),
   put('b', { n: { N: '-2' }, t: { S: 'ü' } }),
   put('c', { n: { N: '9' }, t: { S: 'u\u0000' } }),
@@ -69,14 +69,14 @@ export const localIndexes: readonly Case[] = [
   {
     says: 'The data in a local secondary index is organized by the same partition key as the base table, but with a different sort key.',
     page: lsi,
-    steps: [...three, query('by-n')],
-    answer: found(b, c, a),
+    steps: [...putItems, query('by-n')],
+    response: queryResult(b, c, a),
   },
   {
     says: 'KEYS_ONLY – Each item in the index consists only of the table partition key and sort key values, plus the index key values.',
     page: lsi,
-    steps: [...three, query('by-t')],
-    answer: found(
+    steps: [...putItems, query('by-t')],
+    response: queryResult(
       item('d', { t: { S: 'u' } }),
       item('c', { t: { S: 'u\u0000' } }),
       item('b', { t: { S: 'ü' } }),
@@ -85,42 +85,45 @@ export const localIndexes: readonly Case[] = [
   {
     says: 'INCLUDE – In addition to the attributes described in KEYS_ONLY, the secondary index will include other non-key attributes that you specify.',
     page: lsi,
-    steps: [...three, query('by-n-with-a', { ScanIndexForward: false, Limit: 1 })],
-    answer: {
-      ...found(item('a', { n: { N: '10' }, a: { S: 'x' } })),
+    steps: [...putItems, query('by-n-with-a', { ScanIndexForward: false, Limit: 1 })],
+    response: {
+      ...queryResult(item('a', { n: { N: '10' }, a: { S: 'x' } })),
       LastEvaluatedKey: item('a', { n: { N: '10' } }),
     },
   },
   {
     says: 'If you query a local secondary index, you can request attributes that are not projected into the index. DynamoDB automatically fetches those attributes from the table.',
     page: lsi,
-    steps: [...three, query('by-n-with-a', { ProjectionExpression: 'b' })],
-    answer: found({}, {}, { b: { S: 'y' } }),
+    steps: [...putItems, query('by-n-with-a', { ProjectionExpression: 'b' })],
+    response: queryResult({}, {}, { b: { S: 'y' } }),
   },
   {
     says: 'ALL_ATTRIBUTES - If you query a local secondary index, then for each matching item in the index, DynamoDB fetches the entire item from the parent table.',
     page: 'API_Query',
-    steps: [...three, query('by-n-with-a', { Select: 'ALL_ATTRIBUTES' })],
-    answer: found(b, c, a),
+    steps: [...putItems, query('by-n-with-a', { Select: 'ALL_ATTRIBUTES' })],
+    response: queryResult(b, c, a),
   },
   {
     says: 'The number of capacity units consumed will also be the same whether or not you use a FilterExpression.',
     page: 'API_Query',
     steps: [
-      ...three,
+      ...putItems,
       query('by-n-with-a', {
         Select: 'ALL_ATTRIBUTES',
         FilterExpression: 'attribute_exists(a)',
         ReturnConsumedCapacity: 'INDEXES',
       }),
     ],
-    part: { Count: 1, ConsumedCapacity: { CapacityUnits: 4, Table: { CapacityUnits: 3 } } },
+    partialResponse: {
+      Count: 1,
+      ConsumedCapacity: { CapacityUnits: 4, Table: { CapacityUnits: 3 } },
+    },
   },
   {
     says: 'When you add, modify, or delete an item, all of the local secondary indexes are updated: a modified sort key.',
     page: lsi,
     steps: [
-      ...three,
+      ...putItems,
       [
         'UpdateItem',
         {
@@ -132,30 +135,30 @@ export const localIndexes: readonly Case[] = [
       ],
       query('by-n'),
     ],
-    answer: found(b, item('a', { n: { N: '8.5' } }), c),
+    response: queryResult(b, item('a', { n: { N: '8.5' } }), c),
   },
   {
     says: 'The index is sparse: an item appears in it only if its sort key attribute is there.',
     page: lsi,
     steps: [
-      ...three,
+      ...putItems,
       ['DeleteItem', { TableName: 'with-local', Key: item('b', {}) }],
       put('a', { a: { S: 'x' } }),
       query('by-n'),
     ],
-    answer: found(c),
+    response: queryResult(c),
   },
   {
     says: 'A key condition can use BETWEEN on the sort key of the index.',
     page: 'API_Query',
     steps: [
-      ...three,
+      ...putItems,
       query('by-n', {
         KeyConditionExpression: 'k = :k AND n BETWEEN :a AND :b',
         ExpressionAttributeValues: { ':k': { S: 'KEY' }, ':a': { N: '-2' }, ':b': { N: '9' } },
       }),
     ],
-    answer: found(b, c),
+    response: queryResult(b, c),
   },
   ...(
     [
@@ -165,30 +168,30 @@ export const localIndexes: readonly Case[] = [
       ['t < :t', []],
       ['begins_with(t, :t)', ['d', 'c']],
     ] as const
-  ).map(([condition, sorts]): Case => ({
+  ).map(([condition, sortKeys]): Case => ({
     says: `A string sorts before the strings that it is a prefix of: ${condition}`,
     page: 'API_Query',
     steps: [
-      ...three,
+      ...putItems,
       query('by-t', {
         KeyConditionExpression: `k = :k AND ${condition}`,
         ExpressionAttributeValues: { ':k': { S: 'KEY' }, ':t': { S: 'u' } },
         ProjectionExpression: 's',
       }),
     ],
-    answer: found(...sorts.map((s) => ({ s: { S: s } }))),
+    response: queryResult(...sortKeys.map((s) => ({ s: { S: s } }))),
   })),
   {
     says: 'ExclusiveStartKey of an index has the keys of the table and of the index.',
     page: 'API_Query',
     steps: [
-      ...three,
+      ...putItems,
       query('by-n', {
         ExclusiveStartKey: item('b', { n: { N: '-2' } }),
         ProjectionExpression: 's',
       }),
     ],
-    answer: found({ s: { S: 'c' } }, { s: { S: 'a' } }),
+    response: queryResult({ s: { S: 'c' } }, { s: { S: 'a' } }),
   },
   {
     says: 'The data type of an index key attribute must be the defined one.',
@@ -219,9 +222,9 @@ export const localIndexes: readonly Case[] = [
   {
     says: 'Select ALL_PROJECTED_ATTRIBUTES is for indexes.',
     page: 'API_Query',
-    steps: [...three, query('by-t', { Select: 'ALL_PROJECTED_ATTRIBUTES', Limit: 1 })],
-    answer: {
-      ...found(item('d', { t: { S: 'u' } })),
+    steps: [...putItems, query('by-t', { Select: 'ALL_PROJECTED_ATTRIBUTES', Limit: 1 })],
+    response: {
+      ...queryResult(item('d', { t: { S: 'u' } })),
       LastEvaluatedKey: item('d', { t: { S: 'u' } }),
     },
   },

@@ -6,13 +6,13 @@ import type { Case, Step } from './case.ts';
 
 const naming = 'HowItWorks.NamingRulesDataTypes';
 const invalid = 'One or more parameter values were invalid: ';
-const refused = (says: string, step: Step, message: string, page = naming): Case => ({
-  ...{ says, page, steps: [step] },
+const errorCase = (title: string, step: Step, message: string, page = naming): Case => ({
+  ...{ says: title, page, steps: [step] },
   refused: ['ValidationException', message],
 });
 
 const nines = '9'.repeat(38);
-const kept = Object.entries({
+const normalizedNumbers = Object.entries({
   ...{
     '0': '0',
     '-0': '0',
@@ -25,17 +25,17 @@ const kept = Object.entries({
   ...{ '1E-130': `0.${'0'.repeat(129)}1`, '-1E-130': `-0.${'0'.repeat(129)}1` },
   ...{ [nines]: nines, [`0.${nines}`]: `0.${nines}`, [`${nines}000`]: `${nines}000` },
   '9.9999999999999999999999999999999999999E+125': `${nines}${'0'.repeat(88)}`,
-}).map(([given, N]): Case => ({
-  ...{ says: `A number is normalized: ${given}`, page: naming },
-  steps: [put({ a: { N: given } }), get()],
-  answer: { Item: { ...key, a: { N } } },
+}).map(([input, N]): Case => ({
+  ...{ says: `A number is normalized: ${input}`, page: naming },
+  steps: [put({ a: { N: input } }), get()],
+  response: { Item: { ...key, a: { N } } },
 }));
 
 const overflow =
   'Number overflow. Attempting to store a number with magnitude larger than supported range';
 const underflow =
   'Number underflow. Attempting to store a number with magnitude smaller than supported range';
-const wrongNumbers = Object.entries({
+const invalidNumbers = Object.entries({
   ...{ '1E126': overflow, '-1E126': overflow, '1E-131': underflow, '-1E-131': underflow },
   ...{ [`${nines}9`]: 'Attempting to store more than 38 significant digits in a Number' },
   ...{ '': 'The parameter cannot be converted to a numeric value' },
@@ -46,120 +46,188 @@ const wrongNumbers = Object.entries({
     ]),
   ),
 }).flatMap(([N, message]) => [
-  refused(`Rejects an invalid number: ${N}`, put({ a: { N } }), message),
-  refused(`Rejects an invalid number in a set: ${N}`, put({ a: { NS: ['1', N] } }), message),
+  errorCase(`Rejects an invalid number: ${N}`, put({ a: { N } }), message),
+  errorCase(`Rejects an invalid number in a set: ${N}`, put({ a: { NS: ['1', N] } }), message),
 ]);
 
-const one = 'must contain exactly one of the supported datatypes';
+const exactlyOneType = 'must contain exactly one of the supported datatypes';
 const values: readonly Case[] = [
   {
     ...{ says: 'does support empty string and binary values within a set', page: naming },
     steps: [put({ a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } }), get()],
-    answer: { Item: { ...key, a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } } },
+    response: { Item: { ...key, a: { SS: ['', 'x'] }, b: { BS: ['', 'AA=='] }, c: { B: '' } } },
   },
-  refused(
+  errorCase(
     'A value cannot have two types',
     put({ a: { S: 'x', N: '1' } }),
-    `Supplied AttributeValue has more than one datatypes set, ${one}`,
+    `Supplied AttributeValue has more than one datatypes set, ${exactlyOneType}`,
   ),
-  refused('A value must have a type', put({ a: {} }), `Supplied AttributeValue is empty, ${one}`),
-  refused('A value must have one of the ten supported types', put({ a: { X: 'x' } }), `Supplied AttributeValue is empty, ${one}`),
-  refused(
+  errorCase(
+    'A value must have a type',
+    put({ a: {} }),
+    `Supplied AttributeValue is empty, ${exactlyOneType}`,
+  ),
+  errorCase(
+    'A value must have one of the ten supported types',
+    put({ a: { X: 'x' } }),
+    `Supplied AttributeValue is empty, ${exactlyOneType}`,
+  ),
+  errorCase(
     'A list element must have a type',
     put({ a: { L: [{}] } }),
-    `Supplied AttributeValue is empty, ${one}`,
+    `Supplied AttributeValue is empty, ${exactlyOneType}`,
   ),
-  refused(
+  errorCase(
     'NULL must be true',
     put({ a: { NULL: false } }),
     `${invalid}Null attribute value types must have the value of true`,
   ),
-  refused('A set cannot be empty: NS', put({ a: { NS: [] } }), `${invalid}An number set  may not be empty`),
-  refused('A set cannot be empty: BS', put({ a: { BS: [] } }), `${invalid}Binary sets should not be empty`),
-  refused(
+  errorCase(
+    'A set cannot be empty: NS',
+    put({ a: { NS: [] } }),
+    `${invalid}An number set  may not be empty`,
+  ),
+  errorCase(
+    'A set cannot be empty: BS',
+    put({ a: { BS: [] } }),
+    `${invalid}Binary sets should not be empty`,
+  ),
+  errorCase(
     'A set cannot contain duplicates: SS',
     put({ a: { SS: ['x', 'y', 'x'] } }),
     `${invalid}Input collection [x, y, x] contains duplicates.`,
   ),
   ...[{ S: 1 }, { N: 1 }, { SS: 'x' }, { L: {} }, { M: [] }, { BOOL: 'true' }].map((a): Case => ({
-    ...{ says: `Rejects the wrong JSON type: ${JSON.stringify(a)}`, page: 'Programming.LowLevelAPI' },
+    ...{
+      says: `Rejects the wrong JSON type: ${JSON.stringify(a)}`,
+      page: 'Programming.LowLevelAPI',
+    },
     steps: [put({ a })],
     refused: ['SerializationException'],
   })),
 ];
 
-const notOfSchema = 'The provided key element does not match the schema';
-const noEmpty = (kind: string, name: string): string =>
+const schemaMismatchMessage = 'The provided key element does not match the schema';
+const emptyKeyMessage = (kind: string, name: string): string =>
   'One or more parameter values are not valid. The AttributeValue for a key attribute cannot ' +
   `contain an empty ${kind} value. Key: ${name}`;
-const longest = 'x'.repeat(2048);
-const long = 'x'.repeat(2049);
-const ofHash = `${invalid}Size of hashkey has exceeded the maximum size limit of2048 bytes`;
-const ofRange = `${invalid}Aggregated size of all range keys has exceeded the size limit of 1024 bytes`;
-const keyed = ['GetItem', 'DeleteItem', 'UpdateItem'].flatMap((operation) => {
+const longestKey = 'x'.repeat(2048);
+const oversizedKey = 'x'.repeat(2049);
+const hashKeySizeMessage = `${invalid}Size of hashkey has exceeded the maximum size limit of2048 bytes`;
+const rangeKeySizeMessage = `${invalid}Aggregated size of all range keys has exceeded the size limit of 1024 bytes`;
+const invalidKeys = ['GetItem', 'DeleteItem', 'UpdateItem'].flatMap((operation) => {
   const step = (Key: object, TableName = 'plain'): Step => [operation, { TableName, Key }];
   const page = `API_${operation}`;
   return [
-    refused(`${operation} rejects a missing key`, step({}), notOfSchema, page),
-    refused(`${operation} rejects a key with the wrong attribute`, step({ other: key.k }), notOfSchema, page),
-    refused(`${operation} rejects a key with an extra attribute`, step({ ...key, other: key.k }), notOfSchema, page),
-    refused(`${operation} rejects a key of the wrong type`, step({ k: { N: '1' } }), notOfSchema, page),
-    refused(`${operation} rejects a missing sort key`, step(key, 'numbers'), notOfSchema, page),
-    refused(`${operation} rejects an empty key`, step({ k: { S: '' } }), noEmpty('string', 'k'), page),
-    refused(`${operation} rejects an oversized key`, step({ k: { S: long } }), ofHash, page),
-    refused(
+    errorCase(`${operation} rejects a missing key`, step({}), schemaMismatchMessage, page),
+    errorCase(
+      `${operation} rejects a key with the wrong attribute`,
+      step({ other: key.k }),
+      schemaMismatchMessage,
+      page,
+    ),
+    errorCase(
+      `${operation} rejects a key with an extra attribute`,
+      step({ ...key, other: key.k }),
+      schemaMismatchMessage,
+      page,
+    ),
+    errorCase(
+      `${operation} rejects a key of the wrong type`,
+      step({ k: { N: '1' } }),
+      schemaMismatchMessage,
+      page,
+    ),
+    errorCase(
+      `${operation} rejects a missing sort key`,
+      step(key, 'numbers'),
+      schemaMismatchMessage,
+      page,
+    ),
+    errorCase(
+      `${operation} rejects an empty key`,
+      step({ k: { S: '' } }),
+      emptyKeyMessage('string', 'k'),
+      page,
+    ),
+    errorCase(
+      `${operation} rejects an oversized key`,
+      step({ k: { S: oversizedKey } }),
+      hashKeySizeMessage,
+      page,
+    ),
+    errorCase(
       `${operation} rejects an oversized sort key`,
-      step({ ...key, s: { S: long.slice(1024) } }, 'texts'),
-      ofRange,
+      step({ ...key, s: { S: oversizedKey.slice(1024) } }, 'texts'),
+      rangeKeySizeMessage,
       page,
     ),
   ];
 });
-const item = (Item: object, TableName = 'plain'): Step => ['PutItem', { TableName, Item }];
+const putItem = (Item: object, TableName = 'plain'): Step => ['PutItem', { TableName, Item }];
 const putKeys: readonly Case[] = [
-  refused('PutItem rejects a missing key', item({ a: key.k }), `${invalid}Missing the key k in the item`),
-  refused('PutItem rejects a missing sort key', item(key, 'numbers'), `${invalid}Missing the key n in the item`),
-  refused(
+  errorCase(
+    'PutItem rejects a missing key',
+    putItem({ a: key.k }),
+    `${invalid}Missing the key k in the item`,
+  ),
+  errorCase(
+    'PutItem rejects a missing sort key',
+    putItem(key, 'numbers'),
+    `${invalid}Missing the key n in the item`,
+  ),
+  errorCase(
     'PutItem rejects a key of the wrong type',
-    item({ k: { N: '1' } }),
+    putItem({ k: { N: '1' } }),
     `${invalid}Type mismatch for key k expected: S actual: N`,
   ),
-  refused('PutItem rejects an empty key', item({ k: { S: '' } }), noEmpty('string', 'k')),
-  refused(
-    'PutItem rejects an empty binary key',
-    item({ ...key, b: { B: '' } }, 'bytes'),
-    noEmpty('binary', 'b'),
+  errorCase(
+    'PutItem rejects an empty key',
+    putItem({ k: { S: '' } }),
+    emptyKeyMessage('string', 'k'),
   ),
-  refused('PutItem rejects an oversized key', item({ k: { S: long } }), ofHash),
-  refused(
+  errorCase(
+    'PutItem rejects an empty binary key',
+    putItem({ ...key, b: { B: '' } }, 'bytes'),
+    emptyKeyMessage('binary', 'b'),
+  ),
+  errorCase(
+    'PutItem rejects an oversized key',
+    putItem({ k: { S: oversizedKey } }),
+    hashKeySizeMessage,
+  ),
+  errorCase(
     'PutItem rejects an oversized sort key',
-    item({ ...key, s: { S: 'ä'.repeat(513) } }, 'texts'),
-    ofRange,
+    putItem({ ...key, s: { S: 'ä'.repeat(513) } }, 'texts'),
+    rangeKeySizeMessage,
   ),
   {
     ...{ says: 'The maximum length is 2048 bytes.', page: 'Limits' },
     steps: [
-      item({ k: { S: longest }, a: { N: '1' } }),
-      ['DeleteItem', { TableName: 'plain', Key: { k: { S: longest } }, ReturnValues: 'ALL_OLD' }],
+      putItem({ k: { S: longestKey }, a: { N: '1' } }),
+      [
+        'DeleteItem',
+        { TableName: 'plain', Key: { k: { S: longestKey } }, ReturnValues: 'ALL_OLD' },
+      ],
     ],
-    part: { Attributes: { a: { N: '1' } } },
+    partialResponse: { Attributes: { a: { N: '1' } } },
   },
   {
     ...{ says: 'Different notations of a number are the same key', page: naming },
     steps: [
-      item({ ...key, n: { N: '10.0' }, a: { N: '1' } }, 'numbers'),
+      putItem({ ...key, n: { N: '10.0' }, a: { N: '1' } }, 'numbers'),
       ['GetItem', { TableName: 'numbers', ConsistentRead: true, Key: { ...key, n: { N: '1e1' } } }],
     ],
-    answer: { Item: { ...key, n: { N: '10' }, a: { N: '1' } } },
+    response: { Item: { ...key, n: { N: '10' }, a: { N: '1' } } },
   },
   {
     ...{ says: 'PutItem replaces the whole item', page: 'API_PutItem' },
     steps: [put({ a: { N: '1' } }), put({ b: { N: '1' } }, { ReturnValues: 'ALL_OLD' })],
-    answer: attributes({ a: { N: '1' } }),
+    response: attributes({ a: { N: '1' } }),
   },
 ];
 
 export const numbersAndKeys: readonly Case[] = [
-  ...[...kept, ...wrongNumbers, ...values],
-  ...[...keyed, ...putKeys],
+  ...[...normalizedNumbers, ...invalidNumbers, ...values],
+  ...[...invalidKeys, ...putKeys],
 ];

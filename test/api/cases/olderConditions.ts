@@ -4,7 +4,7 @@
  */
 import { attributes, key, put } from './case.ts';
 import type { Case } from './case.ts';
-import { B, inNumbers, invalid, listed, N, one, query, S, set } from './parts.ts';
+import { B, putNumbered, invalid, legacyCondition, N, one, query, S, set } from './builders.ts';
 
 const page = 'LegacyConditionalParameters';
 const item = {
@@ -78,8 +78,11 @@ const rows: readonly Row[] = [
   ['NOT_CONTAINS', 'l', [S('x')], false],
 ];
 
-const failed = ['ConditionalCheckFailedException', 'The conditional request failed'] as const;
-const told = ([operator, name, values, holds]: Row): string =>
+const conditionFailed = [
+  'ConditionalCheckFailedException',
+  'The conditional request failed',
+] as const;
+const describeRow = ([operator, name, values, holds]: Row): string =>
   `${name} ${operator} ${JSON.stringify(values)} is ${holds}`;
 const conditionOf = ([operator, name, values]: Row): object => ({
   [name]: {
@@ -88,119 +91,158 @@ const conditionOf = ([operator, name, values]: Row): object => ({
   },
 });
 
-const expected = rows.map((row): Case => ({
-  says: `Expected: ${told(row)}`,
+const expectedCases = rows.map((row): Case => ({
+  says: `Expected: ${describeRow(row)}`,
   page: `${page}.Expected`,
   steps: [put(item), put({}, { Expected: conditionOf(row), ReturnValues: 'ALL_OLD' })],
-  ...(row[3] ? { answer: attributes(item) } : { refused: failed }),
+  ...(row[3] ? { response: attributes(item) } : { refused: conditionFailed }),
 }));
 
-const { n: _n, ...others } = item;
-const filters = rows
+const { n: _n, ...otherAttributes } = item;
+const filterCases = rows
   .filter(([, name]) => name !== 'n')
   .map((row): Case => {
-    const found = { ...key, n: { N: '1' }, ...others };
+    const storedItem = { ...key, n: { N: '1' }, ...otherAttributes };
     return {
-      says: `QueryFilter: ${told(row)}`,
+      says: `QueryFilter: ${describeRow(row)}`,
       page: `${page}.QueryFilter`,
-      steps: [inNumbers('1', others), query({ QueryFilter: conditionOf(row) })],
-      answer: { Items: row[3] ? [found] : [], Count: row[3] ? 1 : 0, ScannedCount: 1 },
+      steps: [putNumbered('1', otherAttributes), query({ QueryFilter: conditionOf(row) })],
+      response: { Items: row[3] ? [storedItem] : [], Count: row[3] ? 1 : 0, ScannedCount: 1 },
     };
   });
 
-const refusedExpected = (says: string, condition: object, message: string): Case => ({
-  ...{ says, page: 'API_ExpectedAttributeValue' },
+const invalidExpectedCase = (title: string, condition: object, message: string): Case => ({
+  ...{ says: title, page: 'API_ExpectedAttributeValue' },
   steps: [put({}, { Expected: { a: condition } })],
   refused: ['ValidationException', message],
 });
-const wrongCount = (operator: string, ...values: object[]): Case =>
-  refusedExpected(
+const wrongCountCase = (operator: string, ...values: object[]): Case =>
+  invalidExpectedCase(
     `The number of values depends on the ComparisonOperator: ${operator} with ${values.length}`,
-    listed(operator, ...values),
+    legacyCondition(operator, ...values),
     `${invalid}Invalid number of argument(s) for the ${operator} ComparisonOperator`,
   );
-const wrongType = (operator: string, value: object): Case =>
-  refusedExpected(
+const wrongTypeCase = (operator: string, value: object): Case =>
+  invalidExpectedCase(
     `${operator} cannot take ${JSON.stringify(value)}`,
-    listed(operator, ...(operator === 'BETWEEN' ? [value, value] : [value])),
+    legacyCondition(operator, ...(operator === 'BETWEEN' ? [value, value] : [value])),
     `${invalid}ComparisonOperator ${operator} is not valid for ${Object.keys(value)[0]} AttributeValue type`,
   );
 
-const faults: readonly Case[] = [
+const errors: readonly Case[] = [
   ...['EQ', 'NE', 'LT', 'LE', 'GT', 'GE', 'CONTAINS', 'NOT_CONTAINS'].map((operator) =>
-    wrongCount(operator, one, one),
+    wrongCountCase(operator, one, one),
   ),
-  ...['EQ', 'IN', 'BETWEEN', 'BEGINS_WITH'].map((operator) => wrongCount(operator)),
-  ...['NULL', 'NOT_NULL', 'BETWEEN'].map((operator) => wrongCount(operator, one)),
+  ...['EQ', 'IN', 'BETWEEN', 'BEGINS_WITH'].map((operator) => wrongCountCase(operator)),
+  ...['NULL', 'NOT_NULL', 'BETWEEN'].map((operator) => wrongCountCase(operator, one)),
   ...['LT', 'LE', 'GT', 'GE', 'CONTAINS', 'NOT_CONTAINS', 'BEGINS_WITH', 'IN', 'BETWEEN'].flatMap(
-    (operator) => [wrongType(operator, set), wrongType(operator, { L: [] })],
+    (operator) => [wrongTypeCase(operator, set), wrongTypeCase(operator, { L: [] })],
   ),
-  wrongType('BEGINS_WITH', one),
-  refusedExpected(
+  wrongTypeCase('BEGINS_WITH', one),
+  invalidExpectedCase(
     'BETWEEN: two elements of the same type',
-    listed('BETWEEN', one, S('2')),
+    legacyCondition('BETWEEN', one, S('2')),
     `${invalid}AttributeValues inside AttributeValueList must all be of the same type`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'BETWEEN: greater than or equal to the first, less than or equal to the second',
-    listed('BETWEEN', N('10'), N('9')),
+    legacyCondition('BETWEEN', N('10'), N('9')),
     `${invalid}The BETWEEN condition was provided a range where the lower bound is greater than the upper bound`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'Exists is true but there is no Value to check.',
     { Exists: true },
     `${invalid}Value must be provided when Exists is true for Attribute: a`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'Exists is false but you also provide a Value.',
     { Exists: false, Value: one },
     `${invalid}Value cannot be used when Exists is false for Attribute: a`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'The default setting for Exists is true.',
     {},
     `${invalid}Value must be provided when Exists is null for Attribute: a`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'Value and Exists are incompatible with AttributeValueList and ComparisonOperator.',
-    { Exists: true, ...listed('EQ', one) },
+    { Exists: true, ...legacyCondition('EQ', one) },
     `${invalid}Exists and ComparisonOperator cannot be used together for Attribute: a`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'Value is incompatible with AttributeValueList',
-    { Value: one, ...listed('EQ', one) },
+    { Value: one, ...legacyCondition('EQ', one) },
     `${invalid}Value and AttributeValueList cannot be used together for Attribute: a`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'AttributeValueList needs a ComparisonOperator',
     { AttributeValueList: [one] },
     `${invalid}AttributeValueList can only be used with a ComparisonOperator for Attribute: a`,
   ),
-  refusedExpected(
+  invalidExpectedCase(
     'Valid values: EQ | NE | IN | ...',
-    listed('eq', one),
+    legacyCondition('eq', one),
     "1 validation error detected: Value 'eq' at 'expected.a.member.comparisonOperator' failed to satisfy constraint: Member must satisfy enum value set: [",
   ),
 ];
 
-const expects = (says: string, condition: object, holds: boolean, more: object = {}): Case => ({
-  ...{ says, page: 'API_ExpectedAttributeValue' },
+const conditionalDeleteCase = (
+  title: string,
+  condition: object,
+  holds: boolean,
+  extra: object = {},
+): Case => ({
+  ...{ says: title, page: 'API_ExpectedAttributeValue' },
   steps: [
     put({ a: one, b: one }),
-    ['DeleteItem', { TableName: 'plain', Key: key, Expected: condition, ...more }],
+    ['DeleteItem', { TableName: 'plain', Key: key, Expected: condition, ...extra }],
   ],
-  ...(holds ? { answer: {} } : { refused: failed }),
+  ...(holds ? { response: {} } : { refused: conditionFailed }),
 });
 const or = { ConditionalOperator: 'OR' };
-const both: readonly Case[] = [
-  expects('If you supply a Value all by itself, it must be equal', { a: { Value: one } }, true),
-  expects('The condition fails if the Value differs', { a: { Value: N('2') } }, false),
-  expects('Exists: true passes if the attribute has the Value', { a: { Exists: true, Value: one } }, true),
-  expects('Exists: false fails if the attribute exists', { a: { Exists: false } }, false),
-  expects('Exists: false passes if the attribute is missing', { other: { Exists: false } }, true),
-  expects('Conditions are combined with AND by default', { a: { Value: one }, b: { Value: N('2') } }, false),
-  expects('OR passes if at least one condition is true', { a: { Value: one }, b: { Value: N('2') } }, true, or),
-  expects('OR fails if no condition is true', { a: { Exists: false }, b: { Value: N('2') } }, false, or),
+const existsAndOperatorCases: readonly Case[] = [
+  conditionalDeleteCase(
+    'If you supply a Value all by itself, it must be equal',
+    { a: { Value: one } },
+    true,
+  ),
+  conditionalDeleteCase(
+    'The condition fails if the Value differs',
+    { a: { Value: N('2') } },
+    false,
+  ),
+  conditionalDeleteCase(
+    'Exists: true passes if the attribute has the Value',
+    { a: { Exists: true, Value: one } },
+    true,
+  ),
+  conditionalDeleteCase(
+    'Exists: false fails if the attribute exists',
+    { a: { Exists: false } },
+    false,
+  ),
+  conditionalDeleteCase(
+    'Exists: false passes if the attribute is missing',
+    { other: { Exists: false } },
+    true,
+  ),
+  conditionalDeleteCase(
+    'Conditions are combined with AND by default',
+    { a: { Value: one }, b: { Value: N('2') } },
+    false,
+  ),
+  conditionalDeleteCase(
+    'OR passes if at least one condition is true',
+    { a: { Value: one }, b: { Value: N('2') } },
+    true,
+    or,
+  ),
+  conditionalDeleteCase(
+    'OR fails if no condition is true',
+    { a: { Exists: false }, b: { Value: N('2') } },
+    false,
+    or,
+  ),
   {
     ...{ says: 'ConditionalOperator requires a map of conditions', page },
     steps: [put({}, { ConditionalOperator: 'AND' })],
@@ -227,4 +269,9 @@ const both: readonly Case[] = [
   },
 ];
 
-export const olderConditions: readonly Case[] = [...expected, ...filters, ...faults, ...both];
+export const olderConditions: readonly Case[] = [
+  ...expectedCases,
+  ...filterCases,
+  ...errors,
+  ...existsAndOperatorCases,
+];

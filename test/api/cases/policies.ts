@@ -5,7 +5,7 @@
 import { expect } from 'vitest';
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
-import { invalid } from './parts.ts';
+import { invalid } from './builders.ts';
 
 const arnOf = (name: string): string => `arn:aws:dynamodb:local:000000000000:table/${name}`;
 const allow = {
@@ -18,45 +18,45 @@ const deny = { ...allow, Effect: 'Deny', Principal: '*' };
 const policy = (...Statement: object[]): string =>
   JSON.stringify({ Version: '2012-10-17', Statement });
 
-const table = (TableName: string, more: object = {}): object => ({
+const table = (TableName: string, extra: object = {}): object => ({
   TableName,
   BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-  ...more,
+  ...extra,
 });
 const TableName = 'with-policy';
-export const sharedPolicies = [table(TableName)];
+export const sharedPolicyTables = [table(TableName)];
 
 const ResourceArn = arnOf(TableName);
-const put = (Policy: string, more: object = {}): Step => [
+const put = (Policy: string, extra: object = {}): Step => [
   'PutResourcePolicy',
-  { ResourceArn, Policy, ...more },
+  { ResourceArn, Policy, ...extra },
 ];
 const get: Step = ['GetResourcePolicy', { ResourceArn }];
-const remove = (more: object = {}): Step => ['DeleteResourcePolicy', { ResourceArn, ...more }];
+const remove = (extra: object = {}): Step => ['DeleteResourcePolicy', { ResourceArn, ...extra }];
 const revision = { RevisionId: expect.stringMatching(/^\d+$/) as unknown };
 
 const page = 'API_PutResourcePolicy';
-const gives = (says: string, steps: readonly Step[], part: object): Case => ({
-  says,
+const successCase = (title: string, steps: readonly Step[], part: object): Case => ({
+  says: title,
   page,
   steps,
-  part,
+  partialResponse: part,
 });
-const refuses = (says: string, steps: readonly Step[], name: string, message = ''): Case => {
-  return { says, page, steps, refused: [`${name}Exception`, message] };
+const errorCase = (title: string, steps: readonly Step[], name: string, message = ''): Case => {
+  return { says: title, page, steps, refused: [`${name}Exception`, message] };
 };
-const malformed = (says: string, text: string, why = ''): Case =>
-  refuses(says, [put(text)], 'Validation', `${invalid}Invalid policy document: ${why}`);
+const malformedPolicyCase = (title: string, text: string, reason = ''): Case =>
+  errorCase(title, [put(text)], 'Validation', `${invalid}Invalid policy document: ${reason}`);
 
-const kept: readonly Case[] = [
-  gives(
+const storage: readonly Case[] = [
+  successCase(
     'Returns the resource-based policy document attached to the resource',
     [put(policy(allow)), get],
     { Policy: policy(allow), ...revision },
   ),
-  gives(
+  successCase(
     'ResourcePolicy: will be attached to the table',
     [
       ['CreateTable', table('policy1', { ResourcePolicy: policy(allow) })],
@@ -64,60 +64,68 @@ const kept: readonly Case[] = [
     ],
     { Policy: policy(allow) },
   ),
-  gives('DeleteResourcePolicy returns the revision that it deleted', [put(policy(allow)), remove()], revision),
+  successCase(
+    'DeleteResourcePolicy returns the revision that it deleted',
+    [put(policy(allow)), remove()],
+    revision,
+  ),
   {
     says: 'DeleteResourcePolicy is an idempotent operation',
     page,
     steps: [remove(), remove()],
-    answer: {},
+    response: {},
   },
-  refuses('GetResourcePolicy fails for a nonexistent policy', [remove(), get], 'PolicyNotFound'),
-  refuses(
+  errorCase('GetResourcePolicy fails for a nonexistent policy', [remove(), get], 'PolicyNotFound'),
+  errorCase(
     'deleting a nonexistent policy fails if you specify an ExpectedRevisionId',
     [remove(), remove({ ExpectedRevisionId: '1' })],
     'PolicyNotFound',
   ),
-  gives(
+  successCase(
     'specify NO_POLICY for the revision ID',
     [remove(), put(policy(allow), { ExpectedRevisionId: 'NO_POLICY' })],
     revision,
   ),
   ...['NO_POLICY', '1'].map((ExpectedRevisionId) =>
-    refuses(
+    errorCase(
       `rejects an ExpectedRevisionId that does not match: ${ExpectedRevisionId}`,
       [put(policy(allow)), put(policy(allow), { ExpectedRevisionId })],
       'PolicyNotFound',
     ),
   ),
-  gives('The maximum size is 20 KB', [put(policy(allow).padEnd(20_480))], revision),
-  refuses('DynamoDB counts whitespaces', [put(policy(allow).padEnd(20_481))], 'Validation'),
-  refuses(
+  successCase('The maximum size is 20 KB', [put(policy(allow).padEnd(20_480))], revision),
+  errorCase('DynamoDB counts whitespaces', [put(policy(allow).padEnd(20_481))], 'Validation'),
+  errorCase(
     'rejects a nonexistent table',
     [put(policy(allow), { ResourceArn: arnOf('none') })],
     'ResourceNotFound',
   ),
-  refuses(
+  errorCase(
     'rejects a nonexistent stream',
     [put(policy(allow), { ResourceArn: `${ResourceArn}/stream/2024` })],
     'ResourceNotFound',
   ),
-  refuses(
+  errorCase(
     'an index cannot have its own policy',
     [put(policy(allow), { ResourceArn: `${ResourceArn}/index/one` })],
     'Validation',
   ),
-  refuses(
+  errorCase(
     'CreateTable rejects an invalid policy',
     [['CreateTable', table('policy2', { ResourcePolicy: '{' })]],
     'Validation',
   ),
-  refuses('Block Public Access rejects a policy that allows every principal', [put(policy({ ...allow, Principal: '*' }))], 'AccessDenied'),
-  refuses(
+  errorCase(
+    'Block Public Access rejects a policy that allows every principal',
+    [put(policy({ ...allow, Principal: '*' }))],
+    'AccessDenied',
+  ),
+  errorCase(
     'a policy that locks out the caller requires confirmation',
     [put(policy({ ...deny, Action: 'dynamodb:*' }))],
     'AccessDenied',
   ),
-  gives(
+  successCase(
     'the root principal can perform DeleteResourcePolicy even if the policy denies it',
     [put(policy({ ...deny, Action: '*' }), { ConfirmRemoveSelfResourceAccess: true }), remove()],
     revision,
@@ -125,11 +133,18 @@ const kept: readonly Case[] = [
 ];
 
 const documents: readonly Case[] = [
-  ...['', 'policy', '{"Statement": ['].map((text) => malformed(`rejects invalid JSON: ${text}`, text)),
-  ...['[]', 'null', '{}', '{"Statement": []}'].map((text) => malformed(`rejects JSON that is not a policy: ${text}`, text)),
-  malformed('rejects very deeply nested lists', `${'['.repeat(10_000)}${']'.repeat(10_000)}`),
+  ...['', 'policy', '{"Statement": ['].map((text) =>
+    malformedPolicyCase(`rejects invalid JSON: ${text}`, text),
+  ),
+  ...['[]', 'null', '{}', '{"Statement": []}'].map((text) =>
+    malformedPolicyCase(`rejects JSON that is not a policy: ${text}`, text),
+  ),
+  malformedPolicyCase(
+    'rejects very deeply nested lists',
+    `${'['.repeat(10_000)}${']'.repeat(10_000)}`,
+  ),
   ...Object.keys(allow).map((field) =>
-    malformed(
+    malformedPolicyCase(
       `a statement requires the field ${field}`,
       policy({ ...allow, [field]: undefined }),
       `Missing required field ${field}`,
@@ -142,12 +157,15 @@ const documents: readonly Case[] = [
     { Principal: { AWS: 'nobody' } },
     { Resource: 'music' },
     { Condition: { Bool: true } },
-  ].map((wrong) =>
-    malformed(`rejects an invalid statement: ${JSON.stringify(wrong)}`, policy({ ...allow, ...wrong })),
+  ].map((invalidFields) =>
+    malformedPolicyCase(
+      `rejects an invalid statement: ${JSON.stringify(invalidFields)}`,
+      policy({ ...allow, ...invalidFields }),
+    ),
   ),
   ...['s3:GetObject', 'dynamodb:Nothing', 'dynamodb:GetRecords', 'dynamodb:ListStreams'].map(
     (Action) =>
-      malformed(
+      malformedPolicyCase(
         `rejects an action that does not apply to tables: ${Action}`,
         policy({ ...allow, Action }),
         `The following action names are invalid: "${Action}"`,
@@ -156,26 +174,26 @@ const documents: readonly Case[] = [
 ];
 
 const item = { TableName, Key: key };
-const denied = (action: string, step: Step): Case =>
-  refuses(
+const deniedCase = (action: string, step: Step): Case =>
+  errorCase(
     `a Deny of ${action} applies to ${step[0]}`,
     [put(policy({ ...deny, Action: `dynamodb:${action}`, Resource: ResourceArn })), step],
     'AccessDenied',
   );
 const select = { Statement: `SELECT * FROM "${TableName}" WHERE k = 'a'` };
 
-const enforced: readonly Case[] = [
-  denied('GetItem', ['GetItem', item]),
-  denied('get*', ['GetItem', { ...item, TableName: ResourceArn }]),
-  denied('GetItem', ['TransactGetItems', { TransactItems: [{ Get: item }] }]),
-  denied('DeleteItem', ['TransactWriteItems', { TransactItems: [{ Delete: item }] }]),
-  denied('BatchGetItem', ['BatchGetItem', { RequestItems: { [TableName]: { Keys: [key] } } }]),
-  denied('PartiQLSelect', ['ExecuteStatement', select]),
-  denied('PartiQLSelect', ['BatchExecuteStatement', { Statements: [select] }]),
-  denied('PartiQLSelect', ['ExecuteTransaction', { TransactStatements: [select] }]),
-  denied('DeleteTable', ['DeleteTable', { TableName }]),
-  denied('ListTagsOfResource', ['ListTagsOfResource', { ResourceArn }]),
-  denied('ExportTableToPointInTime', [
+const enforcement: readonly Case[] = [
+  deniedCase('GetItem', ['GetItem', item]),
+  deniedCase('get*', ['GetItem', { ...item, TableName: ResourceArn }]),
+  deniedCase('GetItem', ['TransactGetItems', { TransactItems: [{ Get: item }] }]),
+  deniedCase('DeleteItem', ['TransactWriteItems', { TransactItems: [{ Delete: item }] }]),
+  deniedCase('BatchGetItem', ['BatchGetItem', { RequestItems: { [TableName]: { Keys: [key] } } }]),
+  deniedCase('PartiQLSelect', ['ExecuteStatement', select]),
+  deniedCase('PartiQLSelect', ['BatchExecuteStatement', { Statements: [select] }]),
+  deniedCase('PartiQLSelect', ['ExecuteTransaction', { TransactStatements: [select] }]),
+  deniedCase('DeleteTable', ['DeleteTable', { TableName }]),
+  deniedCase('ListTagsOfResource', ['ListTagsOfResource', { ResourceArn }]),
+  deniedCase('ExportTableToPointInTime', [
     'ExportTableToPointInTime',
     { TableArn: ResourceArn, S3Bucket: 'bucket' },
   ]),
@@ -183,8 +201,8 @@ const enforced: readonly Case[] = [
     says: 'a deleted policy is no longer enforced',
     page,
     steps: [put(policy(deny)), remove(), ['GetItem', item]],
-    answer: {},
+    response: {},
   },
 ];
 
-export const policies: readonly Case[] = [...kept, ...documents, ...enforced];
+export const policies: readonly Case[] = [...storage, ...documents, ...enforcement];

@@ -3,96 +3,103 @@ import type { Case, Step } from './case.ts';
 
 const arn = 'arn:aws:dynamodb:local:000000000000:table/plain';
 /** The items are deliberately written out of sort order. */
-const numbers = ['10', '-1', '9', '0.5', '-20'].map((N): Step => {
+const putNumbers = ['10', '-1', '9', '0.5', '-20'].map((N): Step => {
   return [
     'PutItem',
     { TableName: 'numbers', Item: { ...key, n: { N }, odd: { BOOL: N === '9' } } },
   ];
 });
-const query = (condition: string, values: object, more: object = {}): Step => [
+const query = (condition: string, values: object, extra: object = {}): Step => [
   'Query',
   {
     ...{ TableName: 'numbers', ConsistentRead: true, ProjectionExpression: 'n' },
     KeyConditionExpression: condition,
     ExpressionAttributeValues: { ':k': { S: 'KEY' }, ...values },
-    ...more,
+    ...extra,
   },
 ];
-const found = (...all: string[]): object => {
-  return { Items: all.map((N) => ({ n: { N } })), Count: all.length, ScannedCount: all.length };
+const queryResult = (...sortKeys: string[]): object => {
+  return {
+    Items: sortKeys.map((N) => ({ n: { N } })),
+    Count: sortKeys.length,
+    ScannedCount: sortKeys.length,
+  };
 };
 const page = 'API_Query';
 /** These characters are in ascending order in UTF-8, but not in UTF-16. */
-const signs = ['\uff21', '\u{1f600}', '\u{1f601}'];
+const characters = ['\uff21', '\u{1f600}', '\u{1f601}'];
 
 export const reads: readonly Case[] = [
   {
     says: 'DynamoDB collates and compares strings using the bytes of the underlying UTF-8 string encoding',
     page: 'HowItWorks.NamingRulesDataTypes',
     steps: [
-      ...signs.map((S): Step => ['PutItem', { TableName: 'texts', Item: { ...key, s: { S } } }]),
+      ...characters.map((S): Step => [
+        'PutItem',
+        { TableName: 'texts', Item: { ...key, s: { S } } },
+      ]),
       [
         'Query',
         {
           ...{ TableName: 'texts', ConsistentRead: true },
           KeyConditionExpression: 'k = :k AND s < :s',
-          ExpressionAttributeValues: { ':k': { S: 'KEY' }, ':s': { S: signs[2] } },
-          ExclusiveStartKey: { ...key, s: { S: signs[0] } },
+          ExpressionAttributeValues: { ':k': { S: 'KEY' }, ':s': { S: characters[2] } },
+          ExclusiveStartKey: { ...key, s: { S: characters[0] } },
         },
       ],
     ],
-    answer: { Items: [{ ...key, s: { S: signs[1] } }], Count: 1, ScannedCount: 1 },
+    response: { Items: [{ ...key, s: { S: characters[1] } }], Count: 1, ScannedCount: 1 },
   },
   {
     says: 'If the data type of the sort key is Number, the results are returned in numeric order',
     page,
-    steps: [...numbers, query('k = :k', {})],
-    answer: found('-20', '-1', '0.5', '9', '10'),
+    steps: [...putNumbers, query('k = :k', {})],
+    response: queryResult('-20', '-1', '0.5', '9', '10'),
   },
   {
     says: 'If ScanIndexForward is false, DynamoDB reads the results in reverse order by sort key value',
     page,
     steps: [
-      ...numbers,
+      ...putNumbers,
       query('k = :k AND n < :n', { ':n': { N: '9' } }, { ScanIndexForward: false }),
     ],
-    answer: found('0.5', '-1', '-20'),
+    response: queryResult('0.5', '-1', '-20'),
   },
   {
     says: 'sortKeyName BETWEEN :sortkeyval1 AND :sortkeyval2 - true if the sort key value is greater than or equal to :sortkeyval1, and less than or equal to :sortkeyval2.',
     page,
     steps: [
-      ...numbers,
+      ...putNumbers,
       query('k = :k AND n BETWEEN :a AND :b', { ':a': { N: '-1' }, ':b': { N: '9' } }),
     ],
-    answer: found('-1', '0.5', '9'),
+    response: queryResult('-1', '0.5', '9'),
   },
   {
     says: 'If DynamoDB processes the number of items up to the limit while processing the results, it stops the operation and returns the matching values up to that point, and a key in LastEvaluatedKey',
     page,
-    steps: [...numbers, query('k = :k', {}, { Limit: 2 })],
-    answer: { ...found('-20', '-1'), LastEvaluatedKey: { ...key, n: { N: '-1' } } },
+    steps: [...putNumbers, query('k = :k', {}, { Limit: 2 })],
+    response: { ...queryResult('-20', '-1'), LastEvaluatedKey: { ...key, n: { N: '-1' } } },
   },
   {
     says: 'Use the value that was returned for LastEvaluatedKey in the previous operation.',
     page,
-    steps: [...numbers, query('k = :k', {}, { ExclusiveStartKey: { ...key, n: { N: '-1' } } })],
-    answer: found('0.5', '9', '10'),
+    steps: [...putNumbers, query('k = :k', {}, { ExclusiveStartKey: { ...key, n: { N: '-1' } } })],
+    response: queryResult('0.5', '9', '10'),
   },
   {
     says: 'A FilterExpression is applied after the items have already been read',
     page,
     steps: [
-      ...numbers,
+      ...putNumbers,
       query('k = :k', { ':yes': { BOOL: true } }, { FilterExpression: 'odd = :yes' }),
     ],
-    answer: { ...found('9'), ScannedCount: 5 },
+    response: { ...queryResult('9'), ScannedCount: 5 },
   },
   {
     says: 'COUNT - Returns the number of matching items, rather than the matching items themselves.',
     page,
     steps: [
-      ...numbers,
+      ...putNumbers,
       [
         'Query',
         {
@@ -101,7 +108,7 @@ export const reads: readonly Case[] = [
         },
       ],
     ],
-    answer: { Count: 5, ScannedCount: 5 },
+    response: { Count: 5, ScannedCount: 5 },
   },
   {
     says: 'You must specify the partition key name and value as an equality condition.',
@@ -125,13 +132,13 @@ export const reads: readonly Case[] = [
         },
       ],
     ],
-    answer: { Items: [{ b: { B: 'fw==' } }, { b: { B: 'fwA=' } }], Count: 2, ScannedCount: 2 },
+    response: { Items: [{ b: { B: 'fw==' } }, { b: { B: 'fwA=' } }], Count: 2, ScannedCount: 2 },
   },
   {
     says: 'BatchGetItem: If a requested item does not exist, it is not returned in the result.',
     page: 'API_BatchGetItem',
     steps: [
-      numbers[0]!,
+      putNumbers[0]!,
       [
         'BatchGetItem',
         {
@@ -147,7 +154,7 @@ export const reads: readonly Case[] = [
         },
       ],
     ],
-    answer: { Responses: { numbers: [{ n: { N: '10' } }] }, UnprocessedKeys: {} },
+    response: { Responses: { numbers: [{ n: { N: '10' } }] }, UnprocessedKeys: {} },
   },
   {
     says: 'You try to perform multiple operations on the same item in the same BatchWriteItem request.',
@@ -180,7 +187,7 @@ export const reads: readonly Case[] = [
       put({ a: { N: '1' } }),
       get({ TableName: arn, ProjectionExpression: 'a', ReturnConsumedCapacity: 'TOTAL' }),
     ],
-    answer: {
+    response: {
       Item: { a: { N: '1' } },
       ConsumedCapacity: { TableName: arn, CapacityUnits: 1 },
     },
@@ -192,6 +199,6 @@ export const reads: readonly Case[] = [
       put({}),
       ['BatchGetItem', { RequestItems: { [arn]: { Keys: [key], ConsistentRead: true } } }],
     ],
-    answer: { Responses: { [arn]: [key] }, UnprocessedKeys: {} },
+    response: { Responses: { [arn]: [key] }, UnprocessedKeys: {} },
   },
 ];

@@ -3,179 +3,209 @@ import { put, update } from './case.ts';
 import type { Case, Step } from './case.ts';
 
 const a = { ':a': { N: '1' } };
-const refused = (says: string, page: string, step: Step, message: string): Case => ({
-  ...{ says, page, steps: [step] },
+const errorCase = (title: string, page: string, step: Step, message: string): Case => ({
+  ...{ says: title, page, steps: [step] },
   refused: ['ValidationException', message],
 });
 
 const functions = 'Expressions.OperatorsAndFunctions';
-const condition = (says: string, text: string, values: object | undefined, why: string): Case =>
-  refused(
-    says,
+const conditionErrorCase = (
+  title: string,
+  text: string,
+  values: object | undefined,
+  reason: string,
+): Case =>
+  errorCase(
+    title,
     functions,
     put({}, { ConditionExpression: text, ...(values && { ExpressionAttributeValues: values }) }),
-    `Invalid ConditionExpression: ${why}`,
+    `Invalid ConditionExpression: ${reason}`,
   );
-const wrongType = (text: string, value: object): Case => {
+const wrongTypeCase = (text: string, value: object): Case => {
   const name = /[a-z_]{5,}|[<>]=?|BETWEEN/.exec(text)![0];
-  return condition(
+  return conditionErrorCase(
     `${text} with ${JSON.stringify(value)}`,
     text,
     { ':a': value },
     `Incorrect operand type for operator or function; operator or function: ${name}, operand type: ${Object.keys(value)[0]}`,
   );
 };
-const ordered = ['b < :a', 'b <= :a', 'b > :a', 'b >= :a', 'b BETWEEN :a AND c'];
-const unordered = [{ BOOL: true }, { NULL: true }, { SS: ['x'] }, { L: [] }, { M: {} }];
+const orderComparisons = ['b < :a', 'b <= :a', 'b > :a', 'b >= :a', 'b BETWEEN :a AND c'];
+const unorderedValues = [{ BOOL: true }, { NULL: true }, { SS: ['x'] }, { L: [] }, { M: {} }];
 
 const conditions: readonly Case[] = [
-  ...ordered.flatMap((text) => unordered.map((value) => wrongType(text, value))),
-  ...[{ N: '1' }, ...unordered].map((value) => wrongType('begins_with(b, :a)', value)),
-  wrongType('attribute_type(b, :a)', { N: '1' }),
-  condition(
+  ...orderComparisons.flatMap((text) => unorderedValues.map((value) => wrongTypeCase(text, value))),
+  ...[{ N: '1' }, ...unorderedValues].map((value) => wrongTypeCase('begins_with(b, :a)', value)),
+  wrongTypeCase('attribute_type(b, :a)', { N: '1' }),
+  conditionErrorCase(
     'size does not accept a number',
     'b > size(:a)',
     a,
     'Incorrect operand type for operator or function; operator or function: size, operand type: N',
   ),
-  condition(
+  conditionErrorCase(
     'begins_with does not accept the result of size',
     'begins_with(b, size(c))',
     undefined,
     'Incorrect operand type for operator or function; operator or function: begins_with, operand type: N',
   ),
-  condition(
+  conditionErrorCase(
     'attribute_type takes its type from a value, not a path',
     'attribute_type(b, c)',
     undefined,
     'Incorrect operand type for operator or function; operator or function: attribute_type, operand type: {NS,SS,L,BS,N,M,B,BOOL,NULL,S}',
   ),
-  condition(
+  conditionErrorCase(
     'Error messages show binary values in base64',
     'b BETWEEN :a AND :b',
     { ':a': { B: 'Ag==' }, ':b': { B: 'AQ==' } },
     'The BETWEEN operator requires upper bound to be greater than or equal to lower bound; lower bound operand: AttributeValue: {B:Ag==}, upper bound operand: AttributeValue: {B:AQ==}',
   ),
-  condition(
+  conditionErrorCase(
     'size cannot be nested',
     'b > size(size(c))',
     undefined,
     'Incorrect operand type for operator or function; operator or function: size, operand type: N',
   ),
-  condition(
+  conditionErrorCase(
     'attribute_type requires a valid type name',
     'attribute_type(b, :a)',
     { ':a': { S: 'X' } },
     'Invalid attribute type name found; type: X, valid types: {B,NULL,SS,BOOL,L,BS,N,NS,S,M}',
   ),
-  condition(
+  conditionErrorCase(
     'The path and the operand must be distinct',
     'contains(b, b)',
     undefined,
     'The first operand must be distinct from the remaining operands for this operator or function; operator: contains, first operand: [b]',
   ),
-  condition(
+  conditionErrorCase(
     'A path cannot be compared with itself',
     'b = b',
     undefined,
     'The first operand must be distinct from the remaining operands for this operator or function; operator: =, first operand: [b]',
   ),
-  condition(
+  conditionErrorCase(
     'BETWEEN requires the lower bound first',
     'b BETWEEN :a AND :b',
     { ':a': { N: '2' }, ':b': { N: '1' } },
     'The BETWEEN operator requires upper bound to be greater than or equal to lower bound; lower bound operand: AttributeValue: {N:2}, upper bound operand: AttributeValue: {N:1}',
   ),
-  condition(
+  conditionErrorCase(
     'BETWEEN requires bounds of the same type',
     'b BETWEEN :a AND :b',
     { ':a': { N: '2' }, ':b': { S: '1' } },
     'The BETWEEN operator requires same data type for lower and upper bounds; lower bound operand: AttributeValue: {N:2}, upper bound operand: AttributeValue: {S:1}',
   ),
-  condition(
+  conditionErrorCase(
     'attribute_exists requires a path',
     'attribute_exists(:a)',
     a,
     'Operator or function requires a document path; operator or function: attribute_exists',
   ),
-  condition(
+  conditionErrorCase(
     'attribute_not_exists requires a path',
     'attribute_not_exists(:a)',
     a,
     'Operator or function requires a document path; operator or function: attribute_not_exists',
   ),
-  condition(
+  conditionErrorCase(
     'attribute_exists takes one operand',
     'attribute_exists(b, c)',
     undefined,
     'Incorrect number of operands for operator or function; operator or function: attribute_exists, number of operands: 2',
   ),
-  condition(
+  conditionErrorCase(
     'begins_with takes two operands',
     'begins_with(b)',
     undefined,
     'Incorrect number of operands for operator or function; operator or function: begins_with, number of operands: 1',
   ),
-  condition(
+  conditionErrorCase(
     'contains takes no more than two operands',
     'contains(b, c, d)',
     undefined,
     'Incorrect number of operands for operator or function; operator or function: contains, number of operands: 3',
   ),
-  condition('An unknown function is rejected', 'sizes(b) = :a', a, 'Invalid function name; function: sizes'),
-  condition(
+  conditionErrorCase(
+    'An unknown function is rejected',
+    'sizes(b) = :a',
+    a,
+    'Invalid function name; function: sizes',
+  ),
+  conditionErrorCase(
     'Update functions are not allowed in a condition',
     'if_not_exists(b, c)',
     undefined,
     'The function is not allowed in a condition expression; function: if_not_exists',
   ),
-  condition(
+  conditionErrorCase(
     'size alone is not a condition',
     'size(b)',
     undefined,
     'The function is not allowed to be used this way in an expression; function: size',
   ),
-  condition(
+  conditionErrorCase(
     'A condition cannot be an operand',
     'attribute_exists(b) = :a',
     a,
     'The function is not allowed to be used this way in an expression; function: attribute_exists',
   ),
-  condition(
+  conditionErrorCase(
     'The list can contain up to 100 values',
     `b IN (${'c, '.repeat(100)}c)`,
     undefined,
     'The IN operator is provided with too many operands; number of operands: 101',
   ),
-  condition(
+  conditionErrorCase(
     'Redundant parentheses are rejected',
     '((b = c))',
     undefined,
     'The expression has redundant parentheses;',
   ),
-  condition('A missing operand is a syntax error', 'b =', undefined, 'Syntax error; token: "<EOF>", near: "="'),
-  condition('Two adjacent operators are a syntax error', 'b = > c', undefined, 'Syntax error; token: ">", near: "= > c"'),
-  condition('A literal is a syntax error', "b = 'x'", undefined, 'Syntax error; token: "\'", near: '),
-  condition('An expression cannot be empty', '', undefined, 'The expression can not be empty;'),
-  condition(
+  conditionErrorCase(
+    'A missing operand is a syntax error',
+    'b =',
+    undefined,
+    'Syntax error; token: "<EOF>", near: "="',
+  ),
+  conditionErrorCase(
+    'Two adjacent operators are a syntax error',
+    'b = > c',
+    undefined,
+    'Syntax error; token: ">", near: "= > c"',
+  ),
+  conditionErrorCase(
+    'A literal is a syntax error',
+    "b = 'x'",
+    undefined,
+    'Syntax error; token: "\'", near: ',
+  ),
+  conditionErrorCase(
+    'An expression cannot be empty',
+    '',
+    undefined,
+    'The expression can not be empty;',
+  ),
+  conditionErrorCase(
     'A value placeholder must be defined',
     'b = :b',
     a,
     'An expression attribute value used in expression is not defined; attribute value: :b',
   ),
-  condition(
+  conditionErrorCase(
     'A name placeholder must be defined',
     '#b = c',
     undefined,
     'An expression attribute name used in the document path is not defined; attribute name: #b',
   ),
-  condition(
+  conditionErrorCase(
     'The maximum length of any expression string is 4 KB.',
     `b = ${'c'.repeat(4096)}`,
     undefined,
     'Expression size has exceeded the maximum allowed size',
   ),
-  condition(
+  conditionErrorCase(
     'The maximum number of operators or functions is 300',
     `b=c${' or b=c'.repeat(150)}`,
     undefined,
@@ -199,7 +229,7 @@ const conditions: readonly Case[] = [
     'url',
     'role',
   ].map((word) =>
-    condition(
+    conditionErrorCase(
       `Rejects a reserved word: ${word}`,
       `b = ${word}`,
       undefined,
@@ -208,12 +238,17 @@ const conditions: readonly Case[] = [
   ),
 ];
 
-const updating = (says: string, text: string, values: object | undefined, why: string): Case =>
-  refused(
-    says,
+const updateErrorCase = (
+  title: string,
+  text: string,
+  values: object | undefined,
+  reason: string,
+): Case =>
+  errorCase(
+    title,
     'Expressions.UpdateExpressions',
     update(text, values),
-    `Invalid UpdateExpression: ${why}`,
+    `Invalid UpdateExpression: ${reason}`,
   );
 const typeNames = { S: 'STRING', B: 'BINARY', BOOL: 'BOOLEAN', NULL: 'NULL', L: 'LIST', M: 'MAP' };
 const samples = {
@@ -227,7 +262,7 @@ const samples = {
 const updates: readonly Case[] = [
   ...(['ADD', 'DELETE'] as const).flatMap((action) =>
     Object.entries(typeNames).map(([type, name]) =>
-      updating(
+      updateErrorCase(
         `${action} does not support ${type}`,
         `${action} b :a`,
         { ':a': samples[type as keyof typeof samples] },
@@ -235,110 +270,120 @@ const updates: readonly Case[] = [
       ),
     ),
   ),
-  updating(
+  updateErrorCase(
     'DELETE only supports sets',
     'DELETE b :a',
     a,
     'Incorrect operand type for operator or function; operator: DELETE, operand type: NUMBER',
   ),
-  updating(
+  updateErrorCase(
     'Only numbers can be added',
     'SET b = c + :a',
     { ':a': { S: '1' } },
     'Incorrect operand type for operator or function; operator or function: +, operand type: S',
   ),
-  updating(
+  updateErrorCase(
     'Only numbers can be subtracted',
     'SET b = c - :a',
     { ':a': { SS: ['1'] } },
     'Incorrect operand type for operator or function; operator or function: -, operand type: SS',
   ),
-  updating(
+  updateErrorCase(
     'list_append takes two lists',
     'SET b = list_append(b, :a)',
     { ':a': { S: 'x' } },
     'Incorrect operand type for operator or function; operator or function: list_append, operand type: S',
   ),
-  updating(
+  updateErrorCase(
     'list_append takes two operands',
     'SET b = list_append(b)',
     undefined,
     'Incorrect number of operands for operator or function; operator or function: list_append, number of operands: 1',
   ),
-  updating(
+  updateErrorCase(
     'if_not_exists requires a path as its first operand',
     'SET b = if_not_exists(:a, b)',
     a,
     'Operator or function requires a document path; operator or function: if_not_exists',
   ),
-  updating(
+  updateErrorCase(
     'The function name is case-sensitive',
     'SET b = List_Append(b, c)',
     undefined,
     'Invalid function name; function: List_Append',
   ),
-  updating(
+  updateErrorCase(
     'Condition functions are not allowed in an update',
     'SET b = size(c)',
     undefined,
     'The function is not allowed in an update expression; function: size',
   ),
-  updating(
+  updateErrorCase(
     'A clause must be SET, REMOVE, ADD or DELETE',
     'PUT b = c',
     undefined,
     'Syntax error; token: "PUT", near: "PUT b"',
   ),
-  updating(
+  updateErrorCase(
     'Each action keyword can appear only once: REMOVE',
     'REMOVE b REMOVE c',
     undefined,
     'The "REMOVE" section can only be used once in an update expression;',
   ),
-  updating(
+  updateErrorCase(
     'A path cannot be updated twice',
     'SET b = :a, b = :a',
     a,
     'Two document paths overlap with each other; must remove or rewrite one of these paths; path one: [b], path two: [b]',
   ),
-  updating(
+  updateErrorCase(
     'An updated path cannot contain another',
     'SET b = :a REMOVE b.c',
     a,
     'Two document paths overlap with each other; must remove or rewrite one of these paths; path one: [b], path two: [b, c]',
   ),
-  updating(
+  updateErrorCase(
     'The error lists overlapping paths in the order in which they were written',
     'REMOVE b.c SET b = :a',
     a,
     'Two document paths overlap with each other; must remove or rewrite one of these paths; path one: [b, c], path two: [b]',
   ),
-  updating('A sum cannot be an operand', 'SET b = (b + :a) + :a', a, 'Syntax error; token: "+"'),
-  updating(
+  updateErrorCase(
+    'A sum cannot be an operand',
+    'SET b = (b + :a) + :a',
+    a,
+    'Syntax error; token: "+"',
+  ),
+  updateErrorCase(
     'A sum allows at most one pair of parentheses',
     'SET b = ((b + :a))',
     a,
     'The expression has redundant parentheses;',
   ),
-  updating(
+  updateErrorCase(
     'Paths cannot treat one attribute as both a map and a list',
     'SET b.c = :a, b[0] = :a',
     a,
     'Two document paths conflict with each other; must remove or rewrite one of these paths; path one: [b, c], path two: [b, [0]]',
   ),
-  updating(
+  updateErrorCase(
     'A name placeholder in an update must be defined',
     'REMOVE #b',
     undefined,
     'An expression attribute name used in the document path is not defined; attribute name: #b',
   ),
-  updating(
+  updateErrorCase(
     'Reserved words are rejected in an update',
     'REMOVE name',
     undefined,
     'Attribute name is a reserved keyword; reserved keyword: name',
   ),
-  updating('An expression cannot be empty', ' ', undefined, 'The expression can not be empty;'),
+  updateErrorCase(
+    'An expression cannot be empty',
+    ' ',
+    undefined,
+    'The expression can not be empty;',
+  ),
 ];
 
 export const refusedExpressions: readonly Case[] = [...conditions, ...updates];

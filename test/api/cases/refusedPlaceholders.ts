@@ -3,50 +3,57 @@ import { get, key, put } from './case.ts';
 import type { Case, Step } from './case.ts';
 
 const a = { ':a': { N: '1' } };
-const refused = (says: string, page: string, step: Step, message: string): Case => ({
-  ...{ says, page, steps: [step] },
+const errorCase = (title: string, page: string, step: Step, message: string): Case => ({
+  ...{ says: title, page, steps: [step] },
   refused: ['ValidationException', message],
 });
 
-const projected = (says: string, text: string, why: string): Case =>
-  refused(
-    says,
+const projectionErrorCase = (title: string, text: string, reason: string): Case =>
+  errorCase(
+    title,
     'Expressions.ProjectionExpressions',
     get({ ProjectionExpression: text }),
-    `Invalid ProjectionExpression: ${why}`,
+    `Invalid ProjectionExpression: ${reason}`,
   );
 const names = (ExpressionAttributeNames: object): object => ({ ExpressionAttributeNames });
 const values = (ExpressionAttributeValues: object): object => ({ ExpressionAttributeValues });
-const is = { ConditionExpression: 'b = :a' };
-const placeholders = 'Expressions.ExpressionAttributeNames';
-const longest = '#'.padEnd(255, 'a');
-const large = { S: 'x'.repeat(400_000) };
-const sixLarge = Object.fromEntries([...'abcdef'].map((name) => [`:${name}`, large]));
+const condition = { ConditionExpression: 'b = :a' };
+const placeholdersPage = 'Expressions.ExpressionAttributeNames';
+const longestName = '#'.padEnd(255, 'a');
+const largeValue = { S: 'x'.repeat(400_000) };
+const sixLargeValues = Object.fromEntries([...'abcdef'].map((name) => [`:${name}`, largeValue]));
 const limits: readonly Case[] = [
   {
     ...{ says: 'The maximum length of any single expression attribute name is 255 bytes.' },
     ...{
       page: 'Limits',
-      steps: [put({}), get({ ProjectionExpression: longest, ...names({ [longest]: 'k' }) })],
+      steps: [
+        put({}),
+        get({ ProjectionExpression: longestName, ...names({ [longestName]: 'k' }) }),
+      ],
     },
-    answer: { Item: key },
+    response: { Item: key },
   },
-  refused(
+  errorCase(
     'any single expression attribute name or expression attribute value is 255 bytes',
     'Limits',
-    get({ ProjectionExpression: `${longest}a`, ...names({ [`${longest}a`]: 'k' }) }),
+    get({ ProjectionExpression: `${longestName}a`, ...names({ [`${longestName}a`]: 'k' }) }),
     'ExpressionAttributeNames contains invalid key: ',
   ),
-  refused(
+  errorCase(
     'The maximum length of all substitution variables in an expression is 2 MB.',
     'Limits',
-    put({}, { ConditionExpression: 'a IN (:a, :b, :c, :d, :e, :f)', ...values(sixLarge) }),
+    put({}, { ConditionExpression: 'a IN (:a, :b, :c, :d, :e, :f)', ...values(sixLargeValues) }),
     'ExpressionAttributeNames and ExpressionAttributeValues have exceeded the maximum allowed size',
   ),
 ];
 
 const others: readonly Case[] = [
-  projected('Projected paths must be separated by commas', 'a b', 'Syntax error; token: "b", near: "a b"'),
+  projectionErrorCase(
+    'Projected paths must be separated by commas',
+    'a b',
+    'Syntax error; token: "b", near: "a b"',
+  ),
   ...(
     [
       ['_type', '_', '_type'],
@@ -57,87 +64,91 @@ const others: readonly Case[] = [
       ['1st', '1', '1st'],
     ] as const
   ).map(([text, token, near]) =>
-    projected(
+    projectionErrorCase(
       `Names with other characters need a placeholder: ${text}`,
       text,
       `Syntax error; token: "${token}", near: "${near}"`,
     ),
   ),
-  projected('A list index must be a number', 'a[b]', 'Syntax error; token: "b", near: "[b]"'),
-  projected(
+  projectionErrorCase(
+    'A list index must be a number',
+    'a[b]',
+    'Syntax error; token: "b", near: "[b]"',
+  ),
+  projectionErrorCase(
     'A projection cannot repeat a path',
     'a, b, a',
     'Two document paths overlap with each other; must remove or rewrite one of these paths; path one: [a], path two: [a]',
   ),
-  projected('A projection cannot call functions', 'size(a)', 'Syntax error; token: "('),
-  projected(
+  projectionErrorCase('A projection cannot call functions', 'size(a)', 'Syntax error; token: "('),
+  projectionErrorCase(
     'A projection cannot use reserved words',
     'a, Name',
     'Attribute name is a reserved keyword; reserved keyword: Name',
   ),
-  refused(
+  errorCase(
     'ExpressionAttributeNames requires an expression',
-    placeholders,
+    placeholdersPage,
     get(names({ '#a': 'a' })),
     'ExpressionAttributeNames can only be specified when using expressions',
   ),
-  refused(
+  errorCase(
     'ExpressionAttributeValues requires an expression in PutItem',
-    placeholders,
+    placeholdersPage,
     put({}, values(a)),
     'ExpressionAttributeValues can only be specified when using expressions: ConditionExpression is null',
   ),
-  refused(
+  errorCase(
     'ExpressionAttributeValues requires an expression in UpdateItem',
-    placeholders,
+    placeholdersPage,
     ['UpdateItem', { TableName: 'plain', Key: key, ...values(a) }],
     'ExpressionAttributeValues can only be specified when using expressions: UpdateExpression and ConditionExpression are null',
   ),
-  refused(
+  errorCase(
     'A name placeholder must begin with #',
-    placeholders,
+    placeholdersPage,
     get({ ProjectionExpression: 'a', ...names({ a: 'a' }) }),
     'ExpressionAttributeNames contains invalid key: Syntax error; key: "a"',
   ),
-  refused(
+  errorCase(
     'A value placeholder must begin with :',
-    placeholders,
-    put({}, { ...is, ...values({ a: { N: '1' } }) }),
+    placeholdersPage,
+    put({}, { ...condition, ...values({ a: { N: '1' } }) }),
     'ExpressionAttributeValues contains invalid key: Syntax error; key: "a"',
   ),
-  refused(
+  errorCase(
     'An unused name placeholder is rejected',
-    placeholders,
+    placeholdersPage,
     get({ ProjectionExpression: 'a', ...names({ '#a': 'a' }) }),
     'Value provided in ExpressionAttributeNames unused in expressions: keys: {#a}',
   ),
-  refused(
+  errorCase(
     'An unused value placeholder is rejected',
-    placeholders,
-    put({}, { ...is, ...values({ ...a, ':b': { N: '1' } }) }),
+    placeholdersPage,
+    put({}, { ...condition, ...values({ ...a, ':b': { N: '1' } }) }),
     'Value provided in ExpressionAttributeValues unused in expressions: keys: {:b}',
   ),
-  refused(
+  errorCase(
     'ExpressionAttributeNames cannot be empty',
-    placeholders,
+    placeholdersPage,
     get({ ProjectionExpression: 'a', ...names({}) }),
     'ExpressionAttributeNames must not be empty',
   ),
-  refused(
+  errorCase(
     'ExpressionAttributeValues cannot be empty',
-    placeholders,
-    put({}, { ...is, ...values({}) }),
+    placeholdersPage,
+    put({}, { ...condition, ...values({}) }),
     'ExpressionAttributeValues must not be empty',
   ),
-  refused(
+  errorCase(
     'A placeholder must have a valid attribute value',
-    placeholders,
-    put({}, { ...is, ...values({ ':a': { N: 'x' } }) }),
+    placeholdersPage,
+    put({}, { ...condition, ...values({ ':a': { N: 'x' } }) }),
     '1 validation error detected: The parameter cannot be converted to a numeric value: x',
   ),
-  refused(
+  errorCase(
     'A placeholder value cannot be an empty set',
-    placeholders,
+    placeholdersPage,
     ['Scan', { TableName: 'plain', FilterExpression: 'a = :a', ...values({ ':a': { SS: [] } }) }],
     'ExpressionAttributeValues contains invalid value: One or more parameter values were invalid: An string set  may not be empty for key :a',
   ),

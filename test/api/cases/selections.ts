@@ -4,25 +4,25 @@
 import { expect } from 'vitest';
 import { key } from './case.ts';
 import type { Case, Step } from './case.ts';
-import { inNumbers, N, one, S } from './parts.ts';
+import { putNumbered, N, one, S } from './builders.ts';
 
-const run = (Statement: string, more: object = {}): Step => [
+const run = (Statement: string, extra: object = {}): Step => [
   'ExecuteStatement',
   {
     Statement,
     Parameters: Statement.match(/\?/g)?.map(() => key.k),
     ConsistentRead: true,
-    ...more,
+    ...extra,
   },
 ];
-const found = (...all: readonly number[]): object => ({
-  Items: all.map((each) => ({ n: N(String(each)) })),
+const result = (...sortKeys: readonly number[]): object => ({
+  Items: sortKeys.map((sortKey) => ({ n: N(String(sortKey)) })),
 });
 
-const three = [
-  inNumbers('1', { a: one }),
-  inNumbers('2', { a: S('x') }),
-  inNumbers('3', { a: { M: { 'b c': one } } }),
+const putThreeItems = [
+  putNumbered('1', { a: one }),
+  putNumbered('2', { a: S('x') }),
+  putNumbered('3', { a: { M: { 'b c': one } } }),
 ];
 const operators = (
   [
@@ -33,69 +33,70 @@ const operators = (
     ['A name in brackets is a path element', "a['b c'] = 1", [3]],
     ['Comments are ignored', '/* first */ n = 1 -- AND n = 2', [1]],
   ] as const
-).map(([says, where, numbers]): Case => ({
-  says: `${says}: ${where}`,
+).map(([title, where, numbers]): Case => ({
+  says: `${title}: ${where}`,
   page: 'ql-operators',
-  steps: [...three, run(`SELECT n FROM numbers WHERE k = ? AND ${where}`)],
-  answer: found(...numbers),
+  steps: [...putThreeItems, run(`SELECT n FROM numbers WHERE k = ? AND ${where}`)],
+  response: result(...numbers),
 }));
 
 /** Returns a list of partition keys that have no items. They sort before the case's own key. */
-const others = (count: number): string =>
+const absentKeys = (count: number): string =>
   Array.from({ length: count }, (_, i) => `'absent ${i}'`).join(', ');
-const among = (count: number): string => `SELECT n FROM numbers WHERE k IN [${others(count)}, ?]`;
-const second = Buffer.from('[10,null]').toString('base64url');
+const selectInList = (count: number): string =>
+  `SELECT n FROM numbers WHERE k IN [${absentKeys(count)}, ?]`;
+const secondPageToken = Buffer.from('[10,null]').toString('base64url');
 
 const partitions: readonly Case[] = [
   {
     says: 'The WHERE clause condition must specify a partition key: each side of an OR does',
     page: 'ql-reference.select',
     steps: [
-      ...three,
+      ...putThreeItems,
       run('SELECT n FROM numbers WHERE (k = ? AND n = 1) OR (k = ? AND n = 3) ORDER BY n DESC'),
     ],
-    answer: found(3, 1),
+    response: result(3, 1),
   },
   {
     says: 'ORDER BY on several partition keys cannot use only the sort key',
     page: 'ql-reference.select',
-    steps: [run(`${among(1)} ORDER BY n`)],
+    steps: [run(`${selectInList(1)} ORDER BY n`)],
     refused: ['ValidationException', 'Must have hash key in ORDER BY clause when more than one'],
   },
   {
     says: 'ORDER BY on several partition keys cannot start with the sort key',
     page: 'ql-reference.select',
-    steps: [run(`${among(1)} ORDER BY n, k`)],
+    steps: [run(`${selectInList(1)} ORDER BY n, k`)],
     refused: ['ValidationException', 'Must have hash key in ORDER BY clause when more than one'],
   },
   {
     says: 'IN: Results are returned in pages of up to 10 items.',
     page: 'ql-operators',
-    steps: [...three, run(among(9))],
-    answer: found(1, 2, 3),
+    steps: [...putThreeItems, run(selectInList(9))],
+    response: result(1, 2, 3),
   },
   {
     says: 'If the IN list contains more values, you must use the NextToken returned in the response',
     page: 'ql-operators',
-    steps: [...three, run(among(10))],
-    answer: { Items: [], NextToken: second },
+    steps: [...putThreeItems, run(selectInList(10))],
+    response: { Items: [], NextToken: secondPageToken },
   },
   {
     says: 'use the NextToken returned in the response to retrieve subsequent pages.',
     page: 'ql-operators',
-    steps: [...three, run(among(10), { NextToken: second })],
-    answer: found(1, 2, 3),
+    steps: [...putThreeItems, run(selectInList(10), { NextToken: secondPageToken })],
+    response: result(1, 2, 3),
   },
   {
     says: 'IN: at max 50 hash attribute values',
     page: 'ql-operators',
-    steps: [run(among(49))],
-    part: { NextToken: expect.any(String) },
+    steps: [run(selectInList(49))],
+    partialResponse: { NextToken: expect.any(String) },
   },
   {
     says: 'IN: 51 hash attribute values are rejected',
     page: 'ql-operators',
-    steps: [run(among(50))],
+    steps: [run(selectInList(50))],
     refused: ['ValidationException'],
   },
 ];
@@ -118,10 +119,10 @@ const ranges = (
   says: `Limit counts only the items that satisfy every condition on the sort key: ${where}`,
   page: 'API_ExecuteStatement',
   steps: [
-    ...three,
+    ...putThreeItems,
     run(`SELECT n FROM numbers WHERE k = ? AND ${where}`, { Limit: numbers.length + 1 }),
   ],
-  answer: found(...numbers),
+  response: result(...numbers),
 }));
 
 const lists: readonly Case[] = [
@@ -134,7 +135,7 @@ const lists: readonly Case[] = [
         Parameters: [key.k, S('z'.repeat(11_000))],
       }),
     ],
-    answer: { Items: [{ s: S('b') }] },
+    response: { Items: [{ s: S('b') }] },
   },
   {
     says: 'Two projected paths cannot end in the same name',
@@ -145,8 +146,8 @@ const lists: readonly Case[] = [
   {
     says: 'A projection may name an attribute twice',
     page: 'ql-reference.select',
-    steps: [...three, run('SELECT n, n FROM numbers WHERE k = ?')],
-    answer: found(1, 2, 3),
+    steps: [...putThreeItems, run('SELECT n, n FROM numbers WHERE k = ?')],
+    response: result(1, 2, 3),
   },
 ];
 

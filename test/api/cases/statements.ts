@@ -3,40 +3,40 @@ import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
 const key = { S: 'KEY' };
-const run = (Statement: string, Parameters: readonly unknown[] = [key], more = {}): Step => [
+const run = (Statement: string, Parameters: readonly unknown[] = [key], extra = {}): Step => [
   'ExecuteStatement',
-  { Statement, ...(Parameters.length > 0 && { Parameters }), ConsistentRead: true, ...more },
+  { Statement, ...(Parameters.length > 0 && { Parameters }), ConsistentRead: true, ...extra },
 ];
-const none = { Items: [] };
-const items = (...all: readonly object[]): object => ({ Items: all });
+const noItems = { Items: [] };
+const items = (...results: readonly object[]): object => ({ Items: results });
 const insert =
   "INSERT INTO plain VALUE {'k': ?, 'a': 1, 'b': 'two', 'c': {'d': [1, 'x'], 'e': NULL}}";
-const whole = {
+const insertedItem = {
   k: key,
   a: { N: '1' },
   b: { S: 'two' },
   c: { M: { d: { L: [{ N: '1' }, { S: 'x' }] }, e: { NULL: true } } },
 };
-const all = run('SELECT * FROM plain WHERE k = ?');
+const selectAll = run('SELECT * FROM plain WHERE k = ?');
 
 const writes: readonly Case[] = [
   {
     says: 'INSERT INTO table VALUE item',
     page: 'ql-reference.insert',
-    steps: [run(insert), all],
-    answer: items(whole),
+    steps: [run(insert), selectAll],
+    response: items(insertedItem),
   },
   {
     says: 'SET path = data: a sum may be in parentheses',
     page: 'ql-reference.update',
     steps: [run(insert), run('UPDATE plain SET a = (a + 1) WHERE k = ? RETURNING MODIFIED NEW *')],
-    answer: items({ a: { N: '2' } }),
+    response: items({ a: { N: '2' } }),
   },
   {
     says: 'For the write operations this value will be empty.',
     page: 'API_ExecuteStatement',
     steps: [run(insert)],
-    answer: none,
+    response: noItems,
   },
   {
     says: 'If the DynamoDB table already has an item with the same primary key as the primary key of the item being inserted, DuplicateItemException is returned.',
@@ -47,17 +47,20 @@ const writes: readonly Case[] = [
   {
     says: 'Number Set <<number1, number2>>; String Set <<string1, string2>>',
     page: 'ql-reference.data-types',
-    steps: [run("INSERT INTO plain VALUE {'k': ?, 'n': <<1, 4.5>>, 's': <<'it''s', 'b'>>}"), all],
-    answer: items({ k: key, n: { NS: ['1', '4.5'] }, s: { SS: ["it's", 'b'] } }),
+    steps: [
+      run("INSERT INTO plain VALUE {'k': ?, 'n': <<1, 4.5>>, 's': <<'it''s', 'b'>>}"),
+      selectAll,
+    ],
+    response: items({ k: key, n: { NS: ['1', '4.5'] }, s: { SS: ["it's", 'b'] } }),
   },
   {
     says: 'Boolean TRUE | FALSE: Not case sensitive. Number 1, 1.0, 1e0: Numbers can be positive, negative, or zero.',
     page: 'ql-reference.data-types',
     steps: [
       run("insert into plain value {'k': ?, 't': true, 'f': FALSE, 'n': -1.50, 'e': 1e2}"),
-      all,
+      selectAll,
     ],
-    answer: items({
+    response: items({
       ...{ k: key, t: { BOOL: true }, f: { BOOL: false } },
       ...{ n: { N: '-1.5' }, e: { N: '100' } },
     }),
@@ -72,7 +75,7 @@ const writes: readonly Case[] = [
         key,
       ]),
     ],
-    answer: items({
+    response: items({
       ...{ k: key, a: { N: '3' } },
       c: { M: { d: { L: [{ BOOL: true }, { S: 'x' }] }, e: { NULL: true } } },
     }),
@@ -81,7 +84,7 @@ const writes: readonly Case[] = [
     says: 'MODIFIED OLD *: Returns only the updated attributes, as they appeared before the update operation.',
     page: 'ql-reference.update',
     steps: [run(insert), run("UPDATE plain SET b='three' WHERE k=? RETURNING MODIFIED OLD *")],
-    answer: items({ b: { S: 'two' } }),
+    response: items({ b: { S: 'two' } }),
   },
   {
     says: 'LIST_APPEND: adds a value to a list type. SET_ADD: adds a value to a number or string set. SET_DELETE: removes a value',
@@ -91,9 +94,9 @@ const writes: readonly Case[] = [
       run(
         "UPDATE plain SET l = LIST_APPEND(l, [2]) SET s = SET_ADD(s, <<'b'>>) SET n = SET_DELETE(n, <<1>>) WHERE k=?",
       ),
-      all,
+      selectAll,
     ],
-    answer: items({
+    response: items({
       ...{ k: key, l: { L: [{ N: '1' }, { N: '2' }] } },
       ...{ s: { SS: ['a', 'b'] }, n: { NS: ['2'] } },
     }),
@@ -114,13 +117,13 @@ const writes: readonly Case[] = [
     says: 'ALL OLD *: The content of the old item is returned.',
     page: 'ql-reference.delete',
     steps: [run(insert), run("DELETE FROM plain WHERE k=? AND b='two' RETURNING ALL OLD *")],
-    answer: items(whole),
+    response: items(insertedItem),
   },
   {
     says: 'If the DynamoDB table does not have any item with the same primary key as that of the item for which the DELETE is issued, SUCCESS is returned with 0 items deleted.',
     page: 'ql-reference.delete',
     steps: [run('DELETE FROM plain WHERE k=? AND a=1')],
-    answer: none,
+    response: noItems,
   },
   {
     says: 'If the table has an item with same primary key, but the condition in the WHERE clause of the DELETE statement evaluates to false, ConditionalCheckFailedException is returned.',
@@ -130,17 +133,17 @@ const writes: readonly Case[] = [
   },
 ];
 
-const numbers = [3, 1, 2].map((n) =>
+const insertNumbers = [3, 1, 2].map((n) =>
   run(`INSERT INTO numbers VALUE {'k': ?, 'n': ${n}, 'o': ${n}}`),
 );
-const n = (...found: readonly number[]): object =>
-  items(...found.map((each) => ({ n: { N: String(each) } })));
+const n = (...sortKeys: readonly number[]): object =>
+  items(...sortKeys.map((value) => ({ n: { N: String(value) } })));
 
 const order = (name: string, line: number): object => {
   return { k: { S: `order ${name}` }, n: { N: String(line) } };
 };
 const keys = ['b', 'a', 'c'].map((name) => ({ S: `order ${name}` }));
-const orders = [order('a', 1), order('b', 2), order('b', 1), order('c', 1), order('c', 2)].map(
+const putOrders = [order('a', 1), order('b', 2), order('b', 1), order('c', 1), order('c', 2)].map(
   (Item): Step => ['PutItem', { TableName: 'numbers', Item }],
 );
 
@@ -148,66 +151,69 @@ const reads: readonly Case[] = [
   {
     says: 'ORDER BY key: The default order is ascending (ASC)',
     page: 'ql-reference.select',
-    steps: [...numbers, run('SELECT n FROM "numbers" WHERE k=? ORDER BY n')],
-    answer: n(1, 2, 3),
+    steps: [...insertNumbers, run('SELECT n FROM "numbers" WHERE k=? ORDER BY n')],
+    response: n(1, 2, 3),
   },
   {
     says: 'specify DESC if you want the results returned in descending order.',
     page: 'ql-reference.select',
-    steps: [...numbers, run('SELECT n FROM "numbers" WHERE k=? AND n > 1 ORDER BY n DESC')],
-    answer: n(3, 2),
+    steps: [...insertNumbers, run('SELECT n FROM "numbers" WHERE k=? AND n > 1 ORDER BY n DESC')],
+    response: n(3, 2),
   },
   {
     says: 'WHERE Total BETWEEN 500 AND 600; Total IN [500, 600]',
     page: 'ql-reference.select',
     steps: [
-      ...numbers,
+      ...insertNumbers,
       run('SELECT n FROM numbers WHERE k=? AND o IN [1, 3] AND n BETWEEN 2 AND 3 AND NOT o = 7'),
     ],
-    answer: n(3),
+    response: n(3),
   },
   {
     says: 'The following SELECT statements will result in a full table scan: WHERE OrderID > 1',
     page: 'ql-reference.select',
     steps: [
-      ...numbers,
+      ...insertNumbers,
       run('SELECT n FROM numbers WHERE (o = 2 OR o = 9) AND k >= ? AND k <= ?', [key, key]),
     ],
-    answer: n(2),
+    response: n(2),
   },
   {
     says: 'SELECT Devices.FireStick.DateWatched[0]: document paths in the SELECT clause',
     page: 'ql-reference.select',
     steps: [run(insert), run('SELECT c.d[1], c.e, b FROM plain WHERE k=?')],
-    answer: items({ 'd[1]': { S: 'x' }, e: { NULL: true }, b: { S: 'two' } }),
+    response: items({ 'd[1]': { S: 'x' }, e: { NULL: true }, b: { S: 'two' } }),
   },
   {
     says: 'WHERE OrderID IN [1, 2, 3] ORDER BY OrderID DESC',
     page: 'ql-reference.select',
-    steps: [...orders, run('SELECT k, n FROM numbers WHERE k IN [?, ?, ?] ORDER BY k DESC', keys)],
-    answer: items(order('c', 1), order('c', 2), order('b', 1), order('b', 2), order('a', 1)),
+    steps: [
+      ...putOrders,
+      run('SELECT k, n FROM numbers WHERE k IN [?, ?, ?] ORDER BY k DESC', keys),
+    ],
+    response: items(order('c', 1), order('c', 2), order('b', 1), order('b', 2), order('a', 1)),
   },
   {
     says: 'WHERE OrderID = 1 OR OrderID = 2, resumed from a NextToken',
     page: 'ql-reference.select',
     steps: [
-      ...orders,
+      ...putOrders,
       run("SELECT k, n FROM numbers WHERE (k='order c' OR k='order b') AND n < 5", [], {
         NextToken: Buffer.from(JSON.stringify(order('b', 1))).toString('base64url'),
       }),
     ],
-    answer: items(order('b', 2), order('c', 1), order('c', 2)),
+    response: items(order('b', 2), order('c', 1), order('c', 2)),
   },
   {
     says: 'SELECT * FROM "TableName"."IndexName"',
     page: 'ql-reference.select',
     steps: [
-      ...[5, 7, 6].map((each) =>
-        run(`INSERT INTO "with-local" VALUE {'k': ?, 's': 's${each}', 'n': ${each}}`),
+      ...[5, 7, 6].map((value) =>
+        run(`INSERT INTO "with-local" VALUE {'k': ?, 's': 's${value}', 'n': ${value}}`),
       ),
       run('SELECT n FROM "with-local"."by-n" WHERE k=? AND n > 5 ORDER BY n DESC'),
     ],
-    answer: n(7, 6),
+    response: n(7, 6),
   },
   {
     says: 'MISSING, ATTRIBUTE_TYPE, BEGINS_WITH, CONTAINS and SIZE',
@@ -219,13 +225,13 @@ const reads: readonly Case[] = [
           "AND begins_with(b, 't') AND contains(b, 'w') AND size(b) = 3 AND c.e IS NULL AND a != 2",
       ),
     ],
-    answer: items({ a: { N: '1' } }),
+    response: items({ a: { N: '1' } }),
   },
   {
     says: 'Limit: a key in LastEvaluatedKey',
     page: 'API_ExecuteStatement',
-    steps: [...numbers, run('SELECT n FROM numbers WHERE k=?', [key], { Limit: 2 })],
-    part: {
+    steps: [...insertNumbers, run('SELECT n FROM numbers WHERE k=?', [key], { Limit: 2 })],
+    partialResponse: {
       Items: [{ n: { N: '1' } }, { n: { N: '2' } }],
       LastEvaluatedKey: { n: { N: '2' } },
       NextToken: expect.any(String),
@@ -235,7 +241,7 @@ const reads: readonly Case[] = [
     says: 'nested within each other, up to 32 levels deep',
     page: 'HowItWorks.NamingRulesDataTypes',
     steps: [run(`INSERT INTO plain VALUE {'k': ?, 'a': ${'['.repeat(31)}1${']'.repeat(31)}}`)],
-    answer: { Items: [] },
+    response: { Items: [] },
   },
   {
     says: 'Parameters: Type: Array of AttributeValue objects',
@@ -251,7 +257,7 @@ const reads: readonly Case[] = [
   },
 ];
 
-const faults: readonly Case[] = [
+const errors: readonly Case[] = [
   ['CREATE TABLE plain', "Statement wasn't well formed, can't be processed: Expected data"],
   ...[
     ['SELECT *', 'Expected FROM after SELECT list'],
@@ -264,7 +270,7 @@ const faults: readonly Case[] = [
     ["UPDATE with-hyphen SET a=1 WHERE k='a'", 'Expected data manipulation'],
     ["DELETE plain WHERE k='a'", 'Expected FROM after DELETE'],
     ["INSERT plain VALUE {'k': 'a'}", 'Unexpected keyword'],
-  ].map(([text, why]) => [text, `Statement wasn't well formed, can't be processed: ${why}`]),
+  ].map(([text, reason]) => [text, `Statement wasn't well formed, can't be processed: ${reason}`]),
   ['UPDATE plain SET a = 1', 'Where clause does not contain a mandatory equality on all key'],
   ['DELETE FROM plain', 'Where clause does not contain a mandatory equality on all key'],
   ['INSERT INTO plain (k) VALUES (1)', "Statement wasn't well formed, can't be processed: "],
@@ -282,9 +288,9 @@ const faults: readonly Case[] = [
 }));
 
 const batch = (...Statements: readonly object[]): Step => ['BatchExecuteStatement', { Statements }];
-const one = (Statement: string, more: object = {}): object => ({
+const batchEntry = (Statement: string, extra: object = {}): object => ({
   ...{ Statement, Parameters: [key] },
-  ...more,
+  ...extra,
 });
 
 const batches: readonly Case[] = [
@@ -295,15 +301,15 @@ const batches: readonly Case[] = [
       run(insert),
       run("INSERT INTO numbers VALUE {'k': ?, 'n': 1}"),
       batch(
-        one("INSERT INTO numbers VALUE {'k': ?, 'n': 1}"),
-        one('UPDATE plain SET a=5 WHERE k=? AND a=2', {
+        batchEntry("INSERT INTO numbers VALUE {'k': ?, 'n': 1}"),
+        batchEntry('UPDATE plain SET a=5 WHERE k=? AND a=2', {
           ReturnValuesOnConditionCheckFailure: 'ALL_OLD',
         }),
-        one("INSERT INTO texts VALUE {'k': ?, 's': 'in a batch'}"),
-        one('DELETE FROM constructor WHERE k=?'),
+        batchEntry("INSERT INTO texts VALUE {'k': ?, 's': 'in a batch'}"),
+        batchEntry('DELETE FROM constructor WHERE k=?'),
       ),
     ],
-    answer: {
+    response: {
       Responses: [
         {
           Error: { Code: 'DuplicateItem', Message: 'Duplicate primary key exists in table' },
@@ -312,7 +318,7 @@ const batches: readonly Case[] = [
         {
           Error: {
             ...{ Code: 'ConditionalCheckFailed', Message: 'The conditional request failed' },
-            Item: whole,
+            Item: insertedItem,
           },
           TableName: 'plain',
         },
@@ -330,11 +336,11 @@ const batches: readonly Case[] = [
     steps: [
       run(insert),
       batch(
-        one('SELECT a FROM plain WHERE k=?', { ConsistentRead: true }),
-        one('SELECT * FROM numbers WHERE k=?'),
+        batchEntry('SELECT a FROM plain WHERE k=?', { ConsistentRead: true }),
+        batchEntry('SELECT * FROM numbers WHERE k=?'),
       ),
     ],
-    answer: {
+    response: {
       Responses: [
         { TableName: 'plain', Item: { a: { N: '1' } } },
         {
@@ -351,13 +357,13 @@ const batches: readonly Case[] = [
   {
     says: 'The entire batch must consist of either read statements or write statements, you cannot mix both in one batch.',
     page: 'API_BatchExecuteStatement',
-    steps: [batch(one('SELECT a FROM plain WHERE k=?'), one(insert))],
+    steps: [batch(batchEntry('SELECT a FROM plain WHERE k=?'), batchEntry(insert))],
     refused: ['ValidationException'],
   },
   {
     says: 'A batch cannot write the same item twice, as in BatchWriteItem.',
     page: 'API_BatchWriteItem',
-    steps: [batch(one(insert), one('DELETE FROM plain WHERE k=?'))],
+    steps: [batch(batchEntry(insert), batchEntry('DELETE FROM plain WHERE k=?'))],
     refused: ['ValidationException', 'Provided list of item keys contains duplicates'],
   },
   {
@@ -368,4 +374,4 @@ const batches: readonly Case[] = [
   },
 ];
 
-export const statements: readonly Case[] = [...writes, ...reads, ...batches, ...faults];
+export const statements: readonly Case[] = [...writes, ...reads, ...batches, ...errors];

@@ -1,49 +1,52 @@
 /** Cases for the limits on changing a table's settings, and for server-side encryption. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
-import { invalid } from './parts.ts';
+import { invalid } from './builders.ts';
 
 const units = (count: number): object => ({
   ProvisionedThroughput: { ReadCapacityUnits: count, WriteCapacityUnits: count },
 });
 const onDemand = { BillingMode: 'PAY_PER_REQUEST' };
 const KeySchema = [{ AttributeName: 'k', KeyType: 'HASH' }];
-const make = (TableName: string, more: object): Step => [
+const createTable = (TableName: string, settings: object): Step => [
   'CreateTable',
   {
     TableName,
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema,
-    ...more,
+    ...settings,
   },
 ];
-const update = (TableName: string, more: object): Step => ['UpdateTable', { TableName, ...more }];
+const update = (TableName: string, settings: object): Step => [
+  'UpdateTable',
+  { TableName, ...settings },
+];
 const describe = (TableName: string): Step => ['DescribeTable', { TableName }];
 
 const page = 'ServiceQuotas';
-const tells = (says: string, steps: readonly Step[], Table: object): Case => {
-  return { says, page, steps, part: { Table } };
+const descriptionCase = (title: string, steps: readonly Step[], Table: object): Case => {
+  return { says: title, page, steps, partialResponse: { Table } };
 };
-const refuses = (
-  says: string,
+const errorCase = (
+  title: string,
   steps: readonly Step[],
   message = invalid,
   name = 'Validation',
 ): Case => {
-  return { says, page, steps, refused: [`${name}Exception`, message] };
+  return { says: title, page, steps, refused: [`${name}Exception`, message] };
 };
 
 const index = { IndexName: 'again', KeySchema, Projection: { ProjectionType: 'ALL' } };
-const lowered = {
+const decreasedOnce = {
   ProvisionedThroughput: {
     LastDecreaseDateTime: expect.any(Number) as unknown,
     NumberOfDecreasesToday: 1,
   },
 };
 const classes = ['STANDARD_INFREQUENT_ACCESS', 'STANDARD', 'STANDARD_INFREQUENT_ACCESS'];
-const warm = (more: object): object => ({ WarmThroughput: more });
-const most = (more: object): object => ({ OnDemandThroughput: more });
-const readyFor = (ReadUnitsPerSecond: number, WriteUnitsPerSecond: number): object =>
+const warm = (settings: object): object => ({ WarmThroughput: settings });
+const onDemandLimits = (settings: object): object => ({ OnDemandThroughput: settings });
+const warmUnits = (ReadUnitsPerSecond: number, WriteUnitsPerSecond: number): object =>
   warm({ ReadUnitsPerSecond, WriteUnitsPerSecond });
 const withIndexUnits = (count: number): object => ({
   ...units(count),
@@ -51,103 +54,119 @@ const withIndexUnits = (count: number): object => ({
 });
 
 const throughput: readonly Case[] = [
-  tells(
+  descriptionCase(
     'NumberOfDecreasesToday: The number of provisioned throughput decreases during this UTC calendar day.',
     [
-      make('limits1', { ...units(9), GlobalSecondaryIndexes: [{ ...index, ...units(9) }] }),
+      createTable('limits1', { ...units(9), GlobalSecondaryIndexes: [{ ...index, ...units(9) }] }),
       update('limits1', withIndexUnits(8)),
       describe('limits1'),
     ],
-    { ...lowered, GlobalSecondaryIndexes: [lowered] },
+    { ...decreasedOnce, GlobalSecondaryIndexes: [decreasedOnce] },
   ),
-  refuses(
+  errorCase(
     'No more than two table class updates are allowed in a 30-day trailing period.',
-    [make('limits2', onDemand), ...classes.map((TableClass) => update('limits2', { TableClass }))],
+    [
+      createTable('limits2', onDemand),
+      ...classes.map((TableClass) => update('limits2', { TableClass })),
+    ],
     'Subscriber limit exceeded: Updates to TableClass',
     'LimitExceeded',
   ),
-  tells(
+  descriptionCase(
     'an update keeps the on-demand limits and warm throughput that it does not specify',
     [
-      make('limits3', {
+      createTable('limits3', {
         ...onDemand,
-        ...most({ MaxReadRequestUnits: 10 }),
+        ...onDemandLimits({ MaxReadRequestUnits: 10 }),
         ...warm({ ReadUnitsPerSecond: 13_000 }),
       }),
       update('limits3', {
-        ...most({ MaxWriteRequestUnits: 20 }),
+        ...onDemandLimits({ MaxWriteRequestUnits: 20 }),
         ...warm({ WriteUnitsPerSecond: 5_000 }),
       }),
       describe('limits3'),
     ],
     {
-      ...most({ MaxReadRequestUnits: 10, MaxWriteRequestUnits: 20 }),
+      ...onDemandLimits({ MaxReadRequestUnits: 10, MaxWriteRequestUnits: 20 }),
       ...warm({ ReadUnitsPerSecond: 13_000, WriteUnitsPerSecond: 5_000 }),
     },
   ),
-  tells(
+  descriptionCase(
     'a table that switches to on-demand keeps its provisioned units as warm throughput',
-    [make('limits3a', units(20_000)), update('limits3a', onDemand), describe('limits3a')],
+    [createTable('limits3a', units(20_000)), update('limits3a', onDemand), describe('limits3a')],
     warm({ ReadUnitsPerSecond: 20_000, WriteUnitsPerSecond: 20_000 }),
   ),
-  tells(
+  descriptionCase(
     'decreasing the units of a table and an index leaves their warm throughput unchanged',
     [
-      make('limits3b', { ...units(9), GlobalSecondaryIndexes: [{ ...index, ...units(7) }] }),
+      createTable('limits3b', { ...units(9), GlobalSecondaryIndexes: [{ ...index, ...units(7) }] }),
       update('limits3b', withIndexUnits(2)),
       describe('limits3b'),
     ],
-    { ...readyFor(9, 9), GlobalSecondaryIndexes: [readyFor(7, 7)] },
+    { ...warmUnits(9, 9), GlobalSecondaryIndexes: [warmUnits(7, 7)] },
   ),
-  tells(
+  descriptionCase(
     'switching a table and an index to provisioned does not reduce their warm throughput',
     [
-      make('limits3c', { ...onDemand, GlobalSecondaryIndexes: [index] }),
+      createTable('limits3c', { ...onDemand, GlobalSecondaryIndexes: [index] }),
       update('limits3c', { BillingMode: 'PROVISIONED', ...withIndexUnits(5_000) }),
       describe('limits3c'),
     ],
-    { ...readyFor(12_000, 5_000), GlobalSecondaryIndexes: [readyFor(12_000, 5_000)] },
+    { ...warmUnits(12_000, 5_000), GlobalSecondaryIndexes: [warmUnits(12_000, 5_000)] },
   ),
-  tells(
+  descriptionCase(
     'an index that is switched to provisioned has no OnDemandThroughput any more',
     [
-      make('limits3d', {
+      createTable('limits3d', {
         ...onDemand,
-        GlobalSecondaryIndexes: [{ ...index, ...most({ MaxReadRequestUnits: 10 }) }],
+        GlobalSecondaryIndexes: [{ ...index, ...onDemandLimits({ MaxReadRequestUnits: 10 }) }],
       }),
       update('limits3d', { BillingMode: 'PROVISIONED', ...withIndexUnits(2) }),
       describe('limits3d'),
     ],
     {
-      GlobalSecondaryIndexes: [expect.toSatisfy((told: object) => !('OnDemandThroughput' in told))],
+      GlobalSecondaryIndexes: [
+        expect.toSatisfy((description: object) => !('OnDemandThroughput' in description)),
+      ],
     },
   ),
-  refuses('warm throughput cannot be decreased', [
+  errorCase('warm throughput cannot be decreased', [
     update('plain', warm({ ReadUnitsPerSecond: 11_999 })),
   ]),
-  refuses('you must specify MaxReadRequestUnits, MaxWriteRequestUnits, or both', [
-    update('plain', most({})),
+  errorCase('you must specify MaxReadRequestUnits, MaxWriteRequestUnits, or both', [
+    update('plain', onDemandLimits({})),
   ]),
-  refuses('MaxReadRequestUnits must be at least 1, or -1', [
-    update('plain', most({ MaxReadRequestUnits: 0 })),
+  errorCase('MaxReadRequestUnits must be at least 1, or -1', [
+    update('plain', onDemandLimits({ MaxReadRequestUnits: 0 })),
   ]),
-  refuses('OnDemandThroughput requires an on-demand table', [
-    make('limits4', { ...units(1), ...most({ MaxReadRequestUnits: 1 }) }),
+  errorCase('OnDemandThroughput requires an on-demand table', [
+    createTable('limits4', { ...units(1), ...onDemandLimits({ MaxReadRequestUnits: 1 }) }),
   ]),
-  refuses('provisioned units have an upper limit', [make('limits4', units(2e12))], 'Given value 2000000000000'),
-  tells(
+  errorCase(
+    'provisioned units have an upper limit',
+    [createTable('limits4', units(2e12))],
+    'Given value 2000000000000',
+  ),
+  descriptionCase(
     'You can also provide the ARN of the table to create.',
-    [make('arn:aws:dynamodb:local:000000000000:table/limits5', onDemand), describe('limits5')],
+    [
+      createTable('arn:aws:dynamodb:local:000000000000:table/limits5', onDemand),
+      describe('limits5'),
+    ],
     { TableName: 'limits5' },
   ),
-  refuses('CreateTable rejects the ARN of another service', [make('arn:aws:s3:::limits6', onDemand)], ''),
+  errorCase(
+    'CreateTable rejects the ARN of another service',
+    [createTable('arn:aws:s3:::limits6', onDemand)],
+    '',
+  ),
 ];
 
 const definitions: readonly Case[] = [
-  refuses(
+  errorCase(
     'an attribute cannot be defined twice',
     [
-      make('limits7', {
+      createTable('limits7', {
         ...onDemand,
         AttributeDefinitions: ['S', 'N'].map((AttributeType) => ({
           AttributeName: 'k',
@@ -157,16 +176,16 @@ const definitions: readonly Case[] = [
     ],
     'Cannot have two attributes with the same name',
   ),
-  refuses('an index update must specify a change', [
+  errorCase('an index update must specify a change', [
     update('limits1', { GlobalSecondaryIndexUpdates: [{ Update: { IndexName: 'again' } }] }),
   ]),
   ...[
     { Key: 'a<b', Value: '' },
     { Key: 'a', Value: '#' },
   ].map((tag) =>
-    refuses(
+    errorCase(
       `The allowed characters are letters, white space, numbers and + - = . _ : /, not ${JSON.stringify(tag)}`,
-      [make('limits8', { ...onDemand, Tags: [tag] })],
+      [createTable('limits8', { ...onDemand, Tags: [tag] })],
       'The Tag ',
     ),
   ),
@@ -179,7 +198,7 @@ const definitions: readonly Case[] = [
         { Statements: [{ Statement: `SELECT * FROM limits1.again WHERE k = 'a'` }] },
       ],
     ],
-    part: { Responses: [{ Error: { Code: 'ValidationError' } }] },
+    partialResponse: { Responses: [{ Error: { Code: 'ValidationError' } }] },
   },
 ];
 
@@ -190,15 +209,15 @@ const encrypted = (KMSMasterKeyArn: unknown): object => ({
 });
 
 const encryption: readonly Case[] = [
-  tells(
+  descriptionCase(
     'If enabled, the type is set to KMS and an AWS managed key is used',
-    [make('sse1', sse({ Enabled: true })), describe('sse1')],
+    [createTable('sse1', sse({ Enabled: true })), describe('sse1')],
     encrypted(expect.stringMatching(/^arn:aws:kms:.*:key\//)),
   ),
-  tells(
+  descriptionCase(
     'To specify a key, use its key ID',
     [
-      make('sse2', sse({ Enabled: false })),
+      createTable('sse2', sse({ Enabled: false })),
       update('sse2', {
         SSESpecification: { Enabled: true, SSEType: 'KMS', KMSMasterKeyId: keyArn.split('/')[1] },
       }),
@@ -209,13 +228,15 @@ const encryption: readonly Case[] = [
   {
     says: 'To enable server-side encryption: the table stays ACTIVE',
     page: 'cli/update-table',
-    steps: [make('sse5', onDemand), update('sse5', { SSESpecification: { Enabled: true } })],
-    part: { TableDescription: { TableStatus: 'ACTIVE', SSEDescription: { Status: 'UPDATING' } } },
+    steps: [createTable('sse5', onDemand), update('sse5', { SSESpecification: { Enabled: true } })],
+    partialResponse: {
+      TableDescription: { TableStatus: 'ACTIVE', SSEDescription: { Status: 'UPDATING' } },
+    },
   },
-  tells(
+  descriptionCase(
     'If disabled, an AWS owned key is used',
     [
-      make('sse3', sse({ Enabled: true })),
+      createTable('sse3', sse({ Enabled: true })),
       update('sse3', { SSESpecification: { Enabled: false } }),
       describe('sse3'),
     ],
@@ -225,8 +246,10 @@ const encryption: readonly Case[] = [
     { Enabled: true, SSEType: 'AES256' },
     { Enabled: true, KMSMasterKeyId: keyArn },
     { Enabled: false, SSEType: 'KMS' },
-  ].map((wrong) =>
-    refuses(`rejects an invalid SSESpecification: ${JSON.stringify(wrong)}`, [make('sse4', sse(wrong))]),
+  ].map((specification) =>
+    errorCase(`rejects an invalid SSESpecification: ${JSON.stringify(specification)}`, [
+      createTable('sse4', sse(specification)),
+    ]),
   ),
 ];
 

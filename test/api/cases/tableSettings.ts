@@ -2,21 +2,24 @@
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
 
-const make = (TableName: string, more: object = {}): Step => [
+const createTable = (TableName: string, settings: object = {}): Step => [
   'CreateTable',
   {
     TableName,
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-    ...('BillingMode' in more ? {} : { ProvisionedThroughput: units(5, 5) }),
-    ...more,
+    ...('BillingMode' in settings ? {} : { ProvisionedThroughput: units(5, 5) }),
+    ...settings,
   },
 ];
 const units = (ReadCapacityUnits: number, WriteCapacityUnits: number): object => ({
   ReadCapacityUnits,
   WriteCapacityUnits,
 });
-const update = (TableName: string, more: object): Step => ['UpdateTable', { TableName, ...more }];
+const update = (TableName: string, settings: object): Step => [
+  'UpdateTable',
+  { TableName, ...settings },
+];
 const describe = (TableName: string): Step => ['DescribeTable', { TableName }];
 const onDemand = { BillingMode: 'PAY_PER_REQUEST' };
 
@@ -29,21 +32,21 @@ const untag = (name: string, TagKeys: readonly string[]): Step => [
   'UntagResource',
   { ResourceArn: arn(name), TagKeys },
 ];
-const listed = (name: string): Step => ['ListTagsOfResource', { ResourceArn: arn(name) }];
-const of = (Key: string, Value: string): object => ({ Key, Value });
-const many = (count: number): readonly object[] =>
-  Array.from({ length: count }, (_, i) => of(`key ${i}`, ''));
+const listTags = (name: string): Step => ['ListTagsOfResource', { ResourceArn: arn(name) }];
+const tagEntry = (Key: string, Value: string): object => ({ Key, Value });
+const manyTags = (count: number): readonly object[] =>
+  Array.from({ length: count }, (_, i) => tagEntry(`key ${i}`, ''));
 
 const billing: readonly Case[] = [
   {
     says: 'ProvisionedThroughput: The new provisioned throughput settings for the specified table or index.',
     page: 'API_UpdateTable',
     steps: [
-      make('settings1'),
+      createTable('settings1'),
       update('settings1', { ProvisionedThroughput: units(7, 3) }),
       describe('settings1'),
     ],
-    part: {
+    partialResponse: {
       Table: {
         TableStatus: 'ACTIVE',
         ProvisionedThroughput: {
@@ -57,7 +60,7 @@ const billing: readonly Case[] = [
   {
     says: 'The requested value equals the current value.',
     page: 'API_UpdateTable',
-    steps: [make('settings2'), update('settings2', { ProvisionedThroughput: units(5, 5) })],
+    steps: [createTable('settings2'), update('settings2', { ProvisionedThroughput: units(5, 5) })],
     refused: [
       'ValidationException',
       'The provisioned throughput for the table will not change. The requested value equals the current value.',
@@ -66,8 +69,8 @@ const billing: readonly Case[] = [
   {
     says: 'PAY_PER_REQUEST sets the billing mode to On-demand capacity mode.',
     page: 'API_UpdateTable',
-    steps: [make('settings3'), update('settings3', onDemand), describe('settings3')],
-    part: {
+    steps: [createTable('settings3'), update('settings3', onDemand), describe('settings3')],
+    partialResponse: {
       Table: {
         ProvisionedThroughput: units(0, 0),
         BillingModeSummary: { BillingMode: 'PAY_PER_REQUEST' },
@@ -77,7 +80,10 @@ const billing: readonly Case[] = [
   {
     says: 'When switching from pay-per-request to provisioned capacity, initial provisioned capacity values must be set.',
     page: 'API_UpdateTable',
-    steps: [make('settings4', onDemand), update('settings4', { BillingMode: 'PROVISIONED' })],
+    steps: [
+      createTable('settings4', onDemand),
+      update('settings4', { BillingMode: 'PROVISIONED' }),
+    ],
     refused: [
       'ValidationException',
       'One or more parameter values were invalid: ReadCapacityUnits and WriteCapacityUnits must both be specified when BillingMode is PROVISIONED',
@@ -87,11 +93,11 @@ const billing: readonly Case[] = [
     says: 'LastUpdateToPayPerRequestDateTime: Represents the time when PAY_PER_REQUEST was last set as the read/write capacity mode.',
     page: 'API_BillingModeSummary',
     steps: [
-      make('settings5', onDemand),
+      createTable('settings5', onDemand),
       update('settings5', { BillingMode: 'PROVISIONED', ProvisionedThroughput: units(1, 2) }),
       describe('settings5'),
     ],
-    part: {
+    partialResponse: {
       Table: {
         ProvisionedThroughput: units(1, 2),
         BillingModeSummary: {
@@ -105,7 +111,7 @@ const billing: readonly Case[] = [
     says: 'Neither ReadCapacityUnits nor WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST',
     page: 'API_UpdateTable',
     steps: [
-      make('settings6', onDemand),
+      createTable('settings6', onDemand),
       update('settings6', { ProvisionedThroughput: units(1, 2) }),
     ],
     refused: ['ValidationException', 'One or more parameter values were invalid: Neither'],
@@ -117,17 +123,17 @@ const others: readonly Case[] = [
     says: 'TableClass: The table class of the table to be updated.',
     page: 'API_UpdateTable',
     steps: [
-      make('settings7'),
+      createTable('settings7'),
       update('settings7', { TableClass: 'STANDARD_INFREQUENT_ACCESS' }),
       describe('settings7'),
     ],
-    part: { Table: { TableClassSummary: { TableClass: 'STANDARD_INFREQUENT_ACCESS' } } },
+    partialResponse: { Table: { TableClassSummary: { TableClass: 'STANDARD_INFREQUENT_ACCESS' } } },
   },
   {
     says: 'TableId: Pattern: [0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}',
     page: 'API_SourceTableDetails',
     steps: [describe('plain')],
-    part: {
+    partialResponse: {
       Table: {
         TableArn: arn('plain'),
         TableId: expect.stringMatching(/^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/),
@@ -169,7 +175,7 @@ const others: readonly Case[] = [
     says: 'Deletion protection keeps a table from being deleted.',
     page: 'WorkingWithTables.Basics',
     steps: [
-      make('settings8'),
+      createTable('settings8'),
       update('settings8', { DeletionProtectionEnabled: true }),
       ['DeleteTable', { TableName: 'settings8' }],
     ],
@@ -179,17 +185,19 @@ const others: readonly Case[] = [
     says: 'A table whose protection was switched off can be deleted.',
     page: 'WorkingWithTables.Basics',
     steps: [
-      make('settings9', { DeletionProtectionEnabled: true }),
+      createTable('settings9', { DeletionProtectionEnabled: true }),
       update('settings9', { DeletionProtectionEnabled: false }),
       ['DeleteTable', { TableName: 'settings9' }],
     ],
-    part: { TableDescription: { TableStatus: 'DELETING', DeletionProtectionEnabled: false } },
+    partialResponse: {
+      TableDescription: { TableStatus: 'DELETING', DeletionProtectionEnabled: false },
+    },
   },
   {
     says: 'ContinuousBackupsStatus can be one of the following states: ENABLED, DISABLED',
     page: 'API_DescribeContinuousBackups',
     steps: [['DescribeContinuousBackups', { TableName: 'plain' }]],
-    answer: {
+    response: {
       ContinuousBackupsDescription: {
         ContinuousBackupsStatus: 'ENABLED',
         PointInTimeRecoveryDescription: { PointInTimeRecoveryStatus: 'DISABLED' },
@@ -209,38 +217,41 @@ const tags: readonly Case[] = [
     says: 'If you try to add an existing tag (same key), the existing tag value will be updated to the new value.',
     page: 'API_Tag',
     steps: [
-      make('tagged1', { Tags: [of('a', 'one'), of('b', 'two')] }),
-      tag('tagged1', [of('b', 'three'), of('A', '')]),
-      listed('tagged1'),
+      createTable('tagged1', { Tags: [tagEntry('a', 'one'), tagEntry('b', 'two')] }),
+      tag('tagged1', [tagEntry('b', 'three'), tagEntry('A', '')]),
+      listTags('tagged1'),
     ],
-    answer: { Tags: [of('a', 'one'), of('b', 'three'), of('A', '')] },
+    response: { Tags: [tagEntry('a', 'one'), tagEntry('b', 'three'), tagEntry('A', '')] },
   },
   {
     says: 'UntagResource removes the association of tags from an Amazon DynamoDB resource.',
     page: 'API_UntagResource',
     steps: [
-      make('tagged2', { Tags: [of('a', 'one'), of('b', 'two')] }),
+      createTable('tagged2', { Tags: [tagEntry('a', 'one'), tagEntry('b', 'two')] }),
       untag('tagged2', ['a', 'none']),
-      listed('tagged2'),
+      listTags('tagged2'),
     ],
-    answer: { Tags: [of('b', 'two')] },
+    response: { Tags: [tagEntry('b', 'two')] },
   },
   {
     says: 'You can add up to 50 tags to a single DynamoDB table.',
     page: 'API_Tag',
-    steps: [make('tagged3', { Tags: many(50) }), tag('tagged3', [of('one more', '')])],
+    steps: [
+      createTable('tagged3', { Tags: manyTags(50) }),
+      tag('tagged3', [tagEntry('one more', '')]),
+    ],
     refused: ['ValidationException'],
   },
   {
     says: 'AWS-assigned tag names and values are automatically assigned the aws: prefix, which the user cannot assign.',
     page: 'API_Tag',
-    steps: [tag('plain', [of('aws:mine', 'a')])],
+    steps: [tag('plain', [tagEntry('aws:mine', 'a')])],
     refused: ['ValidationException'],
   },
   {
     says: 'Key: Length Constraints: Minimum length of 1. Maximum length of 128.',
     page: 'API_Tag',
-    steps: [tag('plain', [of('', 'a')])],
+    steps: [tag('plain', [tagEntry('', 'a')])],
     refused: [
       'ValidationException',
       "1 validation error detected: Value '' at 'tags.1.member.key' failed to satisfy constraint: Member must have length greater than or equal to 1",
@@ -261,7 +272,7 @@ const tags: readonly Case[] = [
   {
     says: 'The resource might not be specified correctly',
     page: 'API_ListTagsOfResource',
-    steps: [listed('constructor')],
+    steps: [listTags('constructor')],
     refused: ['ResourceNotFoundException', 'Requested resource not found: ResourcArn: arn:aws:'],
   },
   {

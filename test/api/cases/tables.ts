@@ -12,7 +12,7 @@ const table = (name: string, keys: Readonly<Record<string, string>>): object => 
   }),
 });
 
-export const shared = [
+export const sharedTables = [
   table('plain', { k: 'S' }),
   table('numbers', { k: 'S', n: 'N' }),
   table('texts', { k: 'S', s: 'S' }),
@@ -22,7 +22,7 @@ export const shared = [
 ];
 
 const proto = '__proto__';
-const odd = { [proto]: { S: 'x' } };
+const protoItem = { [proto]: { S: 'x' } };
 
 export const tables: readonly Case[] = [
   {
@@ -57,15 +57,15 @@ export const tables: readonly Case[] = [
     page: 'HowItWorks.NamingRulesDataTypes',
     steps: [
       ['CreateTable', table(proto, { [proto]: 'S' })],
-      ['BatchWriteItem', { RequestItems: { [proto]: [{ PutRequest: { Item: odd } }] } }],
-      ['BatchGetItem', { RequestItems: { [proto]: { Keys: [odd], ConsistentRead: true } } }],
+      ['BatchWriteItem', { RequestItems: { [proto]: [{ PutRequest: { Item: protoItem } }] } }],
+      ['BatchGetItem', { RequestItems: { [proto]: { Keys: [protoItem], ConsistentRead: true } } }],
     ],
-    answer: { Responses: { [proto]: [odd] }, UnprocessedKeys: {} },
+    response: { Responses: { [proto]: [protoItem] }, UnprocessedKeys: {} },
   },
   {
     says: 'ExclusiveStartTableName: The first table name that this operation will evaluate.',
     page: 'API_ListTables',
     steps: [['ListTables', { ExclusiveStartTableName: 'bytes', Limit: 2 }]],
-    answer: { TableNames: ['numbers', 'plain'], LastEvaluatedTableName: 'plain' },
+    response: { TableNames: ['numbers', 'plain'], LastEvaluatedTableName: 'plain' },
   },
 ];

@@ -3,7 +3,7 @@
  */
 import type { Case, Step } from './case.ts';
 
-const make = (TableName: string): Step => [
+const createTable = (TableName: string): Step => [
   'CreateTable',
   {
     ...{ TableName, BillingMode: 'PAY_PER_REQUEST' },
@@ -21,25 +21,25 @@ export const timeToLive: readonly Case[] = [
   {
     says: 'A successful UpdateTimeToLive call returns the current TimeToLiveSpecification.',
     page: 'API_UpdateTimeToLive',
-    steps: [make('timed1'), update('timed1', true)],
-    answer: { TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' } },
+    steps: [createTable('timed1'), update('timed1', true)],
+    response: { TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' } },
   },
   {
     says: 'AttributeName: The name of the TTL attribute for items in the table.',
     page: 'API_TimeToLiveDescription',
-    steps: [make('timed2'), update('timed2', true), describe('timed2')],
-    answer: { TimeToLiveDescription: { TimeToLiveStatus: 'ENABLED', AttributeName: 'until' } },
+    steps: [createTable('timed2'), update('timed2', true), describe('timed2')],
+    response: { TimeToLiveDescription: { TimeToLiveStatus: 'ENABLED', AttributeName: 'until' } },
   },
   {
     says: 'Any additional UpdateTimeToLive calls during this one hour duration result in a ValidationException.',
     page: 'API_UpdateTimeToLive',
-    steps: [make('timed3'), update('timed3', true), update('timed3', false)],
+    steps: [createTable('timed3'), update('timed3', true), update('timed3', false)],
     refused: ['ValidationException', 'Time to live has been modified multiple times'],
   },
   {
     says: 'Enabling time to live fails if it is already enabled.',
     page: 'API_UpdateTimeToLive',
-    steps: [make('timed4'), update('timed4', true), update('timed4', true)],
+    steps: [createTable('timed4'), update('timed4', true), update('timed4', true)],
     refused: ['ValidationException', 'TimeToLive is already enabled'],
   },
   {
@@ -51,7 +51,7 @@ export const timeToLive: readonly Case[] = [
   {
     says: 'Disabling time to live requires the name of the current TTL attribute.',
     page: 'API_UpdateTimeToLive',
-    steps: [make('timed5'), update('timed5', true), update('timed5', false, 'other')],
+    steps: [createTable('timed5'), update('timed5', true), update('timed5', false, 'other')],
     refused: ['ValidationException', 'TimeToLive is active on a different AttributeName: current'],
   },
   {

@@ -5,15 +5,20 @@
 import type { Case } from './case.ts';
 
 const TableName = 'plain';
-const arnOf = (what: string): string =>
-  `arn:aws:dynamodb:local:000000000000:table/plain/${what}/01489602797149-73d8d5bc`;
+const arnOf = (resourceType: string): string =>
+  `arn:aws:dynamodb:local:000000000000:table/plain/${resourceType}/01489602797149-73d8d5bc`;
 const ResourceArn = 'arn:aws:dynamodb:local:000000000000:table/plain';
 
-const answered = (operation: string, request: object, answer: object, says: string): Case => ({
-  ...{ says, page: `API_${operation}`, steps: [[operation, request]], answer },
+const successCase = (
+  operation: string,
+  request: object,
+  response: object,
+  title: string,
+): Case => ({
+  ...{ says: title, page: `API_${operation}`, steps: [[operation, request]], response },
 });
-const refused = (operation: string, request: object, name: string, says: string): Case => ({
-  ...{ says: `${operation}: ${says}`, page: `API_${operation}` },
+const errorCase = (operation: string, request: object, name: string, title: string): Case => ({
+  ...{ says: `${operation}: ${title}`, page: `API_${operation}` },
   ...{ steps: [[operation, request]], refused: [name] },
 });
 
@@ -25,78 +30,88 @@ const lists = Object.entries({
   ListImports: 'ImportSummaryList',
   ListStreams: 'Streams',
 }).map(([operation, list]) =>
-  answered(operation, {}, { [list]: [] }, `${operation} returns an empty list`),
+  successCase(operation, {}, { [list]: [] }, `${operation} returns an empty list`),
 );
 
-const noBackup = 'Backup not found for the given BackupARN.';
-const noReplicas = 'The specified global table does not exist.';
+const backupNotFound = 'Backup not found for the given BackupARN.';
+const globalTableNotFound = 'The specified global table does not exist.';
 const Enabled = { PointInTimeRecoveryEnabled: true };
-const exported = { TableArn: ResourceArn, S3Bucket: 'bucket' };
+const exportRequest = { TableArn: ResourceArn, S3Bucket: 'bucket' };
 
 export const unusedFeatures: readonly Case[] = [
   ...lists,
   ...['DescribeBackup', 'DeleteBackup'].map((operation) =>
-    refused(operation, { BackupArn: arnOf('backup') }, 'BackupNotFoundException', noBackup),
+    errorCase(operation, { BackupArn: arnOf('backup') }, 'BackupNotFoundException', backupNotFound),
   ),
-  refused(
+  errorCase(
     'RestoreTableFromBackup',
     { TargetTableName: 'new', BackupArn: arnOf('backup') },
     'BackupNotFoundException',
-    noBackup,
+    backupNotFound,
   ),
-  refused('DescribeBackup', { BackupArn: 'short' }, 'ValidationException', 'Minimum length of 37.'),
-  refused(
+  errorCase(
+    'DescribeBackup',
+    { BackupArn: 'short' },
+    'ValidationException',
+    'Minimum length of 37.',
+  ),
+  errorCase(
     'DescribeStream',
     { StreamArn: arnOf('stream') },
     'ResourceNotFoundException',
     'The operation tried to access a nonexistent table or index.',
   ),
-  refused(
+  errorCase(
     'DescribeExport',
     { ExportArn: arnOf('export') },
     'ExportNotFoundException',
     'The specified export was not found.',
   ),
-  refused(
+  errorCase(
     'DescribeImport',
     { ImportArn: arnOf('import') },
     'ImportNotFoundException',
     'The specified import was not found.',
   ),
   ...['DescribeGlobalTable', 'DescribeGlobalTableSettings'].map((operation) =>
-    refused(operation, { GlobalTableName: 'plain' }, 'GlobalTableNotFoundException', noReplicas),
+    errorCase(
+      operation,
+      { GlobalTableName: 'plain' },
+      'GlobalTableNotFoundException',
+      globalTableNotFound,
+    ),
   ),
-  answered(
+  successCase(
     'DescribeKinesisStreamingDestination',
     { TableName },
     { TableName, KinesisDataStreamDestinations: [] },
     'The list of replica structures for the table being described.',
   ),
-  refused(
+  errorCase(
     'DescribeKinesisStreamingDestination',
     { TableName: 'constructor' },
     'ResourceNotFoundException',
     'fails for a nonexistent table',
   ),
-  refused(
+  errorCase(
     'ExportTableToPointInTime',
-    exported,
+    exportRequest,
     'PointInTimeRecoveryUnavailableException',
     'Point in time recovery has not yet been enabled for this source table.',
   ),
-  refused(
+  errorCase(
     'RestoreTableToPointInTime',
     { SourceTableName: 'constructor', TargetTableName: 'new' },
     'TableNotFoundException',
     'A source table does not currently exist',
   ),
-  refused(
+  errorCase(
     'RestoreTableToPointInTime',
     { SourceTableArn: ResourceArn, TargetTableName: 'new', UseLatestRestorableTime: true },
     'PointInTimeRecoveryUnavailableException',
     'Point in time recovery has not yet been enabled for this source table.',
   ),
-  answered(
+  successCase(
     'UpdateContinuousBackups',
     { TableName, PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: false } },
     {
@@ -107,7 +122,7 @@ export const unusedFeatures: readonly Case[] = [
     },
     'UpdateContinuousBackups disables point in time recovery for the specified table.',
   ),
-  refused(
+  errorCase(
     'UpdateContinuousBackups',
     { TableName, PointInTimeRecoverySpecification: Enabled },
     'ContinuousBackupsUnavailableException',

@@ -5,25 +5,31 @@ const page = 'Expressions.UpdateExpressions';
 const list = (...texts: string[]): object => ({ L: texts.map((S) => ({ S })) });
 
 /** Returns maps nested `levels` deep. */
-const maps = (levels: number): object =>
-  levels === 0 ? { S: 'x' } : { M: { a: maps(levels - 1) } };
+const nestedMaps = (levels: number): object =>
+  levels === 0 ? { S: 'x' } : { M: { a: nestedMaps(levels - 1) } };
 
-const enclosed = ['(a - :a)', '(if_not_exists(a, :a) - :a)', '((a) - (:a))', '(a) - (:a)'].map(
-  (sum): Case => ({
-    says: `A sum may be in parentheses: ${sum}`,
-    page: 'https://github.com/floci-io/floci/issues/802',
-    steps: [put({ a: { N: '5' } }), update(`SET a = ${sum}, b = a`, { ':a': { N: '1' } })],
-    answer: attributes({ a: { N: '4' }, b: { N: '5' } }),
-  }),
-);
+const parenthesizedSums = [
+  '(a - :a)',
+  '(if_not_exists(a, :a) - :a)',
+  '((a) - (:a))',
+  '(a) - (:a)',
+].map((sum): Case => ({
+  says: `A sum may be in parentheses: ${sum}`,
+  page: 'https://github.com/floci-io/floci/issues/802',
+  steps: [put({ a: { N: '5' } }), update(`SET a = ${sum}, b = a`, { ':a': { N: '1' } })],
+  response: attributes({ a: { N: '4' }, b: { N: '5' } }),
+}));
 
-const some = { ':a': { SS: ['x'] } };
-const nowhere = Object.entries({
+const setValue = { ':a': { SS: ['x'] } };
+const missingParents = Object.entries({
   'REMOVE from a missing map': [put({}), update('REMOVE a.b')],
-  'DELETE from a missing map': [put({}), update('DELETE a.b :a', some)],
-  'DELETE with a list index into a map': [put({ a: maps(1) }), update('DELETE a[0] :a', some)],
-}).map(([says, steps]): Case => ({
-  ...{ says: `The parent of a nested attribute must exist: ${says}`, page, steps },
+  'DELETE from a missing map': [put({}), update('DELETE a.b :a', setValue)],
+  'DELETE with a list index into a map': [
+    put({ a: nestedMaps(1) }),
+    update('DELETE a[0] :a', setValue),
+  ],
+}).map(([title, steps]): Case => ({
+  ...{ says: `The parent of a nested attribute must exist: ${title}`, page, steps },
   refused: [
     'ValidationException',
     'The document path provided in the update expression is invalid for update',
@@ -34,16 +40,16 @@ export const updates: readonly Case[] = [
   {
     says: 'Removing a nested attribute of an absent item does nothing',
     page,
-    steps: [update('REMOVE a.b'), update('DELETE a.b :a', some), get()],
-    answer: {},
+    steps: [update('REMOVE a.b'), update('DELETE a.b :a', setValue), get()],
+    response: {},
   },
-  ...enclosed,
-  ...nowhere,
+  ...parenthesizedSums,
+  ...missingParents,
   {
     says: 'DELETE from a missing nested set does nothing.',
     page,
-    steps: [put({ a: maps(1) }), update('DELETE a.b :a', some)],
-    answer: attributes({ a: maps(1) }),
+    steps: [put({ a: nestedMaps(1) }), update('DELETE a.b :a', setValue)],
+    response: attributes({ a: nestedMaps(1) }),
   },
   {
     says: 'If any of these attribute already exist, they are overwritten by the new values.',
@@ -52,13 +58,13 @@ export const updates: readonly Case[] = [
       put({ a: { S: 'old' } }),
       update('SET a = :a, b = :b', { ':a': { N: '1' }, ':b': { BOOL: true } }),
     ],
-    answer: attributes({ a: { N: '1' }, b: { BOOL: true } }),
+    response: attributes({ a: { N: '1' }, b: { BOOL: true } }),
   },
   {
     says: 'If the element does not already exist, SET will append the new element at the end of the list.',
     page,
     steps: [put({ a: list('Hammer') }), update('SET a[9] = :a', { ':a': { S: 'Nails' } })],
-    answer: attributes({ a: list('Hammer', 'Nails') }),
+    response: attributes({ a: list('Hammer', 'Nails') }),
   },
   {
     says: 'If you add multiple elements in a single SET operation, the elements are sorted in order by element number.',
@@ -67,13 +73,13 @@ export const updates: readonly Case[] = [
       put({ a: list('0') }),
       update('SET a[7] = :b, a[5] = :a', { ':a': { S: '1' }, ':b': { S: '2' } }),
     ],
-    answer: attributes({ a: list('0', '1', '2') }),
+    response: attributes({ a: list('0', '1', '2') }),
   },
   {
     says: 'You can add to or subtract from an existing numeric attribute.',
     page,
     steps: [put({ a: { N: '52' } }), update('SET a = a - :a', { ':a': { N: '15' } })],
-    answer: attributes({ a: { N: '37' } }),
+    response: attributes({ a: { N: '37' } }),
   },
   {
     says: 'The function takes two lists as input, and appends list2 to list1.',
@@ -82,7 +88,7 @@ export const updates: readonly Case[] = [
       put({ a: list('Hammer') }),
       update('SET a = list_append(:a, a)', { ':a': list('Chisel') }),
     ],
-    answer: attributes({ a: list('Chisel', 'Hammer') }),
+    response: attributes({ a: list('Chisel', 'Hammer') }),
   },
   {
     says: 'If the item does not contain an attribute at the specified path, then if_not_exists evaluates to value; otherwise, it evaluates to path.',
@@ -91,7 +97,7 @@ export const updates: readonly Case[] = [
       put({ a: { N: '1' } }),
       update('SET a = if_not_exists(a, :a), b = if_not_exists(b, :a)', { ':a': { N: '100' } }),
     ],
-    answer: attributes({ a: { N: '1' }, b: { N: '100' } }),
+    response: attributes({ a: { N: '1' }, b: { N: '100' } }),
   },
   {
     says: 'After removing Hammer and Nails, the remaining elements are shifted.',
@@ -100,19 +106,19 @@ export const updates: readonly Case[] = [
       put({ a: list('Chisel', 'Hammer', 'Nails', 'Hacksaw') }),
       update('REMOVE a[1], a[2], b'),
     ],
-    answer: attributes({ a: list('Chisel', 'Hacksaw') }),
+    response: attributes({ a: list('Chisel', 'Hacksaw') }),
   },
   {
     says: 'If the attribute is a number, and the value you are adding is also a number, then the value is mathematically added to the existing attribute.',
     page,
     steps: [put({ a: { N: '0.1' } }), update('ADD a :a, b :a', { ':a': { N: '0.2' } })],
-    answer: attributes({ a: { N: '0.3' }, b: { N: '0.2' } }),
+    response: attributes({ a: { N: '0.3' }, b: { N: '0.2' } }),
   },
   {
     says: 'If the attribute is a set, and the value you are adding is also a set, then the value is appended to the existing set.',
     page,
     steps: [put({ a: { SS: ['x'] } }), update('ADD a :a', { ':a': { SS: ['x', 'y'] } })],
-    answer: attributes({ a: { SS: ['x', 'y'] } }),
+    response: attributes({ a: { SS: ['x', 'y'] } }),
   },
   {
     says: 'The ADD action only supports number and set data types.',
@@ -127,7 +133,7 @@ export const updates: readonly Case[] = [
       put({ a: { NS: ['1', '2'] }, b: { SS: ['x'] } }),
       update('DELETE a :a, b :b', { ':a': { NS: ['1', '7'] }, ':b': { SS: ['x'] } }),
     ],
-    answer: attributes({ a: { NS: ['2'] } }),
+    response: attributes({ a: { NS: ['2'] } }),
   },
   {
     says: 'However, each action keyword can appear only once.',
@@ -145,18 +151,21 @@ export const updates: readonly Case[] = [
       put({ a: { N: '1' }, b: { N: '1' } }),
       update('SET a = :a', { ':a': { N: '2' } }, { ReturnValues: 'UPDATED_NEW' }),
     ],
-    answer: { Attributes: { a: { N: '2' } } },
+    response: { Attributes: { a: { N: '2' } } },
   },
   {
     says: "Edits an existing item's attributes, or adds a new item to the table if it does not already exist.",
     page: 'API_UpdateItem',
     steps: [['UpdateItem', { TableName: 'plain', Key: { k: { S: 'KEY' } } }], get()],
-    answer: { Item: { k: { S: 'KEY' } } },
+    response: { Item: { k: { S: 'KEY' } } },
   },
   {
     says: 'These data types can be nested within each other, up to 32 levels deep: the limit also applies to updates.',
     page: 'HowItWorks.NamingRulesDataTypes',
-    steps: [put({ a: maps(31) }), update(`SET a${'.a'.repeat(30)} = :a`, { ':a': maps(3) })],
+    steps: [
+      put({ a: nestedMaps(31) }),
+      update(`SET a${'.a'.repeat(30)} = :a`, { ':a': nestedMaps(3) }),
+    ],
     refused: ['ValidationException', 'Nesting Levels have exceeded supported limits'],
   },
   {

@@ -1,55 +1,63 @@
 /** Cases for defining, describing and deleting vector indexes. */
 import { expect } from 'vitest';
 import type { Case, Step } from './case.ts';
-import { invalid, S } from './parts.ts';
+import { invalid, S } from './builders.ts';
 import {
-  defined,
+  attributeDefinitions,
   element,
-  finds,
+  eventualCase,
   index,
-  listed,
-  make,
+  validationErrorPrefix,
+  createTable,
   numbers,
-  only,
-  refuses,
+  singleResult,
+  errorCase,
   SearchSchema,
   TableName,
   vector,
-} from './vectorParts.ts';
+} from './vectorBuilders.ts';
 
 const provisioned = {
   BillingMode: 'PROVISIONED',
   ProvisionedThroughput: { ReadCapacityUnits: 1, WriteCapacityUnits: 1 },
 };
 const onDemandOnly = `${invalid}Vector indexes are only supported for PAY_PER_REQUEST tables`;
-const many = (count: number): string[] => Array.from({ length: count }, (_, i) => `name${i}`);
-const change = (name: string, ...VectorIndexUpdates: object[]): Step => [
+const names = (count: number): string[] => Array.from({ length: count }, (_, i) => `name${i}`);
+const updateIndexes = (name: string, ...VectorIndexUpdates: object[]): Step => [
   'UpdateTable',
   { TableName: name, VectorIndexUpdates },
 ];
-const wrongTable = (
-  says: string,
-  all: readonly object[],
-  more: object = {},
+const invalidTableCase = (
+  title: string,
+  indexes: readonly object[],
+  settings: object = {},
   message = invalid,
-): Case => refuses(says, [make('no-vectors', all, more)], message);
+): Case => errorCase(title, [createTable('no-vectors', indexes, settings)], message);
 
 export const vectorIndexes: readonly Case[] = [
   {
     says: 'VectorIndexes: The vector indexes, if any, on the table.',
     page: 'API_TableDescription',
     steps: [['DescribeTable', { TableName }]],
-    part: {
-      Table: expect.toSatisfy((told: object) => !('GlobalSecondaryIndexes' in told)) as unknown,
+    partialResponse: {
+      Table: expect.toSatisfy(
+        (description: object) => !('GlobalSecondaryIndexes' in description),
+      ) as unknown,
     },
   },
   {
     says: 'Contains the current state and configuration of a vector index',
     page: 'API_VectorIndexDescription',
-    steps: [make('vectors1', [index('one', { SearchSchema })], defined('k', 'shop', 'brand'))],
-    part: {
+    steps: [
+      createTable(
+        'vectors1',
+        [index('one', { SearchSchema })],
+        attributeDefinitions('k', 'shop', 'brand'),
+      ),
+    ],
+    partialResponse: {
       TableDescription: {
-        ...defined('brand', 'k', 'shop'),
+        ...attributeDefinitions('brand', 'k', 'shop'),
         VectorIndexes: [
           {
             ...index('one', { SearchSchema }),
@@ -62,59 +70,73 @@ export const vectorIndexes: readonly Case[] = [
       },
     },
   },
-  wrongTable('a vector index requires an on-demand table', [index('one')], provisioned, onDemandOnly),
-  refuses(
+  invalidTableCase(
+    'a vector index requires an on-demand table',
+    [index('one')],
+    provisioned,
+    onDemandOnly,
+  ),
+  errorCase(
     'a table with a vector index cannot switch to provisioned',
     [['UpdateTable', { TableName, ...provisioned }]],
     onDemandOnly,
   ),
-  wrongTable(
+  invalidTableCase(
     'a table has at most 5 vector indexes',
-    many(6).map((name) => index(name)),
+    names(6).map((name) => index(name)),
   ),
-  wrongTable('a vector index has at most 4,096 dimensions', [index('one', { Dimensions: 4_097 })]),
-  wrongTable('Dimensions: Minimum value of 1.', [index('one', { Dimensions: 0 })], {}, listed),
-  wrongTable('IndexName: Must be unique within the table.', [index('one'), index('one')]),
-  wrongTable('indexes on one attribute must all use the same number of dimensions', [
+  invalidTableCase('a vector index has at most 4,096 dimensions', [
+    index('one', { Dimensions: 4_097 }),
+  ]),
+  invalidTableCase(
+    'Dimensions: Minimum value of 1.',
+    [index('one', { Dimensions: 0 })],
+    {},
+    validationErrorPrefix,
+  ),
+  invalidTableCase('IndexName: Must be unique within the table.', [index('one'), index('one')]),
+  invalidTableCase('indexes on one attribute must all use the same number of dimensions', [
     index('one'),
     index('two', { Dimensions: 3 }),
   ]),
-  wrongTable('the vector attribute cannot be a key attribute', [index('one', { VectorAttribute: { AttributeName: 'k' } })]),
-  wrongTable(
+  invalidTableCase('the vector attribute cannot be a key attribute', [
+    index('one', { VectorAttribute: { AttributeName: 'k' } }),
+  ]),
+  invalidTableCase(
     'search schema attributes must be in AttributeDefinitions',
     [index('one', { SearchSchema })],
     {},
     `${invalid}One element in SearchSchema is not defined in attribute definitions`,
   ),
-  wrongTable(
+  invalidTableCase(
     'a search schema has at most one HASH element',
     [index('one', { SearchSchema: [element('k', 'HASH'), element('g', 'HASH')] })],
-    defined('k', 'g'),
+    attributeDefinitions('k', 'g'),
   ),
-  wrongTable(
+  invalidTableCase(
     'a search schema has at most 18 inline filters',
-    [index('one', { SearchSchema: many(19).map((name) => element(name)) })],
-    defined('k', ...many(19)),
+    [index('one', { SearchSchema: names(19).map((name) => element(name)) })],
+    attributeDefinitions('k', ...names(19)),
   ),
-  wrongTable(
+  invalidTableCase(
     'the vector attribute counts towards the limit on projected attributes',
-    many(5).map((name) =>
-      index(name, { Projection: { ProjectionType: 'INCLUDE', NonKeyAttributes: many(20) } }),
+    names(5).map((name) =>
+      index(name, { Projection: { ProjectionType: 'INCLUDE', NonKeyAttributes: names(20) } }),
     ),
   ),
-  refuses(
+  errorCase(
     'You can add or remove one vector index for each UpdateTable operation.',
-    [change('plain', { Create: index('one') }, { Create: index('two') })],
+    [updateIndexes('plain', { Create: index('one') }, { Create: index('two') })],
     'Subscriber limit exceeded: Only 1 online index',
     'LimitExceeded',
   ),
-  refuses(
+  errorCase(
     'deleting a nonexistent vector index fails',
-    [change(TableName, { Delete: { IndexName: 'none' } })],
+    [updateIndexes(TableName, { Delete: { IndexName: 'none' } })],
     '',
     'ResourceNotFound',
   ),
-  refuses(
+  errorCase(
     'GlobalSecondaryIndexUpdates cannot delete a vector index',
     [
       [
@@ -125,18 +147,18 @@ export const vectorIndexes: readonly Case[] = [
     '',
     'ResourceNotFound',
   ),
-  finds(
+  eventualCase(
     'a vector index added later is backfilled with the existing items',
     [
-      make('vectors2', []),
+      createTable('vectors2', []),
       ['PutItem', { TableName: 'vectors2', Item: { k: S('a'), v: vector(1, 2) } }],
       ['PutItem', { TableName: 'vectors2', Item: { k: S('b'), v: vector(1) } }],
-      change('vectors2', { Create: index('one') }),
+      updateIndexes('vectors2', { Create: index('one') }),
       [
         'SearchVectors',
         { TableName: 'vectors2', IndexName: 'one', SearchVector: numbers(1, 0), TopK: 5 },
       ],
     ],
-    only({ k: S('a') }, 2),
+    singleResult({ k: S('a') }, 2),
   ),
 ];

@@ -4,52 +4,52 @@
 import { key, put } from './case.ts';
 import type { Case } from './case.ts';
 
-const nested = 'Start of structure or map found where not expected';
-const listed = 'Start of list found where not expected';
+const unexpectedMapMessage = 'Start of structure or map found where not expected';
+const unexpectedListMessage = 'Start of list found where not expected';
 /**
  * For each parameter, the error message for a number, a string, a boolean, a list and a map, in
  * that order. Undefined marks the correct type.
  */
-const told = {
+const expectedMessages = {
   TableName: [
     'NUMBER_VALUE cannot be converted to String',
     undefined,
     'TRUE_VALUE cannot be converted to String',
-    listed,
-    nested,
+    unexpectedListMessage,
+    unexpectedMapMessage,
   ],
   Limit: [
     undefined,
     'STRING_VALUE cannot be converted to Integer',
     'TRUE_VALUE cannot be converted to Integer',
-    listed,
-    nested,
+    unexpectedListMessage,
+    unexpectedMapMessage,
   ],
   ConsistentRead: [
     'NUMBER_VALUE cannot be converted to Boolean',
     'Unexpected token received from parser',
     undefined,
-    listed,
-    nested,
+    unexpectedListMessage,
+    unexpectedMapMessage,
   ],
   AttributesToGet: [
     'Unexpected field type',
     'Unexpected field type',
     'Unexpected field type',
     undefined,
-    nested,
+    unexpectedMapMessage,
   ],
   ExclusiveStartKey: [
     'Unexpected field type',
     'Unexpected field type',
     'Unexpected field type',
-    listed,
+    unexpectedListMessage,
     undefined,
   ],
 };
 const samples = [1, 'x', true, [], {}];
 
-const scans = Object.entries(told).flatMap(([name, messages]) =>
+const scans = Object.entries(expectedMessages).flatMap(([name, messages]) =>
   messages.flatMap((message, i): Case[] =>
     message === undefined
       ? []
@@ -69,14 +69,14 @@ const scans = Object.entries(told).flatMap(([name, messages]) =>
 const values = (
   [
     [5, 'Unexpected value type in payload'],
-    [[], listed],
+    [[], unexpectedListMessage],
     [{ S: 5 }, 'NUMBER_VALUE cannot be converted to String'],
     [{ N: 5 }, 'NUMBER_VALUE cannot be converted to String'],
     [{ B: 5 }, 'only base-64-encoded strings are convertible to bytes'],
     [{ BOOL: 'x' }, 'Unexpected token received from parser'],
     [{ SS: 'x' }, 'Unexpected field type'],
     [{ NS: [5] }, 'NUMBER_VALUE cannot be converted to String'],
-    [{ L: {} }, nested],
+    [{ L: {} }, unexpectedMapMessage],
     [{ L: [{ M: { a: 'x' } }] }, 'Unexpected value type in payload'],
   ] as const
 ).map(([value, message]): Case => ({
@@ -93,6 +93,6 @@ export const wrongTypes: readonly Case[] = [
     says: 'Unknown parameters are ignored',
     page: 'API_GetItem',
     steps: [['GetItem', { TableName: 'plain', Key: key, Unknown: [5], constructor: 5 }]],
-    answer: {},
+    response: {},
   },
 ];

@@ -9,8 +9,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { go } from '../../../conformance/commands/init/adapters/go.ts';
 import { replayReportSchema } from '../../../conformance/report/schemas/replayReport.ts';
 import { isLong } from '../../tier.ts';
-import { commandHere } from '../../toolkit/commandHere.ts';
-import { hasJava, presentJar } from '../../toolkit/tlcPresent.ts';
+import { runInProcess } from '../../toolkit/runInProcess.ts';
+import { hasJava, testJar } from '../../toolkit/tlcPresent.ts';
 import { hasToolchain } from '../../toolkit/toolchains.ts';
 import { ToyProject } from '../../toolkit/toyProject.ts';
 
@@ -30,8 +30,8 @@ describe.skipIf(!isLong || !hasJava || !hasToolchain('go'))('go.etcd.io/raft/v3'
 
   async function replay(flags = '') {
     const args = ['replay', join(here, 'Election.tla'), '--exec', `./cluster ${flags}`, '--json'];
-    const environment = { TLA2TOOLS_JAR: (await presentJar()).path };
-    const { stdout } = await commandHere(project, args, environment);
+    const environment = { TLA2TOOLS_JAR: (await testJar()).path };
+    const { stdout } = await runInProcess(project, args, environment);
     return replayReportSchema.parse(JSON.parse(stdout));
   }
 

@@ -4,11 +4,11 @@
  */
 import type { Constants } from '../../../conformance/binding/binding.ts';
 import * as birth from '../../../src/protocol/birth.ts';
-import type { ForkedFacts } from '../../../src/protocol/birth.ts';
+import type { ForkedState } from '../../../src/protocol/birth.ts';
 import { put } from '../../../src/protocol/membership/epoch.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
 import { valueIn } from '../../../src/protocol/replication/commandLog.ts';
-import { noCalls, started } from '../split/replicas.ts';
+import { noCalls, startMember } from '../split/replicas.ts';
 
 export interface Member {
   readonly begun: 'no' | 'written' | 'durable';
@@ -28,10 +28,10 @@ export interface World {
 export const slot = 7;
 const key = 'item';
 
-const factsOf = ({ members }: World, r: string): ForkedFacts => birth.begin(r, members, slot);
+const factsOf = ({ members }: World, r: string): ForkedState => birth.begin(r, members, slot);
 
-const running = (world: World, r: string, isNew: boolean): State =>
-  started(factsOf(world, r), slot, isNew);
+const startReplica = (world: World, r: string, isNew: boolean): State =>
+  startMember(factsOf(world, r), slot, isNew);
 
 const withMember = (world: World, r: string, member: Member): World => {
   return { ...world, at: { ...world.at, [r]: member } };
@@ -48,7 +48,7 @@ export function init(constants: Constants): World {
 export function begin(world: World, r: string): World | undefined {
   if (world.at[r]!.begun !== 'no') return undefined;
   if (r === world.members[0]) return withMember(world, r, { begun: 'written' });
-  return withMember(world, r, { begun: 'written', state: running(world, r, true) });
+  return withMember(world, r, { begun: 'written', state: startReplica(world, r, true) });
 }
 
 export function persist(world: World, r: string): World | undefined {
@@ -62,7 +62,7 @@ export function lead(world: World): World | undefined {
   const { begun, state } = world.at[r]!;
   if (begun === 'no' || state !== undefined) return undefined;
   if (begun !== 'durable' && birth.waitsForDisk(factsOf(world, r))) return undefined;
-  return withMember(world, r, { begun, state: running(world, r, true) });
+  return withMember(world, r, { begun, state: startReplica(world, r, true) });
 }
 
 /** Proposes a value for the child's first slot. The spec omits later slots. */
@@ -78,9 +78,9 @@ export function propose(world: World, r: string, value: string): World | undefin
 
 export function crash(world: World, r: string, crashMax: number): World | undefined {
   if (world.crashes >= crashMax) return undefined;
-  const isKept = world.at[r]!.begun === 'durable';
-  const member: Member = isKept
-    ? { begun: 'durable', state: running(world, r, false) }
+  const isDurable = world.at[r]!.begun === 'durable';
+  const member: Member = isDurable
+    ? { begun: 'durable', state: startReplica(world, r, false) }
     : { begun: 'no' };
   return { ...withMember(world, r, member), crashes: world.crashes + 1 };
 }

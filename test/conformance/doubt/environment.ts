@@ -52,16 +52,22 @@ export const withMember = (world: World, r: string, member: Member): World => ({
 export function promise(world: World, r: string, ballot: number, own: State): World | undefined {
   const { promised, accepted } = world.members[r]!;
   if (promised >= ballot || world.lost.includes(r)) return undefined;
-  const before = world.promises.filter((one) => one.ballot !== ballot || one.from !== r);
-  const promises = [...before, { ballot, from: r, accepted, sure: !own.doubt }];
+  const others = world.promises.filter(
+    (existing) => existing.ballot !== ballot || existing.from !== r,
+  );
+  const promises = [...others, { ballot, from: r, accepted, sure: !own.doubt }];
   return { ...withMember(world, r, { own, promised: ballot, accepted }), promises };
 }
 
 /**
  * Returns the value of the highest ballot accepted in these promises, or else the new ballot's own.
  */
-export function bestOf({ value }: World, heard: readonly Promise[], ballot: number): number {
-  const best = Math.max(...heard.map(({ accepted }) => accepted));
+export function chooseValue(
+  { value }: World,
+  promises: readonly Promise[],
+  ballot: number,
+): number {
+  const best = Math.max(...promises.map(({ accepted }) => accepted));
   return best === 0 ? ballot : value[best - 1]!;
 }
 
@@ -71,16 +77,20 @@ export function tear(world: World, r: string): readonly World[] | undefined {
   const { promised, accepted } = members[r]!;
   if (holes >= bounds.holeMax || !bounds.torn.includes(r) || world.lost.includes(r))
     return undefined;
-  const left = [{ promised, accepted }];
+  const diskStates = [{ promised, accepted }];
   if (bounds.frail.includes(r)) {
-    const held = [0, ...joined.flatMap((all, i) => (all.includes(r) ? i + 1 : []))];
-    for (const accepted of held) {
-      for (let vow = accepted; vow <= promised; vow += 1) left.push({ promised: vow, accepted });
+    const acceptedBallots = [
+      0,
+      ...joined.flatMap((replicas, i) => (replicas.includes(r) ? i + 1 : [])),
+    ];
+    for (const accepted of acceptedBallots) {
+      for (let olderPromise = accepted; olderPromise <= promised; olderPromise += 1)
+        diskStates.push({ promised: olderPromise, accepted });
     }
   }
   const asking = world.asking.filter((ballot) => ownerOf(world, ballot) !== r);
-  return left.map((each) => ({
-    ...withMember(world, r, { own: init(true), ...each }),
+  return diskStates.map((diskState) => ({
+    ...withMember(world, r, { own: init(true), ...diskState }),
     ...{ asking, holes: holes + 1 },
   }));
 }

@@ -9,13 +9,13 @@ export function crash(world: World): World | undefined {
 
 export function cutLink(world: World, link: Link): World | undefined {
   if (world.cut.some(isLink(link))) return undefined;
-  const lost = isLink(link);
-  const messages = world.messages.filter((message) => !lost(linkOf(world.bounds, message)));
+  const isCut = isLink(link);
+  const messages = world.messages.filter((message) => !isCut(linkOf(world.bounds, message)));
   return { ...world, cut: [...world.cut, link], messages };
 }
 
 export function heal(world: World, link: Link): World | undefined {
   if (!world.cut.some(isLink(link))) return undefined;
-  const healed = isLink(link);
-  return { ...world, cut: world.cut.filter((other) => !healed(other)) };
+  const isHealed = isLink(link);
+  return { ...world, cut: world.cut.filter((other) => !isHealed(other)) };
 }

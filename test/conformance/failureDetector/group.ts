@@ -40,23 +40,26 @@ export const linkOf = (bounds: Bounds, message: Message): Link => [
   message.to,
 ];
 
-export function of<T>(map: ByName<T>, r: string): T {
+export function lookUp<T>(map: ByName<T>, r: string): T {
   const found = map[r];
   if (found === undefined) throw new Error(`unknown replica ${r}`);
   return found;
 }
 
-const identity = (message: Message): string => JSON.stringify(Object.entries(message).sort());
+const messageKey = (message: Message): string => JSON.stringify(Object.entries(message).sort());
 
 /** Adds messages to the network, except for duplicates and messages whose link is cut. */
 export function withSent(world: World, sent: readonly Message[]): World {
   const { bounds, cut } = world;
-  const on = sent.filter((message) => !cut.some(isLink(linkOf(bounds, message))));
-  const known = new Set(world.messages.map(identity));
-  return { ...world, messages: [...world.messages, ...on.filter((m) => !known.has(identity(m)))] };
+  const deliverable = sent.filter((message) => !cut.some(isLink(linkOf(bounds, message))));
+  const inFlight = new Set(world.messages.map(messageKey));
+  return {
+    ...world,
+    messages: [...world.messages, ...deliverable.filter((m) => !inFlight.has(messageKey(m)))],
+  };
 }
 
-export const without = (world: World, message: Message): World => ({
+export const withoutMessage = (world: World, message: Message): World => ({
   ...world,
   messages: world.messages.filter((other) => other !== message),
 });

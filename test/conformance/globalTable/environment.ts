@@ -21,8 +21,8 @@ export interface World {
 }
 
 /** Adds an element to an array that represents a set, and so is sorted and free of duplicates. */
-export function including<T>(all: readonly T[], one: T): readonly T[] {
-  const texts = new Set([...all, one].map((each) => JSON.stringify(each)));
+export function addToSet<T>(elements: readonly T[], element: T): readonly T[] {
+  const texts = new Set([...elements, element].map((each) => JSON.stringify(each)));
   return [...texts].sort().map((text) => JSON.parse(text) as T);
 }
 
@@ -31,5 +31,5 @@ export function send(
   { r, to }: { readonly r: number; readonly to: number },
 ): World | undefined {
   if (!world.marks[r - 1]!.includes(to)) return undefined;
-  return { ...world, sent: including(world.sent, { from: r, to, copy: world.copies[r - 1]! }) };
+  return { ...world, sent: addToSet(world.sent, { from: r, to, copy: world.copies[r - 1]! }) };
 }

@@ -3,19 +3,19 @@
  * answers it, so the request that it waits for shows which step of the spec it has reached.
  */
 import type { Context } from '../../../src/api/context.ts';
-import { Feed } from '../../../src/api/indexes/feed.ts';
+import { IndexFeed } from '../../../src/api/indexes/feed.ts';
 import { workOnIndexes } from '../../../src/api/indexes/indexWork.ts';
 import type { Table } from '../../../src/api/table/table.ts';
-import type { Changed, ItemsAsk } from '../../../src/services/requests/itemClient.ts';
-import { PlacedTables } from '../../../src/services/requests/placedTables.ts';
+import type { ChangeResult, RangeRequest } from '../../../src/services/requests/itemClient.ts';
+import { RouteCache } from '../../../src/services/requests/routeCache.ts';
 import {
   isFence,
   itemGroupOf,
   keyInGroup,
-  placeOfKey,
+  keyHashOfKey,
   tableOfKey,
 } from '../../../src/storage/placement.ts';
-import type { Clock } from '../../../src/world/clock.ts';
+import type { Clock } from '../../../src/platform/clock.ts';
 import { index, itemKey, parts, plainTable } from './groups.ts';
 import type { Groups } from './groups.ts';
 
@@ -30,7 +30,7 @@ export interface Request {
   readonly reply: (response: unknown) => void;
 }
 
-export interface Surroundings {
+export interface EndpointEnvironment {
   readonly groups: Groups;
   /** The table's record. */
   table: Table;
@@ -49,51 +49,52 @@ const clock: Clock = {
 
 export class Endpoint {
   readonly waiting: Request[] = [];
-  readonly #around: Surroundings;
-  readonly #placed = new PlacedTables();
+  readonly #environment: EndpointEnvironment;
+  readonly #placed = new RouteCache();
   readonly #items = this.#client();
-  readonly #feed: Feed;
+  readonly #feed: IndexFeed;
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(around: Surroundings) {
-    this.#around = around;
-    this.#placed.place([plainTable.id, index.id], parts);
-    this.#feed = new Feed(this.#items, clock, () => `${(around.names += 1)}`);
+  constructor(environment: EndpointEnvironment) {
+    this.#environment = environment;
+    this.#placed.registerTable([plainTable.id, index.id], parts);
+    this.#feed = new IndexFeed(this.#items, clock, () => `${(environment.names += 1)}`);
   }
 
-  #ask<T>(request: Omit<Request, 'reply' | 'run'>, run: () => T): Promise<T> {
+  #enqueue<T>(request: Omit<Request, 'reply' | 'run'>, run: () => T): Promise<T> {
     return new Promise((reply) => this.waiting.push({ ...request, run, reply } as Request));
   }
 
   #client(): Context['items'] {
     const placed = this.#placed;
     const groupOf = (key: string): number =>
-      placed.ownerOf(tableOfKey(key), placeOfKey(key))?.group ?? itemGroupOf(key, 1);
+      placed.ownerOf(tableOfKey(key), keyHashOfKey(key))?.group ?? itemGroupOf(key, 1);
     const items: Partial<Context['items']> = {
       groupOf,
       rootOf: (group) => placed.rootOf(group),
-      placeWith: (id, key) => placed.placeWith(id, tableOfKey(key)),
+      placeWith: (id, key) => placed.registerIndex(id, tableOfKey(key)),
       isPlaced: (id) => placed.has(id),
       groupsOf: (id) => placed.ownersOf(id)!.map(({ group }) => group),
-      look: async () => undefined,
+      fetchRange: async () => undefined,
       get: async (key, _, group = groupOf(key)) => {
-        const { groups } = this.#around;
+        const { groups } = this.#environment;
         if (isFence(key)) return groups.get(key, group);
-        if (key === itemKey) return this.#ask({ kind: 'item', key, group }, () => groups.get(key));
-        return this.#ask({ kind: 'count', key, group }, () => groups.get(key, group));
+        if (key === itemKey)
+          return this.#enqueue({ kind: 'item', key, group }, () => groups.get(key));
+        return this.#enqueue({ kind: 'count', key, group }, () => groups.get(key, group));
       },
       change: (key, text, group = groupOf(key)) => {
         const isClear = key === keyInGroup(group, 'marks');
         const kind = isFence(key) ? 'fence' : isClear ? 'clear' : 'entries';
-        return this.#ask({ kind, key, group, text }, (): Changed => {
-          return { isDone: this.#around.groups.change(key, text, group), seen: undefined };
+        return this.#enqueue({ kind, key, group, text }, (): ChangeResult => {
+          return { isDone: this.#environment.groups.change(key, text, group), seen: undefined };
         });
       },
-      range: (asked: ItemsAsk) => {
-        const { from: key, group } = asked;
+      range: (query: RangeRequest) => {
+        const { from: key, group } = query;
         const kind = group === undefined ? 'page' : 'marks';
-        return this.#ask({ kind, key, group: group ?? 0 }, () => {
-          return { items: this.#around.groups.range(asked, group), isCut: false };
+        return this.#enqueue({ kind, key, group: group ?? 0 }, () => {
+          return { items: this.#environment.groups.range(query, group), isCut: false };
         });
       },
     };
@@ -119,11 +120,14 @@ export class Endpoint {
    * Starts the index work listed in the table's record. `stale` is a record that was read earlier.
    */
   build(stale?: Table): Promise<void> {
-    const around = this.#around;
+    const environment = this.#environment;
     const tables = {
-      find: async () => stale ?? around.table,
+      find: async () => stale ?? environment.table,
       update: (key: string, change: (table: Table) => Table) =>
-        this.#ask({ kind: 'record', key, group: 0 }, () => (around.table = change(around.table))),
+        this.#enqueue(
+          { kind: 'record', key, group: 0 },
+          () => (environment.table = change(environment.table)),
+        ),
     };
     const context = { tables, items: this.#items, feed: this.#feed, clock, nowMs: () => 0 };
     const { signal } = new AbortController();
@@ -131,7 +135,7 @@ export class Endpoint {
   }
 
   learnSplits(): void {
-    for (const range of this.#around.groups.ranges.values()) this.#placed.learn(range);
+    for (const range of this.#environment.groups.ranges.values()) this.#placed.learn(range);
   }
 
   waitsFor(kind: Request['kind']): boolean {
@@ -139,11 +143,11 @@ export class Endpoint {
   }
 
   /** Answers the oldest request, which must be of this kind, and returns the response. */
-  async answer<T>(kind: Request['kind'], given?: T): Promise<T> {
+  async answer<T>(kind: Request['kind'], cannedResponse?: T): Promise<T> {
     const request = this.waiting.shift();
     if (request?.kind !== kind)
       throw new Error(`the next request should be for ${kind}, but is for ${request?.kind}`);
-    const response = given ?? (request.run() as T);
+    const response = cannedResponse ?? (request.run() as T);
     request.reply(response);
     await this.settle();
     return response;

@@ -6,15 +6,20 @@
 import { entryKey, indexesOf, marksRange } from '../../../src/api/indexes/entries.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import type { Index, Table } from '../../../src/api/table/table.ts';
-import { changeText, orderOf } from '../../../src/item/change.ts';
+import { encodeChange, prepareChange } from '../../../src/item/change.ts';
 import type { Mark } from '../../../src/item/indexes.ts';
-import { attributesOf } from '../../../src/item/json.ts';
-import { readStored } from '../../../src/item/storedText.ts';
+import { parseAttributeMap } from '../../../src/item/json.ts';
+import { decodeStoredItem } from '../../../src/item/storedText.ts';
 import type { Attributes } from '../../../src/item/value.ts';
 import { init, owns, split } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
-import { ownersOf } from '../../../src/services/requests/placedTables.ts';
-import { fenceOf, hasPlace, placedAfter, placeOfKey } from '../../../src/storage/placement.ts';
+import { ownersOf } from '../../../src/services/requests/routeCache.ts';
+import {
+  fenceOf,
+  hasKeyHash,
+  configuredGroupsMax,
+  keyHashOfKey,
+} from '../../../src/storage/placement.ts';
 
 export const none = 'none';
 
@@ -40,7 +45,7 @@ export const plainTable: Table = {
 };
 
 const itemOf = ({ key, write }: ItemView): Attributes =>
-  attributesOf({
+  parseAttributeMap({
     id: { S: 'item' },
     shelf: { S: 'shelf' },
     write: { S: `${write}` },
@@ -48,7 +53,7 @@ const itemOf = ({ key, write }: ItemView): Attributes =>
   });
 
 export function itemView(text: string | null): ItemView {
-  const item = text === null ? undefined : readStored(text);
+  const item = text === null ? undefined : decodeStoredItem(text);
   const textOf = (name: string): string | undefined => {
     const value = item?.get(name);
     return value?.type === 'S' ? value.value : undefined;
@@ -66,10 +71,10 @@ export const itemKey = keyOfItem(plainTable, itemOf({ key: none, write: 0 }));
 export const entryKeyOf = (key: string): string =>
   entryKey(index, itemOf({ key, write: 0 }), itemKey)!;
 
-const [, laterPlace] = [itemKey, entryKeyOf('any')].map(placeOfKey).sort();
-export const parts = ['', laterPlace!.charAt(0)].map((from, i) => ({
+const [, higherKeyHash] = [itemKey, entryKeyOf('any')].map(keyHashOfKey).sort();
+export const parts = ['', higherKeyHash!.charAt(0)].map((from, i) => ({
   from,
-  group: placedAfter + 1 + i,
+  group: configuredGroupsMax + 1 + i,
 }));
 
 export class Groups {
@@ -84,7 +89,7 @@ export class Groups {
   }
 
   ownerOf(key: string): number {
-    return [...this.ranges.values()].find((range) => owns(range, placeOfKey(key)))!.group;
+    return [...this.ranges.values()].find((range) => owns(range, keyHashOfKey(key)))!.group;
   }
 
   get(key: string, group = this.ownerOf(key)): string | null {
@@ -104,11 +109,12 @@ export class Groups {
 
   /** Returns whether the group accepted the change. `slot` numbers the mark that it may write. */
   change(key: string, text: string, group: number, slot = 0): boolean {
-    const fences = (of: string): number => this.fence(of, group);
-    const decided = orderOf(text, key).decision(this.get(key, group), slot, fences);
+    const fences = (fencedKey: string): number => this.fence(fencedKey, group);
+    const decided = prepareChange(text, key).decision(this.get(key, group), slot, fences);
     if (decided === undefined) return false;
     const writes = [{ key, value: decided.value }, ...(decided.also ?? [])];
-    if (writes.some((each) => hasPlace(each.key) && this.ownerOf(each.key) !== group)) return false;
+    if (writes.some((each) => hasKeyHash(each.key) && this.ownerOf(each.key) !== group))
+      return false;
     const store = this.#stores.get(group)!;
     for (const each of writes) {
       if (each.value === null) store.delete(each.key);
@@ -122,7 +128,7 @@ export class Groups {
     const write = itemView(this.get(itemKey)).write + 1;
     const item = itemOf({ key, write });
     const put = { kind: 'put', item, values: new Map(), version: table.version } as const;
-    const text = changeText({ ...put, indexing: table.global && indexesOf(table, itemKey, 0) });
+    const text = encodeChange({ ...put, indexing: table.global && indexesOf(table, itemKey, 0) });
     return this.change(itemKey, text, this.ownerOf(itemKey), write);
   }
 
@@ -132,12 +138,12 @@ export class Groups {
    */
   splitAt(key: string): number {
     const range = this.ranges.get(this.ownerOf(key))!;
-    const group = placedAfter + 1 + this.ranges.size;
-    const ask = { generation: range.generation, at: placeOfKey(key), group, members: [] };
-    const { parent, child } = split(range, ask)!;
+    const group = configuredGroupsMax + 1 + this.ranges.size;
+    const request = { generation: range.generation, at: keyHashOfKey(key), group, members: [] };
+    const { parent, child } = split(range, request)!;
     this.ranges.set(parent.group, parent).set(group, child);
     const store = this.#stores.get(parent.group)!;
-    const moved = [...store].filter(([each]) => hasPlace(each) && this.ownerOf(each) === group);
+    const moved = [...store].filter(([each]) => hasKeyHash(each) && this.ownerOf(each) === group);
     for (const [each] of moved) store.delete(each);
     this.#stores.set(group, new Map(moved));
     return group;

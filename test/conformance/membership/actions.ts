@@ -2,16 +2,16 @@
  * Runs the actions of specs/membership/Membership.tla that call production code, and applies their
  * outputs to the environment. Depending on the model, writes become durable immediately or later.
  */
-import { within } from '../../../src/protocol/membership/operators.ts';
+import { withinEpoch } from '../../../src/protocol/membership/operators.ts';
 import { init as initReplica } from '../../../src/protocol/membership/state.ts';
 import type { Message, Output, State, Step } from '../../../src/protocol/membership/state.ts';
 import { persisted } from '../../../src/protocol/replication/append.ts';
-import { others } from '../../../src/protocol/replication/operators.ts';
+import { otherMembers } from '../../../src/protocol/replication/operators.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
-import { useful } from './network.ts';
+import { isUseful } from './network.ts';
 import { keyOf } from './view.ts';
 import type { Model, World } from './world.ts';
-import { at, ballotOf, each, storageOf } from './world.ts';
+import { at, ballotOf, mapByName, storageOf } from './world.ts';
 
 /** Runs a step of replica `r`. Returns undefined if the code disables it. */
 export function perform(
@@ -23,19 +23,19 @@ export function perform(
   const before = at(world.replicas, r);
   const step = act(before, world.now);
   if (step === undefined) return undefined;
-  const { state, outputs } = world.model.atomicFsync ? fsynced(step, allWrites(step)) : step;
+  const { state, outputs } = world.model.atomicFsync ? fsync(step, unsyncedCount(step)) : step;
   const { atomicFsync } = world.model;
-  const sent = outputs.flatMap((output) => sentBy(output, atomicFsync ? before : undefined));
+  const sent = outputs.flatMap((output) => messagesOf(output, atomicFsync ? before : undefined));
   const replicas = { ...world.replicas, [r]: { ...state, waiting: [] } };
-  return settle(withSent({ ...world, replicas }, sent));
+  return pruneMessages(withSent({ ...world, replicas }, sent));
 }
 
-const allWrites = ({ state }: Step): number => state.unsynced.length;
+const unsyncedCount = ({ state }: Step): number => state.unsynced.length;
 
 /** Makes the oldest `writes` writes durable. */
-export function fsynced(step: Step, writes: number): Step {
+export function fsync(step: Step, writes: number): Step {
   if (writes === 0) return step;
-  const after = within(step.state, persisted(step.state, { writes }));
+  const after = withinEpoch(step.state, persisted(step.state, { writes }));
   if (after === undefined) throw new Error('an fsync was refused');
   return { state: after.state, outputs: [...step.outputs, ...after.outputs] };
 }
@@ -45,7 +45,7 @@ export function fsynced(step: Step, writes: number): Step {
  * other members of the sender's epoch. `before` is undefined to skip the check, because the sender
  * may enter the next epoch while a message waits for an fsync.
  */
-function sentBy(output: Output, before: State | undefined): readonly Message[] {
+function messagesOf(output: Output, before: State | undefined): readonly Message[] {
   if (output.kind !== 'send') return [];
   const { message, to } = output;
   if (before === undefined) return [message];
@@ -57,7 +57,7 @@ function sentBy(output: Output, before: State | undefined): readonly Message[] {
 function receiversOf(message: Message, before: State): readonly string[] {
   if (message.type === 'join') return [message.to];
   if ('from' in message) return [message.ballot.replica];
-  return others(before);
+  return otherMembers(before);
 }
 
 function withSent(world: World, sent: readonly Message[]): World {
@@ -68,46 +68,50 @@ function withSent(world: World, sent: readonly Message[]): World {
 }
 
 /** Drops the messages that can no longer change any replica's state. */
-export function settle(world: World): World {
-  return { ...world, msgs: world.msgs.filter((message) => useful(world, message)) };
+export function pruneMessages(world: World): World {
+  return { ...world, msgs: world.msgs.filter((message) => isUseful(world, message)) };
 }
 
 /**
  * Records the slots that leader `r` has committed. The first leader to commit a slot adds it to
  * `lin`.
  */
-export function seen(before: World, after: World | undefined, r: string): World | undefined {
+export function recordCommits(
+  before: World,
+  after: World | undefined,
+  r: string,
+): World | undefined {
   if (after === undefined) return undefined;
   const { log, commit } = at(after.replicas, r);
   const known = before.lin.length;
   if (commit <= known) return after;
   const from = Math.min(known, at(before.replicas, r).commit);
-  const shown: readonly Command[] = log.slice(from + 1, commit);
-  return { ...after, lin: [...before.lin.slice(0, from), ...shown] };
+  const committed: readonly Command[] = log.slice(from + 1, commit);
+  return { ...after, lin: [...before.lin.slice(0, from), ...committed] };
 }
 
 export function init(model: Model): World {
   const { first, leader, lease } = model;
-  const least = ballotOf(model, Math.min(...model.owners.keys()));
+  const firstBallot = ballotOf(model, Math.min(...model.owners.keys()));
   const replica = (id: string): State => {
     const identity = { id, leaseMs: lease, driftMs: 0 };
     if (!first.includes(id)) return initReplica(identity);
     const storage = storageOf(model, first);
-    const member = initReplica(identity, { epoch: least.epoch, members: first, storage });
-    const grants = lease > 0 ? [{ ballot: least, untilMs: lease }] : [];
-    const joined = { ...member, promised: least, logBallot: least, grants };
+    const member = initReplica(identity, { epoch: firstBallot.epoch, members: first, storage });
+    const grants = lease > 0 ? [{ ballot: firstBallot, untilMs: lease }] : [];
+    const joined = { ...member, promised: firstBallot, logBallot: firstBallot, grants };
     if (id !== leader) return joined;
-    return { ...joined, phase: 'leader', ballot: least, held: each(first, () => lease) };
+    return { ...joined, phase: 'leader', ballot: firstBallot, held: mapByName(first, () => lease) };
   };
   return {
     model,
     msgs: [],
     made: [],
     lin: [],
-    alive: each(model.replicas, () => true),
+    alive: mapByName(model.replicas, () => true),
     crashes: 0,
     now: 0,
-    replicas: each(model.replicas, replica),
-    stored: each(model.replicas, () => 0),
+    replicas: mapByName(model.replicas, replica),
+    stored: mapByName(model.replicas, () => 0),
   };
 }

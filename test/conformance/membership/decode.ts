@@ -9,18 +9,18 @@ import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import type { Grant, PromiseMessage } from '../../../src/protocol/replication/state.ts';
 import type { Constants, Model, World } from './world.ts';
-import { ballotOf, commandOf, each, sorted, storageOf } from './world.ts';
+import { ballotOf, commandOf, mapByName, sorted, storageOf } from './world.ts';
 
-function memoize<A extends object, R>(make: (value: A) => R): (value: A) => R {
-  const known = new WeakMap<A, R>();
+function memoize<A extends object, R>(compute: (value: A) => R): (value: A) => R {
+  const cache = new WeakMap<A, R>();
   return (value) => {
-    let result = known.get(value);
-    if (result === undefined) known.set(value, (result = make(value)));
+    let result = cache.get(value);
+    if (result === undefined) cache.set(value, (result = compute(value)));
     return result;
   };
 }
 
-const all = (set: TlaValue | undefined): readonly Constants[] => [
+const elementsOf = (set: TlaValue | undefined): readonly Constants[] => [
   ...(set as unknown as ReadonlySet<Constants>),
 ];
 
@@ -30,7 +30,7 @@ function decoders(model: Model) {
     (names as readonly string[]).map((name) => commandOf(model, name));
   const log = memoize((names: object) => CommandLog.of(commands(names as readonly string[])));
   const grants = (set: TlaValue | undefined): readonly Grant[] =>
-    all(set).map((g) => ({ ballot: ballot(g['bal']), untilMs: g['left'] as number }));
+    elementsOf(set).map((g) => ({ ballot: ballot(g['bal']), untilMs: g['left'] as number }));
   const message = memoize((m: Constants): Message => {
     const number = (name: string): number => m[name] as number;
     const type = m['type'] as Message['type'];
@@ -45,10 +45,20 @@ function decoders(model: Model) {
       case 'prepare':
         return { type, ballot: common.ballot, commit: number('commit') };
       case 'promise': {
-        const told = grants(m['grants']).map((g) => ({ ballot: g.ballot, leftMs: g.untilMs }));
+        const reportedGrants = grants(m['grants']).map((g) => ({
+          ballot: g.ballot,
+          leftMs: g.untilMs,
+        }));
         const entries = commands(m['entries']);
         const logBallot = ballot(m['logBallot']);
-        return { type, ...common, logBallot, start: number('start'), entries, grants: told };
+        return {
+          type,
+          ...common,
+          logBallot,
+          start: number('start'),
+          entries,
+          grants: reportedGrants,
+        };
       }
       case 'join': {
         const { ballot: b } = common;
@@ -78,43 +88,43 @@ const decodersOf = memoize(decoders);
 
 export function decode(model: Model, vars: Constants): World {
   const d = decodersOf(model);
-  const of = (name: string, r: string): TlaValue => (vars[name] as Constants)[r]!;
+  const variable = (name: string, r: string): TlaValue => (vars[name] as Constants)[r]!;
   const replica = (id: string): State => {
-    const members = sorted(of('members', id));
+    const members = sorted(variable('members', id));
     const fresh = init({ id, leaseMs: model.lease, driftMs: 0 });
     return {
       ...fresh,
       group: { ...fresh.group, members, storage: storageOf(model, members) },
-      epoch: of('epoch', id) as number,
-      opened: of('opened', id) as number,
-      promised: d.ballot(of('promised', id)),
-      logBallot: d.ballot(of('logBallot', id)),
-      log: d.log(of('log', id) as object).truncate(of('first', id) as number),
-      phase: of('phase', id) as State['phase'],
-      ballot: d.ballot(of('ballot', id)),
-      votes: all(of('votes', id)).map((vote) => d.message(vote) as PromiseMessage),
-      barrier: of('barrier', id) as number,
-      acked: of('acked', id) as unknown as State['acked'],
-      commit: of('commit', id) as number,
-      grants: d.grants(of('grants', id)),
-      held: of('held', id) as unknown as State['held'],
-      waits: d.grants(of('waits', id)),
+      epoch: variable('epoch', id) as number,
+      opened: variable('opened', id) as number,
+      promised: d.ballot(variable('promised', id)),
+      logBallot: d.ballot(variable('logBallot', id)),
+      log: d.log(variable('log', id) as object).truncate(variable('first', id) as number),
+      phase: variable('phase', id) as State['phase'],
+      ballot: d.ballot(variable('ballot', id)),
+      votes: elementsOf(variable('votes', id)).map((vote) => d.message(vote) as PromiseMessage),
+      barrier: variable('barrier', id) as number,
+      acked: variable('acked', id) as unknown as State['acked'],
+      commit: variable('commit', id) as number,
+      grants: d.grants(variable('grants', id)),
+      held: variable('held', id) as unknown as State['held'],
+      waits: d.grants(variable('waits', id)),
     };
   };
   /** The storage records the kept slot only if the log does not already imply it. */
   const stored = (id: string): number => {
-    const [kept, opened] = [of('kept', id), of('opened', id)];
-    return (kept === opened ? of('first', id) : kept) as number;
+    const [kept, opened] = [variable('kept', id), variable('opened', id)];
+    return (kept === opened ? variable('first', id) : kept) as number;
   };
   return {
     model,
-    msgs: all(vars['msgs']).map(d.message),
+    msgs: elementsOf(vars['msgs']).map(d.message),
     made: sorted(vars['made']),
     lin: d.commands(vars['lin']),
     alive: vars['alive'] as Readonly<Record<string, boolean>>,
     crashes: vars['crashes'] as number,
     now: 0,
-    replicas: each(model.replicas, replica),
-    stored: each(model.replicas, stored),
+    replicas: mapByName(model.replicas, replica),
+    stored: mapByName(model.replicas, stored),
   };
 }

@@ -3,11 +3,11 @@
  * restarts, time and storage.
  */
 import { restart } from '../../../src/protocol/membership/recovery.ts';
-import type { Opening, State } from '../../../src/protocol/membership/state.ts';
+import type { EpochStart, State } from '../../../src/protocol/membership/state.ts';
 import { durable, keepable } from '../../../src/protocol/replication/operators.ts';
 import type { Image } from '../../../src/protocol/replication/state.ts';
-import { settle } from './actions.ts';
-import { leftOf } from './network.ts';
+import { pruneMessages } from './actions.ts';
+import { remainingLease } from './network.ts';
 import type { World } from './world.ts';
 import { at, keptOf, storageOf } from './world.ts';
 
@@ -17,7 +17,7 @@ import { at, keptOf, storageOf } from './world.ts';
  * learn that the end of its epoch is chosen, and truncate it, before its move to the next epoch is
  * durable.
  */
-function beside({ model, lin }: World, { log, promised }: Image): Opening {
+function storedConfiguration({ model, lin }: World, { log, promised }: Image): EpochStart {
   for (let slot = log.base; slot > 0; slot -= 1) {
     const command = lin[slot - 1];
     if (command?.kind === 'reconfigure' && command.epoch < promised.epoch)
@@ -30,13 +30,13 @@ function beside({ model, lin }: World, { log, promised }: Image): Opening {
 /**
  * Returns a replica's state after a restart. The configuration is recovered from its durable log.
  */
-function comeBack(world: World, state: State): State {
+function recoverState(world: World, state: State): State {
   const { now, stored } = world;
   const { promised, logBallot, log } = durable(state);
   const { id, leaseMs, driftMs } = state.group;
   const identity = { id, leaseMs, driftMs };
   const image = { promised, logBallot, log };
-  const first = beside(world, image);
+  const first = storedConfiguration(world, image);
   return restart({ identity, first, image, kept: at(stored, id), nowMs: now }).state;
 }
 
@@ -45,7 +45,7 @@ export function keep(world: World, r: string): World | undefined {
   if (world.alive[r] !== true || !world.model.keeping.has(r)) return undefined;
   const kept = keepable(at(world.replicas, r));
   if (kept <= keptOf(world, r)) return undefined;
-  return settle({ ...world, stored: { ...world.stored, [r]: kept } });
+  return pruneMessages({ ...world, stored: { ...world.stored, [r]: kept } });
 }
 
 /** Discards all state that is not durable. */
@@ -54,43 +54,43 @@ export function crash(world: World, r: string): World | undefined {
   if (alive[r] !== true || !model.crashable.has(r)) return undefined;
   if (crashes >= model.crashLimit) return undefined;
   const state = at(replicas, r);
-  const lost = { ...comeBack(world, state), grants: [] };
+  const recovered = { ...recoverState(world, state), grants: [] };
   // A replica that is still waiting to join loses a copy that was not durable, and copies again.
-  const kept = lost.epoch === 0 ? lost.log.length : at(world.stored, r);
-  return settle({
+  const kept = recovered.epoch === 0 ? recovered.log.length : at(world.stored, r);
+  return pruneMessages({
     ...world,
     stored: { ...world.stored, [r]: kept },
     crashes: crashes + 1,
     alive: { ...alive, [r]: false },
-    replicas: { ...replicas, [r]: lost },
+    replicas: { ...replicas, [r]: recovered },
   });
 }
 
-export function restarted(world: World, r: string): World | undefined {
+export function restartReplica(world: World, r: string): World | undefined {
   const { alive, replicas } = world;
   if (alive[r] === true) return undefined;
-  return settle({
+  return pruneMessages({
     ...world,
     alive: { ...alive, [r]: true },
-    replicas: { ...replicas, [r]: comeBack(world, at(replicas, r)) },
+    replicas: { ...replicas, [r]: recoverState(world, at(replicas, r)) },
   });
 }
 
 /** Advances every clock by one tick. */
 export function advance(world: World): World | undefined {
-  if (world.model.lease === 0 || !timed(world)) return undefined;
-  return settle({ ...world, now: world.now + 1 });
+  if (world.model.lease === 0 || !hasPendingDeadline(world)) return undefined;
+  return pruneMessages({ ...world, now: world.now + 1 });
 }
 
-function timed(world: World): boolean {
+function hasPendingDeadline(world: World): boolean {
   const { now, msgs, model, replicas } = world;
-  const about = msgs.some(
-    (m) => (m.type === 'renew' || m.type === 'grant') && leftOf(world, m) > 0,
+  const hasLeaseInFlight = msgs.some(
+    (m) => (m.type === 'renew' || m.type === 'grant') && remainingLease(world, m) > 0,
   );
-  if (about) return true;
+  if (hasLeaseInFlight) return true;
   return model.replicas.some((r) => {
     const { grants, waits, held } = at(replicas, r);
-    const ends = [...grants, ...waits].map(({ untilMs }) => untilMs);
-    return [...ends, ...Object.values(held)].some((untilMs) => untilMs > now);
+    const deadlines = [...grants, ...waits].map(({ untilMs }) => untilMs);
+    return [...deadlines, ...Object.values(held)].some((untilMs) => untilMs > now);
   });
 }

@@ -9,19 +9,19 @@ import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { compareBallots, sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import type { Message as BallotMessage } from '../../../src/protocol/replication/state.ts';
 import type { World } from './world.ts';
-import { at, left } from './world.ts';
+import { at, timeRemaining } from './world.ts';
 
 /** Returns the time remaining on the lease that a renewal or grant refers to. */
-export function leftOf(world: World, { sentAtMs }: { readonly sentAtMs: number }): number {
-  return left(sentAtMs + world.model.lease, world.now);
+export function remainingLease(world: World, { sentAtMs }: { readonly sentAtMs: number }): number {
+  return timeRemaining(sentAtMs + world.model.lease, world.now);
 }
 
-function reach({ model }: World, ballot: Ballot): readonly string[] {
+function reachableFrom({ model }: World, ballot: Ballot): readonly string[] {
   const from = ballot.replica;
   return model.replicas.filter((q) => q !== from && !model.cut.has(`${from}>${q}`));
 }
 
-function reaches({ model }: World, from: string, ballot: Ballot): boolean {
+function canReachOwner({ model }: World, from: string, ballot: Ballot): boolean {
   return !model.cut.has(`${from}>${ballot.replica}`);
 }
 
@@ -50,16 +50,16 @@ function mayReach(world: World, message: Message, r: string): boolean {
     case 'grant':
       return message.ballot.replica === r;
     default:
-      return reach(world, message.ballot).includes(r);
+      return reachableFrom(world, message.ballot).includes(r);
   }
 }
 
 /**
  * Returns the replicas that take part in a ballot, or will once they enter its epoch (`Takers`).
  */
-function takers(world: World, ballot: Ballot): readonly State[] {
+function participants(world: World, ballot: Ballot): readonly State[] {
   const owner = at(world.replicas, ballot.replica);
-  return reach(world, ballot)
+  return reachableFrom(world, ballot)
     .map((q) => at(world.replicas, q))
     .filter(
       (q) =>
@@ -73,32 +73,38 @@ function takers(world: World, ballot: Ballot): readonly State[] {
 const atMost = (a: Ballot, b: Ballot): boolean => compareBallots(a, b) <= 0;
 const below = (a: Ballot, b: Ballot): boolean => compareBallots(a, b) < 0;
 
-export function useful(world: World, message: Message): boolean {
-  if (message.type === 'epoch') return usefulCopy(world, message);
+export function isUseful(world: World, message: Message): boolean {
+  if (message.type === 'epoch') return isUsefulAnnouncement(world, message);
   const { ballot } = message;
   const owner = at(world.replicas, ballot.replica);
-  const wants = owner.phase !== 'follower' && sameBallot(owner.ballot, ballot);
-  const leads = wants && owner.phase === 'leader';
+  const isBallotActive = owner.phase !== 'follower' && sameBallot(owner.ballot, ballot);
+  const isLeading = isBallotActive && owner.phase === 'leader';
   const acked = (from: string): number => owner.acked[from] ?? 0;
   switch (message.type) {
     case 'prepare':
-      return wants && takers(world, ballot).some((q) => mayJoin(q, ballot));
+      return isBallotActive && participants(world, ballot).some((q) => mayJoin(q, ballot));
     case 'promise':
-      return wants && reaches(world, message.from, ballot) && acked(message.from) === 0;
+      return (
+        isBallotActive && canReachOwner(world, message.from, ballot) && acked(message.from) === 0
+      );
     case 'accepted':
-      return leads && reaches(world, message.from, ballot) && acked(message.from) < message.length;
+      return (
+        isLeading &&
+        canReachOwner(world, message.from, ballot) &&
+        acked(message.from) < message.length
+      );
     case 'grant':
       return (
-        leads &&
-        reaches(world, message.from, ballot) &&
-        leftOf(world, message) > left(owner.held[message.from] ?? 0, world.now)
+        isLeading &&
+        canReachOwner(world, message.from, ballot) &&
+        remainingLease(world, message) > timeRemaining(owner.held[message.from] ?? 0, world.now)
       );
     default:
-      return takers(world, ballot).some((q) => usefulTo(world, message, q));
+      return participants(world, ballot).some((q) => isUsefulTo(world, message, q));
   }
 }
 
-function usefulCopy(world: World, message: EpochMessage): boolean {
+function isUsefulAnnouncement(world: World, message: EpochMessage): boolean {
   return message.members.some((q) => at(world.replicas, q).epoch < message.epoch);
 }
 
@@ -106,7 +112,7 @@ function mayJoin(q: State, ballot: Ballot): boolean {
   return atMost(q.promised, ballot) && below(q.logBallot, ballot);
 }
 
-function usefulTo(world: World, message: BallotMessage, q: State): boolean {
+function isUsefulTo(world: World, message: BallotMessage, q: State): boolean {
   const { ballot } = message;
   switch (message.type) {
     case 'join':
@@ -122,7 +128,7 @@ function usefulTo(world: World, message: BallotMessage, q: State): boolean {
         (atMost(q.promised, ballot) || sameBallot(q.logBallot, ballot))
       );
     case 'renew':
-      return leftOf(world, message) > 0 && atMost(q.promised, ballot);
+      return remainingLease(world, message) > 0 && atMost(q.promised, ballot);
     default:
       throw new TypeError(`${message.type} has one receiver`);
   }

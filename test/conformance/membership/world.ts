@@ -61,7 +61,7 @@ export function at<T>(record: ByReplica<T>, r: string): T {
   return value;
 }
 
-export function each<T>(names: readonly string[], value: (name: string) => T): ByReplica<T> {
+export function mapByName<T>(names: readonly string[], value: (name: string) => T): ByReplica<T> {
   return Object.fromEntries(names.map((name) => [name, value(name)]));
 }
 
@@ -69,11 +69,11 @@ export function each<T>(names: readonly string[], value: (name: string) => T): B
 export function keptOf(world: World, r: string): number {
   const state = at(world.replicas, r);
   const { epoch } = durable(state).promised;
-  const opened = epoch === state.epoch ? state.opened : openedIn(world.lin, epoch);
+  const opened = epoch === state.epoch ? state.opened : epochStartSlot(world.lin, epoch);
   return Math.max(at(world.stored, r), opened);
 }
 
-function openedIn(lin: readonly Command[], epoch: number): number {
+function epochStartSlot(lin: readonly Command[], epoch: number): number {
   return 1 + lin.findIndex((entry) => entry.kind === 'reconfigure' && entry.epoch === epoch - 1);
 }
 
@@ -82,11 +82,11 @@ export function sorted(set: TlaValue | undefined): readonly string[] {
   return [...(set as ReadonlySet<string>)].sort();
 }
 
-const known = new WeakMap<object, Model>();
+const modelCache = new WeakMap<object, Model>();
 
 export function modelOf(constants: Constants): Model {
-  let model = known.get(constants);
-  if (model === undefined) known.set(constants, (model = readModel(constants)));
+  let model = modelCache.get(constants);
+  if (model === undefined) modelCache.set(constants, (model = readModel(constants)));
   return model;
 }
 
@@ -156,11 +156,11 @@ export function nameOf(model: Model, command: Command): TlaValue {
     const plan = model.plans[p]!;
     return plan.epoch === epoch && plan.members.join() === members.join();
   });
-  const roles = storage.join() === storageOf(model, members).join();
-  return name !== undefined && roles ? name : { epoch, members: [...members, ...storage] };
+  const hasSameStorage = storage.join() === storageOf(model, members).join();
+  return name !== undefined && hasSameStorage ? name : { epoch, members: [...members, ...storage] };
 }
 
 /** Returns the time remaining until a deadline. */
-export function left(untilMs: number, now: number): number {
+export function timeRemaining(untilMs: number, now: number): number {
   return Math.max(0, untilMs - now);
 }

@@ -24,18 +24,18 @@ export const groupOf = ({ record }: World, number: number): State['groups'][numb
   record.groups.find((group) => group.number === number);
 
 /** Returns the disks that hold a replica of a group (`Standing` in the spec). */
-export const standing = ({ replicas }: World, number: number): readonly string[] =>
+export const disksWithReplica = ({ replicas }: World, number: number): readonly string[] =>
   replicas.flatMap((replica) => (replica.number === number ? replica.disk : []));
 
-export function write(world: World, number: number, some: readonly string[]): World | undefined {
+export function write(world: World, number: number, quorum: readonly string[]): World | undefined {
   const group = groupOf(world, number);
-  const there = standing(world, number);
+  const holders = disksWithReplica(world, number);
   if (group?.phase !== 'made' || world.acked.includes(number)) return undefined;
-  if (!some.every((disk) => there.includes(disk))) return undefined;
-  if (!isQuorum(some.length, group.members.length)) return undefined;
+  if (!quorum.every((disk) => holders.includes(disk))) return undefined;
+  if (!isQuorum(quorum.length, group.members.length)) return undefined;
   const replicas = world.replicas.map((replica) => {
-    const has = replica.number === number && some.includes(replica.disk);
-    return has ? { ...replica, written: true } : replica;
+    const isInQuorum = replica.number === number && quorum.includes(replica.disk);
+    return isInQuorum ? { ...replica, written: true } : replica;
   });
   return { ...world, replicas, acked: [...world.acked, number] };
 }

@@ -6,11 +6,11 @@
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { init, split } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
-import { entryOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { encodeArchivedCommand } from '../../../src/services/node/archiving/archivedCommand.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
-import { inTable, placeOfKey, rangeKey } from '../../../src/storage/placement.ts';
+import { keyInTable, keyHashOfKey, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText } from '../../../src/storage/rangeText.ts';
 
 export const tableId = '0123456789abcdef';
@@ -34,13 +34,14 @@ export interface Upload {
 /** The spec's seconds are far enough apart for the archive's tolerance not to matter. */
 export const timeMs = (second: number): number => 10_000 * second;
 
-export const placeOf = (key: Uint8Array): number => Number(placeOfKey(Buffer.from(key).toString()));
+export const keyHashOf = (key: Uint8Array): number =>
+  Number(keyHashOfKey(Buffer.from(key).toString()));
 
 export const writesAt = (log: readonly Entry[], place: number): number =>
   log.filter((entry) => entry.kind === 'write' && entry.place === place).length;
 
 const itemOf = (group: number, log: readonly Entry[], place: number): KeyValue => ({
-  key: inTable('', tableId) + place,
+  key: keyInTable('', tableId) + place,
   value: `${group} ${writesAt(log, place)}`,
 });
 
@@ -49,8 +50,8 @@ function rangeOf(group: number, log: readonly Entry[]): Range {
   let range = init({ table: tableId, group: 1, from: '', until: null });
   for (const { kind, place } of log) {
     if (kind !== 'split') continue;
-    const ask = { generation: range.generation, at: `${place}`, group: place, members: [] };
-    const { parent, child } = split(range, ask)!;
+    const request = { generation: range.generation, at: `${place}`, group: place, members: [] };
+    const { parent, child } = split(range, request)!;
     range = group >= place ? child : parent;
   }
   return range;
@@ -64,9 +65,9 @@ const rangeWrite = (group: number, log: readonly Entry[]): KeyValue => ({
 async function addSegment(archive: Archive, { group, after, log }: Upload): Promise<void> {
   const fresh = log.slice(after).map((entry, i) => ({ ...entry, slot: after + i + 2 }));
   const entries = fresh.map(({ kind, place, slot }) => {
-    const then = log.slice(0, slot - 1);
-    const write = kind === 'write' ? itemOf(group, then, place) : rangeWrite(group, then);
-    return entryOf(slot, { kind: 'write', call: `${slot}`, ...write });
+    const logPrefix = log.slice(0, slot - 1);
+    const write = kind === 'write' ? itemOf(group, logPrefix, place) : rangeWrite(group, logPrefix);
+    return encodeArchivedCommand(slot, { kind: 'write', call: `${slot}`, ...write });
   });
   await archive.add(group, entries, {
     marks: fresh.map(({ slot, at }) => ({ slot, atMs: timeMs(at) })),
@@ -78,9 +79,11 @@ async function addSnapshot(
   { group, log, now }: Upload,
   places: readonly number[],
 ) {
-  const own = places.filter((place) => place >= group).map((place) => itemOf(group, log, place));
+  const ownItems = places
+    .filter((place) => place >= group)
+    .map((place) => itemOf(group, log, place));
   const items = async function* (): AsyncGenerator<Item> {
-    for (const { key, value } of [...own, rangeWrite(group, log)])
+    for (const { key, value } of [...ownItems, rangeWrite(group, log)])
       yield { key: Buffer.from(key), value: Buffer.from(value!) };
   };
   const slot = log.length + 1;
@@ -101,14 +104,14 @@ function memoryStore(): ObjectStore {
 }
 
 /** Builds the archive. Only a restore reads it, so it is not written until one is attempted. */
-export async function archiveOf(
+export async function buildArchive(
   uploads: readonly Upload[],
   places: readonly number[],
 ): Promise<ObjectStore> {
   const store = memoryStore();
   const archive = new Archive(store);
   const also = places.map((place) => itemOf(1, [], place));
-  const first = entryOf(1, { kind: 'write', call: '1', ...rangeWrite(1, []), also });
+  const first = encodeArchivedCommand(1, { kind: 'write', call: '1', ...rangeWrite(1, []), also });
   await archive.add(1, [first], { marks: [{ slot: 1, atMs: 0 }] });
   for (const upload of uploads) {
     if (upload.group > 1 && upload.after === 0) await addSnapshot(archive, upload, places);

@@ -5,7 +5,7 @@
 import * as protocol from '../../../src/protocol/regionRestore.ts';
 import type { Mark, Slots, State } from '../../../src/protocol/regionRestore.ts';
 
-export interface Held {
+export interface ArchivedSlots {
   readonly first: number;
   readonly last: number;
 }
@@ -30,7 +30,7 @@ export interface Model {
 export interface World {
   readonly model: Model;
   readonly chosen: readonly number[];
-  readonly archived: readonly Held[];
+  readonly archived: readonly ArchivedSlots[];
   readonly losses: number;
   readonly marker: State;
   /** The marks that the passes have produced. `marks` lists the numbers of the published ones. */
@@ -39,12 +39,12 @@ export interface World {
   readonly result: Result;
 }
 
-type OfGroup = { readonly g: number };
+type GroupArgs = { readonly g: number };
 
 export const groups = [1, 2];
-const notArchived: Held = { first: 0, last: 0 };
+const notArchived: ArchivedSlots = { first: 0, last: 0 };
 
-export const begin = (model: Model): World => ({
+export const initialWorld = (model: Model): World => ({
   model,
   chosen: [0, 0],
   archived: [notArchived, notArchived],
@@ -55,7 +55,7 @@ export const begin = (model: Model): World => ({
   result: { status: 'none' },
 });
 
-export const isOver = ({ result }: World): boolean => result.status !== 'none';
+export const hasResult = ({ result }: World): boolean => result.status !== 'none';
 
 export const lastSlots = ({ archived }: World): Slots =>
   new Map(groups.map((g) => [g, archived[g - 1]!.last]));
@@ -72,42 +72,47 @@ function stepsOf({ isTransfer }: Model): readonly protocol.Step[] {
   );
 }
 
-const withHeld = (world: World, g: number, held: Held): World => ({
+const withArchived = (world: World, g: number, slots: ArchivedSlots): World => ({
   ...world,
-  archived: world.archived.with(g - 1, held),
+  archived: world.archived.with(g - 1, slots),
 });
 
-export function take(world: World, { g }: OfGroup): World | undefined {
+export function take(world: World, { g }: GroupArgs): World | undefined {
   const chosen = world.chosen.with(g - 1, world.chosen[g - 1]! + 1);
   const steps = stepsOf(world.model);
   const isStep = steps.some(({ group, slot }) => group === g && slot === chosen[g - 1]);
   const cut = new Map(groups.map((each) => [each, chosen[each - 1]!]));
-  if (isOver(world) || !isStep || !protocol.invariants.WholeInv(cut, steps)) return undefined;
+  if (hasResult(world) || !isStep || !protocol.invariants.WholeInv(cut, steps)) return undefined;
   return world.model.lags ? { ...world, chosen } : archive({ ...world, chosen }, { g });
 }
 
-export function archive(world: World, { g }: OfGroup): World | undefined {
-  const [held, last] = [world.archived[g - 1]!, world.chosen[g - 1]!];
-  return held.last < last ? withHeld(world, g, { ...held, last }) : undefined;
+export function archive(world: World, { g }: GroupArgs): World | undefined {
+  const [slots, last] = [world.archived[g - 1]!, world.chosen[g - 1]!];
+  return slots.last < last ? withArchived(world, g, { ...slots, last }) : undefined;
 }
 
-export function lose(world: World, { g }: OfGroup): World | undefined {
+export function lose(world: World, { g }: GroupArgs): World | undefined {
   if (world.losses >= world.model.lossesMax || world.archived[g - 1]!.last === 0) return undefined;
-  return { ...withHeld(world, g, notArchived), losses: world.losses + 1 };
+  return { ...withArchived(world, g, notArchived), losses: world.losses + 1 };
 }
 
-export function seed(world: World, { g }: OfGroup): World | undefined {
+export function seed(world: World, { g }: GroupArgs): World | undefined {
   const slot = world.chosen[g - 1]!;
   if (world.losses === 0 || world.archived[g - 1]!.last > 0 || slot === 0) return undefined;
-  return withHeld(world, g, { first: slot, last: slot });
+  return withArchived(world, g, { first: slot, last: slot });
 }
 
 /** Applies the protocol's rules in the same order as src/services/backup/restorePlan.ts. */
-function restored(world: World, byClock: readonly number[], lower: Mark, upper: Mark): Result {
+function computeRestore(
+  world: World,
+  slotsByClock: readonly number[],
+  lower: Mark,
+  upper: Mark,
+): Result {
   const { model, archived } = world;
   if (protocol.missing(upper, lastSlots(world)).length > 0) return { status: 'refused' };
   const between = { lower, upper };
-  const start = new Map(groups.map((g) => [g, protocol.bounded(g, byClock[g - 1]!, between)]));
+  const start = new Map(groups.map((g) => [g, protocol.bounded(g, slotsByClock[g - 1]!, between)]));
   const isSettled = protocol.isSettled(start, upper);
   const steps = stepsOf(model).filter(({ group, slot }) => {
     const { after, last } = protocol.window(group, between);
@@ -133,5 +138,5 @@ export function restore(
   if (!marks.includes(j) || (i > 0 && !marks.includes(i))) return undefined;
   const [lower, upper] = [observed[i - 1] ?? protocol.origin, observed[j - 1]!];
   if (!protocol.precedes(lower, upper)) return undefined;
-  return { ...begin(world.model), result: restored(world, [a, b], lower, upper) };
+  return { ...initialWorld(world.model), result: computeRestore(world, [a, b], lower, upper) };
 }

@@ -14,7 +14,8 @@ export interface World {
   readonly mistakeMax: number;
 }
 
-const without = (all: readonly string[], r: string): string[] => all.filter((one) => one !== r);
+const without = (replicas: readonly string[], r: string): string[] =>
+  replicas.filter((other) => other !== r);
 
 function accuse(world: World, r: string): World {
   const { group } = world;

@@ -9,9 +9,9 @@ import { told } from '../../../src/protocol/replication/outcome.ts';
 import { init as initReplica } from '../../../src/protocol/replication/state.ts';
 import type { Output, State, Step } from '../../../src/protocol/replication/state.ts';
 import { sameMessage } from './messages.ts';
-import { checkAddress, useful } from './network.ts';
+import { checkAddress, isUseful } from './network.ts';
 import type { CallState, Model, World } from './world.ts';
-import { ballotOf, callOf, each, none, nowOf, replicaOf } from './world.ts';
+import { ballotOf, callOf, mapByName, none, nowOf, replicaOf } from './world.ts';
 import { viewOfValue } from './view.ts';
 
 /** Runs a step of replica `r`. Returns undefined if the code disables it. */
@@ -23,29 +23,29 @@ export function perform(
   if (world.alive[r] !== true) return undefined;
   const step = act(replicaOf(world, r), nowOf(world, r));
   if (step === undefined) return undefined;
-  return settle(carryOut(world, r, fsynced(world.model, step)));
+  return pruneMessages(applyOutputs(world, r, fsyncIfAtomic(world.model, step)));
 }
 
 /** If the model has `AtomicFsync`, makes the step's writes durable within the step. */
-function fsynced(model: Model, step: Step): Step {
+function fsyncIfAtomic(model: Model, step: Step): Step {
   if (!model.atomicFsync || step.state.unsynced.length === 0) return step;
   const after = persisted(step.state, { writes: step.state.unsynced.length });
   if (after === undefined) throw new Error('an fsync was refused');
   return { state: after.state, outputs: [...step.outputs, ...after.outputs] };
 }
 
-function carryOut(world: World, r: ReplicaId, step: Step): World {
+function applyOutputs(world: World, r: ReplicaId, step: Step): World {
   let { msgs, calls, lin } = world;
   for (const output of step.outputs) {
     if (output.kind === 'send') {
       checkAddress(world, r, output);
       const { message } = output;
-      if (!msgs.some((known) => sameMessage(known, message))) msgs = [...msgs, message];
+      if (!msgs.some((existing) => sameMessage(existing, message))) msgs = [...msgs, message];
     } else if (output.kind === 'reply' && output.status !== 'unknown') {
       calls = afterReply(calls, output);
     } else if (output.kind === 'apply' && step.state.phase === 'leader') {
-      const seen = output.first + output.commands.length - 1;
-      if (seen > lin.length) lin = [...lin.slice(0, output.first - 1), ...output.commands];
+      const lastSlot = output.first + output.commands.length - 1;
+      if (lastSlot > lin.length) lin = [...lin.slice(0, output.first - 1), ...output.commands];
     }
   }
   return { ...world, msgs, calls, lin, replicas: { ...world.replicas, [r]: step.state } };
@@ -55,11 +55,11 @@ function afterReply(calls: World['calls'], output: Output & { kind: 'reply' }): 
   const call = calls[output.call]!;
   if (call.status !== 'invoked' && call.status !== 'taken') return calls;
   const status = told(output.status, call.late);
-  const answer = answered(call, status, status === 'unknown' ? none : viewOfValue(output.value));
+  const answer = withAnswer(call, status, status === 'unknown' ? none : viewOfValue(output.value));
   return { ...calls, [output.call]: answer };
 }
 
-export function answered(
+export function withAnswer(
   { since, late }: CallState,
   status: CallState['status'],
   value: string,
@@ -68,16 +68,16 @@ export function answered(
 }
 
 /** Drops the messages that can no longer change any replica's state. */
-export function settle(world: World): World {
-  const kept = world.msgs.filter((message) => useful(world, message));
-  return kept.length === world.msgs.length ? world : { ...world, msgs: kept };
+export function pruneMessages(world: World): World {
+  const remaining = world.msgs.filter((message) => isUseful(world, message));
+  return remaining.length === world.msgs.length ? world : { ...world, msgs: remaining };
 }
 
 export function init(model: Model): World {
-  const least = Math.min(...[...model.ballots.keys()].filter((bal) => bal > 0));
-  const ballot = ballotOf(model, model.leader === undefined ? 0 : least);
-  const steady = model.leader !== undefined && model.lease > 0;
-  const grants = steady ? [{ ballot, untilMs: model.lease + model.drift }] : [];
+  const firstBallot = Math.min(...[...model.ballots.keys()].filter((bal) => bal > 0));
+  const ballot = ballotOf(model, model.leader === undefined ? 0 : firstBallot);
+  const startsWithLease = model.leader !== undefined && model.lease > 0;
+  const grants = startsWithLease ? [{ ballot, untilMs: model.lease + model.drift }] : [];
   const replica = (r: ReplicaId): State => ({
     ...initReplica(model.groups[r]!),
     promised: ballot,
@@ -86,24 +86,24 @@ export function init(model: Model): World {
     ...(r === model.leader && {
       phase: 'leader',
       ballot,
-      held: each(model.replicas, () => model.lease),
+      held: mapByName(model.replicas, () => model.lease),
     }),
   });
   return {
     model,
     msgs: [],
-    calls: each(model.calls, () => ({ status: 'idle', since: 0, value: none, late: false })),
+    calls: mapByName(model.calls, () => ({ status: 'idle', since: 0, value: none, late: false })),
     lin: [],
-    alive: each(model.replicas, () => true),
+    alive: mapByName(model.replicas, () => true),
     crashes: 0,
-    missed: each(model.replicas, () => 0),
-    now: each(model.replicas, () => 0),
-    replicas: each(model.replicas, replica),
+    missed: mapByName(model.replicas, () => 0),
+    now: mapByName(model.replicas, () => 0),
+    replicas: mapByName(model.replicas, replica),
   };
 }
 
 /** Returns a reader for a replica's item store, which reflects its log up to the commit slot. */
-export function appliedOf(state: State): (key: string) => string | null {
+export function storeReaderOf(state: State): (key: string) => string | null {
   return (key) => {
     for (let slot = state.commit; slot > 0; slot -= 1) {
       const command = state.log.at(slot);
@@ -114,7 +114,7 @@ export function appliedOf(state: State): (key: string) => string | null {
 }
 
 /** Returns a leader's deduplication table: the calls in the last `memory` slots of its log. */
-export function knownBy({ log }: State, { memory }: Model): KnownCalls {
+export function knownCallsOf({ log }: State, { memory }: Model): KnownCalls {
   const forgotten = Math.max(0, log.length - memory);
   const slotOf = (call: string): number | undefined => {
     for (let slot = log.length; slot > forgotten; slot -= 1) {
@@ -126,7 +126,7 @@ export function knownBy({ log }: State, { memory }: Model): KnownCalls {
   return { slotOf, forgotten };
 }
 
-export function taken(world: World | undefined, c: string): World | undefined {
+export function markTaken(world: World | undefined, c: string): World | undefined {
   if (world === undefined || callOf(world, c).status !== 'invoked') return world;
   const call: CallState = { ...callOf(world, c), status: 'taken' };
   return { ...world, calls: { ...world.calls, [c]: call } };

@@ -11,29 +11,29 @@ import type {
   Message,
   PromiseMessage,
   State,
-  Unsynced,
-  Waiting,
+  UnsyncedWrite,
+  PendingReply,
 } from '../../../src/protocol/replication/state.ts';
 import type { CallState, Model, World } from './world.ts';
-import { ballotOf, commandOf, each, none } from './world.ts';
+import { ballotOf, commandOf, mapByName, none } from './world.ts';
 
 type Values = Readonly<Record<string, TlaValue>>;
 type Records = readonly Values[];
 
 /** Caches a decoder's results by the identity of its argument. */
-function kept<A extends object, R>(make: (value: A) => R): (value: A) => R {
-  const known = new WeakMap<A, R>();
+function memoize<A extends object, R>(compute: (value: A) => R): (value: A) => R {
+  const cache = new WeakMap<A, R>();
   return (value) => {
-    let result = known.get(value);
+    let result = cache.get(value);
     if (result === undefined) {
-      result = make(value);
-      known.set(value, result);
+      result = compute(value);
+      cache.set(value, result);
     }
     return result;
   };
 }
 
-function all(set: TlaValue): Records {
+function elementsOf(set: TlaValue): Records {
   return [...(set as ReadonlySet<Values>)];
 }
 
@@ -42,15 +42,15 @@ function decoders(model: Model) {
   const value = (v: TlaValue | undefined) => (v === none ? null : (v as string));
   const commands = (names: TlaValue | undefined): readonly Command[] =>
     (names as readonly string[]).map((name) => commandOf(model, name));
-  const log = kept((names: object) => CommandLog.of(commands(names as readonly string[])));
-  const grants = kept((set: object): readonly Grant[] =>
-    all(set as ReadonlySet<Values>).map((g) => ({
+  const log = memoize((names: object) => CommandLog.of(commands(names as readonly string[])));
+  const grants = memoize((set: object): readonly Grant[] =>
+    elementsOf(set as ReadonlySet<Values>).map((g) => ({
       ballot: ballot(g['bal']),
       untilMs: g['left'] as number,
     })),
   );
   const sentAt = (left: TlaValue | undefined) => (left as number) - model.lease;
-  const message = kept((m: Values): Message => {
+  const message = memoize((m: Values): Message => {
     const common = { ballot: ballot(m['bal']) };
     const from = m['from'] as string;
     switch (m['type'] as Message['type']) {
@@ -64,7 +64,7 @@ function decoders(model: Model) {
           logBallot: ballot(m['logBallot']),
           start: m['start'] as number,
           entries: commands(m['entries']),
-          grants: all(m['grants'] as TlaValue).map((g) => ({
+          grants: elementsOf(m['grants'] as TlaValue).map((g) => ({
             ballot: ballot(g['bal']),
             leftMs: g['left'] as number,
           })),
@@ -96,31 +96,31 @@ function decoders(model: Model) {
         return { type: 'relinquish', ...common };
     }
   });
-  const messages = kept((set: object) => all(set as ReadonlySet<Values>).map(message));
+  const messages = memoize((set: object) => elementsOf(set as ReadonlySet<Values>).map(message));
   const image = (i: Values): Image => ({
     promised: ballot(i['promised']),
     logBallot: ballot(i['logBallot']),
     log: log(i['log'] as object),
   });
-  const unsynced = kept((writes: object): readonly Unsynced[] =>
+  const unsynced = memoize((writes: object): readonly UnsyncedWrite[] =>
     (writes as Records).map((write) => ({
       was: image(write['was'] as Values),
-      send: all(write['send'] as TlaValue).map((m) => ({
+      send: elementsOf(write['send'] as TlaValue).map((m) => ({
         kind: 'send',
         to: addressees(model, message(m)),
         message: message(m),
       })),
     })),
   );
-  const waiting = kept((set: object): readonly Waiting[] =>
-    all(set as ReadonlySet<Values>).map((w) => ({
+  const waiting = memoize((set: object): readonly PendingReply[] =>
+    elementsOf(set as ReadonlySet<Values>).map((w) => ({
       call: w['call'] as string,
       slot: w['slot'] as number,
       ok: w['ok'] as boolean,
       value: value(w['value']),
     })),
   );
-  const linear = kept((names: object) => commands(names as readonly string[]));
+  const linear = memoize((names: object) => commands(names as readonly string[]));
   return { ballot, log, grants, messages, unsynced, waiting, linear };
 }
 
@@ -130,28 +130,28 @@ function addressees(model: Model, message: Message): readonly string[] {
   return model.replicas.filter((q) => q !== message.ballot.replica);
 }
 
-const decodersOf = kept(decoders);
+const decodersOf = memoize(decoders);
 
 export function decode(model: Model, vars: Values): World {
   const d = decodersOf(model);
-  const of = (name: string, r: string) => (vars[name] as Values)[r]!;
+  const variable = (name: string, r: string) => (vars[name] as Values)[r]!;
   const replica = (r: string): State => ({
     group: model.groups[r]!,
-    promised: d.ballot(of('promised', r)),
-    logBallot: d.ballot(of('logBallot', r)),
-    log: d.log(of('log', r) as object),
-    unsynced: d.unsynced(of('unsynced', r) as object),
-    phase: of('phase', r) as State['phase'],
-    ballot: d.ballot(of('ballot', r)),
-    votes: d.messages(of('votes', r) as object) as readonly PromiseMessage[],
-    barrier: of('barrier', r) as number,
-    acked: of('acked', r) as unknown as Readonly<Record<string, number>>,
-    commit: of('commit', r) as number,
-    waiting: d.waiting(of('waiting', r) as object),
-    grants: d.grants(of('grants', r) as object),
-    held: of('held', r) as unknown as Readonly<Record<string, number>>,
-    waits: d.grants(of('waits', r) as object),
-    relinquished: d.ballot(of('relinquished', r)),
+    promised: d.ballot(variable('promised', r)),
+    logBallot: d.ballot(variable('logBallot', r)),
+    log: d.log(variable('log', r) as object),
+    unsynced: d.unsynced(variable('unsynced', r) as object),
+    phase: variable('phase', r) as State['phase'],
+    ballot: d.ballot(variable('ballot', r)),
+    votes: d.messages(variable('votes', r) as object) as readonly PromiseMessage[],
+    barrier: variable('barrier', r) as number,
+    acked: variable('acked', r) as unknown as Readonly<Record<string, number>>,
+    commit: variable('commit', r) as number,
+    waiting: d.waiting(variable('waiting', r) as object),
+    grants: d.grants(variable('grants', r) as object),
+    held: variable('held', r) as unknown as Readonly<Record<string, number>>,
+    waits: d.grants(variable('waits', r) as object),
+    relinquished: d.ballot(variable('relinquished', r)),
   });
   return {
     model,
@@ -161,8 +161,8 @@ export function decode(model: Model, vars: Values): World {
     alive: vars['alive'] as Readonly<Record<string, boolean>>,
     crashes: vars['crashes'] as number,
     missed: vars['missed'] as Readonly<Record<string, number>>,
-    now: each(model.replicas, () => 0),
-    replicas: each(model.replicas, replica),
+    now: mapByName(model.replicas, () => 0),
+    replicas: mapByName(model.replicas, replica),
   };
 }
 

@@ -6,14 +6,14 @@ import { none } from './world.ts';
 export function historyEvent(before: World, after: World): HistoryEvent | undefined {
   if (before.calls === after.calls) return undefined;
   for (const c of after.model.calls) {
-    const was = before.calls[c];
-    const is = after.calls[c];
+    const previous = before.calls[c];
+    const current = after.calls[c];
     const op = after.model.ops[c];
-    if (was === undefined || is === undefined || op === undefined) continue;
-    const isOpen = is.status === 'invoked' || is.status === 'taken';
+    if (previous === undefined || current === undefined || op === undefined) continue;
+    const isOpen = current.status === 'invoked' || current.status === 'taken';
     // A retry continues the same call, so it is not a new invocation.
-    if (was.status === is.status || (isOpen && was.status !== 'idle')) continue;
-    return is.status === 'invoked' ? invocation(c, op) : ended(c, op, is);
+    if (previous.status === current.status || (isOpen && previous.status !== 'idle')) continue;
+    return current.status === 'invoked' ? invocation(c, op) : completion(c, op, current);
   }
   return undefined;
 }
@@ -38,7 +38,7 @@ function invocation(c: string, op: Op): HistoryEvent {
   }
 }
 
-function ended(c: string, op: Op, call: CallState): HistoryEvent {
+function completion(c: string, op: Op, call: CallState): HistoryEvent {
   const common = { type: 'return', process: c } as const;
   if (call.status === 'unknown') return { ...common, result: null, status: 'info' };
   const result = op.kind === 'cas' ? call.status === 'ok' : valueOf(call.value);

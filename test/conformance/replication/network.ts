@@ -13,18 +13,21 @@ import { nowOf, replicaOf } from './world.ts';
 /**
  * Returns the time remaining on a renewal or grant, by the clock of the leader that requested it.
  */
-export function leftOf(world: World, message: Message & { type: 'renew' | 'grant' }): number {
+export function remainingLease(
+  world: World,
+  message: Message & { type: 'renew' | 'grant' },
+): number {
   const elapsed = nowOf(world, message.ballot.replica) - message.sentAtMs;
   return Math.max(0, world.model.lease - elapsed);
 }
 
 /** Returns the replicas that the leader of a ballot can reach. */
-export function reach(world: World, ballot: Ballot): readonly ReplicaId[] {
+export function reachableFrom(world: World, ballot: Ballot): readonly ReplicaId[] {
   return world.model.reached[ballot.replica] ?? [];
 }
 
-function reachable(world: World, ballot: Ballot, q: ReplicaId): boolean {
-  return reach(world, ballot).includes(q);
+function isReachable(world: World, ballot: Ballot, q: ReplicaId): boolean {
+  return reachableFrom(world, ballot).includes(q);
 }
 
 function reaches(world: World, from: ReplicaId, to: ReplicaId): boolean {
@@ -50,18 +53,18 @@ function mayReach(world: World, message: Message, r: ReplicaId): boolean {
     case 'grant':
       return reaches(world, message.from, r);
     case 'join':
-      return reachable(world, message.ballot, message.to);
+      return isReachable(world, message.ballot, message.to);
     default:
-      return reachable(world, message.ballot, r);
+      return isReachable(world, message.ballot, r);
   }
 }
 
-function leads(world: World, ballot: Ballot): boolean {
+function isLeading(world: World, ballot: Ballot): boolean {
   const owner = replicaOf(world, ballot.replica);
   return owner.phase === 'leader' && sameBallot(owner.ballot, ballot);
 }
 
-function wants(world: World, ballot: Ballot): boolean {
+function isBallotActive(world: World, ballot: Ballot): boolean {
   const owner = replicaOf(world, ballot.replica);
   return owner.phase !== 'follower' && sameBallot(owner.ballot, ballot);
 }
@@ -70,38 +73,41 @@ function ackedBy(world: World, ballot: Ballot, from: ReplicaId): number {
   return replicaOf(world, ballot.replica).acked[from] ?? 0;
 }
 
-export function useful(world: World, message: Message): boolean {
+export function isUseful(world: World, message: Message): boolean {
   const { ballot } = message;
   switch (message.type) {
     case 'prepare':
-      return wants(world, ballot) && reach(world, ballot).some((q) => mayJoin(world, q, ballot));
+      return (
+        isBallotActive(world, ballot) &&
+        reachableFrom(world, ballot).some((q) => mayJoin(world, q, ballot))
+      );
     case 'promise':
       return (
-        wants(world, ballot) &&
+        isBallotActive(world, ballot) &&
         reaches(world, message.from, ballot.replica) &&
         ackedBy(world, ballot, message.from) === 0
       );
     case 'join':
-      return reachable(world, ballot, message.to) && mayJoin(world, message.to, ballot);
+      return isReachable(world, ballot, message.to) && mayJoin(world, message.to, ballot);
     case 'accepted':
       return (
-        leads(world, ballot) &&
+        isLeading(world, ballot) &&
         reaches(world, message.from, ballot.replica) &&
         ackedBy(world, ballot, message.from) < message.length
       );
     case 'grant':
       return (
-        leads(world, ballot) &&
+        isLeading(world, ballot) &&
         reaches(world, message.from, ballot.replica) &&
-        usefulGrant(world, message)
+        isUsefulGrant(world, message)
       );
     case 'renew':
       return (
-        leftOf(world, message) > 0 &&
-        reach(world, ballot).some((q) => atMost(durableOf(world, q).promised, ballot))
+        remainingLease(world, message) > 0 &&
+        reachableFrom(world, ballot).some((q) => atMost(durableOf(world, q).promised, ballot))
       );
     default:
-      return reach(world, ballot).some((q) => usefulTo(world, message, q));
+      return reachableFrom(world, ballot).some((q) => isUsefulTo(world, message, q));
   }
 }
 
@@ -114,35 +120,38 @@ function atMost(a: Ballot, b: Ballot): boolean {
 }
 
 function mayJoin(world: World, q: ReplicaId, ballot: Ballot): boolean {
-  const own = durableOf(world, q);
-  return atMost(own.promised, ballot) && compareBallots(own.logBallot, ballot) < 0;
+  const durableState = durableOf(world, q);
+  return (
+    atMost(durableState.promised, ballot) && compareBallots(durableState.logBallot, ballot) < 0
+  );
 }
 
-function usefulGrant(world: World, message: Message & { type: 'grant' }): boolean {
+function isUsefulGrant(world: World, message: Message & { type: 'grant' }): boolean {
   const owner = message.ballot.replica;
   const held = (replicaOf(world, owner).held[message.from] ?? 0) - nowOf(world, owner);
-  return leftOf(world, message) > Math.max(0, held);
+  return remainingLease(world, message) > Math.max(0, held);
 }
 
-function usefulTo(
+function isUsefulTo(
   world: World,
   message: Message & { type: 'accept' | 'commit' | 'relinquish' },
   q: ReplicaId,
 ): boolean {
   const { ballot } = message;
   const state = replicaOf(world, q);
-  const own = durable(state);
+  const durableState = durable(state);
   switch (message.type) {
     case 'accept':
       return (
-        atMost(own.promised, ballot) &&
-        (compareBallots(own.logBallot, ballot) < 0 || own.log.length < message.slot)
+        atMost(durableState.promised, ballot) &&
+        (compareBallots(durableState.logBallot, ballot) < 0 ||
+          durableState.log.length < message.slot)
       );
     case 'commit':
       return (
         state.commit < message.slot &&
-        atMost(own.logBallot, ballot) &&
-        (atMost(own.promised, ballot) || sameBallot(state.logBallot, ballot))
+        atMost(durableState.logBallot, ballot) &&
+        (atMost(durableState.promised, ballot) || sameBallot(state.logBallot, ballot))
       );
     case 'relinquish':
       return state.group.storage.includes(q) && compareBallots(state.relinquished, ballot) < 0;
@@ -158,9 +167,9 @@ export function checkAddress(world: World, sender: ReplicaId, output: SendOutput
       : 'from' in message
         ? [message.ballot.replica]
         : undefined;
-  const right =
+  const isCorrect =
     direct === undefined
       ? to.length > 0 && to.every((q) => q !== sender && world.model.replicas.includes(q))
       : to.length === 1 && to[0] === direct[0];
-  if (!right) throw new Error(`${message.type} of ${sender} is addressed to ${to.join(', ')}`);
+  if (!isCorrect) throw new Error(`${message.type} of ${sender} is addressed to ${to.join(', ')}`);
 }

@@ -1,14 +1,14 @@
 /** Converts a `World` to the input of src/protocol/replication/invariants.ts. */
 import { invariants } from '../../../src/protocol/replication/invariants.ts';
-import type { Observed } from '../../../src/protocol/replication/invariants.ts';
+import type { ObservedGroup } from '../../../src/protocol/replication/invariants.ts';
 import type { World } from './world.ts';
 import { callOf, none, nowOf, replicaOf } from './world.ts';
 
-function nameOf(value: string): string | null {
+function noneToNull(value: string): string | null {
   return value === none ? null : value;
 }
 
-export function observed(world: World): Observed {
+export function toObserved(world: World): ObservedGroup {
   const { model } = world;
   return {
     members: model.replicas.map((r) => ({
@@ -24,16 +24,16 @@ export function observed(world: World): Observed {
         call: c,
         kind: op?.kind ?? 'put',
         key: op?.key ?? '',
-        expected: nameOf(op?.expected ?? none),
+        expected: noneToNull(op?.expected ?? none),
         status,
-        value: nameOf(value),
+        value: noneToNull(value),
       };
     }),
   };
 }
 
 /** Returns the names of the invariants that `world` violates. */
-export function broken(world: World): readonly string[] {
-  const group = observed(world);
+export function violatedInvariants(world: World): readonly string[] {
+  const group = toObserved(world);
   return Object.keys(invariants).filter((name) => invariants[name]?.(group) === false);
 }

@@ -11,12 +11,12 @@ import type {
   Image,
   Message,
   State,
-  Unsynced,
-  Waiting,
+  UnsyncedWrite,
+  PendingReply,
 } from '../../../src/protocol/replication/state.ts';
-import { leftOf } from './network.ts';
-import type { Part } from './shared.ts';
-import { Sharing } from './shared.ts';
+import { remainingLease } from './network.ts';
+import type { Part } from './partInterner.ts';
+import { PartInterner } from './partInterner.ts';
 import type { Op, World } from './world.ts';
 import { none, nowOf, valueWrittenBy } from './world.ts';
 
@@ -39,8 +39,10 @@ function viewOfCommand(ops: Readonly<Record<string, Op>>, command: Command): Tla
 }
 
 function viewOfGrants(grants: readonly Grant[], now: number): TlaValue {
-  const held = grants.filter((grant) => grant.untilMs > now);
-  return new Set(held.map((grant) => ({ bal: grant.ballot.round, left: grant.untilMs - now })));
+  const unexpired = grants.filter((grant) => grant.untilMs > now);
+  return new Set(
+    unexpired.map((grant) => ({ bal: grant.ballot.round, left: grant.untilMs - now })),
+  );
 }
 
 function bal(ballot: Ballot): number {
@@ -48,7 +50,7 @@ function bal(ballot: Ballot): number {
 }
 
 /** Creates the view functions of one model, whose calls give the commands their names. */
-export function viewsOf(ops: Readonly<Record<string, Op>>) {
+export function createViews(ops: Readonly<Record<string, Op>>) {
   const command = (c: Command) => viewOfCommand(ops, c);
   const log = memo((l: CommandLog): TlaValue => l.slice(1).map(command));
   const image = (i: Image): TlaValue => ({
@@ -56,7 +58,7 @@ export function viewsOf(ops: Readonly<Record<string, Op>>) {
     logBallot: bal(i.logBallot),
     log: log(i.log),
   });
-  const timeless = memo((m: Message): TlaValue => {
+  const untimedMessage = memo((m: Message): TlaValue => {
     switch (m.type) {
       case 'prepare':
         return { type: m.type, bal: bal(m.ballot), commit: m.commit };
@@ -91,33 +93,34 @@ export function viewsOf(ops: Readonly<Record<string, Op>>) {
     }
   });
   const message = (world: World, m: Message): TlaValue => {
-    if (m.type === 'renew') return { type: m.type, bal: bal(m.ballot), left: leftOf(world, m) };
+    if (m.type === 'renew')
+      return { type: m.type, bal: bal(m.ballot), left: remainingLease(world, m) };
     if (m.type === 'grant') {
-      return { type: m.type, bal: bal(m.ballot), from: m.from, left: leftOf(world, m) };
+      return { type: m.type, bal: bal(m.ballot), from: m.from, left: remainingLease(world, m) };
     }
-    return timeless(m);
+    return untimedMessage(m);
   };
-  const unsynced = memo((writes: readonly Unsynced[]): TlaValue =>
+  const unsynced = memo((writes: readonly UnsyncedWrite[]): TlaValue =>
     writes.map((write) => ({
       was: image(write.was),
-      send: new Set(write.send.map((output) => timeless(output.message))),
+      send: new Set(write.send.map((output) => untimedMessage(output.message))),
     })),
   );
-  const votes = memo((all: State['votes']): TlaValue => new Set(all.map(timeless)));
+  const votes = memo((promises: State['votes']): TlaValue => new Set(promises.map(untimedMessage)));
   const lin = memo((commands: readonly Command[]): TlaValue => commands.map(command));
-  return { command, log, message, unsynced, votes, lin, sharing: new Sharing() };
+  return { command, log, message, unsynced, votes, lin, sharing: new PartInterner() };
 }
 
-type Views = ReturnType<typeof viewsOf>;
+type Views = ReturnType<typeof createViews>;
 const viewsOfModel = new WeakMap<object, Views>();
 
 function views(world: World): Views {
-  let known = viewsOfModel.get(world.model);
-  if (known === undefined) {
-    known = viewsOf(world.model.ops);
-    viewsOfModel.set(world.model, known);
+  let cached = viewsOfModel.get(world.model);
+  if (cached === undefined) {
+    cached = createViews(world.model.ops);
+    viewsOfModel.set(world.model, cached);
   }
-  return known;
+  return cached;
 }
 
 type Variable = (typeof replicaVariables)[number];
@@ -130,7 +133,7 @@ const replicaViews = new WeakMap<State, ReplicaView>();
 function partOfCounts(v: Views, members: readonly string[], c: State['held'], now: number): Part {
   let key = '';
   for (const q of members) key += `${Math.max(0, (c[q] ?? 0) - now)},`;
-  return v.sharing.of('counts', key, () => {
+  return v.sharing.intern('counts', key, () => {
     const record: Record<string, TlaValue> = {};
     for (const q of members) record[q] = Math.max(0, (c[q] ?? 0) - now);
     return record;
@@ -143,12 +146,12 @@ function partOfGrants(v: Views, grants: readonly Grant[], now: number): Part {
     .map((grant) => `${bal(grant.ballot)}:${grant.untilMs - now}`)
     .sort()
     .join();
-  return v.sharing.of('grants', key, () => viewOfGrants(grants, now));
+  return v.sharing.intern('grants', key, () => viewOfGrants(grants, now));
 }
 
-function partOfWaiting(v: Views, waiting: readonly Waiting[]): Part {
+function partOfWaiting(v: Views, waiting: readonly PendingReply[]): Part {
   const key = waiting.map((w) => `${w.call}:${w.slot}:${w.ok}:${w.value ?? ''}`).sort();
-  return v.sharing.of('waiting', key.join(), () => {
+  return v.sharing.intern('waiting', key.join(), () => {
     const views = waiting.map((w) => ({
       call: w.call,
       slot: w.slot,
@@ -161,13 +164,13 @@ function partOfWaiting(v: Views, waiting: readonly Waiting[]): Part {
 
 function partOfWrites(v: Views, writes: State['unsynced']): Part {
   return writes.length === 0
-    ? v.sharing.of('list', 'writes', () => [])
+    ? v.sharing.intern('list', 'writes', () => [])
     : v.sharing.byIdentity(v.unsynced(writes) as TlaValue & object);
 }
 
 function partOfVotes(v: Views, votes: State['votes']): Part {
   return votes.length === 0
-    ? v.sharing.of('list', 'votes', () => new Set())
+    ? v.sharing.intern('list', 'votes', () => new Set())
     : v.sharing.byIdentity(v.votes(votes) as TlaValue & object);
 }
 
@@ -177,7 +180,7 @@ function partOfLog(v: Views, log: CommandLog): Part {
   let part = logParts.get(log);
   if (part === undefined) {
     const names = log.slice(1).map(v.command);
-    part = v.sharing.of('log', JSON.stringify(names), () => names);
+    part = v.sharing.intern('log', JSON.stringify(names), () => names);
     logParts.set(log, part);
   }
   return part;
@@ -185,29 +188,29 @@ function partOfLog(v: Views, log: CommandLog): Part {
 
 /** Returns one replica's variables. Only the deadlines depend on its clock. */
 function viewOfReplica(v: Views, state: State, now: number): ReplicaView {
-  const known = replicaViews.get(state);
-  if (known !== undefined && known.now === now) return known;
+  const cached = replicaViews.get(state);
+  if (cached !== undefined && cached.now === now) return cached;
   const { members } = state.group;
   const parts: Readonly<Record<Variable, Part>> = {
-    promised: v.sharing.plain(bal(state.promised)),
-    logBallot: v.sharing.plain(bal(state.logBallot)),
+    promised: v.sharing.scalar(bal(state.promised)),
+    logBallot: v.sharing.scalar(bal(state.logBallot)),
     log: partOfLog(v, state.log),
     unsynced: partOfWrites(v, state.unsynced),
-    phase: v.sharing.plain(state.phase),
-    ballot: v.sharing.plain(bal(state.ballot)),
+    phase: v.sharing.scalar(state.phase),
+    ballot: v.sharing.scalar(bal(state.ballot)),
     votes: partOfVotes(v, state.votes),
-    barrier: v.sharing.plain(state.barrier),
+    barrier: v.sharing.scalar(state.barrier),
     acked: partOfCounts(v, members, state.acked, 0),
-    commit: v.sharing.plain(state.commit),
+    commit: v.sharing.scalar(state.commit),
     waiting: partOfWaiting(v, state.waiting),
     grants: partOfGrants(v, state.grants, now),
     held: partOfCounts(v, members, state.held, now),
     waits: partOfGrants(v, state.waits, now),
-    relinquished: v.sharing.plain(bal(state.relinquished)),
+    relinquished: v.sharing.scalar(bal(state.relinquished)),
   };
-  const made = { now, parts: replicaVariables.map((name) => parts[name]) };
-  replicaViews.set(state, made);
-  return made;
+  const replicaView = { now, parts: replicaVariables.map((name) => parts[name]) };
+  replicaViews.set(state, replicaView);
+  return replicaView;
 }
 
 const replicaVariables = [
@@ -229,15 +232,15 @@ const replicaVariables = [
 ] as const;
 
 /** Combines variable `i` of each replica into a function from replicas to values. */
-function ofAll(
+function combineReplicas(
   v: Views,
   replicas: readonly string[],
   views: readonly ReplicaView[],
   i: number,
 ): TlaValue {
   let key = '';
-  for (const each of views) key += `${each.parts[i]!.key}|`;
-  return v.sharing.of('replicas', key, () => {
+  for (const replicaView of views) key += `${replicaView.parts[i]!.key}|`;
+  return v.sharing.intern('replicas', key, () => {
     const record: Record<string, TlaValue> = {};
     replicas.forEach((r, n) => {
       record[r] = views[n]!.parts[i]!.value;
@@ -252,7 +255,7 @@ function viewOfCalls(v: Views, world: World): TlaValue {
     const { status, since, value, late } = world.calls[c]!;
     key += `${c}:${status}:${since}:${value}:${late},`;
   }
-  return v.sharing.of('calls', key, () => ({ ...world.calls }) as unknown as TlaValue).value;
+  return v.sharing.intern('calls', key, () => ({ ...world.calls }) as unknown as TlaValue).value;
 }
 
 function viewOfReplicas<T extends TlaValue>(
@@ -262,14 +265,14 @@ function viewOfReplicas<T extends TlaValue>(
 ): TlaValue {
   let key = '';
   for (const r of world.model.replicas) key += `${r}:${String(values[r])},`;
-  return v.sharing.of('environment', key, () => ({ ...values })).value;
+  return v.sharing.intern('environment', key, () => ({ ...values })).value;
 }
 
 export function view(world: World): View {
   const v = views(world);
   const { replicas } = world.model;
-  const each = replicas.map((r) => viewOfReplica(v, world.replicas[r]!, nowOf(world, r)));
-  const of = (i: number) => ofAll(v, replicas, each, i);
+  const perReplica = replicas.map((r) => viewOfReplica(v, world.replicas[r]!, nowOf(world, r)));
+  const variable = (i: number) => combineReplicas(v, replicas, perReplica, i);
   return {
     msgs: new Set(world.msgs.map((m) => v.message(world, m))),
     calls: viewOfCalls(v, world),
@@ -277,20 +280,20 @@ export function view(world: World): View {
     alive: viewOfReplicas(v, world, world.alive),
     crashes: world.crashes,
     missed: viewOfReplicas(v, world, world.missed),
-    promised: of(0),
-    logBallot: of(1),
-    log: of(2),
-    unsynced: of(3),
-    phase: of(4),
-    ballot: of(5),
-    votes: of(6),
-    barrier: of(7),
-    acked: of(8),
-    commit: of(9),
-    waiting: of(10),
-    grants: of(11),
-    held: of(12),
-    waits: of(13),
-    relinquished: of(14),
+    promised: variable(0),
+    logBallot: variable(1),
+    log: variable(2),
+    unsynced: variable(3),
+    phase: variable(4),
+    ballot: variable(5),
+    votes: variable(6),
+    barrier: variable(7),
+    acked: variable(8),
+    commit: variable(9),
+    waiting: variable(10),
+    grants: variable(11),
+    held: variable(12),
+    waits: variable(13),
+    relinquished: variable(14),
   };
 }

@@ -106,13 +106,13 @@ function setOf(constants: Constants, name: string): ReadonlySet<TlaValue> {
   return value;
 }
 
-const known = new WeakMap<object, Model>();
+const modelCache = new WeakMap<object, Model>();
 
 export function modelOf(constants: Constants): Model {
-  let model = known.get(constants);
+  let model = modelCache.get(constants);
   if (model === undefined) {
     model = readModel(constants);
-    known.set(constants, model);
+    modelCache.set(constants, model);
   }
   return model;
 }
@@ -145,7 +145,7 @@ function readModel(constants: Constants): Model {
     memory: Number(constants['Memory']),
     lease,
     drift,
-    reached: each(replicas, (from) =>
+    reached: mapByName(replicas, (from) =>
       replicas.filter((to) => to !== from && !cut.some(([p, q]) => p === from && q === to)),
     ),
     atomicFsync: constants['AtomicFsync'] === true,
@@ -158,7 +158,7 @@ function readModel(constants: Constants): Model {
 }
 
 /** Builds a record with an entry for each name. */
-export function each<T>(
+export function mapByName<T>(
   names: readonly string[],
   value: (name: string) => T,
 ): Readonly<Record<string, T>> {

@@ -7,7 +7,7 @@ import { ownerOf, owns, split as splitRange } from '../../../src/protocol/split.
 import type { Owner, Owners, Range } from '../../../src/protocol/split.ts';
 import { redirect } from '../../../src/protocol/routing.ts';
 import type { Call, State } from '../../../src/protocol/routing.ts';
-import { hasKeys } from '../../../src/services/node/serving/owned.ts';
+import { ownsKeyRange } from '../../../src/services/node/serving/keyOwnership.ts';
 import { itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 
 /**
@@ -45,7 +45,7 @@ export interface World {
   };
 }
 
-export const ownerIn = ({ group, from, until, generation }: Owner): Owner => {
+export const toOwner = ({ group, from, until, generation }: Owner): Owner => {
   return { group, from, until, generation };
 };
 
@@ -57,20 +57,20 @@ export function split(
   const range = ranges.get(g);
   // Groups are numbered consecutively.
   if (range === undefined || c !== ranges.size + 1) return undefined;
-  const ask = { generation: range.generation, at, group: c, members: [] };
-  const halves = splitRange(range, ask);
+  const request = { generation: range.generation, at, group: c, members: [] };
+  const halves = splitRange(range, request);
   if (halves === undefined) return undefined;
   const { parent, child } = halves;
-  const told = Object.keys(memds).flatMap((to) =>
-    [parent, child].map((owner) => ({ to, owner: ownerIn(owner) })),
+  const notifications = Object.keys(memds).flatMap((to) =>
+    [parent, child].map((owner) => ({ to, owner: toOwner(owner) })),
   );
-  const moved = Object.entries(acked).map(([place, group]) => {
-    return [place, group === g && place >= at ? c : group] as const;
+  const moved = Object.entries(acked).map(([keyHash, group]) => {
+    return [keyHash, group === g && keyHash >= at ? c : group] as const;
   });
   return {
     ...world,
     ranges: new Map([...ranges, [g, parent], [c, child]]),
-    news: [...world.news, ...told],
+    news: [...world.news, ...notifications],
     acked: Object.fromEntries(moved),
   };
 }
@@ -88,16 +88,16 @@ export function withRouter(world: World, r: string, change: Partial<Router>): Wo
  * Returns the range of the group that the next page is requested from, or undefined if the router
  * is not reading.
  */
-function pageOf(world: World, r: string): Range | undefined {
+function nextPageRange(world: World, r: string): Range | undefined {
   const { state, read } = world.routers[r]!;
   if (read.from === null || !world.bounds.readers.has(r)) return undefined;
-  const known = ownerOf(state.cache, read.from)?.group ?? firstRange(world.bounds).group;
-  return world.ranges.get(read.group === 0 ? known : read.group);
+  const cachedGroup = ownerOf(state.cache, read.from)?.group ?? firstRange(world.bounds).group;
+  return world.ranges.get(read.group === 0 ? cachedGroup : read.group);
 }
 
 /** Returns the first key with this hash. Null yields a key after all hashes. */
-const keyAt = (place: string | null): string =>
-  itemMark + '0'.repeat(tableIdLength) + (place ?? '\u007f');
+const keyAt = (keyHash: string | null): string =>
+  itemMark + '0'.repeat(tableIdLength) + (keyHash ?? '\u007f');
 
 /**
  * Reads one page. A request names the end that its router has cached, so the page extends as far as
@@ -105,19 +105,21 @@ const keyAt = (place: string | null): string =>
  */
 export function readPage(world: World, r: string): World | undefined {
   const { read, seen } = world.routers[r]!;
-  const range = pageOf(world, r);
+  const range = nextPageRange(world, r);
   if (range === undefined) return undefined;
-  const ends = [...world.bounds.places.filter((place) => place > read.from!), null];
-  const until = ends.findLast((end) => hasKeys(range, keyAt(read.from), keyAt(end)));
+  const ends = [...world.bounds.places.filter((keyHash) => keyHash > read.from!), null];
+  const until = ends.findLast((end) => ownsKeyRange(range, keyAt(read.from), keyAt(end)));
   if (until === undefined) return undefined;
-  const page = world.bounds.places.filter((place) => place >= read.from! && owns(range, place));
+  const page = world.bounds.places.filter(
+    (keyHash) => keyHash >= read.from! && owns(range, keyHash),
+  );
   return withRouter(world, r, { read: { from: until, group: 0 }, seen: [...seen, ...page] });
 }
 
 /** Redirects a page request in the same way as a write. */
 export function redirectPage(world: World, r: string): World | undefined {
   const { state, read } = world.routers[r]!;
-  const range = pageOf(world, r);
+  const range = nextPageRange(world, r);
   const call = { place: read.from!, group: read.group };
   const next = range && redirect(state, { call, range });
   if (next === undefined) return undefined;

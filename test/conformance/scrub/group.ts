@@ -28,7 +28,7 @@ export function replicaOf({ replicas }: World, r: string): Replica {
 }
 
 /** Returns an abstract checksum of the copy on replica `r`. */
-export function copyOf(world: World, r: string): string {
+export function checksumOf(world: World, r: string): string {
   const { applied } = replicaOf(world, r);
   const isBuggy = world.bounds.buggy.some((position) => position <= applied);
   if (world.flipped[r] === true) return isBuggy ? 'both' : 'flipped';

@@ -10,22 +10,22 @@ import type { Write } from '../../../src/protocol/replication/commandLog.ts';
 import { valueAt } from '../../../src/protocol/replication/operators.ts';
 import { born, hasForked, learn, owns } from '../../../src/protocol/split.ts';
 import type { Owners, Range } from '../../../src/protocol/split.ts';
-import { Calls } from '../../../src/services/replica/calls.ts';
-import { Tokens } from '../../../src/services/replica/tokens.ts';
+import { CallTracker } from '../../../src/services/replica/calls.ts';
+import { DeduplicationTable } from '../../../src/services/replica/deduplicationTable.ts';
 import { rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
-import { candidate, leading, nowMs } from './replicas.ts';
+import { cachedCampaign, buildLeader, nowMs } from './replicas.ts';
 
 export type Entry =
   | { readonly type: 'put'; readonly write: string }
   | { readonly type: 'split'; readonly range: Range };
 
-interface Written {
+interface ItemVersion {
   readonly write: string;
   readonly at: number;
 }
 /** The writes to each item, by key hash. */
-export type Items = Readonly<Record<string, readonly Written[]>>;
+export type Items = Readonly<Record<string, readonly ItemVersion[]>>;
 
 export interface ChildState {
   readonly serves: boolean;
@@ -55,7 +55,7 @@ export interface World {
   readonly shown: Items;
 }
 
-export const nothing = ({ places }: Pick<World, 'places'>): Items =>
+export const emptyItems = ({ places }: Pick<World, 'places'>): Items =>
   Object.fromEntries(places.map((place) => [place, []]));
 
 /** Returns the parent's key range after `slots` slots. */
@@ -82,37 +82,41 @@ const commandsOf = (world: World): CommandLog =>
   CommandLog.of(world.log.map((entry) => commandOf(world, entry)));
 
 /** Returns the parent's key range as its leader sees it when it evaluates a write. */
-export function rangeSeen(world: World): Range {
+export function rangeAtLeader(world: World): Range {
   const applied = (): string => rangeText(rangeAt(world, world.commit));
   return readRange(valueAt({ log: commandsOf(world), commit: world.commit }, rangeKey, applied)!);
 }
 
 /** Returns the slot of the committed split that creates `child`, or 0 if there is none. */
 function splitSlot({ log, commit }: World, child: number): number {
-  const isOf = (entry: Entry): boolean =>
+  const createsChild = (entry: Entry): boolean =>
     entry.type === 'split' && entry.range.child?.group === child;
-  return log.slice(0, commit).findLastIndex(isOf) + 1;
+  return log.slice(0, commit).findLastIndex(createsChild) + 1;
 }
 
-function item({ log, placeOf }: World, place: string, slots: number): readonly Written[] {
+function itemHistory(
+  { log, placeOf }: World,
+  place: string,
+  slots: number,
+): readonly ItemVersion[] {
   return log.slice(0, slots).flatMap((entry, i) => {
-    const isHere = entry.type === 'put' && placeOf[entry.write] === place;
-    return isHere ? { write: entry.write, at: i + 1 } : [];
+    const writesItem = entry.type === 'put' && placeOf[entry.write] === place;
+    return writesItem ? { write: entry.write, at: i + 1 } : [];
   });
 }
 
 /** Returns the writes in the deduplication table of a child that splits off at `slot`. */
-function inherited(world: World, slot: number): readonly string[] {
-  const ofParent = new Tokens();
-  ofParent.follow(commandsOf(world), world.commit);
-  const ofChild = ofParent.fork(slot);
-  return Object.keys(world.placeOf).filter((write) => ofChild.slotOf(write) !== undefined);
+function inheritedWrites(world: World, slot: number): readonly string[] {
+  const parentTable = new DeduplicationTable();
+  parentTable.trackLog(commandsOf(world), world.commit);
+  const childTable = parentTable.fork(slot);
+  return Object.keys(world.placeOf).filter((write) => childTable.slotOf(write) !== undefined);
 }
 
 export function put(world: World, write: string): World | undefined {
   const { log, placeOf } = world;
   if (log.some((entry) => entry.type === 'put' && entry.write === write)) return undefined;
-  if (!owns(rangeSeen(world), placeOf[write]!)) return undefined;
+  if (!owns(rangeAtLeader(world), placeOf[write]!)) return undefined;
   return { ...world, log: [...log, { type: 'put', write }] };
 }
 
@@ -126,13 +130,13 @@ export function commit(world: World): World | undefined {
   const after = { ...world, commit: step.state.commit };
   if (entry.type === 'split') return after;
   const place = placeOf[entry.write]!;
-  return { ...after, shown: { ...world.shown, [place]: item(world, place, after.commit) } };
+  return { ...after, shown: { ...world.shown, [place]: itemHistory(world, place, after.commit) } };
 }
 
 const isDeposed = ({ leased, leaders, term }: World, replica: string): boolean =>
   leased && leaders[term - 2] === replica;
 
-const knownTo = (world: World, replica: string): number =>
+const commitKnownTo = (world: World, replica: string): number =>
   isDeposed(world, replica) ? world.limit : world.commit;
 
 /**
@@ -141,31 +145,43 @@ const knownTo = (world: World, replica: string): number =>
  * leader knows to be chosen.
  */
 function leaderState(world: World, id: string, applied: number): State {
-  const barrier = knownTo(world, id);
+  const barrier = commitKnownTo(world, id);
   const waits = world.leased && !isDeposed(world, id);
   const { members } = world;
   const log = commandsOf(world);
-  return leading({ id, members, log, commit: applied, barrier, held: barrier + 1, waits });
+  return buildLeader({ id, members, log, commit: applied, barrier, held: barrier + 1, waits });
 }
 
-const bornAt = (world: World, slot: number): Required<Range> | undefined =>
+const childRangeAt = (world: World, slot: number): Required<Range> | undefined =>
   born(rangeAt(world, slot - 1), rangeAt(world, slot), slot);
 
 export function apply(world: World, replica: string): World | undefined {
   const { members, forked } = world;
   const slot = world.applied[replica]! + 1;
-  if (!members.includes(replica) || slot > knownTo(world, replica)) return undefined;
+  if (!members.includes(replica) || slot > commitKnownTo(world, replica)) return undefined;
   const after = { ...world, applied: { ...world.applied, [replica]: slot } };
-  const child = bornAt(world, slot);
+  const child = childRangeAt(world, slot);
   if (child === undefined || !rangeAt(world, slot).child!.members.includes(replica)) return after;
-  const both = [...new Set([...forked[child.group]!, replica])].sort();
-  return { ...after, forked: { ...forked, [child.group]: both } };
+  const forkedMembers = [...new Set([...forked[child.group]!, replica])].sort();
+  return { ...after, forked: { ...forked, [child.group]: forkedMembers } };
 }
 
-export function elect(world: World, found: number): World | undefined {
+export function elect(world: World, recoveredLength: number): World | undefined {
   const { term, leaders, leased, log } = world;
-  if (term >= leaders.length || leased || found < world.commit || found > log.length) return;
-  return { ...world, term: term + 1, leased: true, limit: world.commit, log: log.slice(0, found) };
+  if (
+    term >= leaders.length ||
+    leased ||
+    recoveredLength < world.commit ||
+    recoveredLength > log.length
+  )
+    return;
+  return {
+    ...world,
+    term: term + 1,
+    leased: true,
+    limit: world.commit,
+    log: log.slice(0, recoveredLength),
+  };
 }
 
 export function endLease(world: World): World | undefined {
@@ -179,7 +195,7 @@ export function read(world: World, replica: string, place: string): World | unde
   const args = { call: '', key: keyOf(place), applied: () => null, nowMs };
   if (epoch.strongRead(leaderState(world, replica, applied), args) === undefined) return undefined;
   if (!owns(rangeAt(world, applied), place)) return undefined;
-  return { ...world, shown: { ...shown, [place]: item(world, place, applied) } };
+  return { ...world, shown: { ...shown, [place]: itemHistory(world, place, applied) } };
 }
 
 /**
@@ -188,10 +204,10 @@ export function read(world: World, replica: string, place: string): World | unde
 function candidateOf(world: World, child: number): State | undefined {
   const slot = splitSlot(world, child);
   const { members } = rangeAt(world, slot).child!;
-  return candidate({ members, forked: world.forked[child]!, slot });
+  return cachedCampaign({ members, forked: world.forked[child]!, slot });
 }
 
-function isWaitedFor(world: World, child: number): boolean {
+function isForkPending(world: World, child: number): boolean {
   if (splitSlot(world, child) === 0) return false;
   const member = candidateOf(world, child);
   return member === undefined || !hasForked(member);
@@ -202,7 +218,7 @@ export function swap(world: World, old: string, next: string): World | undefined
   if (world.commit !== log.length || leased) return undefined;
   if (!members.includes(old) || leaders[term - 1] === old || members.includes(next)) return;
   const children = Object.keys(forked).map(Number);
-  if (children.some((child) => isWaitedFor(world, child))) return;
+  if (children.some((child) => isForkPending(world, child))) return;
   return {
     ...world,
     members: [...members.filter((member) => member !== old), next].sort(),
@@ -214,27 +230,27 @@ export function serve(world: World, child: number): World | undefined {
   const slot = splitSlot(world, child);
   if (world.child[child]!.serves || slot === 0) return undefined;
   if (candidateOf(world, child)?.phase !== 'leader') return undefined;
-  const range = bornAt(world, slot)!;
-  const items = world.places.map((place): [string, readonly Written[]] => {
-    return [place, owns(range, place) ? item(world, place, slot) : []];
+  const range = childRangeAt(world, slot)!;
+  const items = world.places.map((place): [string, readonly ItemVersion[]] => {
+    return [place, owns(range, place) ? itemHistory(world, place, slot) : []];
   });
   const state = {
     serves: true,
     slot: range.base,
-    tokens: inherited(world, slot),
+    tokens: inheritedWrites(world, slot),
     items: Object.fromEntries(items),
   };
   return { ...world, child: { ...world.child, [child]: state } };
 }
 
-function isThere(world: World, child: number, place: string): boolean {
-  return world.child[child]!.serves && owns(bornAt(world, splitSlot(world, child))!, place);
+function childServes(world: World, child: number, place: string): boolean {
+  return world.child[child]!.serves && owns(childRangeAt(world, splitSlot(world, child))!, place);
 }
 
 export function putThere(world: World, child: number, write: string): World | undefined {
   const place = world.placeOf[write]!;
   const state = world.child[child]!;
-  if (!isThere(world, child, place) || state.tokens.includes(write)) return undefined;
+  if (!childServes(world, child, place) || state.tokens.includes(write)) return undefined;
   const slot = state.slot + 1;
   const written = [...state.items[place]!, { write, at: slot }];
   const items = { ...state.items, [place]: written };
@@ -247,7 +263,7 @@ export function putThere(world: World, child: number, write: string): World | un
 }
 
 export function readThere(world: World, child: number, place: string): World | undefined {
-  if (!isThere(world, child, place)) return undefined;
+  if (!childServes(world, child, place)) return undefined;
   return { ...world, shown: { ...world.shown, [place]: world.child[child]!.items[place]! } };
 }
 
@@ -255,10 +271,10 @@ export function readThere(world: World, child: number, place: string): World | u
  * Returns a replica's call handler. A node reads the range from it to report to clients and the
  * metadata service. Nothing else may be used.
  */
-function callsOf(world: World, replica: string): Calls {
+function callsOf(world: World, replica: string): CallTracker {
   const applied = world.applied[replica]!;
   const { leaders, term } = world;
-  const never = (): never => {
+  const unreachable = (): never => {
     throw new Error('only the range may be read');
   };
   const state = (): State => {
@@ -267,8 +283,15 @@ function callsOf(world: World, replica: string): Calls {
   };
   const range = rangeAt(world, applied);
   const rangeIn = (text: string | null): Range => (text === null ? range : readRange(text));
-  const items = { applied, range, rangeIn, get: never, snapshot: never };
-  return new Calls({ state, items, isOut: never, act: never, nowMs: never, tokens: [] });
+  const items = { applied, range, rangeIn, get: unreachable, snapshot: unreachable };
+  return new CallTracker({
+    state,
+    items,
+    isOut: unreachable,
+    act: unreachable,
+    nowMs: unreachable,
+    tokens: [],
+  });
 }
 
 export function tell(world: World, replica: string): World | undefined {

@@ -3,26 +3,26 @@
  * production code decides whether each step is enabled.
  */
 import { begin } from '../../../src/protocol/birth.ts';
-import type { ForkedFacts } from '../../../src/protocol/birth.ts';
+import type { ForkedState } from '../../../src/protocol/birth.ts';
 import * as epoch from '../../../src/protocol/membership/epoch.ts';
-import { within } from '../../../src/protocol/membership/operators.ts';
+import { withinEpoch } from '../../../src/protocol/membership/operators.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
 import type { Message, State, Step } from '../../../src/protocol/membership/state.ts';
 import { persisted } from '../../../src/protocol/replication/append.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
 import type { KnownCalls } from '../../../src/protocol/replication/calls.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
-import { beginning, ItemsLost } from '../../../src/services/replica/replicaOptions.ts';
+import { initialState, ItemsLost } from '../../../src/services/replica/replicaOptions.ts';
 import { contentKey } from '../contentKey.ts';
 
 /** Time does not advance, so a lease is either valid or absent. */
 export const nowMs = 0;
 const untilMs = 1;
-const times = { leaseMs: 0, driftMs: 0 };
+const leaseTimes = { leaseMs: 0, driftMs: 0 };
 
 export const noCalls: KnownCalls = { slotOf: () => undefined, forgotten: 0 };
 
-export interface Leading {
+export interface LeaderOptions {
   readonly id: string;
   readonly members: readonly string[];
   readonly log: CommandLog;
@@ -37,14 +37,22 @@ export interface Leading {
 }
 
 /** Returns the state of a leader that holds its lease. */
-export function leading({ id, members, log, commit, barrier, held, waits }: Leading): State {
+export function buildLeader({
+  id,
+  members,
+  log,
+  commit,
+  barrier,
+  held,
+  waits,
+}: LeaderOptions): State {
   const ballot = { epoch: 1, round: 1, replica: id };
-  const ofAll = (value: number): Record<string, number> =>
+  const forAllMembers = (value: number): Record<string, number> =>
     Object.fromEntries(members.map((member) => [member, value]));
-  const state = init({ id, ...times }, { epoch: 1, members, storage: members });
+  const state = init({ id, ...leaseTimes }, { epoch: 1, members, storage: members });
   return Object.assign(state, {
     ...{ phase: 'leader', ballot, promised: ballot, logBallot: ballot, log, commit, barrier },
-    ...{ acked: ofAll(held), held: ofAll(untilMs) },
+    ...{ acked: forAllMembers(held), held: forAllMembers(untilMs) },
     waits: waits ? [{ ballot: noBallot, untilMs }] : [],
   } satisfies Partial<State>);
 }
@@ -53,16 +61,23 @@ export function leading({ id, members, log, commit, barrier, held, waits }: Lead
  * Starts a member of a child from the state that it persisted at the fork, with its items applied
  * up to slot `applied`.
  */
-export function started(facts: ForkedFacts, applied: number, isNew: boolean): State {
+export function startMember(facts: ForkedState, applied: number, isNew: boolean): State {
   const image = { ...facts, log: CommandLog.of([], facts.base), tokens: [] };
   const items = { applied, apply: () => undefined, copy: () => undefined };
-  const identity = { id: facts.replica, ...times };
+  const identity = { id: facts.replica, ...leaseTimes };
   const first = facts.configuration;
-  return beginning({ identity, first, image, isNew, items, takesItems: true, nowMs: () => nowMs })
-    .start;
+  return initialState({
+    identity,
+    first,
+    image,
+    isNew,
+    items,
+    takesItems: true,
+    nowMs: () => nowMs,
+  }).start;
 }
 
-export interface Family {
+export interface ChildGroup {
   readonly members: readonly string[];
   /** The members that have the child's items. */
   readonly forked: readonly string[];
@@ -74,11 +89,11 @@ export interface Family {
  * Starts the members that are able to run. In the worst case, the members that have not forked also
  * have the child in their logs, because a crash rolled back only their items.
  */
-function present({ members, forked, slot }: Family): Map<string, State> {
+function startMembers({ members, forked, slot }: ChildGroup): Map<string, State> {
   const states = new Map<string, State>();
   for (const id of members) {
     try {
-      states.set(id, started(begin(id, members, slot), forked.includes(id) ? slot : 0, false));
+      states.set(id, startMember(begin(id, members, slot), forked.includes(id) ? slot : 0, false));
     } catch (error) {
       if (!(error instanceof ItemsLost)) throw error;
     }
@@ -97,7 +112,7 @@ function receive(state: State, message: Message): Step | undefined {
 function perform(states: Map<string, State>, step: Step | undefined): void {
   if (step === undefined) return;
   const { state, outputs } = step;
-  const synced = within(state, persisted(state, { writes: state.unsynced.length }));
+  const synced = withinEpoch(state, persisted(state, { writes: state.unsynced.length }));
   states.set(state.group.id, synced?.state ?? state);
   for (const output of [...outputs, ...(synced?.outputs ?? [])]) {
     if (output.kind !== 'send') continue;
@@ -106,8 +121,8 @@ function perform(states: Map<string, State>, step: Step | undefined): void {
   }
 }
 
-function stand(family: Family): State | undefined {
-  const states = present(family);
+function campaign(childGroup: ChildGroup): State | undefined {
+  const states = startMembers(childGroup);
   const [id] = states.keys();
   if (id === undefined) return undefined;
   const ballot = { epoch: 1, round: 2, replica: id };
@@ -123,8 +138,8 @@ const candidates = new Map<string, State | undefined>();
  * Returns the state of a child's first running member after it has campaigned, or undefined if no
  * member is running.
  */
-export function candidate(family: Family): State | undefined {
-  const key = contentKey(family);
-  if (!candidates.has(key)) candidates.set(key, stand(family));
+export function cachedCampaign(childGroup: ChildGroup): State | undefined {
+  const key = contentKey(childGroup);
+  if (!candidates.has(key)) candidates.set(key, campaign(childGroup));
   return candidates.get(key);
 }

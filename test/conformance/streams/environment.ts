@@ -5,7 +5,7 @@
 import { shards } from '../../../src/protocol/streams.ts';
 import type { Group, ShardName } from '../../../src/protocol/streams.ts';
 
-type Record = {
+type StreamRecord = {
   readonly group: number;
   readonly slot: number;
   readonly place: number;
@@ -16,13 +16,13 @@ export interface World {
   readonly writesMax: number;
   /** Each group's number is its first key hash (a "place" in the spec). */
   readonly groups: readonly (Group & { readonly slot: number })[];
-  readonly records: readonly Record[];
+  readonly records: readonly StreamRecord[];
   readonly cursors: readonly (ShardName & { readonly slot: number })[];
   readonly closed: readonly ShardName[];
   readonly seen: readonly (readonly number[])[];
 }
 
-function advanced({ groups }: World, p: number) {
+function advanceOwner({ groups }: World, p: number) {
   const at = groups.findLastIndex(({ group }) => group <= p);
   const owner = { ...groups[at]!, slot: groups[at]!.slot + 1 };
   return { at, owner, groups: groups.with(at, owner) };
@@ -30,14 +30,14 @@ function advanced({ groups }: World, p: number) {
 
 export function write(world: World, { p }: { readonly p: number }): World | undefined {
   if (world.records.length >= world.writesMax) return undefined;
-  const { owner, groups } = advanced(world, p);
+  const { owner, groups } = advanceOwner(world, p);
   const nth = world.records.filter(({ place }) => place === p).length + 1;
   const record = { group: owner.group, slot: owner.slot, place: p, nth };
   return { ...world, groups, records: [...world.records, record] };
 }
 
 export function split(world: World, { p }: { readonly p: number }): World | undefined {
-  const { at, owner, groups } = advanced(world, p);
+  const { at, owner, groups } = advanceOwner(world, p);
   const child = { group: p, base: owner.slot, slot: owner.slot };
   return owner.group === p ? undefined : { ...world, groups: groups.toSpliced(at + 1, 0, child) };
 }
@@ -56,8 +56,10 @@ export function read(
   const shard = shards(world.groups).find(isNamed(name));
   if (shard === undefined || closed.some(isNamed(name))) return undefined;
   if (shard.parent !== undefined && !closed.some(isNamed(shard.parent))) return undefined;
-  const [passed, last] = [cursors.find(isNamed(name))?.slot ?? after, shard.last ?? Infinity];
-  const next = records.find(({ group, slot }) => group === from && slot > passed && slot <= last);
+  const [cursorSlot, last] = [cursors.find(isNamed(name))?.slot ?? after, shard.last ?? Infinity];
+  const next = records.find(
+    ({ group, slot }) => group === from && slot > cursorSlot && slot <= last,
+  );
   if (next === undefined)
     return last === Infinity ? undefined : { ...world, closed: [...closed, name] };
   return {

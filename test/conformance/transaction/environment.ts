@@ -6,9 +6,9 @@ import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import type { Range } from '../../../src/protocol/split.ts';
 import { init } from '../../../src/protocol/transaction.ts';
 import type { Decision, Entry, Stamp, State } from '../../../src/protocol/transaction.ts';
-import { hasKey } from '../../../src/services/node/serving/owned.ts';
-import { guarded, guardWrites } from '../../../src/services/transactions/guards.ts';
-import { hasPlace, isFence, itemMark, tableIdLength } from '../../../src/storage/placement.ts';
+import { ownsKey } from '../../../src/services/node/serving/keyOwnership.ts';
+import { readGuardedItem, guardWrites } from '../../../src/services/transactions/guards.ts';
+import { hasKeyHash, isFence, itemMark, tableIdLength } from '../../../src/storage/placement.ts';
 
 export interface Bounds {
   readonly Ops: readonly (readonly string[])[];
@@ -29,7 +29,7 @@ export interface Progress {
   readonly released: ReadonlySet<number>;
 }
 
-export interface Reading {
+export interface KeyRead {
   readonly round: number;
   readonly value: number;
   readonly isWritten: boolean;
@@ -45,7 +45,7 @@ export interface World {
   readonly now: number;
   readonly txs: readonly Progress[];
   readonly writes: number;
-  readonly reads: readonly Reading[];
+  readonly reads: readonly KeyRead[];
 }
 
 const table = '0'.repeat(tableIdLength);
@@ -59,19 +59,19 @@ const keyOf = (k: number): string => `${itemMark}${table}${k}`;
  */
 function rangeOf({ owner }: World, group: number): Range | undefined {
   const at = owner.includes(2) ? String(owner.indexOf(2) + 1) : null;
-  const own = { table, group, generation: at === null ? 1 : 2, child: null };
-  if (group === 1) return { ...own, from: '', until: at };
-  return at === null ? undefined : { ...own, from: at, until: null };
+  const common = { table, group, generation: at === null ? 1 : 2, child: null };
+  if (group === 1) return { ...common, from: '', until: at };
+  return at === null ? undefined : { ...common, from: at, until: null };
 }
 
 /** Returns whether a group owns item `k`. */
-export function answersFor(world: World, group: number, k: number): boolean {
+export function ownsItem(world: World, group: number, k: number): boolean {
   const range = rangeOf(world, group);
-  return range !== undefined && hasKey(range, keyOf(k));
+  return range !== undefined && ownsKey(range, keyOf(k));
 }
 
 /** Returns everything that the single group stores before it splits. */
-function stored({ items, floors }: World): readonly KeyValue[] {
+function storedRecords({ items, floors }: World): readonly KeyValue[] {
   const untouched = { ...init, holder: undefined };
   return items.flatMap((item, i) => {
     const key = keyOf(i + 1);
@@ -85,11 +85,11 @@ export function split(world: World): World | undefined {
   const { Upper } = world.bounds;
   if (![...Upper].some((k) => world.owner[k - 1] === 1)) return undefined;
   const after = { ...world, owner: world.owner.map((_, i) => (Upper.has(i + 1) ? 2 : 1)) };
-  const forked = stored(world).filter(
-    ({ key }) => isFence(key) || (hasPlace(key) && hasKey(rangeOf(after, 2), key)),
+  const forked = storedRecords(world).filter(
+    ({ key }) => isFence(key) || (hasKeyHash(key) && ownsKey(rangeOf(after, 2), key)),
   );
   const inChild = (k: number): State =>
-    guarded(keyOf(k), (key) => forked.find((each) => each.key === key)?.value ?? null);
+    readGuardedItem(keyOf(k), (key) => forked.find((each) => each.key === key)?.value ?? null);
   const items = world.items.map((item, i) => {
     const { value, stamp, lock } = Upper.has(i + 1) ? inChild(i + 1) : item;
     return { value, stamp, lock };

@@ -4,11 +4,11 @@
  */
 import { CommandLog, sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
-import { commandOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { decodeArchivedCommand } from '../../../src/services/node/archiving/archivedCommand.ts';
 import { nextSegment } from '../../../src/services/node/archiving/nextSegment.ts';
 import { decodeSegment, encodeSegment } from '../../../src/storage/archive/archiveSegment.ts';
 import type { ArchivedEntry } from '../../../src/storage/archive/archiveSegment.ts';
-import { atOnce } from '../../../src/storage/inPieces.ts';
+import { runSync } from '../../../src/storage/chunkedTask.ts';
 import { rangeOf, readBack } from './disk.ts';
 import type { World } from './disk.ts';
 
@@ -22,7 +22,7 @@ const commandAt = (slot: number): Command => ({
 });
 
 /** Returns undefined if the encoder refuses an entry as damaged. */
-function encoded(entries: readonly ArchivedEntry[]): Buffer | undefined {
+function tryEncode(entries: readonly ArchivedEntry[]): Buffer | undefined {
   try {
     return encodeSegment(group, entries);
   } catch (error) {
@@ -42,15 +42,15 @@ export function uploadSegment(world: World, segment: number): World | undefined 
   const pieces = nextSegment(state, { after: from - 1, upTo: to, bytesMax: Infinity });
   if (pieces === undefined) return undefined;
   // In the model, a bad record's body has changed since its checksum was computed.
-  const entries = atOnce(pieces).map((entry) =>
+  const entries = runSync(pieces).map((entry) =>
     records[entry.slot - start]!.valid ? entry : { ...entry, body: entry.body.map((b) => b ^ 1) },
   );
-  const bytes = encoded(entries);
+  const bytes = tryEncode(entries);
   if (bytes === undefined) return undefined;
   const read = decodeSegment(bytes, 'segment');
-  const isRight =
+  const isIntact =
     read?.first === from &&
     read.last === to &&
-    read.entries.every((entry) => sameCommand(commandOf(entry), commandAt(entry.slot)));
-  return { ...world, archive: { ...archive, [segment]: isRight ? 'right' : 'wrong' } };
+    read.entries.every((entry) => sameCommand(decodeArchivedCommand(entry), commandAt(entry.slot)));
+  return { ...world, archive: { ...archive, [segment]: isIntact ? 'right' : 'wrong' } };
 }

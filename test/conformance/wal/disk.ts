@@ -42,7 +42,7 @@ export interface World {
   readonly flips: number;
 }
 
-export const lastOf = ({ start, file }: World): number => start + file.length - 1;
+export const lastPosition = ({ start, file }: World): number => start + file.length - 1;
 
 /** Reads the file as the code does: every record, with the result of verifying its checksum. */
 export function readBack({ start, file }: World): ReadRecord[] {
@@ -52,7 +52,7 @@ export function readBack({ start, file }: World): ReadRecord[] {
   });
 }
 
-const written = ({ body, sum, through }: LogRecord): DiskRecord => ({
+const toDiskRecord = ({ body, sum, through }: LogRecord): DiskRecord => ({
   body: body as string,
   sum: sum as string,
   through,
@@ -71,7 +71,7 @@ const segmentOf = ({ segmentSize }: Bounds, { to }: Range): number => to / segme
 export function perform(world: World, output: Output): World {
   switch (output.kind) {
     case 'persist':
-      return { ...world, file: [...world.file, written(output.record)] };
+      return { ...world, file: [...world.file, toDiskRecord(output.record)] };
     case 'reply':
       return { ...world, acked: output.upTo };
     case 'rewrite': {

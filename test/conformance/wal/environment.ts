@@ -1,7 +1,7 @@
 /** The environment's actions in specs/wal/Wal.tla: power loss, damage, peers and the item store. */
 import { init } from '../../../src/protocol/wal.ts';
 import type { DiskRecord, World } from './disk.ts';
-import { lastOf } from './disk.ts';
+import { lastPosition } from './disk.ts';
 import { salvage } from './salvage.ts';
 
 /** Every subset of a list. */
@@ -15,28 +15,33 @@ function subsets(list: readonly number[]): number[][] {
  * Returns every file that a crash may leave: any prefix of the unsynced records may survive, and
  * each may be damaged.
  */
-function remains({ file, start, synced }: World): DiskRecord[][] {
-  const found: DiskRecord[][] = [];
-  for (let kept = synced; kept < start + file.length; kept += 1) {
-    const unsynced = Array.from({ length: kept - synced }, (_, i) => synced + 1 + i);
-    for (const bad of subsets(unsynced)) {
-      const left = file
-        .slice(0, kept - start + 1)
-        .map((record, i) => (bad.includes(start + i) ? { ...record, body: 'wrong' } : record));
-      found.push(left);
-      const last = file[kept - start];
-      if (kept > synced && last !== undefined && !bad.includes(kept)) {
-        found.push([...left.slice(0, -1), { ...last, whole: false }]);
+function filesAfterCrash({ file, start, synced }: World): DiskRecord[][] {
+  const files: DiskRecord[][] = [];
+  for (let lastPosition = synced; lastPosition < start + file.length; lastPosition += 1) {
+    const unsynced = Array.from({ length: lastPosition - synced }, (_, i) => synced + 1 + i);
+    for (const damaged of subsets(unsynced)) {
+      const survivors = file
+        .slice(0, lastPosition - start + 1)
+        .map((record, i) => (damaged.includes(start + i) ? { ...record, body: 'wrong' } : record));
+      files.push(survivors);
+      const last = file[lastPosition - start];
+      if (lastPosition > synced && last !== undefined && !damaged.includes(lastPosition)) {
+        files.push([...survivors.slice(0, -1), { ...last, whole: false }]);
       }
     }
   }
-  return found;
+  return files;
 }
 
 export function crash(world: World): World[] | undefined {
   if (world.log.mode === 'down' || world.crashes >= world.bounds.crashMax) return undefined;
   const log = init(world.log);
-  return remains(world).map((file) => ({ ...world, log, file, crashes: world.crashes + 1 }));
+  return filesAfterCrash(world).map((file) => ({
+    ...world,
+    log,
+    file,
+    crashes: world.crashes + 1,
+  }));
 }
 
 /**
@@ -46,10 +51,10 @@ export function crash(world: World): World[] | undefined {
 export function repair(world: World): World | undefined {
   const { log, start, acked } = world;
   if (log.mode !== 'quarantined') return undefined;
-  const kept = salvage(world);
+  const salvaged = salvage(world);
   const fromPeer = { body: 'right', sum: 'right', through: 0, whole: true };
-  const file = [...kept.values()];
-  const last = Math.max(start - 1, ...kept.keys());
+  const file = [...salvaged.values()];
+  const last = Math.max(start - 1, ...salvaged.keys());
   for (let position = last + 1; position <= acked; position += 1) file.push(fromPeer);
   return { ...world, file, log: init(log) };
 }
@@ -72,7 +77,8 @@ export function flipMemory(world: World): World | undefined {
 
 export function flipDisk(world: World, position: number): World | undefined {
   const record = world.file[position - world.start];
-  if (!mayFlip(world) || position > world.synced || position > lastOf(world)) return undefined;
+  if (!mayFlip(world) || position > world.synced || position > lastPosition(world))
+    return undefined;
   if (record?.body !== 'right') return undefined;
   const file = world.file.with(position - world.start, { ...record, body: 'wrong' });
   return { ...world, file, flips: world.flips + 1 };

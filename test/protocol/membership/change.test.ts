@@ -8,14 +8,14 @@ import { durable } from '../../../src/protocol/replication/operators.ts';
 import {
   b11,
   b12,
-  done,
+  expectEnabled,
   identity,
   leader,
   member,
-  next,
+  nextConfiguration,
   replies,
-  sent,
-  successor,
+  sentMessages,
+  nextEpochMember,
   swap,
   write,
 } from './group.ts';
@@ -31,15 +31,15 @@ const change = {
 
 describe('Reconfigure', () => {
   it('is disabled if it gives one zone a quorum, unless a zone has one already', () => {
-    const isTaken = (zones: Record<string, string>): boolean =>
+    const isEnabled = (zones: Record<string, string>): boolean =>
       reconfigure(leader([]), { ...change, zoneOf: (id) => zones[id]! }) !== undefined;
-    expect(isTaken({ a: 'z1', b: 'z2', c: 'z3', d: 'z1' })).toBe(false);
-    expect(isTaken({ a: 'z1', b: 'z2', c: 'z3', d: 'z3' })).toBe(true);
-    expect(isTaken({ a: 'z1', b: 'z2', c: 'z2', d: 'z1' })).toBe(true);
+    expect(isEnabled({ a: 'z1', b: 'z2', c: 'z3', d: 'z1' })).toBe(false);
+    expect(isEnabled({ a: 'z1', b: 'z2', c: 'z3', d: 'z3' })).toBe(true);
+    expect(isEnabled({ a: 'z1', b: 'z2', c: 'z2', d: 'z1' })).toBe(true);
   });
 
   it('appends the change as the last entry of the epoch, and sends it to the old members', () => {
-    const step = done(reconfigure(leader([write('x')]), change));
+    const step = expectEnabled(reconfigure(leader([write('x')]), change));
     expect(step.state.log.slice(1)).toEqual([write('x'), swap]);
     expect(step.state.epoch).toBe(1);
     const message = { type: 'accept', ballot: b11, slot: 2, command: swap };
@@ -64,27 +64,34 @@ describe('Reconfigure', () => {
 
 describe('Announce', () => {
   it("sends the members the epoch's configuration and the log entries that one of them lacks", () => {
-    const [message] = sent(done(announce(successor('b'), { start: 1 })));
-    expect(message).toEqual({ type: 'epoch', ...next, start: 1, entries: [swap] });
+    const [message] = sentMessages(expectEnabled(announce(nextEpochMember('b'), { start: 1 })));
+    expect(message).toEqual({ type: 'epoch', ...nextConfiguration, start: 1, entries: [swap] });
   });
   it('omits the entries after the start of the epoch', () => {
-    const log = successor('b').log.append(write('y'));
-    const [message] = sent(done(announce(successor('b', { log }), { start: 0 })));
+    const log = nextEpochMember('b').log.append(write('y'));
+    const [message] = sentMessages(
+      expectEnabled(announce(nextEpochMember('b', { log }), { start: 0 })),
+    );
     expect(message).toMatchObject({ entries: [write('x'), swap] });
   });
   it('is disabled in the first epoch, and for a start beyond the change', () => {
     expect(announce(member('b'), { start: 0 })).toBeUndefined();
-    expect(announce(successor('b'), { start: 3 })).toBeUndefined();
+    expect(announce(nextEpochMember('b'), { start: 3 })).toBeUndefined();
   });
 });
 
 describe('Install', () => {
-  const whole: EpochMessage = { type: 'epoch', ...next, start: 0, entries: [write('x'), swap] };
-  const tail: EpochMessage = { type: 'epoch', ...next, start: 1, entries: [swap] };
+  const wholeLog: EpochMessage = {
+    type: 'epoch',
+    ...nextConfiguration,
+    start: 0,
+    entries: [write('x'), swap],
+  };
+  const tail: EpochMessage = { type: 'epoch', ...nextConfiguration, start: 1, entries: [swap] };
   const waiting = [{ call: 'c', slot: 1, ok: true, value: null }];
 
   it('makes a replica a member once it holds the whole chosen log', () => {
-    const step = done(install(init(identity('d')), { message: whole }));
+    const step = expectEnabled(install(init(identity('d')), { message: wholeLog }));
     expect(step.state).toMatchObject({ epoch: 2, opened: 2, commit: 2, phase: 'follower' });
     expect(step.state.promised).toEqual({ epoch: 2, round: 0, replica: '' });
     expect(step.state.group).toMatchObject({ members: ['a', 'b', 'd'], storage: ['a', 'b'] });
@@ -92,24 +99,29 @@ describe('Install', () => {
     expect(step.outputs).toEqual([{ kind: 'apply', first: 1, commands }, { kind: 'persist' }]);
   });
   it('becomes durable atomically', () => {
-    const step = done(install(init(identity('d')), { message: whole }));
+    const step = expectEnabled(install(init(identity('d')), { message: wholeLog }));
     expect(durable(step.state)).toMatchObject({ promised: { epoch: 0 }, log: { length: 0 } });
-    const after = done(persisted(step.state, { writes: 1 }) as typeof step);
+    const after = expectEnabled(persisted(step.state, { writes: 1 }) as typeof step);
     expect(durable(after.state)).toMatchObject({ promised: { epoch: 2 }, log: { length: 2 } });
   });
   it('is disabled on a replica that does not know the omitted entries to be chosen', () => {
     expect(install(init(identity('d')), { message: tail })).toBeUndefined();
     expect(install(member('b', [write('x')]), { message: tail })).toBeUndefined();
-    const knows = member('b', [write('x')], { commit: 1 });
-    expect(done(install(knows, { message: tail })).state.log.slice(1)).toEqual([write('x'), swap]);
+    const upToDate = member('b', [write('x')], { commit: 1 });
+    expect(expectEnabled(install(upToDate, { message: tail })).state.log.slice(1)).toEqual([
+      write('x'),
+      swap,
+    ]);
   });
   it('is disabled on a non-member, and in the same or a later epoch', () => {
-    expect(install(member('c', [], { commit: 0 }), { message: whole })).toBeUndefined();
-    expect(install(successor('b'), { message: whole })).toBeUndefined();
+    expect(install(member('c', [], { commit: 0 }), { message: wholeLog })).toBeUndefined();
+    expect(install(nextEpochMember('b'), { message: wholeLog })).toBeUndefined();
   });
   it('makes a deposed leader step down, and discards the grants of the old epoch', () => {
     const grants = [{ ballot: b11, untilMs: 900 }];
-    const step = done(install(leader([write('y')], { waiting, grants }), { message: whole }));
+    const step = expectEnabled(
+      install(leader([write('y')], { waiting, grants }), { message: wholeLog }),
+    );
     expect(step.state).toMatchObject({ phase: 'follower', grants: [], waiting: [] });
     expect(replies(step)).toEqual([['c', 'unknown']]);
   });

@@ -10,44 +10,44 @@ import {
   b11,
   b12,
   b21,
-  done,
+  expectEnabled,
   leader,
   member,
   replies,
-  sent,
-  successor,
+  sentMessages,
+  nextEpochMember,
   swap,
   write,
 } from './group.ts';
 
-const outsider = (): State => {
-  const state = successor('c');
+const removedMember = (): State => {
+  const state = nextEpochMember('c');
   return { ...state, group: { ...state.group, members: ['a', 'b', 'd'] } };
 };
 
 describe('StartElection', () => {
   it("starts a campaign in the replica's own epoch", () => {
-    const step = done(epoch.startElection(successor('a'), { ballot: b21 }));
+    const step = expectEnabled(epoch.startElection(nextEpochMember('a'), { ballot: b21 }));
     expect(step.state).toMatchObject({ phase: 'candidate', promised: b21, epoch: 2, opened: 2 });
   });
   it('is disabled in another epoch, and on a log replica', () => {
     expect(epoch.startElection(member('a'), { ballot: b21 })).toBeUndefined();
-    expect(epoch.startElection(successor('b'), { ballot: b12 })).toBeUndefined();
+    expect(epoch.startElection(nextEpochMember('b'), { ballot: b12 })).toBeUndefined();
     const ballot = { epoch: 2, round: 2, replica: 'd' };
-    expect(epoch.startElection(successor('d'), { ballot })).toBeUndefined();
+    expect(epoch.startElection(nextEpochMember('d'), { ballot })).toBeUndefined();
   });
 });
 
 describe('Promise', () => {
   const message = { type: 'prepare', ballot: b21, commit: 2 } as const;
   it('answers a candidate of its epoch', () => {
-    expect(epoch.promise(successor('b'), { message, nowMs: 0 })?.state.promised).toEqual(b21);
+    expect(epoch.promise(nextEpochMember('b'), { message, nowMs: 0 })?.state.promised).toEqual(b21);
   });
   it('is disabled before entering the epoch, after leaving it, and on a removed member', () => {
     expect(epoch.promise(member('b'), { message, nowMs: 0 })).toBeUndefined();
     const old = { ...message, ballot: b12 };
-    expect(epoch.promise(successor('a'), { message: old, nowMs: 0 })).toBeUndefined();
-    expect(epoch.promise(outsider(), { message, nowMs: 0 })).toBeUndefined();
+    expect(epoch.promise(nextEpochMember('a'), { message: old, nowMs: 0 })).toBeUndefined();
+    expect(epoch.promise(removedMember(), { message, nowMs: 0 })).toBeUndefined();
   });
 });
 
@@ -56,18 +56,18 @@ describe('ReceivePromise', () => {
   const candidate = member('b', [], { promised: b12, phase: 'candidate', ballot: b12 });
   it('appends nothing after an inherited stop sign, which serves as the barrier', () => {
     const message = { ...vote, ballot: b12, entries: [write('x'), swap] };
-    const { state } = done(epoch.receivePromise(candidate, { message, nowMs: 0 }));
+    const { state } = expectEnabled(epoch.receivePromise(candidate, { message, nowMs: 0 }));
     expect(state.log.slice(1)).toEqual([write('x'), swap]);
     expect(state).toMatchObject({ phase: 'leader', barrier: 2 });
   });
   it('appends a no-op if the log has no stop sign, or only the one that began the epoch', () => {
     const message = { ...vote, ballot: b12, entries: [write('x')] };
-    const { state } = done(epoch.receivePromise(candidate, { message, nowMs: 0 }));
+    const { state } = expectEnabled(epoch.receivePromise(candidate, { message, nowMs: 0 }));
     expect(state.log.slice(1)).toEqual([write('x'), noop]);
-    const later = successor('a', { promised: b21, phase: 'candidate', ballot: b21 });
+    const later = nextEpochMember('a', { promised: b21, phase: 'candidate', ballot: b21 });
     const second = { ...vote, from: 'b', ballot: b21, logBallot: later.logBallot, entries: [] };
     const args = { message: { ...second, start: 2 }, nowMs: 0 };
-    expect(done(epoch.receivePromise(later, args)).state.log.slice(3)).toEqual([noop]);
+    expect(expectEnabled(epoch.receivePromise(later, args)).state.log.slice(3)).toEqual([noop]);
   });
   it('is disabled on a replica that is not a candidate', () => {
     const message = { ...vote, ballot: b12, entries: [] };
@@ -78,7 +78,7 @@ describe('ReceivePromise', () => {
 describe('Join', () => {
   const message = { type: 'join', ballot: b21, to: 'b', start: 2, entries: [noop] } as const;
   it('adopts the log of a leader of its epoch', () => {
-    const step = done(epoch.join(successor('b', { promised: b21 }), { message }));
+    const step = expectEnabled(epoch.join(nextEpochMember('b', { promised: b21 }), { message }));
     expect(step.state.log.length).toBe(3);
   });
   it('is disabled in another epoch', () => {
@@ -92,7 +92,7 @@ describe('Put', () => {
   it('is enabled in an open epoch, including for its first entry', () => {
     expect(epoch.put(leader(), args)?.state.log.length).toBe(1);
     const leading = { phase: 'leader', ballot: b21, promised: b21 } as const;
-    expect(epoch.put(successor('a', leading), args)?.state.log.length).toBe(3);
+    expect(epoch.put(nextEpochMember('a', leading), args)?.state.log.length).toBe(3);
   });
   it('is disabled after the stop sign', () => {
     expect(epoch.put(leader([swap]), args)).toBeUndefined();
@@ -102,7 +102,7 @@ describe('Put', () => {
 describe('Accept', () => {
   const message = { type: 'accept', ballot: b21, slot: 3, command: noop } as const;
   it('accepts the next slot from a ballot of its epoch', () => {
-    const joined = successor('b', { promised: b21, logBallot: b21 });
+    const joined = nextEpochMember('b', { promised: b21, logBallot: b21 });
     expect(epoch.accept(joined, { message })?.state.log.length).toBe(3);
   });
   it('is disabled in another epoch', () => {
@@ -114,11 +114,11 @@ describe('Accept', () => {
 describe('ReceiveAccepted', () => {
   const message = { type: 'accepted', ballot: b11, from: 'b', length: 1 } as const;
   it("records a member's log length in the epoch that it leads", () => {
-    const { state } = done(epoch.receiveAccepted(leader([write('x')]), { message }));
+    const { state } = expectEnabled(epoch.receiveAccepted(leader([write('x')]), { message }));
     expect(state).toMatchObject({ acked: { b: 1 }, epoch: 1 });
   });
   it('is disabled on a replica that has entered the next epoch', () => {
-    expect(epoch.receiveAccepted(successor('a'), { message })).toBeUndefined();
+    expect(epoch.receiveAccepted(nextEpochMember('a'), { message })).toBeUndefined();
   });
 });
 
@@ -129,11 +129,11 @@ describe('Commit', () => {
     const waiting = [{ call: 'x', slot: 1, ok: true, value: null }];
     const grants = [{ ballot: b11, untilMs: 900 }];
     const state = leader([write('x'), swap], { acked, waiting, grants });
-    const step = done(epoch.commit(state, { nowMs: 0 }));
+    const step = expectEnabled(epoch.commit(state, { nowMs: 0 }));
     expect(step.state).toMatchObject({ epoch: 2, opened: 2, commit: 2, phase: 'follower' });
     expect(step.state).toMatchObject({ grants: [], group: { members: ['a', 'b', 'd'] } });
     expect(replies(step)).toEqual([['x', 'ok']]);
-    expect(sent(step)).toEqual([{ type: 'commit', ballot: b11, slot: 2 }]);
+    expect(sentMessages(step)).toEqual([{ type: 'commit', ballot: b11, slot: 2 }]);
   });
   it('waits for older leases in an open epoch, but not to commit a stop sign', () => {
     const open = leader([write('x')], { acked: { b: 1 }, waits });
@@ -144,7 +144,7 @@ describe('Commit', () => {
   });
   it('stays in the epoch while the stop sign is not chosen', () => {
     const state = leader([write('x'), swap], { acked: { b: 1 } });
-    const step = done(epoch.commit(state, { nowMs: 0 }));
+    const step = expectEnabled(epoch.commit(state, { nowMs: 0 }));
     expect(step.state).toMatchObject({ epoch: 1, commit: 1, phase: 'leader' });
   });
 });
@@ -154,34 +154,36 @@ describe('LearnCommit', () => {
   it('enters the next epoch at the stop sign, even on a member that the change removes', () => {
     for (const id of ['b', 'c']) {
       const state = member(id, [write('x'), swap]);
-      const step = done(epoch.learnCommit(state, { message }));
+      const step = expectEnabled(epoch.learnCommit(state, { message }));
       expect(step.state).toMatchObject({ epoch: 2, opened: 2, promised: { epoch: 2, round: 0 } });
     }
   });
   it('stays in the epoch if the slot is before the stop sign', () => {
     const args = { message: { ...message, slot: 1 } };
-    const step = done(epoch.learnCommit(member('b', [write('x'), swap]), args));
+    const step = expectEnabled(epoch.learnCommit(member('b', [write('x'), swap]), args));
     expect(step.state).toMatchObject({ epoch: 1, commit: 1 });
   });
   it('is disabled in another epoch', () => {
-    expect(epoch.learnCommit(successor('b', { commit: 0 }), { message })).toBeUndefined();
+    expect(epoch.learnCommit(nextEpochMember('b', { commit: 0 }), { message })).toBeUndefined();
   });
 });
 
 describe('Renew', () => {
   it('requests a lease for a ballot of its epoch', () => {
-    const step = done(epoch.renew(leader([], { held: {} }), { nowMs: 0 }));
+    const step = expectEnabled(epoch.renew(leader([], { held: {} }), { nowMs: 0 }));
     expect(step.state).toMatchObject({ held: { a: 2_000 }, epoch: 1 });
   });
   it('is disabled on a follower', () => {
-    expect(epoch.renew(successor('a'), { nowMs: 0 })).toBeUndefined();
+    expect(epoch.renew(nextEpochMember('a'), { nowMs: 0 })).toBeUndefined();
   });
 });
 
 describe('Grant', () => {
   const message = { type: 'renew', ballot: b21, sentAtMs: 0 } as const;
   it('grants a lease to the ballot that it has promised', () => {
-    const step = done(epoch.grant(successor('b', { promised: b21 }), { message, nowMs: 0 }));
+    const step = expectEnabled(
+      epoch.grant(nextEpochMember('b', { promised: b21 }), { message, nowMs: 0 }),
+    );
     expect(step.state.grants).toEqual([{ ballot: b21, untilMs: 2_100 }]);
   });
   it('is disabled in another epoch', () => {
@@ -193,18 +195,18 @@ describe('Grant', () => {
 describe('ReceiveGrant', () => {
   const message = { type: 'grant', ballot: b11, from: 'c', sentAtMs: 0 } as const;
   it('counts a grant', () => {
-    const { state } = done(epoch.receiveGrant(leader(), { message, nowMs: 0 }));
+    const { state } = expectEnabled(epoch.receiveGrant(leader(), { message, nowMs: 0 }));
     expect(state.held['c']).toBe(2_000);
   });
   it('is disabled on a replica that has entered the next epoch', () => {
-    expect(epoch.receiveGrant(successor('a'), { message, nowMs: 0 })).toBeUndefined();
+    expect(epoch.receiveGrant(nextEpochMember('a'), { message, nowMs: 0 })).toBeUndefined();
   });
 });
 
 describe('StrongRead', () => {
   const args = { call: 'r', key: 'k', applied, nowMs: 0 };
   it('is answered by the serving leader', () => {
-    expect(replies(done(epoch.strongRead(leader(), args)))).toEqual([['r', 'ok']]);
+    expect(replies(expectEnabled(epoch.strongRead(leader(), args)))).toEqual([['r', 'ok']]);
   });
   it('is disabled once the leader has proposed or inherited the end of its epoch', () => {
     const log = CommandLog.of([swap]);

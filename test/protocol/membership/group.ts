@@ -5,7 +5,7 @@ import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 
-export const first: Configuration = {
+export const firstConfiguration: Configuration = {
   epoch: 1,
   members: ['a', 'b', 'c'],
   storage: ['a', 'b', 'c'],
@@ -17,7 +17,11 @@ export const swap = {
   members: ['a', 'b', 'd'],
   storage: ['a', 'b'],
 } as const;
-export const next: Configuration = { epoch: 2, members: swap.members, storage: swap.storage };
+export const nextConfiguration: Configuration = {
+  epoch: 2,
+  members: swap.members,
+  storage: swap.storage,
+};
 
 export const identity = (id: string) => ({ id, leaseMs: 2_000, driftMs: 100 });
 export const b11: Ballot = { epoch: 1, round: 1, replica: 'a' };
@@ -29,32 +33,32 @@ export const applied = () => null;
 export function member(
   id: string,
   commands: readonly Command[] = [],
-  changed: Partial<State> = {},
+  overrides: Partial<State> = {},
 ): State {
   const joined = { promised: b11, logBallot: b11, log: CommandLog.of(commands) };
-  return { ...init(identity(id), first), ...joined, ...changed };
+  return { ...init(identity(id), firstConfiguration), ...joined, ...overrides };
 }
 
 /** Replica a as the leader of the first epoch, with a valid lease at time 0. */
-export function leader(commands: readonly Command[] = [], changed: Partial<State> = {}): State {
+export function leader(commands: readonly Command[] = [], overrides: Partial<State> = {}): State {
   const held = { a: 2_000, b: 2_000 };
-  return { ...member('a', commands), phase: 'leader', ballot: b11, held, ...changed };
+  return { ...member('a', commands), phase: 'leader', ballot: b11, held, ...overrides };
 }
 
 /** A member of the second epoch, which begins after one write and the swap. */
-export function successor(id: string, changed: Partial<State> = {}): State {
+export function nextEpochMember(id: string, overrides: Partial<State> = {}): State {
   const base: Ballot = { epoch: 2, round: 0, replica: '' };
   const log = CommandLog.of([write('x'), swap]);
-  const state = init(identity(id), next);
-  return { ...state, promised: base, logBallot: base, log, opened: 2, commit: 2, ...changed };
+  const state = init(identity(id), nextConfiguration);
+  return { ...state, promised: base, logBallot: base, log, opened: 2, commit: 2, ...overrides };
 }
 
-export function done(step: Step | undefined): Step {
+export function expectEnabled(step: Step | undefined): Step {
   if (step === undefined) throw new Error('the action was not enabled');
   return step;
 }
 
-export function sent(step: Step) {
+export function sentMessages(step: Step) {
   return step.outputs.flatMap((output) => (output.kind === 'send' ? [output.message] : []));
 }
 

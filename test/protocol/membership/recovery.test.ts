@@ -8,26 +8,35 @@ import { learnCommit } from '../../../src/protocol/membership/epoch.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import { durable } from '../../../src/protocol/replication/operators.ts';
-import { b11, done, first, identity, member, successor, swap, write } from './group.ts';
+import {
+  b11,
+  expectEnabled,
+  firstConfiguration,
+  identity,
+  member,
+  nextEpochMember,
+  swap,
+  write,
+} from './group.ts';
 
 describe('Restart', () => {
-  const given = { identity: identity('b'), first, kept: 0, nowMs: 100 };
+  const defaults = { identity: identity('b'), first: firstConfiguration, kept: 0, nowMs: 100 };
   it('recovers the configuration from the log, and assumes that it has just granted a lease', () => {
-    const { promised, logBallot, log } = successor('b');
-    const { state } = restart({ ...given, image: { promised, logBallot, log } });
+    const { promised, logBallot, log } = nextEpochMember('b');
+    const { state } = restart({ ...defaults, image: { promised, logBallot, log } });
     expect(state).toMatchObject({ epoch: 2, opened: 2, group: { members: ['a', 'b', 'd'] } });
     expect(state.grants).toMatchObject([{ ballot: { epoch: 0 }, untilMs: 2_200 }]);
   });
   it('restarts in the old epoch if the move to the next one was not durable', () => {
     const message = { type: 'commit', ballot: b11, slot: 2 } as const;
-    const entered = done(learnCommit(member('b', [write('x'), swap]), { message })).state;
-    const { state } = restart({ ...given, image: durable(entered) });
+    const entered = expectEnabled(learnCommit(member('b', [write('x'), swap]), { message })).state;
+    const { state } = restart({ ...defaults, image: durable(entered) });
     expect(state).toMatchObject({ epoch: 1, opened: 0, group: { members: ['a', 'b', 'c'] } });
   });
   // The replica's log is empty, so it contains no configuration for epoch 0.
   it('keeps waiting if it was not yet a member', () => {
     const { promised, logBallot, log } = init(identity('d'));
-    const args = { ...given, identity: identity('d'), image: { promised, logBallot, log } };
+    const args = { ...defaults, identity: identity('d'), image: { promised, logBallot, log } };
     expect(restart(args).state).toMatchObject({ epoch: 0, group: { members: [] } });
     const copied = { ...args.image, log: CommandLog.of([write('x')], 1) };
     const { state, outputs } = restart({ ...args, image: copied });
@@ -35,19 +44,19 @@ describe('Restart', () => {
     expect(outputs).toEqual([]);
   });
   it('uses the stored configuration if the stop sign was truncated', () => {
-    const { promised, logBallot, log } = successor('b');
+    const { promised, logBallot, log } = nextEpochMember('b');
     const stored = { epoch: 2, members: ['a', 'b', 'd'], storage: ['a', 'b'], opened: 2 };
     const image = { promised, logBallot, log: log.truncate(2) };
-    const { state } = restart({ ...given, first: stored, kept: 2, image });
+    const { state } = restart({ ...defaults, first: stored, kept: 2, image });
     expect(state).toMatchObject({ epoch: 2, opened: 2, commit: 2, group: { storage: ['a', 'b'] } });
   });
   it('treats the slots before its epoch as chosen, and applies those that the storage lacks', () => {
-    const { promised, logBallot, log } = successor('b');
+    const { promised, logBallot, log } = nextEpochMember('b');
     const longer = { promised, logBallot, log: log.append(write('y')) };
-    const { state, outputs } = restart({ ...given, kept: 1, image: longer });
+    const { state, outputs } = restart({ ...defaults, kept: 1, image: longer });
     expect(state.commit).toBe(2);
     expect(outputs).toEqual([{ kind: 'apply', first: 2, commands: [swap] }]);
-    expect(restart({ ...given, kept: 3, image: longer })).toMatchObject({
+    expect(restart({ ...defaults, kept: 3, image: longer })).toMatchObject({
       state: { commit: 3 },
       outputs: [],
     });
@@ -55,12 +64,14 @@ describe('Restart', () => {
   it("throws if the storage's last slot lies outside the log", () => {
     const { promised, logBallot, log } = member('b', [write('x'), write('y')]);
     const image = { promised, logBallot, log: log.truncate(1) };
-    expect(() => restart({ ...given, kept: 3, image })).toThrow('b committed 3 slots');
-    expect(() => restart({ ...given, kept: 0, image })).toThrow('but its log holds slots 2 to 2');
+    expect(() => restart({ ...defaults, kept: 3, image })).toThrow('b committed 3 slots');
+    expect(() => restart({ ...defaults, kept: 0, image })).toThrow(
+      'but its log holds slots 2 to 2',
+    );
   });
   it('throws if the log lacks the configuration of the epoch', () => {
-    const { promised, logBallot } = successor('b');
+    const { promised, logBallot } = nextEpochMember('b');
     const image = { promised, logBallot, log: member('b').log };
-    expect(() => restart({ ...given, image })).toThrow('lacks the members of epoch 2');
+    expect(() => restart({ ...defaults, image })).toThrow('lacks the members of epoch 2');
   });
 });

@@ -31,56 +31,64 @@ const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 
 
 describe('random schedules', () => {
   it('preserve every invariant while all members are replaced', { timeout: 1_800_000 }, () => {
-    const taken = new Map<string, number>();
-    const reached = new Map<number, number>();
+    const actionCounts = new Map<string, number>();
+    const finalEpochCounts = new Map<number, number>();
     fc.assert(
-      fc.property(bounds, fc.integer(), (drawn, schedule) => {
-        const { world, steps, broken } = runSchedule(drawn, schedule, 1_500);
-        for (const step of steps) taken.set(step, (taken.get(step) ?? 0) + 1);
+      fc.property(bounds, fc.integer(), (scheduleBounds, schedule) => {
+        const { world, steps, broken } = runSchedule(scheduleBounds, schedule, 1_500);
+        for (const step of steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
         const last = Math.max(...world.model.replicas.map((r) => at(world.replicas, r).epoch));
-        reached.set(last, (reached.get(last) ?? 0) + 1);
+        finalEpochCounts.set(last, (finalEpochCounts.get(last) ?? 0) + 1);
         expect(broken).toBeUndefined();
       }),
       { numRuns: isLong ? 20_000 : 80, seed },
     );
-    expect(taken.size).toBe(23);
-    expect(Math.min(...taken.values())).toBeGreaterThan(20);
-    expect(reached.get(4) ?? 0).toBeGreaterThan(5);
+    expect(actionCounts.size).toBe(23);
+    expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
+    expect(finalEpochCounts.get(4) ?? 0).toBeGreaterThan(5);
   });
 });
 
-const steady = { atomicFsync: true, logReplicaEvery: 99 };
+const simpleBounds = { atomicFsync: true, logReplicaEvery: 99 };
 
 describe('the invariants', () => {
   it('catch a member that truncates slots that another has not persisted', () => {
-    const greedy = (world: World, args: Readonly<Record<string, unknown>>) => {
+    const truncateTooMuch = (world: World, args: Readonly<Record<string, unknown>>) => {
       const r = args['r'] as string;
       const through = keptOf(world, r);
       return perform(world, r, (state) => truncate(state, { through }));
     };
-    const drawn = { ...steady, truncation: true, changes: 2, ballots: 3, calls: 4, crashes: 0 };
+    const scheduleBounds = {
+      ...simpleBounds,
+      truncation: true,
+      changes: 2,
+      ballots: 3,
+      calls: 4,
+      crashes: 0,
+    };
     const broken = Array.from(
       { length: 10 },
-      (_, i) => runSchedule({ ...drawn, lease: 0 }, i, 400, { Truncate: greedy }).broken,
+      (_, i) =>
+        runSchedule({ ...scheduleBounds, lease: 0 }, i, 400, { Truncate: truncateTooMuch }).broken,
     );
     expect(broken).toContain('NeededInv');
   });
   it('catch a replica that takes part in an epoch before it holds the log', () => {
-    const early = (world: World, args: Readonly<Record<string, unknown>>) => {
+    const installTooEarly = (world: World, args: Readonly<Record<string, unknown>>) => {
       const r = args['r'] as string;
       const state = at(world.replicas, r);
       const ahead = world.model.replicas.find((q) => at(world.replicas, q).epoch > state.epoch);
       if (ahead === undefined) return undefined;
       const { epoch, opened, group } = at(world.replicas, ahead);
-      const least = { promised: base(epoch), logBallot: base(epoch) };
-      const entered = { ...state, epoch, opened, ...least, group: { ...group, id: r } };
+      const baseBallots = { promised: base(epoch), logBallot: base(epoch) };
+      const entered = { ...state, epoch, opened, ...baseBallots, group: { ...group, id: r } };
       return { ...world, replicas: { ...world.replicas, [r]: entered } };
     };
-    const others = { ...steady, truncation: false };
-    const drawn = { ...others, changes: 2, ballots: 3, calls: 2, crashes: 0, lease: 2 };
+    const others = { ...simpleBounds, truncation: false };
+    const scheduleBounds = { ...others, changes: 2, ballots: 3, calls: 2, crashes: 0, lease: 2 };
     const broken = Array.from(
       { length: 30 },
-      (_, i) => runSchedule(drawn, i, 400, { Install: early }).broken,
+      (_, i) => runSchedule(scheduleBounds, i, 400, { Install: installTooEarly }).broken,
     );
     expect(broken).toContain('CaughtUpInv');
   });

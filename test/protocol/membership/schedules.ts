@@ -5,12 +5,12 @@
  */
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { invariants } from '../../../src/protocol/membership/invariants.ts';
-import type { Observed } from '../../../src/protocol/membership/invariants.ts';
+import type { ObservedGroup } from '../../../src/protocol/membership/invariants.ts';
 import { binding } from '../../conformance/membership.ts';
-import { fsynced, init, perform } from '../../conformance/membership/actions.ts';
+import { fsync, init, perform } from '../../conformance/membership/actions.ts';
 import { at, keptOf } from '../../conformance/membership/world.ts';
 import type { Model, Plan, World } from '../../conformance/membership/world.ts';
-import { randomOf } from '../replication/schedules.ts';
+import { seededRandom } from '../replication/schedules.ts';
 
 export interface Bounds {
   readonly changes: number;
@@ -40,9 +40,12 @@ export function modelOfBounds(bounds: Bounds): Model {
   const rounds = bounds.ballots + 1;
   for (let epoch = 1; epoch <= bounds.changes + 1; epoch += 1) {
     if (epoch <= bounds.changes) plans[`p${epoch}`] = { epoch, members: membersOf(epoch + 1) };
-    const able = membersOf(epoch).filter((r) => storage.includes(r));
+    const storageMembers = membersOf(epoch).filter((r) => storage.includes(r));
     for (let round = 1; round <= bounds.ballots; round += 1) {
-      owners.set(epoch * rounds + round, able[(round - 1) % able.length] ?? 'r1');
+      owners.set(
+        epoch * rounds + round,
+        storageMembers[(round - 1) % storageMembers.length] ?? 'r1',
+      );
     }
   }
   return {
@@ -92,7 +95,7 @@ const weights: Readonly<Record<string, number>> = {
   Persisted: 14,
 };
 
-const wheel = Object.entries(weights).flatMap(([name, weight]) =>
+const weightedActions = Object.entries(weights).flatMap(([name, weight]) =>
   Array.from({ length: weight }, () => name),
 );
 
@@ -102,28 +105,28 @@ function pick<T>(items: readonly T[], random: Random): T | undefined {
   return items.length === 0 ? undefined : items[random(items.length)];
 }
 
-const tryAtMost = 12;
+const attemptsMax = 12;
 
 type Act = (world: World, args: Readonly<Record<string, TlaValue>>, choice: unknown) => unknown;
 
 /** Actions that replace those of the binding, to seed a bug. */
-export type Planted = Readonly<Record<string, Act>>;
+export type ActionOverrides = Readonly<Record<string, Act>>;
 
 function attempt(
   world: World,
   action: string,
   random: Random,
-  planted: Planted,
+  overrides: ActionOverrides,
 ): World | undefined {
   const { model } = world;
-  const act = planted[action] ?? (action === 'Persisted' ? persist : binding.actions[action]);
+  const act = overrides[action] ?? (action === 'Persisted' ? persist : binding.actions[action]);
   if (act === undefined) throw new Error(`no action ${action}`);
-  const among = binding.choices?.[action];
+  const choicesOf = binding.choices?.[action];
   const newest = Math.max(...model.replicas.map((r) => at(world.replicas, r).epoch));
-  const near = (epoch: number): boolean => Math.abs(epoch - newest) <= 1;
-  const ballots = [...model.owners.keys()].filter((b) => near(Math.floor(b / model.rounds)));
-  const plans = Object.keys(model.plans).filter((p) => near(model.plans[p]!.epoch));
-  for (let i = 0; i < tryAtMost; i += 1) {
+  const isRecent = (epoch: number): boolean => Math.abs(epoch - newest) <= 1;
+  const ballots = [...model.owners.keys()].filter((b) => isRecent(Math.floor(b / model.rounds)));
+  const plans = Object.keys(model.plans).filter((p) => isRecent(model.plans[p]!.epoch));
+  for (let i = 0; i < attemptsMax; i += 1) {
     const b = pick(ballots, random) ?? 0;
     const args: Record<string, TlaValue> = {
       r:
@@ -135,8 +138,9 @@ function attempt(
       c: pick(model.calls, random) ?? 'c1',
       n: random(3) === 0 ? random(world.lin.length + 1) : 0,
     };
-    const choice = among === undefined ? undefined : pick([...among(world, args, {})], random);
-    if (among !== undefined && choice === undefined) continue;
+    const choice =
+      choicesOf === undefined ? undefined : pick([...choicesOf(world, args, {})], random);
+    if (choicesOf !== undefined && choice === undefined) continue;
     const next = act(world, args, choice, {}) as World | undefined;
     if (next !== undefined) return next;
   }
@@ -147,10 +151,10 @@ function attempt(
 const persist: Act = (world, args) =>
   perform(world, args['r'] as string, (state) => {
     const { length } = state.unsynced;
-    return length === 0 ? undefined : fsynced({ state, outputs: [] }, Math.min(length, 2));
+    return length === 0 ? undefined : fsync({ state, outputs: [] }, Math.min(length, 2));
   });
 
-export function observed(world: World): Observed {
+export function toObserved(world: World): ObservedGroup {
   const { model, alive, lin, now } = world;
   const replicas = model.replicas.map((r) => ({
     state: at(world.replicas, r),
@@ -173,31 +177,31 @@ export function runSchedule(
   bounds: Bounds,
   seed: number,
   tries: number,
-  planted: Planted = {},
+  overrides: ActionOverrides = {},
 ): Outcome {
-  const random = randomOf(seed);
+  const random = seededRandom(seed);
   let world = init(modelOfBounds(bounds));
   const steps: string[] = [];
   for (let i = 0; i < tries; i += 1) {
-    const action = wheel[random(wheel.length)] ?? 'Promise';
-    const next = attempt(world, action, random, planted);
+    const action = weightedActions[random(weightedActions.length)] ?? 'Promise';
+    const next = attempt(world, action, random, overrides);
     if (next === undefined) continue;
     steps.push(action);
     if (next === world) continue;
-    const appended = isPrefix(world, next);
+    const isAppendOnly = isPrefix(world, next);
     world = next;
-    if (!appended) return { world, steps, broken: 'AppendOnlyProp' };
-    const group = observed(world);
-    const bad = Object.keys(invariants).find((name) => invariants[name]?.(group) === false);
-    if (bad !== undefined && (bounds.lease > 0 || !timed.has(bad))) {
-      return { world, steps, broken: bad };
+    if (!isAppendOnly) return { world, steps, broken: 'AppendOnlyProp' };
+    const group = toObserved(world);
+    const violated = Object.keys(invariants).find((name) => invariants[name]?.(group) === false);
+    if (violated !== undefined && (bounds.lease > 0 || !leaseInvariants.has(violated))) {
+      return { world, steps, broken: violated };
     }
   }
   return { world, steps };
 }
 
 /** These invariants apply only with leases, because no leader serves without one. */
-const timed = new Set(['OneServingLeaderInv', 'FreshLeaderInv']);
+const leaseInvariants = new Set(['OneServingLeaderInv', 'FreshLeaderInv']);
 
 function isPrefix(before: World, after: World): boolean {
   return before.lin.every((command, i) => after.lin[i] === command);

@@ -8,22 +8,22 @@ import {
   strongRead,
 } from '../../../src/protocol/replication/calls.ts';
 import { noop } from '../../../src/protocol/replication/commandLog.ts';
-import { b1, b2, write, applied, known, member, leader, done } from './replicas.ts';
+import { b1, b2, write, applied, noKnownCalls, member, leader, assertEnabled } from './replicas.ts';
 
 describe('Put', () => {
-  const call = { call: 'b', key: 'k', value: 'b', applied, known };
+  const call = { call: 'b', key: 'k', value: 'b', applied, known: noKnownCalls };
   it('evaluates the condition against pending writes', () => {
     const state = leader([write('a')]);
-    const held = done(put(state, { ...call, condition: { expected: 'a' } }));
-    expect(held.state.log.length).toBe(2);
-    const failed = done(put(state, { ...call, condition: { expected: null } }));
+    const succeeded = assertEnabled(put(state, { ...call, condition: { expected: 'a' } }));
+    expect(succeeded.state.log.length).toBe(2);
+    const failed = assertEnabled(put(state, { ...call, condition: { expected: null } }));
     expect(failed.state.log.length).toBe(1);
     expect(failed.state.waiting).toEqual([{ call: 'b', slot: 1, ok: false, value: 'a' }]);
   });
   it('evaluates the condition against the applied store if no write is pending', () => {
     const state = leader([noop], { commit: 1 });
     const condition = { expected: 'old' };
-    const step = done(put(state, { ...call, condition, applied: () => 'old' }));
+    const step = assertEnabled(put(state, { ...call, condition, applied: () => 'old' }));
     expect(step.state.log.length).toBe(2);
   });
   it('is disabled for a follower and for a deposed leader', () => {
@@ -32,27 +32,29 @@ describe('Put', () => {
   });
   it('is disabled for a duplicate, and for a retry whose deduplication entry may have been evicted', () => {
     const state = leader([write('b'), write('c')]);
-    expect(put(state, { ...call, known: { ...known, slotOf: () => 1 } })).toBeUndefined();
-    const forgetful = { ...known, forgotten: 1 };
-    expect(put(state, { ...call, known: forgetful, since: 0 })).toBeUndefined();
-    expect(put(state, { ...call, known: forgetful, since: 1 })).toBeDefined();
+    expect(put(state, { ...call, known: { ...noKnownCalls, slotOf: () => 1 } })).toBeUndefined();
+    const afterEviction = { ...noKnownCalls, forgotten: 1 };
+    expect(put(state, { ...call, known: afterEviction, since: 0 })).toBeUndefined();
+    expect(put(state, { ...call, known: afterEviction, since: 1 })).toBeDefined();
   });
 });
 
 describe('Recognize', () => {
-  const found = { call: 'a', known: { slotOf: () => 1, forgotten: 0 } };
+  const retry = { call: 'a', known: { slotOf: () => 1, forgotten: 0 } };
   it('replies to a retry of a logged write once it is chosen, before later writes', () => {
     const later = { call: 'b', slot: 2, ok: true, value: null };
     const state = leader([write('a'), write('b')], { waiting: [later] });
-    const { state: after } = done(recognize(state, found));
+    const { state: after } = assertEnabled(recognize(state, retry));
     expect(after.log).toBe(state.log);
     expect(after.waiting.map(({ slot }) => slot)).toEqual([1, 2]);
     const chosen = { ...after, commit: 1 };
-    expect(done(reply(chosen, { call: 'a', nowMs: 0 })).outputs).toMatchObject([{ status: 'ok' }]);
+    expect(assertEnabled(reply(chosen, { call: 'a', nowMs: 0 })).outputs).toMatchObject([
+      { status: 'ok' },
+    ]);
   });
   it('is disabled for a deposed leader, and for an unknown call', () => {
-    expect(recognize(leader([write('a')], { promised: b2 }), found)).toBeUndefined();
-    expect(recognize(leader([write('a')]), { call: 'b', known })).toBeUndefined();
+    expect(recognize(leader([write('a')], { promised: b2 }), retry)).toBeUndefined();
+    expect(recognize(leader([write('a')]), { call: 'b', known: noKnownCalls })).toBeUndefined();
   });
 });
 
@@ -64,8 +66,8 @@ describe('Reply', () => {
   it('replies in slot order, once the slot is chosen', () => {
     const state = leader([write('a'), noop], { waiting, commit: 2 });
     expect(reply(state, { call: 'b', nowMs: 0 })).toBeUndefined();
-    const first = done(reply(state, { call: 'a', nowMs: 0 }));
-    const second = done(reply(first.state, { call: 'b', nowMs: 0 }));
+    const first = assertEnabled(reply(state, { call: 'a', nowMs: 0 }));
+    const second = assertEnabled(reply(first.state, { call: 'b', nowMs: 0 }));
     expect(second.outputs).toMatchObject([{ status: 'failed', value: 'a' }]);
     expect(reply(second.state, { call: 'b', nowMs: 0 })).toBeUndefined();
     const early = leader([write('a')], { waiting });
@@ -80,7 +82,7 @@ describe('Reply', () => {
 describe('StrongRead', () => {
   const call = { call: 'r', key: 'k', applied: () => 'a' };
   it('is answered by the serving leader', () => {
-    const step = done(strongRead(leader(), { ...call, nowMs: 0 }));
+    const step = assertEnabled(strongRead(leader(), { ...call, nowMs: 0 }));
     expect(step.outputs).toEqual([{ kind: 'reply', call: 'r', status: 'ok', value: 'a' }]);
   });
   it('is disabled without a lease, before the barrier, while older leases last, and for a follower', () => {
@@ -95,7 +97,7 @@ describe('StrongRead', () => {
 describe('EventualRead', () => {
   it('is answered by any storage replica, but not by a log replica', () => {
     const call = { call: 'r', key: 'k', applied: () => 'a' };
-    expect(done(eventualRead(member('r2', b1), call)).outputs).toHaveLength(1);
+    expect(assertEnabled(eventualRead(member('r2', b1), call)).outputs).toHaveLength(1);
     expect(eventualRead(member('r3', b1), call)).toBeUndefined();
   });
 });

@@ -5,7 +5,7 @@ import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 
 const write = (call: string): Command => ({ kind: 'write', call, key: 'k', value: call });
-const step = fc.oneof(
+const operationArbitrary = fc.oneof(
   fc.record({ kind: fc.constant('append' as const) }),
   fc.record({ kind: fc.constant('replace' as const), at: fc.nat(40), count: fc.nat(10) }),
   fc.record({ kind: fc.constant('truncate' as const), at: fc.nat(40) }),
@@ -13,43 +13,46 @@ const step = fc.oneof(
 );
 
 describe('CommandLog', () => {
-  it.prop([fc.array(step, { maxLength: 60 })])('holds the same commands as an array', (steps) => {
-    let log = CommandLog.empty;
-    let all: Command[] = [];
-    const past: { log: CommandLog; all: readonly Command[] }[] = [];
-    for (const [i, one] of steps.entries()) {
-      past.push({ log, all: [...all] });
-      if (one.kind === 'append') {
-        all.push(write(`${i}`));
-        log = log.append(write(`${i}`));
-      } else if (one.kind === 'replace') {
-        const at = Math.min(one.at, all.length);
-        // Truncated slots are chosen, so a leader resends them unchanged.
-        const same = all.slice(at, Math.max(at, log.base));
-        const entries = [
-          ...same,
-          ...Array.from({ length: one.count }, (_, j) => write(`${i}.${j}`)),
-        ];
-        log = log.replaceAfter(at, entries);
-        all = [...all.slice(0, at), ...entries];
-      } else if (one.kind === 'truncate') {
-        const at = Math.min(one.at, all.length);
-        const base = Math.max(log.base, at);
-        log = log.truncate(at);
-        expect(log.base).toBe(base);
-      } else {
-        // Continue from an older version of the log, which shares storage with the newer ones.
-        ({ log } = past[one.at % past.length]!);
-        all = [...past[one.at % past.length]!.all];
+  it.prop([fc.array(operationArbitrary, { maxLength: 60 })])(
+    'holds the same commands as an array',
+    (operations) => {
+      let log = CommandLog.empty;
+      let all: Command[] = [];
+      const past: { log: CommandLog; all: readonly Command[] }[] = [];
+      for (const [i, operation] of operations.entries()) {
+        past.push({ log, all: [...all] });
+        if (operation.kind === 'append') {
+          all.push(write(`${i}`));
+          log = log.append(write(`${i}`));
+        } else if (operation.kind === 'replace') {
+          const at = Math.min(operation.at, all.length);
+          // Truncated slots are chosen, so a leader resends them unchanged.
+          const truncated = all.slice(at, Math.max(at, log.base));
+          const entries = [
+            ...truncated,
+            ...Array.from({ length: operation.count }, (_, j) => write(`${i}.${j}`)),
+          ];
+          log = log.replaceAfter(at, entries);
+          all = [...all.slice(0, at), ...entries];
+        } else if (operation.kind === 'truncate') {
+          const at = Math.min(operation.at, all.length);
+          const base = Math.max(log.base, at);
+          log = log.truncate(at);
+          expect(log.base).toBe(base);
+        } else {
+          // Continue from an older version of the log, which shares storage with the newer ones.
+          ({ log } = past[operation.at % past.length]!);
+          all = [...past[operation.at % past.length]!.all];
+        }
+        expect(log.length).toBe(all.length);
+        expect(log.slice(log.base + 1)).toEqual(all.slice(log.base));
+        if (log.length > log.base) expect(log.at(log.length)).toEqual(all.at(-1));
       }
-      expect(log.length).toBe(all.length);
-      expect(log.slice(log.base + 1)).toEqual(all.slice(log.base));
-      if (log.length > log.base) expect(log.at(log.length)).toEqual(all.at(-1));
-    }
-    for (const old of past) {
-      expect(old.log.slice(old.log.base + 1)).toEqual(old.all.slice(old.log.base));
-    }
-  });
+      for (const old of past) {
+        expect(old.log.slice(old.log.base + 1)).toEqual(old.all.slice(old.log.base));
+      }
+    },
+  );
 
   it('throws on access to a truncated slot', () => {
     const log = CommandLog.of([write('a'), write('b'), write('c')]).truncate(2);

@@ -18,18 +18,18 @@ import {
   write,
   member,
   leader,
-  done,
-  sent,
+  assertEnabled,
+  sentMessages,
   vote,
   candidate,
 } from './replicas.ts';
 
 describe('StartElection', () => {
   it('promises its own ballot first, and sends prepare once that is durable', () => {
-    const step = done(startElection(member('r2', b1), { ballot: b2 }));
+    const step = assertEnabled(startElection(member('r2', b1), { ballot: b2 }));
     expect(step.state.promised).toEqual(b2);
-    expect(sent(step)).toEqual([]);
-    expect(sent(done(persisted(step.state, { writes: 1 })))).toEqual([
+    expect(sentMessages(step)).toEqual([]);
+    expect(sentMessages(assertEnabled(persisted(step.state, { writes: 1 })))).toEqual([
       { type: 'prepare', ballot: b2, commit: 0 },
     ]);
   });
@@ -42,7 +42,7 @@ describe('StartElection', () => {
   it('replies "unknown" to waiting clients when a leader steps down to campaign', () => {
     const waiting = [{ call: 'c', slot: 1, ok: true, value: null }];
     const b3 = { epoch: 0, round: 3, replica: 'r1' };
-    const step = done(startElection(leader([], { waiting }), { ballot: b3 }));
+    const step = assertEnabled(startElection(leader([], { waiting }), { ballot: b3 }));
     expect(step.outputs).toContainEqual({
       kind: 'reply',
       call: 'c',
@@ -57,9 +57,9 @@ describe('Promise', () => {
   it('reports the unchosen suffix and the leases of other ballots, once durable', () => {
     const grants = [{ ballot: b1, untilMs: 900 }];
     const state = { ...member('r3', b1, [write('a')]), grants };
-    const step = done(promise(state, { message, nowMs: 400 }));
-    expect(sent(step)).toEqual([]);
-    expect(sent(done(persisted(step.state, { writes: 1 })))).toEqual([
+    const step = assertEnabled(promise(state, { message, nowMs: 400 }));
+    expect(sentMessages(step)).toEqual([]);
+    expect(sentMessages(assertEnabled(persisted(step.state, { writes: 1 })))).toEqual([
       vote({ entries: [write('a')], grants: [{ ballot: b1, leftMs: 500 }] }),
     ]);
   });
@@ -67,17 +67,19 @@ describe('Promise', () => {
   // there and would keep it. TLC finds two commands chosen for that slot in 20 steps.
   it('omits only the slots that both replicas know to be chosen', () => {
     const state = { ...member('r3', b1, [write('a'), write('b')]), commit: 2 };
-    const step = done(promise(state, { message: { ...message, commit: 1 }, nowMs: 0 }));
-    const [answer] = sent(done(persisted(step.state, { writes: 1 })));
+    const step = assertEnabled(promise(state, { message: { ...message, commit: 1 }, nowMs: 0 }));
+    const [answer] = sentMessages(assertEnabled(persisted(step.state, { writes: 1 })));
     expect(answer).toMatchObject({ start: 1, entries: [write('b')] });
   });
   it('repeats its promise until the member has joined, and ignores lower ballots', () => {
-    const again = { ...member('r3', b1), promised: b2 };
-    expect(sent(done(promise(again, { message, nowMs: 0 })))).toHaveLength(1);
+    const alreadyPromised = { ...member('r3', b1), promised: b2 };
+    expect(
+      sentMessages(assertEnabled(promise(alreadyPromised, { message, nowMs: 0 }))),
+    ).toHaveLength(1);
     expect(promise(member('r3', b2), { message, nowMs: 0 })).toBeUndefined();
     const b3 = { epoch: 0, round: 3, replica: 'r1' };
-    const above = { ...member('r3', b1), promised: b3 };
-    expect(promise(above, { message, nowMs: 0 })).toBeUndefined();
+    const promisedHigher = { ...member('r3', b1), promised: b3 };
+    expect(promise(promisedHigher, { message, nowMs: 0 })).toBeUndefined();
   });
 });
 
@@ -87,30 +89,36 @@ describe('ReceivePromise', () => {
       log: CommandLog.of([write('mine'), write('too')]),
       logBallot: noBallot,
     });
-    const step = done(
+    const step = assertEnabled(
       receivePromise(own, { message: vote({ entries: [write('theirs')] }), nowMs: 0 }),
     );
     expect(step.state.log.slice(1)).toEqual([write('theirs'), noop]);
     expect(step.state.phase).toBe('leader');
     expect(step.state.barrier).toBe(2);
-    expect(sent(step)).toMatchObject([{ type: 'join', to: 'r3' }]);
+    expect(sentMessages(step)).toMatchObject([{ type: 'join', to: 'r3' }]);
   });
   it('waits for every lease granted to another ballot to expire, unless it was relinquished', () => {
     const grants = [{ ballot: b1, leftMs: 700 }];
     const message = vote({ grants });
-    const waits = done(receivePromise(candidate(), { message, nowMs: 10 })).state.waits;
+    const waits = assertEnabled(receivePromise(candidate(), { message, nowMs: 10 })).state.waits;
     expect(waits).toEqual([{ ballot: b1, untilMs: 710 }]);
-    const told = candidate({ relinquished: b1 });
-    expect(done(receivePromise(told, { message, nowMs: 10 })).state.waits).toEqual([]);
+    const afterRelinquish = candidate({ relinquished: b1 });
+    expect(
+      assertEnabled(receivePromise(afterRelinquish, { message, nowMs: 10 })).state.waits,
+    ).toEqual([]);
   });
   it('counts each member once, and is disabled for a follower and for another ballot', () => {
-    const five = { ...group('r2'), members: [...members, 'r4', 'r5'] };
-    const one = done(receivePromise(candidate({ group: five }), { message: vote(), nowMs: 0 }));
-    expect(one.state.phase).toBe('candidate');
-    expect(receivePromise(one.state, { message: vote(), nowMs: 0 })).toBeUndefined();
+    const groupOfFive = { ...group('r2'), members: [...members, 'r4', 'r5'] };
+    const afterOneVote = assertEnabled(
+      receivePromise(candidate({ group: groupOfFive }), { message: vote(), nowMs: 0 }),
+    );
+    expect(afterOneVote.state.phase).toBe('candidate');
+    expect(receivePromise(afterOneVote.state, { message: vote(), nowMs: 0 })).toBeUndefined();
     const other = vote({ start: 0, grants: [{ ballot: b1, leftMs: 1 }] });
-    const twice = done(receivePromise(one.state, { message: other, nowMs: 0 }));
-    expect(twice.state.phase).toBe('candidate');
+    const afterDuplicateVote = assertEnabled(
+      receivePromise(afterOneVote.state, { message: other, nowMs: 0 }),
+    );
+    expect(afterDuplicateVote.state.phase).toBe('candidate');
     expect(receivePromise(member('r2', b2), { message: vote(), nowMs: 0 })).toBeUndefined();
     const old = vote({ ballot: b1 });
     expect(receivePromise(candidate(), { message: old, nowMs: 0 })).toBeUndefined();
@@ -118,7 +126,9 @@ describe('ReceivePromise', () => {
   it('makes a leader send join to a late member, until that member has joined', () => {
     const state = leader([noop]);
     const late = vote({ ballot: b1, logBallot: noBallot });
-    expect(sent(done(receivePromise(state, { message: late, nowMs: 0 })))).toHaveLength(1);
+    expect(
+      sentMessages(assertEnabled(receivePromise(state, { message: late, nowMs: 0 }))),
+    ).toHaveLength(1);
     const joined = leader([noop], { acked: { r3: 1 } });
     expect(receivePromise(joined, { message: late, nowMs: 0 })).toBeUndefined();
   });
@@ -132,11 +142,11 @@ describe('Join', () => {
     commit,
   });
   it('replaces the whole unchosen suffix in one durable step', () => {
-    const step = done(join(promisedOnly(1), { message }));
+    const step = assertEnabled(join(promisedOnly(1), { message }));
     expect(step.state.log.slice(1)).toEqual([write('a'), noop]);
     expect(step.state.logBallot).toEqual(b2);
-    expect(sent(step)).toEqual([]);
-    expect(sent(done(persisted(step.state, { writes: 1 })))).toEqual([
+    expect(sentMessages(step)).toEqual([]);
+    expect(sentMessages(assertEnabled(persisted(step.state, { writes: 1 })))).toEqual([
       { type: 'accepted', ballot: b2, from: 'r3', length: 2 },
     ]);
   });
@@ -147,6 +157,6 @@ describe('Join', () => {
   });
   it('acknowledges again if it has already joined', () => {
     const joined = member('r3', b2, [write('a'), noop]);
-    expect(sent(done(join(joined, { message })))).toMatchObject([{ length: 2 }]);
+    expect(sentMessages(assertEnabled(join(joined, { message })))).toMatchObject([{ length: 2 }]);
   });
 });

@@ -5,7 +5,7 @@
  */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { each } from '../../conformance/replication/world.ts';
+import { mapByName } from '../../conformance/replication/world.ts';
 import type { World } from '../../conformance/replication/world.ts';
 import type { Bounds } from './schedules.ts';
 import { runSchedule } from './schedules.ts';
@@ -23,12 +23,15 @@ const bounds: fc.Arbitrary<Bounds> = fc
     atomicFsync: fc.boolean(),
     steadyLeader: fc.boolean(),
   })
-  .map((drawn) => ({ ...drawn, logReplicas: Math.min(drawn.logReplicas, drawn.replicas - 2) }));
+  .map((sampled) => ({
+    ...sampled,
+    logReplicas: Math.min(sampled.logReplicas, sampled.replicas - 2),
+  }));
 
 const seed = Number(process.env['SEED'] ?? (isLong ? Math.floor(Math.random() * 2 ** 31) : 1));
 const numRuns = isLong ? 10_000 : 3_000;
 
-const long: Bounds = {
+const longRunBounds: Bounds = {
   replicas: 5,
   logReplicas: 1,
   calls: 200,
@@ -42,26 +45,26 @@ const long: Bounds = {
 
 describe('random schedules', () => {
   it(`keep every invariant in ${numRuns} schedules`, { timeout: 240_000 }, () => {
-    const taken = new Map<string, number>();
+    const actionCounts = new Map<string, number>();
     let answered = 0;
     fc.assert(
-      fc.property(bounds, fc.integer(), (drawn, schedule) => {
-        const outcome = runSchedule(drawn, schedule, 160);
-        for (const step of outcome.steps) taken.set(step, (taken.get(step) ?? 0) + 1);
+      fc.property(bounds, fc.integer(), (sampled, schedule) => {
+        const outcome = runSchedule(sampled, schedule, 160);
+        for (const step of outcome.steps) actionCounts.set(step, (actionCounts.get(step) ?? 0) + 1);
         answered += Object.values(outcome.world.calls).filter((c) => c.status === 'ok').length;
         expect(outcome.broken).toBeUndefined();
       }),
       { numRuns, seed },
     );
-    expect([...taken.keys()].sort()).toHaveLength(28);
-    expect(Math.min(...taken.values())).toBeGreaterThan(20);
+    expect([...actionCounts.keys()].sort()).toHaveLength(28);
+    expect(Math.min(...actionCounts.values())).toBeGreaterThan(20);
     expect(answered).toBeGreaterThan(1_000);
   });
 
   it('keep every invariant over more than 50 slots', { timeout: 120_000 }, () => {
     let longest = 0;
     for (let i = 0; i < 40 && (i < (isLong ? 4 : 1) || longest < 50); i += 1) {
-      const outcome = runSchedule(long, seed + i, 36_000);
+      const outcome = runSchedule(longRunBounds, seed + i, 36_000);
       expect(outcome.broken, `seed ${seed + i}`).toBeUndefined();
       longest = Math.max(longest, outcome.world.lin.length);
     }
@@ -75,11 +78,11 @@ describe('the invariants', () => {
       const r = args['r'] as string;
       const state = world.replicas[r];
       if (state?.phase !== 'leader' || state.log.length === 0) return undefined;
-      const acked = each(world.model.replicas, () => state.log.length);
+      const acked = mapByName(world.model.replicas, () => state.log.length);
       return { ...world, replicas: { ...world.replicas, [r]: { ...state, acked } } };
     };
     const outcomes = Array.from({ length: 50 }, (_, i) =>
-      runSchedule(long, i, 400, { ReceiveAccepted: overcounting }),
+      runSchedule(longRunBounds, i, 400, { ReceiveAccepted: overcounting }),
     );
     expect(outcomes.some((outcome) => outcome.broken === 'DurableInv')).toBe(true);
   });

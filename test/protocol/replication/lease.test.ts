@@ -9,14 +9,14 @@ import {
   renew,
 } from '../../../src/protocol/replication/lease.ts';
 import { serving } from '../../../src/protocol/replication/operators.ts';
-import { b1, b2, member, leader, done, sent, candidate } from './replicas.ts';
+import { b1, b2, member, leader, assertEnabled, sentMessages, candidate } from './replicas.ts';
 
 describe('Renew', () => {
   it('times the lease from sending, grants it to itself, and renews at most once per instant', () => {
-    const step = done(renew(leader([], { held: {} }), { nowMs: 50 }));
+    const step = assertEnabled(renew(leader([], { held: {} }), { nowMs: 50 }));
     expect(step.state.held).toEqual({ r1: 2_050 });
     expect(step.state.grants).toEqual([{ ballot: b1, untilMs: 2_150 }]);
-    expect(sent(step)).toEqual([{ type: 'renew', ballot: b1, sentAtMs: 50 }]);
+    expect(sentMessages(step)).toEqual([{ type: 'renew', ballot: b1, sentAtMs: 50 }]);
     expect(renew(step.state, { nowMs: 50 })).toBeUndefined();
     expect(renew(leader([], { promised: b2 }), { nowMs: 50 })).toBeUndefined();
   });
@@ -27,9 +27,9 @@ describe('Grant', () => {
   it('times the grant from receipt, adds the drift, and keeps the grants of other ballots', () => {
     const other = { ballot: b2, untilMs: 90 };
     const state = { ...member('r2', b1), grants: [other, { ballot: noBallot, untilMs: 60 }] };
-    const step = done(grant(state, { message, nowMs: 70 }));
+    const step = assertEnabled(grant(state, { message, nowMs: 70 }));
     expect(step.state.grants).toEqual([other, { ballot: b1, untilMs: 2_170 }]);
-    expect(sent(step)).toEqual([{ type: 'grant', ballot: b1, from: 'r2', sentAtMs: 50 }]);
+    expect(sentMessages(step)).toEqual([{ type: 'grant', ballot: b1, from: 'r2', sentAtMs: 50 }]);
   });
   it('grants a lease only to the promised ballot of another replica', () => {
     expect(grant(member('r2', b2), { message, nowMs: 0 })).toBeUndefined();
@@ -40,7 +40,7 @@ describe('Grant', () => {
 describe('ReceiveGrant', () => {
   const message = { type: 'grant', ballot: b1, from: 'r3', sentAtMs: 50 } as const;
   it('times the lease from when it was requested, and only ever extends it', () => {
-    const step = done(receiveGrant(leader(), { message, nowMs: 500 }));
+    const step = assertEnabled(receiveGrant(leader(), { message, nowMs: 500 }));
     expect(step.state.held['r3']).toBe(2_050);
     expect(receiveGrant(step.state, { message, nowMs: 500 })).toBeUndefined();
     expect(receiveGrant(leader(), { message, nowMs: 2_050 })).toBeUndefined();
@@ -50,10 +50,10 @@ describe('ReceiveGrant', () => {
 
 describe('Relinquish', () => {
   it('stops serving permanently and notifies the other members', () => {
-    const step = done(relinquish(leader()));
+    const step = assertEnabled(relinquish(leader()));
     expect(step.state.phase).toBe('follower');
     expect(serving(step.state, 0)).toBe(false);
-    expect(sent(step)).toEqual([{ type: 'relinquish', ballot: b1 }]);
+    expect(sentMessages(step)).toEqual([{ type: 'relinquish', ballot: b1 }]);
     expect(relinquish(step.state)).toBeUndefined();
   });
 });
@@ -63,7 +63,7 @@ describe('ReceiveRelinquish', () => {
   it('stops waiting for the lease of that ballot only', () => {
     const restarted = { ballot: noBallot, untilMs: 9 };
     const waits = [{ ballot: b1, untilMs: 9 }, restarted];
-    const step = done(receiveRelinquish(candidate({ waits }), { message }));
+    const step = assertEnabled(receiveRelinquish(candidate({ waits }), { message }));
     expect(step.state.waits).toEqual([restarted]);
     expect(receiveRelinquish(step.state, { message })).toBeUndefined();
     expect(receiveRelinquish(member('r3', b2), { message })).toBeUndefined();

@@ -6,7 +6,7 @@ import { restart } from '../../../src/protocol/replication/recovery.ts';
 import { accept, commit, persisted } from '../../../src/protocol/replication/append.ts';
 import { join } from '../../../src/protocol/replication/election.ts';
 import { keepable } from '../../../src/protocol/replication/operators.ts';
-import { group, b1, b2, done, leader, member, write } from './replicas.ts';
+import { group, b1, b2, assertEnabled, leader, member, write } from './replicas.ts';
 
 describe('Restart', () => {
   it('restores the durable image and commit index, and assumes that it has just granted a lease to an unknown leader', () => {
@@ -21,19 +21,21 @@ describe('Restart', () => {
 });
 
 describe('Keepable', () => {
-  const taken = (state: ReturnType<typeof member>) =>
-    done(accept(state, { message: { type: 'accept', ballot: b1, slot: 1, command: write('a') } }));
+  const acceptFirstSlot = (state: ReturnType<typeof member>) =>
+    assertEnabled(
+      accept(state, { message: { type: 'accept', ballot: b1, slot: 1, command: write('a') } }),
+    );
   it('is the commit index, limited to the durable part of the replica’s own log', () => {
-    const { state } = taken(member('r2', b1));
-    const told = { ...state, commit: 1 };
-    expect(keepable(told)).toBe(0);
-    expect(keepable(done(persisted(told, { writes: 1 })).state)).toBe(1);
-    expect(keepable({ ...told, commit: 0 })).toBe(0);
+    const { state } = acceptFirstSlot(member('r2', b1));
+    const committed = { ...state, commit: 1 };
+    expect(keepable(committed)).toBe(0);
+    expect(keepable(assertEnabled(persisted(committed, { writes: 1 })).state)).toBe(1);
+    expect(keepable({ ...committed, commit: 0 })).toBe(0);
   });
   it('excludes a slot that two followers hold but the leader has not yet synced', () => {
-    const { unsynced } = taken(member('r2', b1)).state;
+    const { unsynced } = acceptFirstSlot(member('r2', b1)).state;
     const ahead = leader([write('a')], { unsynced, acked: { r2: 1, r3: 1 } });
-    const { state } = done(commit(ahead, { nowMs: 0 }));
+    const { state } = assertEnabled(commit(ahead, { nowMs: 0 }));
     expect(state.commit).toBe(1);
     expect(keepable(state)).toBe(0);
   });
@@ -41,8 +43,8 @@ describe('Keepable', () => {
     const old = { ...member('r3', b1, [write('a'), write('b')]), promised: b2, commit: 1 };
     const entries = [write('a'), write('c'), write('d')];
     const message = { type: 'join', ballot: b2, to: 'r3', start: 0, entries } as const;
-    const joined = { ...done(join(old, { message })).state, commit: 3 };
+    const joined = { ...assertEnabled(join(old, { message })).state, commit: 3 };
     expect(keepable(joined)).toBe(1);
-    expect(keepable(done(persisted(joined, { writes: 1 })).state)).toBe(3);
+    expect(keepable(assertEnabled(persisted(joined, { writes: 1 })).state)).toBe(3);
   });
 });

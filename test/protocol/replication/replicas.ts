@@ -23,33 +23,33 @@ export const b2: Ballot = { epoch: 0, round: 2, replica: 'r2' };
 export const write = (call: string): Command => ({ kind: 'write', call, key: 'k', value: call });
 export const applied = () => null;
 /** An empty deduplication table: no call is known to be in the log. */
-export const known = { slotOf: () => undefined, forgotten: 0 };
+export const noKnownCalls = { slotOf: () => undefined, forgotten: 0 };
 
 export function member(id: string, ballot: Ballot, commands: readonly Command[] = []): State {
   return { ...init(group(id)), promised: ballot, logBallot: ballot, log: CommandLog.of(commands) };
 }
 
 /** Returns r1 as the leader of ballot 1, with a lease that is valid at time 0. */
-export function leader(commands: readonly Command[] = [], changed: Partial<State> = {}): State {
+export function leader(commands: readonly Command[] = [], overrides: Partial<State> = {}): State {
   return {
     ...member('r1', b1, commands),
     phase: 'leader',
     ballot: b1,
     held: { r1: 2_000, r2: 2_000 },
-    ...changed,
+    ...overrides,
   };
 }
 
-export function done(step: Step | undefined): Step {
+export function assertEnabled(step: Step | undefined): Step {
   if (step === undefined) throw new Error('the action was not enabled');
   return step;
 }
 
-export function sent(step: Step) {
+export function sentMessages(step: Step) {
   return step.outputs.flatMap((output) => (output.kind === 'send' ? [output.message] : []));
 }
 
-export const vote = (changed: Partial<PromiseMessage> = {}): PromiseMessage => ({
+export const vote = (overrides: Partial<PromiseMessage> = {}): PromiseMessage => ({
   type: 'promise',
   ballot: b2,
   from: 'r3',
@@ -57,13 +57,13 @@ export const vote = (changed: Partial<PromiseMessage> = {}): PromiseMessage => (
   start: 0,
   entries: [],
   grants: [],
-  ...changed,
+  ...overrides,
 });
 
-export const candidate = (changed: Partial<State> = {}): State => ({
+export const candidate = (overrides: Partial<State> = {}): State => ({
   ...member('r2', b1),
   promised: b2,
   phase: 'candidate',
   ballot: b2,
-  ...changed,
+  ...overrides,
 });

@@ -5,8 +5,8 @@
  */
 import { binding } from '../../conformance/replication.ts';
 import { init } from '../../conformance/replication/actions.ts';
-import { observed } from '../../conformance/replication/observed.ts';
-import { each, none } from '../../conformance/replication/world.ts';
+import { toObserved } from '../../conformance/replication/observed.ts';
+import { mapByName, none } from '../../conformance/replication/world.ts';
 import type { Model, Op, World } from '../../conformance/replication/world.ts';
 import type { Ballot } from '../../../src/protocol/replication/ballot.ts';
 import { noBallot } from '../../../src/protocol/replication/ballot.ts';
@@ -26,7 +26,7 @@ export interface Bounds {
 }
 
 /** A small seeded generator (Mulberry32), so that a seed replays exactly. */
-export function randomOf(seed: number): (below: number) => number {
+export function seededRandom(seed: number): (below: number) => number {
   let state = seed | 0;
   return (below) => {
     state = (state + 0x6d2b79f5) | 0;
@@ -54,7 +54,7 @@ export function modelOfBounds(bounds: Bounds): Model {
   }
   return {
     replicas,
-    groups: each(replicas, (id) => ({
+    groups: mapByName(replicas, (id) => ({
       id,
       members: replicas,
       storage,
@@ -69,7 +69,7 @@ export function modelOfBounds(bounds: Bounds): Model {
     memory: bounds.calls,
     lease: bounds.lease,
     drift: bounds.drift,
-    reached: each(replicas, (from) => replicas.filter((to) => to !== from)),
+    reached: mapByName(replicas, (from) => replicas.filter((to) => to !== from)),
     atomicFsync: bounds.atomicFsync,
     suspendable: new Set(replicas),
     yielding: new Set(storage),
@@ -111,7 +111,7 @@ const weights: Readonly<Record<string, number>> = {
   Restart: 3,
 };
 
-const wheel = Object.entries(weights).flatMap(([name, weight]) =>
+const weightedActions = Object.entries(weights).flatMap(([name, weight]) =>
   Array.from({ length: Math.round(weight * 10) }, () => name),
 );
 
@@ -119,12 +119,16 @@ function pick<T>(items: readonly T[], random: (below: number) => number): T | un
   return items.length === 0 ? undefined : items[random(items.length)];
 }
 
-const tryAtMost = 12;
+const triesMax = 12;
 
-type Act = (world: World, args: Readonly<Record<string, TlaValue>>, choice: unknown) => unknown;
+type ActionFunction = (
+  world: World,
+  args: Readonly<Record<string, TlaValue>>,
+  choice: unknown,
+) => unknown;
 
 /** Actions that replace those of the binding, in order to inject a bug. */
-export type Planted = Readonly<Record<string, Act>>;
+export type ActionOverrides = Readonly<Record<string, ActionFunction>>;
 
 /**
  * Tries an action with random arguments until it is enabled. Returns undefined if no try enables
@@ -134,22 +138,23 @@ function attempt(
   world: World,
   action: string,
   random: (below: number) => number,
-  planted: Planted,
+  overrides: ActionOverrides,
 ): World | undefined {
   const { model } = world;
-  const act = planted[action] ?? binding.actions[action];
+  const act = overrides[action] ?? binding.actions[action];
   if (act === undefined) throw new Error(`no action ${action}`);
   const slow = [none, none, none, ...model.replicas];
-  const among = binding.choices?.[action];
-  for (let i = 0; i < tryAtMost; i += 1) {
+  const choicesOf = binding.choices?.[action];
+  for (let i = 0; i < triesMax; i += 1) {
     const args: Record<string, TlaValue> = {
       r: pick(model.replicas, random) ?? 'r1',
       c: pick(model.calls, random) ?? 'c1',
       b: 1 + random(model.ballots.size - 1),
       slow: pick(slow, random) ?? none,
     };
-    const choice = among === undefined ? undefined : pick([...among(world, args, {})], random);
-    if (among !== undefined && choice === undefined) continue;
+    const choice =
+      choicesOf === undefined ? undefined : pick([...choicesOf(world, args, {})], random);
+    if (choicesOf !== undefined && choice === undefined) continue;
     const next = act(world, args, choice, {}) as World | undefined;
     if (next !== undefined && next !== world) return next;
   }
@@ -168,21 +173,21 @@ export function runSchedule(
   bounds: Bounds,
   seed: number,
   tries: number,
-  planted: Planted = {},
+  overrides: ActionOverrides = {},
 ): Outcome {
-  const random = randomOf(seed);
+  const random = seededRandom(seed);
   let world = init(modelOfBounds(bounds));
   const steps: string[] = [];
   const names = Object.keys(invariants);
   for (let i = 0; i < tries; i += 1) {
-    const action = wheel[random(wheel.length)] ?? 'Promise';
-    const next = attempt(world, action, random, planted);
+    const action = weightedActions[random(weightedActions.length)] ?? 'Promise';
+    const next = attempt(world, action, random, overrides);
     if (next === undefined || next === world) continue;
     world = next;
     steps.push(action);
-    const group = observed(world);
-    const bad = names.find((name) => invariants[name]?.(group) === false);
-    if (bad !== undefined) return { world, steps, broken: bad };
+    const group = toObserved(world);
+    const violated = names.find((name) => invariants[name]?.(group) === false);
+    if (violated !== undefined) return { world, steps, broken: violated };
   }
   return { world, steps };
 }

@@ -5,41 +5,58 @@
 import { expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { HashRing } from '../../../src/services/admission/hashRing.ts';
-import { unitTokens } from '../../../src/services/admission/limits.ts';
+import { tokensPerUnit } from '../../../src/services/admission/limits.ts';
 import { TableBuckets } from '../../../src/services/admission/tableBuckets.ts';
 import { setupOf } from '../../../src/services/admission/tableLimits.ts';
-import { askedIn, readTokens, tokensKey } from '../../../src/services/admission/tokensText.ts';
-import { Tolls } from '../../../src/services/admission/tolls.ts';
-import type { Payer, TollsOptions } from '../../../src/services/admission/tolls.ts';
+import {
+  decodeTokenRequest,
+  decodeTokenResponse,
+  encodeTokenRequest,
+} from '../../../src/services/admission/tokenCodec.ts';
+import { AdmissionClient } from '../../../src/services/admission/admissionClient.ts';
+import type {
+  Payer,
+  AdmissionClientOptions,
+} from '../../../src/services/admission/admissionClient.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 
 const payer: Payer = { id: 't', kind: 'write', partitions: 1, units: 20, isOnDemand: false };
 const servers = ['n1', 'n2', 'n3'];
-const [first] = new HashRing(servers).serversOf('write t') as [string];
+const [primary] = new HashRing(servers).serversOf('write t') as [string];
 const stepMs = 100;
 const silenceMs = 250;
 
-interface Run {
+interface Scenario {
   readonly perSecond: (nowMs: number) => number;
   readonly seconds: number;
   /** Whether the table's primary server is unresponsive at this time. */
   readonly isSilent: (nowMs: number) => boolean;
-  readonly isStartedAnew?: (nowMs: number) => boolean;
+  readonly restartsAt?: (nowMs: number) => boolean;
 }
 
 /** Returns the number of requests admitted in each step, and the total number throttled. */
-async function run(o: Run): Promise<{ admitted: number[]; throttled: number }> {
+async function runScenario(scenario: Scenario): Promise<{ admitted: number[]; throttled: number }> {
   const clock = new SimulatedClock();
-  const begin = (id: string) =>
+  const startServer = (id: string) =>
     new TableBuckets({ run: `${id} ${clock.nowMs()}`, nowMs: clock.nowMs });
-  const running = new Map(servers.map((id) => [id, begin(id)]));
-  const ask: TollsOptions['ask'] = async (server, asked) => {
-    if (server === first && o.isSilent(clock.nowMs()))
-      return new Promise((done) => clock.after(silenceMs, () => done(undefined)));
-    return readTokens(JSON.stringify(running.get(server)!.answer(askedIn(tokensKey(asked))!)));
+  const running = new Map(servers.map((id) => [id, startServer(id)]));
+  const ask: AdmissionClientOptions['requestFromServer'] = async (server, tokenRequest) => {
+    if (server === primary && scenario.isSilent(clock.nowMs()))
+      return new Promise((resolve) => clock.after(silenceMs, () => resolve(undefined)));
+    return decodeTokenResponse(
+      JSON.stringify(
+        running.get(server)!.answer(decodeTokenRequest(encodeTokenRequest(tokenRequest))!),
+      ),
+    );
   };
   const routers = Array.from({ length: 8 }, (_, i) => {
-    return new Tolls({ clock, ask, servers, router: `r${i}`, isHeld: true });
+    return new AdmissionClient({
+      clock,
+      requestFromServer: ask,
+      servers,
+      router: `r${i}`,
+      isEnforced: true,
+    });
   });
   const random = new SeededRandom(1);
   const counts = { admitted: [] as number[], throttled: 0 };
@@ -47,37 +64,37 @@ async function run(o: Run): Promise<{ admitted: number[]; throttled: number }> {
     await (random.chance(0.5) ? routers[0]! : random.pick(routers)).take(payer, 1);
     counts.admitted[counts.admitted.length - 1]! += 1;
   };
-  while (clock.nowMs() < o.seconds * 1_000) {
-    if (o.isStartedAnew?.(clock.nowMs()) === true) running.set(first, begin(first));
+  while (clock.nowMs() < scenario.seconds * 1_000) {
+    if (scenario.restartsAt?.(clock.nowMs()) === true) running.set(primary, startServer(primary));
     counts.admitted.push(0);
-    for (let i = 0; i < (o.perSecond(clock.nowMs()) * stepMs) / 1_000; i += 1)
+    for (let i = 0; i < (scenario.perSecond(clock.nowMs()) * stepMs) / 1_000; i += 1)
       request().catch(() => (counts.throttled += 1));
-    await clock.pass(stepMs);
+    await clock.advance(stepMs);
   }
   return counts;
 }
 
 it('keeps a table within the bound of the spec if its server is repeatedly unresponsive', async () => {
   const isSilent = (nowMs: number): boolean => nowMs % 10_000 >= 9_700;
-  const { admitted } = await run({ perSecond: () => 80, seconds: 600, isSilent });
+  const { admitted } = await runScenario({ perSecond: () => 80, seconds: 600, isSilent });
   const { rate, bucketCap, lifetime } = setupOf(payer);
   let [excess, highest] = [0, 0];
   for (const units of admitted) {
-    excess = Math.max(0, excess + units - (rate * stepMs) / unitTokens);
+    excess = Math.max(0, excess + units - (rate * stepMs) / tokensPerUnit);
     highest = Math.max(highest, excess);
   }
   // The bound allows for one restart.
-  expect(highest).toBeLessThanOrEqual((2 * bucketCap + rate * (lifetime - 1)) / unitTokens);
-  expect(highest).toBeGreaterThan((0.9 * bucketCap) / unitTokens);
+  expect(highest).toBeLessThanOrEqual((2 * bucketCap + rate * (lifetime - 1)) / tokensPerUnit);
+  expect(highest).toBeGreaterThan((0.9 * bucketCap) / tokensPerUnit);
 });
 
 it('does not throttle a burst, however often the server is killed and restarted', async () => {
-  const { throttled } = await run({
+  const { throttled } = await runScenario({
     // The load pauses from just before the second restart until well after it.
     perSecond: (nowMs) => (nowMs > 31_500 && nowMs < 38_000 ? 0 : 60),
     seconds: 60,
     isSilent: (nowMs) => nowMs % 20_000 >= 10_000 && nowMs % 20_000 < 12_000,
-    isStartedAnew: (nowMs) => nowMs % 20_000 === 12_000,
+    restartsAt: (nowMs) => nowMs % 20_000 === 12_000,
   });
   expect(throttled).toBe(0);
 });

@@ -4,7 +4,7 @@
  */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { svgOf } from '../../../bench/lessons/chart.ts';
+import { renderSvg } from '../../../bench/lessons/chart.ts';
 import { figures } from '../../../bench/lessons/figures.ts';
 
 const docs = new URL('../../../docs/internals/', import.meta.url);
@@ -35,11 +35,11 @@ it.each(Object.entries(figures))(
   async (name, draw) => {
     const { chart, facts, measures = {} } = await draw();
     expect(Object.keys(measures)).toEqual(Object.keys(claims[name] ?? {}));
-    for (const [what, [least, most]] of Object.entries(claims[name] ?? {})) {
-      expect(measures[what], what).toBeGreaterThanOrEqual(least);
-      expect(measures[what], what).toBeLessThanOrEqual(most);
+    for (const [measure, [min, max]] of Object.entries(claims[name] ?? {})) {
+      expect(measures[measure], measure).toBeGreaterThanOrEqual(min);
+      expect(measures[measure], measure).toBeLessThanOrEqual(max);
     }
-    expect(svgOf(chart)).toBe(read(`lessons/${name}.svg`));
+    expect(renderSvg(chart)).toBe(read(`lessons/${name}.svg`));
     expect(page).toContain(`(lessons/${name}.svg)`);
     for (const fact of facts) expect(page).toContain(fact);
   },

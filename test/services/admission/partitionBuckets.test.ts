@@ -12,7 +12,7 @@ import {
   refill,
 } from '../../../src/protocol/partitionAdmission.ts';
 import type { Kind, Setup, State, Step } from '../../../src/protocol/partitionAdmission.ts';
-import { limitsOf, nodeLimits, tickMs } from '../../../src/services/admission/limits.ts';
+import { partitionLimits, nodeLimits, tickMs } from '../../../src/services/admission/limits.ts';
 import { PartitionBuckets } from '../../../src/services/admission/partitionBuckets.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 
@@ -20,51 +20,51 @@ const followers = ['n2', 'n3'];
 const partitions = ['1', '2', '3'];
 const share = 40;
 
-function bucketsAt(at: { nowMs: number }): PartitionBuckets {
-  return new PartitionBuckets({ node: 'n1', nowMs: () => at.nowMs, startedMs: 0 });
+function bucketsAt(time: { nowMs: number }): PartitionBuckets {
+  return new PartitionBuckets({ node: 'n1', nowMs: () => time.nowMs, startedMs: 0 });
 }
 
 it('decides like a single state for all partitions, whenever each was last used', () => {
   const random = new SeededRandom(7);
-  const at = { nowMs: 0 };
-  const buckets = bucketsAt(at);
+  const time = { nowMs: 0 };
+  const buckets = bucketsAt(time);
   const common = { term: 1, followers, share } as const;
   for (const partition of partitions)
     for (const kind of ['read', 'write'] as const)
       buckets.admit({ ...common, partition, kind, cost: 1 });
-  const limits = limitsOf({ read: share, write: share });
+  const limits = partitionLimits({ read: share, write: share });
   const { cap, rate } = nodeLimits({ read: 3 * share, write: 3 * share });
   const led = Object.fromEntries(partitions.map((name) => [name, { limits, followers, term: 1 }]));
   const setup: Setup = {
     ...{ self: 'n1', nodeCap: cap, nodeRate: rate, lagMax: 10, firstReport: 0, led },
   };
-  let whole: State = init(setup);
+  let combined: State = init(setup);
   const decide = (partition: string, kind: Kind, cost: number): string => {
     const request = { partition, kind, cost };
     const [allocated, burst] = [
-      admitAllocated(whole, request, setup),
-      admitBurst(whole, request, setup),
+      admitAllocated(combined, request, setup),
+      admitBurst(combined, request, setup),
     ];
     const step: Step | undefined = allocated ?? burst;
     if (step === undefined) return 'throttled';
-    whole = step.state;
+    combined = step.state;
     return allocated === undefined ? 'burst' : 'allocated';
   };
   for (const partition of partitions)
     for (const kind of ['read', 'write'] as const) decide(partition, kind, 1);
-  const seen = new Set<string>();
+  const outcomes = new Set<string>();
   for (let i = 0; i < 4_000; i += 1) {
     const partition = partitions[random.below(partitions.length)]!;
     if (random.below(10) === 0) {
       const elapsed = 1 + random.below(5);
-      at.nowMs += elapsed * tickMs;
-      whole = refill(advance(whole, { elapsed }, setup)!.state, setup)!.state;
+      time.nowMs += elapsed * tickMs;
+      combined = refill(advance(combined, { elapsed }, setup)!.state, setup)!.state;
     } else if (random.below(20) === 0) {
       const report = {
         type: 'Report',
         partition,
         term: 1,
-        total: whole.written[partition]!.total,
+        total: combined.written[partition]!.total,
       } as const;
       const message = {
         ...report,
@@ -72,72 +72,72 @@ it('decides like a single state for all partitions, whenever each was last used'
         number: i + 1,
         tokens: 900_000,
       };
-      buckets.reported(message);
-      whole = collect(whole, message)?.state ?? whole;
+      buckets.handleReport(message);
+      combined = collect(combined, message)?.state ?? combined;
     } else {
       const kind = random.below(2) === 0 ? 'read' : 'write';
       const cost = 1 + random.below(20_000);
       const outcome = buckets.admit({ ...common, partition, kind, cost });
       expect(outcome, `request ${i}`).toBe(decide(partition, kind, cost));
-      seen.add(outcome);
+      outcomes.add(outcome);
     }
   }
-  expect(seen).toEqual(new Set(['allocated', 'burst', 'throttled']));
+  expect(outcomes).toEqual(new Set(['allocated', 'burst', 'throttled']));
 });
 
 it('admits a request that costs more than a full bucket, and further ones once the debt is repaid', () => {
-  const at = { nowMs: 0 };
-  const buckets = bucketsAt(at);
-  const asked = { partition: '1', term: 1, followers: [], kind: 'read', share: 10 } as const;
+  const time = { nowMs: 0 };
+  const buckets = bucketsAt(time);
+  const request = { partition: '1', term: 1, followers: [], kind: 'read', share: 10 } as const;
   // A 1 MB page costs 256 units. The partition has 10 units per second and a burst of 3,000.
-  const page = 256_000;
+  const pageCost = 256_000;
   let served = 0;
-  while (buckets.admit({ ...asked, cost: page }) !== 'throttled') served += 1;
+  while (buckets.admit({ ...request, cost: pageCost }) !== 'throttled') served += 1;
   expect(served).toBe(12);
-  at.nowMs += 5_000;
-  expect(buckets.admit({ ...asked, cost: 1_000 })).toBe('throttled');
-  at.nowMs += 26_000;
-  expect(buckets.admit({ ...asked, cost: 1_000 })).not.toBe('throttled');
+  time.nowMs += 5_000;
+  expect(buckets.admit({ ...request, cost: 1_000 })).toBe('throttled');
+  time.nowMs += 26_000;
+  expect(buckets.admit({ ...request, cost: 1_000 })).not.toBe('throttled');
 });
 
 it('keeps the larger share until no request reports it any more', () => {
-  const at = { nowMs: 0 };
-  const buckets = bucketsAt(at);
-  const asked = { partition: '1', term: 1, followers: [], kind: 'write' } as const;
-  const servedIn = (share: number): number => {
+  const time = { nowMs: 0 };
+  const buckets = bucketsAt(time);
+  const request = { partition: '1', term: 1, followers: [], kind: 'write' } as const;
+  const countAdmitted = (share: number): number => {
     let served = 0;
-    while (buckets.admit({ ...asked, share, cost: 1_000 }) !== 'throttled') served += 1;
+    while (buckets.admit({ ...request, share, cost: 1_000 }) !== 'throttled') served += 1;
     return served;
   };
-  expect(servedIn(1_000)).toBe(1_000);
-  at.nowMs += 1_000;
-  expect(servedIn(1)).toBe(1_000);
-  at.nowMs += 3_000;
+  expect(countAdmitted(1_000)).toBe(1_000);
+  time.nowMs += 1_000;
+  expect(countAdmitted(1)).toBe(1_000);
+  time.nowMs += 3_000;
   // The saved burst capacity is capped at the limit for the smaller share.
-  expect(servedIn(1)).toBeLessThanOrEqual(301);
+  expect(countAdmitted(1)).toBeLessThanOrEqual(301);
 });
 
 it('has tokens left after a restart, although the leader reports a long history of writes', () => {
   const buckets = bucketsAt({ nowMs: 0 });
-  const written = { type: 'Charge', partition: '1', term: 1 } as const;
+  const charge = { type: 'Charge', partition: '1', term: 1 } as const;
   const full = nodeLimits({ read: 0, write: 0 }).cap.write;
-  const first = buckets.charged({ ...written, total: 1e12 })!;
+  const first = buckets.handleCharge({ ...charge, total: 1e12 })!;
   expect(first).toMatchObject({ total: 1e12 });
   expect(first.tokens).toBeGreaterThan(full / 2);
-  const next = buckets.charged({ ...written, total: 1e12 + 500 })!;
+  const next = buckets.handleCharge({ ...charge, total: 1e12 + 500 })!;
   expect(next.tokens).toBe(first.tokens - 500);
 });
 
 it('handles charges for many partitions in constant time each', () => {
   const buckets = bucketsAt({ nowMs: 0 });
   const count = 5_000;
-  let told = 0;
+  let acknowledged = 0;
   // If each message did work for every partition, this loop would exceed the test's timeout.
   for (let total = 1; total <= 2; total += 1)
     for (let i = 0; i < count; i += 1) {
       const partition = `${2 ** 33 + i}`;
-      const answer = buckets.charged({ type: 'Charge', partition, term: 1, total });
-      if (answer?.partition === partition && answer.total === total) told += 1;
+      const answer = buckets.handleCharge({ type: 'Charge', partition, term: 1, total });
+      if (answer?.partition === partition && answer.total === total) acknowledged += 1;
     }
-  expect(told).toBe(2 * count);
+  expect(acknowledged).toBe(2 * count);
 });

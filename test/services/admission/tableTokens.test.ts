@@ -2,31 +2,33 @@
 import { describe, expect, it } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { TableBuckets } from '../../../src/services/admission/tableBuckets.ts';
-import type { TokensAnswer, TokensAsk } from '../../../src/services/admission/tableBuckets.ts';
+import type { TokenResponse, TokenRequest } from '../../../src/services/admission/tableBuckets.ts';
 import { setupOf } from '../../../src/services/admission/tableLimits.ts';
 import type { TableRate } from '../../../src/services/admission/tableLimits.ts';
 import { TableTokens } from '../../../src/services/admission/tableTokens.ts';
-import type { Taken } from '../../../src/services/admission/tableTokens.ts';
+import type { AdmissionResult } from '../../../src/services/admission/tableTokens.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 
 const unit = 1_000;
 
-class World {
+class Cluster {
   readonly clock = new SimulatedClock();
   /** The buckets of the running server, or undefined if no server is running. */
   server: TableBuckets | undefined = this.newServer('first');
   /**
    * Simulates routers of an older version, which do not report the previous server's bucket level.
    */
-  isOlder = false;
+  hasOldRouters = false;
   readonly routers: readonly TableTokens[];
 
   constructor(rate: TableRate, routers: number) {
     this.routers = Array.from({ length: routers }, (_, i) => {
-      const askServer = (asked: TokensAsk): Promise<TokensAnswer | undefined> =>
-        Promise.resolve(this.server?.answer(this.isOlder ? { ...asked, seen: undefined } : asked));
-      const o = { bucket: 't write', router: `r${i}`, clock: this.clock, askServer };
-      return new TableTokens(rate, o);
+      const requestTokens = (request: TokenRequest): Promise<TokenResponse | undefined> =>
+        Promise.resolve(
+          this.server?.answer(this.hasOldRouters ? { ...request, seen: undefined } : request),
+        );
+      const options = { bucket: 't write', router: `r${i}`, clock: this.clock, requestTokens };
+      return new TableTokens(rate, options);
     });
   }
 
@@ -38,25 +40,25 @@ class World {
 const provisioned = { units: 100, isOnDemand: false };
 
 it('keeps 8 routers with a skewed load within the bound of the spec in every window of ten minutes', async () => {
-  const world = new World(provisioned, 8);
-  const { clock, routers } = world;
+  const cluster = new Cluster(provisioned, 8);
+  const { clock, routers } = cluster;
   const random = new SeededRandom(3);
   const stepMs = 50;
   const admitted: number[] = [];
-  const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
   for (let atMs = 0; atMs < 600_000; atMs += stepMs) {
     admitted.push(0);
     // The load is three times the rate, and one router sends half of it.
     for (let i = 0; i < 15; i += 1) {
       const router = routers[random.chance(0.5) ? 0 : random.below(routers.length)]!;
-      void Promise.resolve(router.take(unit)).then((taken) => {
-        counts[taken] += 1;
+      void Promise.resolve(router.take(unit)).then((result) => {
+        counts[result] += 1;
         // Count the request in the step that admits it, which may be later than the step that sent
         // it.
-        if (taken === 'admitted') admitted[admitted.length - 1]! += 1;
+        if (result === 'admitted') admitted[admitted.length - 1]! += 1;
       });
     }
-    await clock.pass(stepMs);
+    await clock.advance(stepMs);
   }
   expect(admitted.reduce((sum, units) => sum + units, 0)).toBe(counts.admitted);
   const { rate, bucketCap, lifetime } = setupOf(provisioned);
@@ -71,100 +73,100 @@ it('keeps 8 routers with a skewed load within the bound of the spec in every win
   expect(highest).toBeLessThanOrEqual(boundUnits);
   expect(counts.alone).toBe(0);
   // The table's whole capacity is served: its burst, plus its rate for the entire run.
-  const all = bucketCap / unit + 600 * rate;
-  expect(counts.admitted).toBeGreaterThan(0.97 * all);
-  expect(counts.admitted).toBeLessThanOrEqual(all + 1);
+  const capacity = bucketCap / unit + 600 * rate;
+  expect(counts.admitted).toBeGreaterThan(0.97 * capacity);
+  expect(counts.admitted).toBeLessThanOrEqual(capacity + 1);
 });
 
 it('throttles no request below the limit, whether the server stops, restarts or stays down', async () => {
-  const world = new World(provisioned, 3);
-  const { clock, routers } = world;
-  const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const cluster = new Cluster(provisioned, 3);
+  const { clock, routers } = cluster;
+  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
   const load = async (seconds: number): Promise<void> => {
     for (let i = 0; i < seconds * 80; i += 1) {
-      void Promise.resolve(routers[i % 3]!.take(unit)).then((taken) => (counts[taken] += 1));
-      await clock.pass(12.5);
+      void Promise.resolve(routers[i % 3]!.take(unit)).then((result) => (counts[result] += 1));
+      await clock.advance(12.5);
     }
   };
   await load(5);
-  world.server = undefined;
+  cluster.server = undefined;
   await load(5);
   expect(counts.alone).toBeGreaterThan(0);
-  world.server = world.newServer('second');
+  cluster.server = cluster.newServer('second');
   await load(5);
-  world.server = world.newServer('third');
+  cluster.server = cluster.newServer('third');
   await load(5);
   expect(counts.throttled).toBe(0);
   expect(counts.admitted + counts.alone).toBe(20 * 80);
 });
 
 it('grants no burst after too many server restarts, if routers do not report the bucket level', async () => {
-  const world = new World({ units: 10, isOnDemand: false }, 1);
-  world.isOlder = true;
+  const cluster = new Cluster({ units: 10, isOnDemand: false }, 1);
+  cluster.hasOldRouters = true;
   const takeAll = async (count: number): Promise<number> => {
-    const take = async (): Promise<Taken> => world.routers[0]!.take(unit);
-    const taken = Array.from({ length: count }, take);
-    await world.clock.pass(200);
-    return (await Promise.all(taken)).filter((each) => each === 'admitted').length;
+    const take = async (): Promise<AdmissionResult> => cluster.routers[0]!.take(unit);
+    const result = Array.from({ length: count }, take);
+    await cluster.clock.advance(200);
+    return (await Promise.all(result)).filter((each) => each === 'admitted').length;
   };
   // One extra request may be waiting for the next unit.
   expect([3_000, 3_001]).toContain(await takeAll(5_000));
-  world.server = world.newServer('second');
-  await world.clock.pass(5_000);
+  cluster.server = cluster.newServer('second');
+  await cluster.clock.advance(5_000);
   expect(await takeAll(5_000)).toBeGreaterThanOrEqual(3_000);
-  world.server = world.newServer('third');
-  await world.clock.pass(5_000);
+  cluster.server = cluster.newServer('third');
+  await cluster.clock.advance(5_000);
   expect(await takeAll(5_000)).toBeLessThan(100);
 });
 
 it('throttles no request below the limit even if servers repeatedly restart with no state', async () => {
-  const world = new World({ units: 50, isOnDemand: false }, 1);
-  const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
+  const cluster = new Cluster({ units: 50, isOnDemand: false }, 1);
+  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
   for (let i = 0; i < 60 * 30; i += 1) {
     // Every ten seconds the server is down for two seconds, and then a new one starts.
     const second = Math.floor(i / 30) % 10;
-    if (second === 5) world.server = undefined;
-    else if (second === 7) world.server ??= world.newServer(`server ${i}`);
-    void Promise.resolve(world.routers[0]!.take(unit)).then((taken) => (counts[taken] += 1));
-    await world.clock.pass(100 / 3);
+    if (second === 5) cluster.server = undefined;
+    else if (second === 7) cluster.server ??= cluster.newServer(`server ${i}`);
+    void Promise.resolve(cluster.routers[0]!.take(unit)).then((result) => (counts[result] += 1));
+    await cluster.clock.advance(100 / 3);
   }
-  await world.clock.pass(1_000);
+  await cluster.clock.advance(1_000);
   expect(counts.throttled).toBe(0);
   expect(counts.admitted).toBeGreaterThan(1_000);
   expect(counts.admitted + counts.alone).toBe(60 * 30);
 });
 
 it('charges a request’s extra cost before admitting the next request', async () => {
-  const world = new World({ units: 1, isOnDemand: false }, 1);
-  const [router] = world.routers;
-  const take = async (): Promise<Taken> => {
-    const taken = router!.take(unit);
-    await world.clock.pass(100);
-    return taken;
+  const cluster = new Cluster({ units: 1, isOnDemand: false }, 1);
+  const [router] = cluster.routers;
+  const take = async (): Promise<AdmissionResult> => {
+    const result = router!.take(unit);
+    await cluster.clock.advance(100);
+    return result;
   };
   expect(await take()).toBe('admitted');
-  router!.owe(310 * unit);
+  router!.addDebt(310 * unit);
   expect(await take()).toBe('throttled');
-  await world.clock.pass(20_000);
+  await cluster.clock.advance(20_000);
   expect(await take()).toBe('admitted');
 });
 
 it('throttles at once when a large table has no tokens, and never delays a request for long', async () => {
-  const { clock, routers } = new World({ units: 1_000, isOnDemand: false }, 1);
+  const { clock, routers } = new Cluster({ units: 1_000, isOnDemand: false }, 1);
   const router = routers[0]!;
   // Use up the burst capacity.
-  router.owe(300_000 * unit);
-  const counts: Record<Taken, number> = { admitted: 0, throttled: 0, alone: 0 };
+  router.addDebt(300_000 * unit);
+  const counts: Record<AdmissionResult, number> = { admitted: 0, throttled: 0, alone: 0 };
   let longestMs = 0;
   for (let i = 0; i < 1_500; i += 1) {
     const atMs = clock.nowMs();
-    void Promise.resolve(router.take(4 * unit)).then((taken) => {
-      counts[taken] += 1;
+    void Promise.resolve(router.take(4 * unit)).then((result) => {
+      counts[result] += 1;
       longestMs = Math.max(longestMs, clock.nowMs() - atMs);
     });
-    await clock.pass(4 / 3);
+    await clock.advance(4 / 3);
   }
-  await clock.pass(200);
+  await clock.advance(200);
   expect(counts.admitted + counts.throttled).toBe(1_500);
   // The rate allows 500, but the remainder of a grant is lost when the next grant arrives.
   expect(counts.admitted).toBeGreaterThan(440);
@@ -179,39 +181,39 @@ describe('an on-demand table whose server restarts', () => {
    * Sends `units` per second, shared evenly by the routers, and returns how many units were
    * throttled.
    */
-  async function throttled(
-    { clock }: World,
+  async function countThrottled(
+    { clock }: Cluster,
     routers: readonly TableTokens[],
     { units, seconds }: { readonly units: number; readonly seconds: number },
   ): Promise<number> {
-    const each = units / routers.length;
+    const unitsPerRouter = units / routers.length;
     let sum = 0;
     for (let second = 0; second < seconds; second += 1) {
       for (const router of routers) {
-        void Promise.resolve(router.take(each * unit)).then((taken) => {
-          if (taken === 'throttled') sum += each;
+        void Promise.resolve(router.take(unitsPerRouter * unit)).then((result) => {
+          if (result === 'throttled') sum += unitsPerRouter;
         });
-        await clock.pass(1_000 / routers.length);
+        await clock.advance(1_000 / routers.length);
       }
     }
     return sum;
   }
 
   it('keeps the capacity that it has grown to, although a router that is unaware of it also asks', async () => {
-    const world = new World(onDemand, 2);
-    const { routers } = world;
-    await throttled(world, routers.slice(1), { units: 4_000, seconds: windowSeconds });
+    const cluster = new Cluster(onDemand, 2);
+    const { routers } = cluster;
+    await countThrottled(cluster, routers.slice(1), { units: 4_000, seconds: windowSeconds });
     expect(routers.map(({ units }) => Math.round(units / 1_000))).toEqual([4, 8]);
-    world.server = world.newServer('second');
-    expect(await throttled(world, routers, { units: 7_500, seconds: 50 })).toBe(0);
+    cluster.server = cluster.newServer('second');
+    expect(await countThrottled(cluster, routers, { units: 7_500, seconds: 50 })).toBe(0);
   });
 
   it('serves twice the peak that the previous server had observed over half an hour', async () => {
-    const world = new World(onDemand, 1);
-    const { routers } = world;
-    await throttled(world, routers, { units: 3_500, seconds: windowSeconds / 2 });
-    world.server = world.newServer('second');
-    await throttled(world, routers, { units: 3_500, seconds: windowSeconds / 2 });
-    expect(await throttled(world, routers, { units: 6_900, seconds: 50 })).toBe(0);
+    const cluster = new Cluster(onDemand, 1);
+    const { routers } = cluster;
+    await countThrottled(cluster, routers, { units: 3_500, seconds: windowSeconds / 2 });
+    cluster.server = cluster.newServer('second');
+    await countThrottled(cluster, routers, { units: 3_500, seconds: windowSeconds / 2 });
+    expect(await countThrottled(cluster, routers, { units: 6_900, seconds: 50 })).toBe(0);
   });
 });

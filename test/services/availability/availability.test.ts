@@ -1,9 +1,9 @@
 /** Tests how request counts become availability statistics and alarms, on a simulated clock. */
 import { describe, expect, it } from 'vitest';
-import { Link, regionTroubles } from '../../../src/api/global/link.ts';
-import { Served } from '../../../src/api/served.ts';
+import { ReplicationLink, findRegionProblems } from '../../../src/api/global/link.ts';
+import { AvailabilityReporter } from '../../../src/api/availabilityReporter.ts';
 import type { Member } from '../../../src/api/table/table.ts';
-import { calmMs, silentMs } from '../../../src/services/availability/alarms.ts';
+import { clearAfterMs, canarySilenceMaxMs } from '../../../src/services/availability/alarms.ts';
 import { Availability, tablesMax } from '../../../src/services/availability/availability.ts';
 import {
   alarmLines,
@@ -11,65 +11,78 @@ import {
 } from '../../../src/services/availability/availabilityText.ts';
 import { Canary } from '../../../src/services/availability/canary.ts';
 import type { CanaryOptions } from '../../../src/services/availability/canary.ts';
-import { percent } from '../../../src/services/availability/counts.ts';
+import { formatPercent } from '../../../src/services/availability/counts.ts';
 import { rowsMax } from '../../../src/services/availability/report.ts';
 import type { Report } from '../../../src/services/availability/report.ts';
 import { Reporter } from '../../../src/services/availability/reporter.ts';
 import { windowMs } from '../../../src/services/availability/series.ts';
 import { subjectOf } from '../../../src/services/availability/subject.ts';
-import { Events } from '../../simulation/events.ts';
-import { ProcessLife } from '../../simulation/processLife.ts';
+import { EventQueue } from '../../simulation/events.ts';
+import { SimulatedProcess } from '../../simulation/simulatedProcess.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
 
 /** Creates a monitor whose time starts at the beginning of a window. */
-function world(canaries: readonly string[] = []) {
-  const events = new Events();
+function setUp(canaries: readonly string[] = []) {
+  const events = new EventQueue();
   const clocks = { rate: 1, stoodStillUs: 0, setUs: 0 };
-  const { clock, wallMs } = new ProcessLife('here', events, new SeededRandom(1), clocks);
-  const beganMs = wallMs();
+  const { clock, wallMs } = new SimulatedProcess('here', events, new SeededRandom(1), clocks);
+  const startMs = wallMs();
   const changes: string[] = [];
   const availability = new Availability({
     clock,
-    nowMs: () => wallMs() - beganMs,
+    nowMs: () => wallMs() - startMs,
     zones: ['z1', 'z2'],
     canaries,
-    changed: ({ rule, subject, untilMs }) =>
+    onAlarmChange: ({ rule, subject, untilMs }) =>
       changes.push(`${untilMs ? '-' : '+'}${rule} ${subject}`.trim()),
   });
-  const pass = (ms: number): Promise<void> => events.until(events.nowUs + ms * 1_000);
-  const reporterOf = (
-    send: (take: () => void, report: Report) => void = (take) => take(),
+  const advance = (ms: number): Promise<void> => events.until(events.nowUs + ms * 1_000);
+  const newReporter = (
+    send: (deliver: () => void, report: Report) => void = (deliver) => deliver(),
   ): Reporter =>
     new Reporter({
       clock,
       everyMs: 5_000,
-      send: async (report) => send(() => availability.take({ ...report, by: 'endpoint' }), report),
+      send: async (report) =>
+        send(() => availability.addReport({ ...report, by: 'endpoint' }), report),
     });
-  const canaryOf = (zone: string, ask: CanaryOptions['ask']): Canary =>
+  const newCanary = (zone: string, ask: CanaryOptions['callApi']): Canary =>
     new Canary({
       zone,
       clock,
-      ask,
-      send: async (report) => availability.take(report),
-      changed: () => undefined,
+      callApi: ask,
+      send: async (report) => availability.addReport(report),
+      onChange: () => undefined,
     });
-  return { availability, changes, clock, clocks, events, pass, reporterOf, canaryOf };
+  return {
+    availability,
+    changes,
+    clock,
+    clocks,
+    events,
+    pass: advance,
+    reporterOf: newReporter,
+    canaryOf: newCanary,
+  };
 }
 
-function write(reporter: Reporter, o: { good?: number; failed?: number; table?: string }): void {
-  const { good = 0, failed = 0, table = 'orders' } = o;
+function countWrites(
+  reporter: Reporter,
+  counts: { good?: number; failed?: number; table?: string },
+): void {
+  const { good = 0, failed = 0, table = 'orders' } = counts;
   for (let i = 0; i < good + failed; i += 1)
     reporter.count({ kind: 'write', tables: [table] }, i >= good);
 }
 
 describe('availability', () => {
   it('is the share of successful requests per window across all endpoints, averaged over windows', async () => {
-    const { availability, pass, reporterOf } = world();
-    write(reporterOf(), { good: 1, failed: 1 });
-    write(reporterOf(), { good: 1, failed: 1 });
-    await pass(2 * windowMs);
-    write(reporterOf(), { good: 1_000 });
-    await pass(windowMs - 20_000);
+    const { availability, pass: advance, reporterOf: newReporter } = setUp();
+    countWrites(newReporter(), { good: 1, failed: 1 });
+    countWrites(newReporter(), { good: 1, failed: 1 });
+    await advance(2 * windowMs);
+    countWrites(newReporter(), { good: 1_000 });
+    await advance(windowMs - 20_000);
     const { service, tables } = availability.status({ withWindows: true });
     const writes = service.served!.windows!.slice(-3).map((counts) => counts?.write);
     expect(writes).toEqual([{ requests: 4, failed: 2 }, undefined, { requests: 1_000, failed: 0 }]);
@@ -80,15 +93,15 @@ describe('availability', () => {
   });
 
   it('counts a late or duplicated report once, in its original window', async () => {
-    const { availability, pass, reporterOf } = world();
+    const { availability, pass: advance, reporterOf: newReporter } = setUp();
     let state = 'away';
-    const reporter = reporterOf((take) => {
-      if (state !== 'away') take();
+    const reporter = newReporter((deliver) => {
+      if (state !== 'away') deliver();
       if (state !== 'well') throw new Error(state);
     });
-    write(reporter, { failed: 7 });
+    countWrites(reporter, { failed: 7 });
     for (const next of ['answers are lost', 'well', 'well']) {
-      await pass(windowMs);
+      await advance(windowMs);
       state = next;
     }
     const { service, alarms } = availability.status({ withWindows: true });
@@ -97,15 +110,15 @@ describe('availability', () => {
   });
 
   it('tracks a bounded number of tables, but counts every request for the service', async () => {
-    const { availability, clocks, pass, reporterOf } = world();
+    const { availability, clocks, pass: advance, reporterOf: newReporter } = setUp();
     const sizes: number[] = [];
-    const reporter = reporterOf((take, { batches }) => {
+    const reporter = newReporter((deliver, { batches }) => {
       sizes.push(batches.flatMap(({ rows }) => rows).length);
-      take();
+      deliver();
     });
     for (let i = 0; i < 12_000; i += 1) {
-      write(reporter, { good: 1, table: i % 2 === 0 ? `table-${i}` : `<${i}>` });
-      if (i % 3_000 === 2_999) await pass(5_001);
+      countWrites(reporter, { good: 1, table: i % 2 === 0 ? `table-${i}` : `<${i}>` });
+      if (i % 3_000 === 2_999) await advance(5_001);
     }
     const { service, tables } = availability.status();
     expect(Math.max(...sizes)).toBeLessThanOrEqual(rowsMax);
@@ -115,17 +128,17 @@ describe('availability', () => {
   });
 
   it('sets no timers at an idle endpoint', async () => {
-    const { availability, events, pass, reporterOf } = world();
-    write(reporterOf(), { good: 1 });
-    await pass(6_000);
+    const { availability, events, pass: advance, reporterOf: newReporter } = setUp();
+    countWrites(newReporter(), { good: 1 });
+    await advance(6_000);
     availability.close();
     const { count } = events;
-    await pass(windowMs);
+    await advance(windowMs);
     expect(events.count).toBe(count);
   });
 
   it('is never rounded up', () => {
-    expect([1, 0.9999999, 0.9995, 0.99, 0.57, 0].map(percent)).toEqual([
+    expect([1, 0.9999999, 0.9995, 0.99, 0.57, 0].map(formatPercent)).toEqual([
       '100 %',
       '99.999 %',
       '99.95 %',
@@ -142,30 +155,30 @@ describe('an alarm', () => {
     [{ good: 0, failed: 4 }, []],
     [{ good: 494, failed: 5 }, ['+service', '+table orders']],
   ])('for %j is %j', async (counts, raised) => {
-    const { changes, pass, reporterOf } = world();
-    write(reporterOf(), counts);
-    await pass(11_000);
+    const { changes, pass: advance, reporterOf: newReporter } = setUp();
+    countWrites(newReporter(), counts);
+    await advance(11_000);
     expect(changes).toEqual(raised);
   });
 
   it('is not raised during a day in which all requests fail for 2.5 s every five minutes', async () => {
-    const { availability, changes, clock, pass, reporterOf } = world();
-    const reporter = reporterOf();
+    const { availability, changes, clock, pass: advance, reporterOf: newReporter } = setUp();
+    const reporter = newReporter();
     clock.every(500, () => {
       const isFailover = clock.nowMs() % (windowMs + 7_000) > windowMs + 4_000;
-      write(reporter, isFailover ? { failed: 2 } : { good: 2 });
+      countWrites(reporter, isFailover ? { failed: 2 } : { good: 2 });
     });
-    await pass(86_400_000);
+    await advance(86_400_000);
     expect(changes).toEqual([]);
     expect(availability.status().service.served!.mean.write).toBeCloseTo(1 - 2.5 / 307, 4);
   });
 
   it('is raised for a small table next to a large one, is displayed, and clears once', async () => {
-    const { availability, changes, pass, reporterOf } = world();
-    const reporter = reporterOf();
-    write(reporter, { good: 9_990, table: 'large' });
-    write(reporter, { good: 5, failed: 5 });
-    await pass(70_000);
+    const { availability, changes, pass: advance, reporterOf: newReporter } = setUp();
+    const reporter = newReporter();
+    countWrites(reporter, { good: 9_990, table: 'large' });
+    countWrites(reporter, { good: 5, failed: 5 });
+    await advance(70_000);
     const status = availability.status();
     expect([...alarmLines(status), ...availabilityLines(status)].join('\n')).toMatchInlineSnapshot(`
       "  ALARM for 1 min: writes of the table orders are at 50 %: 5 of 10 failed in 5 min
@@ -175,7 +188,7 @@ describe('an alarm', () => {
         -         99.95 %   the service
         -         50 %      the table orders"
     `);
-    await pass(windowMs + calmMs);
+    await advance(windowMs + clearAfterMs);
     expect(changes).toEqual(['+table orders', '-table orders']);
   });
 });
@@ -188,24 +201,28 @@ describe('a canary', () => {
       'a read: the value read differs from the value written',
     ],
     ['never answers', () => new Promise<never>(() => undefined), 'no answer in 5 s'],
-    ['rejects its access key', async () => ({ error: 'Denied\u001b', json: {} }), 'a read: Denied?'],
+    [
+      'rejects its access key',
+      async () => ({ error: 'Denied\u001b', json: {} }),
+      'a read: Denied?',
+    ],
     ['never creates its table', async () => ({ error: 'ResourceNotFound', json: {} }), 'NotFound'],
   ])('raises an alarm if the endpoint %s', async (_, ask, why) => {
-    const { availability, changes, pass, canaryOf } = world();
-    canaryOf('z1', ask);
-    await pass(90_000);
+    const { availability, changes, pass: advance, canaryOf: newCanary } = setUp();
+    newCanary('z1', ask);
+    await advance(90_000);
     expect([...new Set(changes)]).toEqual(['+canary z1']);
     expect(availability.status().canaries[0]!.why).toContain(why);
   });
 
   it('is reported missing after a clean stop only if the config requires it', async () => {
-    const { changes, pass, canaryOf } = world(['z1']);
+    const { changes, pass: advance, canaryOf: newCanary } = setUp(['z1']);
     const throttled = async () => ({ error: 'Throttling', json: {} });
-    const canaries = ['z1', 'z2'].map((zone) => canaryOf(zone, throttled));
-    await pass(2 * silentMs);
+    const canaries = ['z1', 'z2'].map((zone) => newCanary(zone, throttled));
+    await advance(2 * canarySilenceMaxMs);
     for (const canary of canaries) await canary.close();
     expect(changes).toEqual([]);
-    await pass(2 * silentMs);
+    await advance(2 * canarySilenceMaxMs);
     expect(changes).toEqual(['+silent z1']);
   });
 });
@@ -233,54 +250,56 @@ it.each([
 });
 
 it('a restarted canary does not mistake its previous run’s value for its own lost writes', async () => {
-  const { changes, pass, canaryOf } = world();
+  const { changes, pass: advance, canaryOf: newCanary } = setUp();
   const Item = { by: { S: 'the last run' }, probe: { S: '7' } };
-  canaryOf('z1', async (operation) => ({ json: operation === 'GetItem' ? { Item } : {} }));
-  await pass(windowMs);
+  newCanary('z1', async (operation) => ({ json: operation === 'GetItem' ? { Item } : {} }));
+  await advance(windowMs);
   expect(changes).toEqual(['+canary z1']);
 });
 
 describe('another region of a global table', () => {
   /** Simulates an idle endpoint that replicates two tables to `west` and one to `north`. */
-  function replicating() {
-    const { availability, changes, clock, pass } = world();
+  function setUpReplication() {
+    const { availability, changes, clock, pass: advance } = setUp();
     const clocks = { clock, nowMs: () => clock.nowMs() };
     const links = ['west', 'west', 'north'].map(
-      (region, i) => new Link(`table${i}`, { region } as Member, clocks),
+      (region, i) => new ReplicationLink(`table${i}`, { region } as Member, clocks),
     );
-    new Served({
+    new AvailabilityReporter({
       clock,
       tables: { isKnown: () => true, all: async () => [] },
-      regionTroubles: () => regionTroubles(links, clocks),
-      send: async (report) => availability.take(JSON.parse(JSON.stringify(report))),
+      regionProblems: () => findRegionProblems(links, clocks),
+      send: async (report) => availability.addReport(JSON.parse(JSON.stringify(report))),
     });
     const run = async (seconds: number, west: 'well' | 'lost' | 'stuck'): Promise<void> => {
       for (let second = 0; second < seconds; second += 1) {
         for (const link of links) {
           const state = link.to.region === 'west' ? west : 'well';
-          link.away = state === 'lost' ? 'connection refused\n' : undefined;
-          if (state !== 'lost') link.greetedMs = clock.nowMs();
-          if (state === 'well') link.carriedUntilMs = clock.nowMs();
+          link.heartbeatError = state === 'lost' ? 'connection refused\n' : undefined;
+          if (state !== 'lost') link.lastHeartbeatMs = clock.nowMs();
+          if (state === 'well') link.replicatedUntilMs = clock.nowMs();
         }
-        await pass(1_000);
+        await advance(1_000);
       }
     };
     return { run, changes, alarmText: () => alarmLines(availability.status()).join('\n') };
   }
 
   it('raises one alarm while it is unreachable, but none for a restart', async () => {
-    const { run, changes, alarmText } = replicating();
+    const { run, changes, alarmText } = setUpReplication();
     await run(15, 'lost');
     await run(30, 'well');
     expect(changes).toEqual([]);
     await run(300, 'lost');
-    expect(alarmText()).toMatch(/region west is unreachable, .* \d+ s behind: connection refused\?$/m);
+    expect(alarmText()).toMatch(
+      /region west is unreachable, .* \d+ s behind: connection refused\?$/m,
+    );
     await run(75, 'well');
     expect(changes).toEqual(['+region west', '-region west']);
   });
 
   it('raises the alarm if it responds but accepts no writes', async () => {
-    const { run, alarmText } = replicating();
+    const { run, alarmText } = setUpReplication();
     await run(55, 'stuck');
     expect(alarmText()).toBe('');
     await run(20, 'stuck');

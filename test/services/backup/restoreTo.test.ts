@@ -11,9 +11,12 @@ import { backUp } from '../../../src/services/backup/backup.ts';
 import { FilledNode } from '../../../src/services/backup/filledNode.ts';
 import { restore } from '../../../src/services/backup/restore.ts';
 import { restoreTo } from '../../../src/services/backup/restoreTo.ts';
-import { besides } from '../../../src/services/local/besides.ts';
+import { withFreePorts } from '../../../src/services/local/withFreePorts.ts';
 import { startInProcessRegion } from '../../../src/services/local/inProcessRegion.ts';
-import { entryOf, writesOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import {
+  encodeArchivedCommand,
+  archivedItemWrites,
+} from '../../../src/services/node/archiving/archivedCommand.ts';
 import { readRegion } from '../../../src/services/region/regionConfig.ts';
 import type { NodeEntry } from '../../../src/services/region/regionConfig.ts';
 import { connect } from '../../../src/services/requests/client.ts';
@@ -23,40 +26,40 @@ import { directoryStore } from '../../../src/storage/archive/directoryStore.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { RebuiltCopy } from '../../../src/storage/log/rebuild.ts';
 import { groupOf } from '../../../src/storage/placement.ts';
-import { addBirth } from '../../storage/archive/entries.ts';
+import { addInitialSnapshot } from '../../storage/archive/entries.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
 const groups = 2;
-const placed = besides;
+const assignAddresses = withFreePorts;
 const startMs = Date.parse('2026-03-01T09:30:00Z');
-const writesOfEach = 400;
+const writesPerGroup = 400;
 /** Each group receives one write per second to these keys. Every seventh write is a delete. */
 const keys = Array.from({ length: 40 }, (_, i) => `key ${i}`);
 const keysOf = (group: number): string[] => keys.filter((key) => groupOf(key, groups) === group);
 
-interface Written {
+interface TimedWrite {
   readonly key: string;
   readonly value: string | null;
   readonly atMs: number;
 }
-const written = (group: number): Written[] =>
-  Array.from({ length: writesOfEach }, (_, i) => {
-    const of = keysOf(group);
+const writesOfGroup = (group: number): TimedWrite[] =>
+  Array.from({ length: writesPerGroup }, (_, i) => {
+    const groupKeys = keysOf(group);
     const value = i % 7 === 6 ? null : `value ${i}`;
-    return { key: of[(i * 5) % of.length]!, value, atMs: startMs + 1_000 * i };
+    return { key: groupKeys[(i * 5) % groupKeys.length]!, value, atMs: startMs + 1_000 * i };
   });
 
 let root: string;
-const from = (): string => join(root, 'region');
+const sourceFolder = (): string => join(root, 'region');
 beforeAll(async () => {
   root = mkdtempSync(join(tmpdir(), 'triad-restore-to-'));
-  const archive = new Archive(directoryStore(join(from(), 'archive')));
-  await archive.own({ region: 'local', history: 'that of the region itself' });
+  const archive = new Archive(directoryStore(join(sourceFolder(), 'archive')));
+  await archive.setOwner({ region: 'local', history: 'that of the region itself' });
   for (const group of [1, 2]) {
-    const all = written(group).map(({ key, value }, i) =>
-      entryOf(i + 1, { kind: 'write', call: `call ${group} ${i}`, key, value }),
+    const all = writesOfGroup(group).map(({ key, value }, i) =>
+      encodeArchivedCommand(i + 1, { kind: 'write', call: `call ${group} ${i}`, key, value }),
     );
-    const marks = written(group).map(({ atMs }, i) => ({ slot: i + 1, atMs }));
+    const marks = writesOfGroup(group).map(({ atMs }, i) => ({ slot: i + 1, atMs }));
     // Write segments of five seconds, as a leader does.
     for (let at = 0; at < all.length; at += 5) {
       const part = { marks: marks.slice(at, at + 5) };
@@ -69,14 +72,16 @@ beforeAll(async () => {
     archive: { kind: 'directory', path: 'archive' },
     kinesis: { endpoint: 'http://127.0.0.1:1' },
   });
-  writeFileSync(join(from(), 'region.json'), text);
+  writeFileSync(join(sourceFolder(), 'region.json'), text);
 });
 afterAll(() => rmSync(root, { recursive: true }));
 
 /** Returns the expected items at a given time. Deleted keys are omitted. */
-function wasAt(atMs: number): ReadonlyMap<string, string> {
+function itemsAt(atMs: number): ReadonlyMap<string, string> {
   const items = new Map<string, string>();
-  for (const { key, value } of [1, 2].flatMap(written).filter((each) => each.atMs <= atMs)) {
+  for (const { key, value } of [1, 2]
+    .flatMap(writesOfGroup)
+    .filter((write) => write.atMs <= atMs)) {
     if (value === null) items.delete(key);
     else items.set(key, value);
   }
@@ -101,49 +106,60 @@ it('restores on every node the writes up to that second, and no later ones', asy
   for (const second of [0, 3, 4, 5, 131, 398, 399, 5_000]) {
     const data = join(root, `at ${second}`);
     const atMs = startMs + 1_000 * second + 999;
-    const slot = Math.min(writesOfEach, second + 1);
-    expect(await restoreTo({ from: from(), data, atMs, placed })).toMatchObject({
+    const slot = Math.min(writesPerGroup, second + 1);
+    expect(await restoreTo({ from: sourceFolder(), data, atMs, assignAddresses })).toMatchObject({
       groups: [1, 2].map((group) => ({ group, slot })),
       warnings: [expect.stringMatching(/no completeness mark.*from 2026-03-01T09:36:39/)],
     });
     for (const node of ['n1', 'n3'])
-      expect(sorted(await itemsOf(data, node)), `${second} ${node}`).toEqual(sorted(wasAt(atMs)));
+      expect(sorted(await itemsOf(data, node)), `${second} ${node}`).toEqual(sorted(itemsAt(atMs)));
   }
 });
 
 it('leaves a group empty before its first write, or if it was not selected', async () => {
-  const before = { from: from(), data: join(root, 'before'), atMs: startMs - 1, placed };
+  const before = {
+    from: sourceFolder(),
+    data: join(root, 'before'),
+    atMs: startMs - 1,
+    assignAddresses,
+  };
   expect((await restoreTo(before)).groups.map(({ slot }) => slot)).toEqual([0, 0]);
-  const one = { from: from(), data: join(root, 'one'), atMs: startMs + 100_000, group: 2, placed };
-  expect((await restoreTo(one)).groups.map(({ slot }) => slot)).toEqual([0, 101]);
+  const singleGroup = {
+    from: sourceFolder(),
+    data: join(root, 'one'),
+    atMs: startMs + 100_000,
+    group: 2,
+    assignAddresses,
+  };
+  expect((await restoreTo(singleGroup)).groups.map(({ slot }) => slot)).toEqual([0, 101]);
 });
 
 it('gives no replica to a node that has left, and restores a backup that lacks only such nodes', async () => {
   const grown = join(root, 'grown');
-  const region = await readRegion(join(from(), 'region.json'));
+  const region = await readRegion(join(sourceFolder(), 'region.json'));
   const [n1, n2, n3] = region.nodes as [NodeEntry, NodeEntry, NodeEntry];
-  const inPlaceOf = (node: NodeEntry, id: string, port: number): NodeEntry[] => [
+  const replaceNode = (node: NodeEntry, id: string, port: number): NodeEntry[] => [
     { ...node, leaving: true },
     { ...node, id, address: { ...node.address, port }, http: { ...node.http, port: port + 1 } },
   ];
-  const nodes = [...inPlaceOf(n1, 'n4', 9_004), ...inPlaceOf(n2, 'n5', 9_006), n3];
+  const nodes = [...replaceNode(n1, 'n4', 9_004), ...replaceNode(n2, 'n5', 9_006), n3];
   mkdirSync(grown);
   writeFileSync(join(grown, 'region.json'), JSON.stringify({ ...region, nodes }));
   const [data, atMs] = [join(root, 'without leavers'), startMs + 100_000];
 
-  await restoreTo({ from: grown, data, atMs, placed });
+  await restoreTo({ from: grown, data, atMs, assignAddresses });
 
   const restored = await readRegion(join(data, 'region.json'));
   const holders = restored.groups.map(({ members }) => members.map(({ node }) => node).sort());
   expect(holders).toEqual([1, 2].map(() => ['n3', 'n4', 'n5']));
   for (const node of ['n4', 'n5'])
-    expect(sorted(await itemsOf(data, node))).toEqual(sorted(wasAt(atMs)));
+    expect(sorted(await itemsOf(data, node))).toEqual(sorted(itemsAt(atMs)));
 
   const backup = join(root, 'of those that stay');
   // Simulate a region whose replicas have moved: its config lists the initial members of the
   // groups.
   const config = JSON.parse(readFileSync(join(data, 'region.json'), 'utf8')) as object;
-  const { groups: first } = await readRegion(join(from(), 'region.json'));
+  const { groups: first } = await readRegion(join(sourceFolder(), 'region.json'));
   writeFileSync(join(data, 'region.json'), JSON.stringify({ ...config, groups: first }));
   for (const node of ['n1', 'n2']) rmSync(join(data, node), { recursive: true });
   await backUp({ data, backup });
@@ -158,14 +174,18 @@ it('gives no replica to a node that has left, and restores a backup that lacks o
 
 it('sends nothing to the Kinesis streams of the original region', async () => {
   const data = join(root, 'quiet');
-  await restoreTo({ from: from(), data, atMs: startMs, placed });
+  await restoreTo({ from: sourceFolder(), data, atMs: startMs, assignAddresses });
   expect(await readRegion(join(data, 'region.json'))).not.toHaveProperty('kinesis');
 });
 
 it('restores the same items from snapshots, and reports the earliest restorable time', async () => {
-  const archive = new Archive(directoryStore(join(from(), 'archive')));
+  const archive = new Archive(directoryStore(join(sourceFolder(), 'archive')));
   for (const upTo of [100, 300]) {
-    const references = new RebuiltCopy(archive, await memoryEngine(), { group: 1, upTo, writesOf });
+    const references = new RebuiltCopy(archive, await memoryEngine(), {
+      group: 1,
+      upTo,
+      writesOf: archivedItemWrites,
+    });
     await references.build();
     await references.save();
   }
@@ -173,21 +193,29 @@ it('restores the same items from snapshots, and reports the earliest restorable 
   const at = (second: number) => startMs + 1_000 * second;
   const restored = async (slot: number) => {
     const data = join(root, `snapshot ${slot}`);
-    await restoreTo({ from: from(), data, atMs: at(slot - 1), placed });
+    await restoreTo({ from: sourceFolder(), data, atMs: at(slot - 1), assignAddresses });
     for (const node of ['n1', 'n3'])
-      expect(sorted(await itemsOf(data, node))).toEqual(sorted(wasAt(at(slot - 1))));
-    const own = new Archive(directoryStore(join(data, 'archive')));
-    expect([await own.verify(1), await own.through(1)]).toEqual([[], slot]);
-    return own.keptSinceMs(1);
+      expect(sorted(await itemsOf(data, node))).toEqual(sorted(itemsAt(at(slot - 1))));
+    const restoredArchive = new Archive(directoryStore(join(data, 'archive')));
+    expect([await restoredArchive.verify(1), await restoredArchive.lastSegmentSlot(1)]).toEqual([
+      [],
+      slot,
+    ]);
+    return restoredArchive.earliestRestoreMs(1);
   };
   expect(await restored(99)).toBeUndefined();
   expect([await restored(300), await restored(301)]).toEqual([at(299), at(299)]);
 
   // Discard the history of group 1 before slot 100.
-  const entry = entryOf(writesOfEach + 1, { kind: 'noop' });
+  const entry = encodeArchivedCommand(writesPerGroup + 1, { kind: 'noop' });
   await archive.add(1, [entry], { keepFromMs: at(150) });
-  const late = { from: from(), data: join(root, 'too old'), atMs: at(98), placed };
-  await expect(restoreTo(late)).rejects.toThrow(
+  const tooOld = {
+    from: sourceFolder(),
+    data: join(root, 'too old'),
+    atMs: at(98),
+    assignAddresses,
+  };
+  await expect(restoreTo(tooOld)).rejects.toThrow(
     'the history of group 1 before 2026-03-01T09:31:39.000Z, its earliest restorable time',
   );
   expect(await restored(100)).toBe(at(99));
@@ -199,7 +227,7 @@ it('includes in a backup everything that a point-in-time restore needs from the 
   await restore({ data, backup });
   const archive = new Archive(directoryStore(join(data, 'archive')));
   expect([await archive.verify(1), await archive.snapshots(1).slots()]).toEqual([[], [300]]);
-  const again = { from: data, data: join(root, 'again'), atMs: startMs + 300_000, placed };
+  const again = { from: data, data: join(root, 'again'), atMs: startMs + 300_000, assignAddresses };
   expect((await restoreTo(again)).groups.map(({ slot }) => slot)).toEqual([301, 301]);
 });
 
@@ -219,38 +247,49 @@ it.each([
   const region = join(root, `child ${lost} ${writes}`);
   const store = directoryStore(join(region, 'archive'));
   const archive = new Archive(store);
-  await addBirth(archive, 1, { slot: 5, atMs: startMs });
+  await addInitialSnapshot(archive, 1, { slot: 5, atMs: startMs });
   const marks = [{ slot: 6, atMs: startMs }];
-  if (writes > 0) await archive.add(1, [entryOf(6, { kind: 'noop' })], { marks });
-  copyFileSync(join(from(), 'region.json'), join(region, 'region.json'));
+  if (writes > 0) await archive.add(1, [encodeArchivedCommand(6, { kind: 'noop' })], { marks });
+  copyFileSync(join(sourceFolder(), 'region.json'), join(region, 'region.json'));
   for (const name of await store.list(`group-0000000001.${lost}`)) await store.delete(name);
 
-  const o = { from: region, data: join(region, 'restored'), atMs: startMs, group: 1, placed };
-  await expect(restoreTo(o)).rejects.toThrow('the base snapshot of group 1');
+  const options = {
+    from: region,
+    data: join(region, 'restored'),
+    atMs: startMs,
+    group: 1,
+    assignAddresses,
+  };
+  await expect(restoreTo(options)).rejects.toThrow('the base snapshot of group 1');
 });
 
 it('restores although one leader’s clock was behind its predecessor’s', async () => {
   const region = join(root, 'clocks');
   const archive = new Archive(directoryStore(join(region, 'archive')));
   const marked = (slot: number, atMs: number) => ({ marks: [{ slot, atMs }] });
-  await archive.add(1, [entryOf(1, { kind: 'noop' })], marked(1, startMs + 2_000));
-  await archive.add(1, [entryOf(2, { kind: 'noop' })], marked(2, startMs + 1_000));
-  copyFileSync(join(from(), 'region.json'), join(region, 'region.json'));
-  const o = { from: region, data: join(root, 'of clocks'), atMs: startMs + 3_000, placed };
-  expect((await restoreTo(o)).groups.map(({ slot }) => slot)).toEqual([2, 0]);
+  await archive.add(1, [encodeArchivedCommand(1, { kind: 'noop' })], marked(1, startMs + 2_000));
+  await archive.add(1, [encodeArchivedCommand(2, { kind: 'noop' })], marked(2, startMs + 1_000));
+  copyFileSync(join(sourceFolder(), 'region.json'), join(region, 'region.json'));
+  const options = {
+    from: region,
+    data: join(root, 'of clocks'),
+    atMs: startMs + 3_000,
+    assignAddresses,
+  };
+  expect((await restoreTo(options)).groups.map(({ slot }) => slot)).toEqual([2, 0]);
 });
 
 it('yields a region that starts, serves reads and writes, and agrees with its own archive', async () => {
   const data = join(root, 'lives');
   const atMs = startMs + 200_000;
-  await restoreTo({ from: from(), data, atMs, placed });
+  await restoreTo({ from: sourceFolder(), data, atMs, assignAddresses });
   const logger = pino({ level: 'silent' });
   const layout = { folder: data, groups, inMemory: false, controlPort: 0, logger };
   const running = await startInProcessRegion(layout);
   const client = connect(running.region.nodes, groups, { region: 'local', timeoutMs: 30_000 });
   try {
-    const was = wasAt(atMs);
-    for (const key of keys) expect(await client.get(key)).toBe(was.get(key) ?? null);
+    const expected = itemsAt(atMs);
+    for (const key of keys) expect(await client.get(key)).toBe(expected.get(key) ?? null);
     for (const key of keys) await client.put(key, 'after');
     for (const key of keys) expect(await client.get(key)).toBe('after');
     const signal = new AbortController().signal;
@@ -258,8 +297,8 @@ it('yields a region that starts, serves reads and writes, and agrees with its ow
     const store = directoryStore(join(data, 'archive'));
     const part = 'group-0000000002.items-0000000000000007-00000000';
     await store.put(part, Buffer.from('items'));
-    const seen = new Map([[2, { first: 1, slot: 8 }]]);
-    const report = await scrub({ region: running.region, signal, seen });
+    const checkpoints = new Map([[2, { first: 1, slot: 8 }]]);
+    const report = await scrub({ region: running.region, signal, checkpoints });
     expect(report.groups.map(({ verdict }) => verdict)).toEqual(['equal', 'equal']);
     expect(await store.get(part)).toBeUndefined();
   } finally {

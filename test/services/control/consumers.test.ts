@@ -1,7 +1,7 @@
 /** Tests how `triad top` aggregates the consumption that nodes have counted. */
 import { expect, it } from 'vitest';
 import { Consumption } from '../../../src/services/admission/consumption.ts';
-import { tableUses } from '../../../src/services/control/consumers.ts';
+import { usageByTable } from '../../../src/services/control/consumers.ts';
 import { topText } from '../../../src/services/control/topText.ts';
 import { partitionPrefix } from '../../../src/storage/placement.ts';
 
@@ -14,16 +14,16 @@ const names = new Map([
 it('sums recent consumption, lists the hottest first, and skips nodes that do not respond', () => {
   let nowMs = 500;
   const node = new Consumption(() => nowMs);
-  const ask = (table: string, group: number, kind: 'read' | 'write', times: number): void => {
+  const consume = (table: string, group: number, kind: 'read' | 'write', times: number): void => {
     const key = partitionPrefix(table, 'key');
     for (let i = 0; i < times; i += 1) node.admitted({ group, key, kind, cost: 2_000 });
   };
-  ask(music, 7, 'read', 10);
-  ask(games, 8, 'write', 20);
-  ask(games, 9, 'write', 100);
-  node.throttledByTable(games, 'write', 30);
+  consume(music, 7, 'read', 10);
+  consume(games, 8, 'write', 20);
+  consume(games, 9, 'write', 100);
+  node.recordTableThrottling(games, 'write', 30);
   nowMs += 1_000;
-  const tables = tableUses([{ partitions: node.all }, undefined], names);
+  const tables = usageByTable([{ partitions: node.all }, undefined], names);
   expect(tables).toEqual([
     {
       ...{ name: 'games', read: 0, write: 24, throttled: 3 },
@@ -52,14 +52,14 @@ it('sums recent consumption, lists the hottest first, and skips nodes that do no
     `triad_throttled_requests_total{table="${games}",group="0",op="write"} 30`,
   );
   nowMs += 11_000;
-  expect(tableUses([{ partitions: node.all }], names)[0]).toMatchObject({ write: 0 });
+  expect(usageByTable([{ partitions: node.all }], names)[0]).toMatchObject({ write: 0 });
 });
 
 it('stops reporting a table that was last throttled long ago and may be deleted', () => {
   let nowMs = 0;
   const node = new Consumption(() => nowMs);
   for (const table of ['gone', 'lately', 'new']) {
-    node.throttledByTable(table, 'write', 1);
+    node.recordTableThrottling(table, 'write', 1);
     nowMs += 2_000_000;
   }
   expect(node.all.map(({ table }) => table)).toEqual(['lately', 'new']);

@@ -19,14 +19,16 @@ it.each([
 ])('for a group on %s, when %s respond, the empty nodes are %j', (holders, answering, empty) => {
   const members = holders.split(' ').map((node) => `${node}-a`);
   const groups = [{ group: 7, epoch: 2, members }];
-  const seen = answering.split(' ').map((node) => ({ node, groups: node === 'n1' ? groups : [] }));
-  expect(emptyNodes(nodes, seen, 7)).toEqual(empty);
+  const statuses = answering
+    .split(' ')
+    .map((node) => ({ node, groups: node === 'n1' ? groups : [] }));
+  expect(emptyNodes(nodes, statuses, 7)).toEqual(empty);
 });
 
 it.each([
   ['n1 n2 n3', ['old1', 'old2']],
   ['n1 n3', []],
 ])('for a group that none of %s holds, the empty nodes are %j', (answering, empty) => {
-  const seen = answering.split(' ').map((node) => ({ node, groups: [] }));
-  expect(emptyNodes(nodes, seen, 7)).toEqual(empty);
+  const statuses = answering.split(' ').map((node) => ({ node, groups: [] }));
+  expect(emptyNodes(nodes, statuses, 7)).toEqual(empty);
 });

@@ -4,8 +4,8 @@ import { describe, expect, it } from 'vitest';
 import { failedAfterMs, Healer } from '../../../src/services/control/healer.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import type { GroupStatus } from '../../../src/services/node/status/nodeStatus.ts';
-import type { Clock } from '../../../src/world/clock.ts';
-import type { Address, Wire } from '../../../src/world/wire.ts';
+import type { Clock } from '../../../src/platform/clock.ts';
+import type { Address, Wire } from '../../../src/platform/wire.ts';
 
 const host = '127.0.0.1';
 const names = ['n1', 'n2', 'n3', 'l1'];
@@ -13,7 +13,7 @@ const members = ['n1-1', 'n2-1', 'n3-1'];
 const leaseMs = 2_000;
 const stepMs = 50;
 /** The healer's wake-up interval, plus the granularity of the test's clock. */
-const wakesMs = 250 + stepMs;
+const wakeIntervalMs = 250 + stepMs;
 
 const region: RegionConfig = {
   region: 'local',
@@ -41,26 +41,26 @@ const region: RegionConfig = {
 };
 
 function statusOf(id: string): { node: string; mode: string; groups: readonly GroupStatus[] } {
-  const leads = id === 'n1';
-  const about = { leader: 'n1-1', epoch: 1, members, storage: members };
-  const at = { copied: 9, base: 0, round: 1, log: 9, commit: 9 };
-  const held: GroupStatus = {
+  const isLeader = id === 'n1';
+  const membership = { leader: 'n1-1', epoch: 1, members, storage: members };
+  const position = { copied: 9, base: 0, round: 1, log: 9, commit: 9 };
+  const status: GroupStatus = {
     group: 1,
     replica: `${id}-1`,
     role: 'storage',
-    phase: leads ? 'leader' : 'follower',
-    serving: leads,
-    ...about,
-    ...at,
+    phase: isLeader ? 'leader' : 'follower',
+    serving: isLeader,
+    ...membership,
+    ...position,
   };
-  return { node: id, mode: 'up', groups: id === 'l1' ? [] : [held] };
+  return { node: id, mode: 'up', groups: id === 'l1' ? [] : [status] };
 }
 
 /**
  * The timeout for a machine without power. If only the process has exited, the connection is
  * refused at once.
  */
-const silentMs = 2_000;
+const timeoutMs = 2_000;
 
 /**
  * Simulates a region whose third node responds until it is killed. `requests` records which nodes
@@ -103,24 +103,24 @@ function watchedRegion({ hasPower = true } = {}) {
       return Promise.reject(new Error('refused'));
     },
   };
-  const refusal = (): Promise<never> => {
-    const dueMs = nowMs + (hasPower ? 0 : silentMs);
-    return new Promise((_, failed) => {
-      timers.push(() => nowMs >= dueMs && failed(new Error('refused')));
+  const failRequest = (): Promise<never> => {
+    const dueMs = nowMs + (hasPower ? 0 : timeoutMs);
+    return new Promise((_, reject) => {
+      timers.push(() => nowMs >= dueMs && reject(new Error('refused')));
     });
   };
-  const late = (page: unknown): Promise<unknown> => {
+  const respondLate = (page: unknown): Promise<unknown> => {
     const dueMs = slowUntilMs;
-    return new Promise((done) => {
-      timers.push(() => nowMs >= dueMs && done(page));
+    return new Promise((resolve) => {
+      timers.push(() => nowMs >= dueMs && resolve(page));
     });
   };
   const fetchPage = ({ port }: Address, path: string): Promise<unknown> => {
     const id = names[port - 11]!;
     if (path === '/status' && id === 'n1') polls += 1;
-    if (killed && id === 'n3') return refusal();
+    if (killed && id === 'n3') return failRequest();
     const page = path === '/health' ? { run: id } : statusOf(id);
-    return id === 'n3' && nowMs < slowUntilMs ? late(page) : Promise.resolve(page);
+    return id === 'n3' && nowMs < slowUntilMs ? respondLate(page) : Promise.resolve(page);
   };
   const logger = pino({ level: 'silent' });
   const healer = new Healer({ region, wire, clock, fetchPage, logger });
@@ -139,7 +139,7 @@ function watchedRegion({ hasPower = true } = {}) {
       for (const endMs = nowMs + ms; nowMs < endMs;) {
         nowMs += stepMs;
         for (const run of timers) run();
-        await new Promise((done) => setImmediate(done));
+        await new Promise((resolve) => setImmediate(resolve));
       }
     },
   };
@@ -162,8 +162,8 @@ describe('a healer', () => {
       close();
       expect(requests[0]?.node).toBe('l1');
       const lateMs = requests[0]!.atMs - killedMs;
-      expect(lateMs).toBeGreaterThan(failedAfterMs(leaseMs) - wakesMs);
-      expect(lateMs).toBeLessThanOrEqual(failedAfterMs(leaseMs) + wakesMs);
+      expect(lateMs).toBeGreaterThan(failedAfterMs(leaseMs) - wakeIntervalMs);
+      expect(lateMs).toBeLessThanOrEqual(failedAfterMs(leaseMs) + wakeIntervalMs);
     },
   );
 

@@ -3,16 +3,16 @@
  * change at a time, and never a harmful one.
  */
 import { describe, expect, it } from 'vitest';
-import { Healing, lagMax } from '../../../src/services/control/healing.ts';
-import type { SeenNode } from '../../../src/services/control/healing.ts';
+import { HealingPlanner, lagMax } from '../../../src/services/control/healing.ts';
+import type { PolledNode } from '../../../src/services/control/healing.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import type { GroupStatus } from '../../../src/services/node/status/nodeStatus.ts';
-import { termsOf } from '../../../src/services/region/terms.ts';
-import { returnMs } from '../../../src/services/replica/copying/absence.ts';
+import { buildHandshakeInfo } from '../../../src/services/region/handshakeInfo.ts';
+import { restartGraceMs } from '../../../src/services/replica/copying/logRetention.ts';
 import type { LogMode } from '../../../src/storage/log/log.ts';
-import { newReplica, nodeOf } from '../../../src/services/region/replicaNames.ts';
+import { newReplicaName, nodeOf } from '../../../src/services/region/replicaNames.ts';
 
-const afterMs = 1_000;
+const failureTimeoutMs = 1_000;
 const host = '127.0.0.1';
 const nodes = ['n1', 'n2', 'n3', 'l1'].map((id, i) => ({
   id,
@@ -21,22 +21,22 @@ const nodes = ['n1', 'n2', 'n3', 'l1'].map((id, i) => ({
   address: { host, port: 1 + i },
   http: { host, port: 11 + i },
 }));
-const config = ['n1', 'n2', 'n3'].map((node) => {
+const memberEntries = ['n1', 'n2', 'n3'].map((node) => {
   return { replica: `${node}-1`, node, role: 'storage' as const };
 });
 const region: RegionConfig = {
   region: 'local',
   control: { host, port: 20 },
   nodes,
-  groups: [{ number: 1, members: config }],
+  groups: [{ number: 1, members: memberEntries }],
   leaseMs: 1_000,
   driftMs: 50,
   inMemory: false,
 };
 
-const first = ['n1-1', 'n2-1', 'n3-1'];
+const initialMembers = ['n1-1', 'n2-1', 'n3-1'];
 
-function replica(id: string, changed: Partial<GroupStatus> = {}): GroupStatus {
+function replica(id: string, overrides: Partial<GroupStatus> = {}): GroupStatus {
   return {
     group: 1,
     replica: id,
@@ -45,14 +45,14 @@ function replica(id: string, changed: Partial<GroupStatus> = {}): GroupStatus {
     serving: false,
     leader: 'n1-1',
     epoch: 1,
-    members: first,
-    storage: first,
+    members: initialMembers,
+    storage: initialMembers,
     copied: 9,
     base: 0,
     round: 1,
     log: 9,
     commit: 9,
-    ...changed,
+    ...overrides,
   };
 }
 
@@ -61,38 +61,40 @@ function replica(id: string, changed: Partial<GroupStatus> = {}): GroupStatus {
  * milliseconds for which the node has been down. Returns the requested changes (`found`), and
  * whether the region is healthy (`whole`).
  */
-function deeds(
-  seen: Record<string, readonly GroupStatus[] | number>,
+function planHealing(
+  statuses: Record<string, readonly GroupStatus[] | number>,
   modes: Record<string, LogMode> = {},
-  within = region,
+  regionConfig = region,
   damagedAt: readonly string[] = [],
   doubtfulAt: readonly string[] = [],
   remainsAt: readonly string[] = [],
   lowAt: readonly string[] = [],
 ): unknown {
-  const all = new Map<string, SeenNode>(
-    within.nodes.map(({ id, zone }) => {
-      const groups = seen[id] ?? [];
+  const all = new Map<string, PolledNode>(
+    regionConfig.nodes.map(({ id, zone }) => {
+      const groups = statuses[id] ?? [];
       if (typeof groups === 'number') return [id, { status: undefined, downMs: groups }];
       const { [id]: mode = 'up' } = modes;
       const damaged = damagedAt.includes(id) ? [1] : [];
       const doubtful = doubtfulAt.includes(id) ? [1] : [];
-      const about = { node: id, zone, region: 'local', mode, peers: [] };
+      const common = { node: id, zone, region: 'local', mode, peers: [] };
       const status = {
-        ...about,
+        ...common,
         resumes: id !== 'earlier',
         groups,
         damaged,
         doubtful,
         remains: remainsAt.includes(id) ? [1] : [],
-        ...(lowAt.includes(id) && { terms: { ...termsOf(within, id, ''), isLow: true } }),
+        ...(lowAt.includes(id) && {
+          terms: { ...buildHandshakeInfo(regionConfig, id, ''), isLow: true },
+        }),
       };
       return [id, { status, downMs: 0 }];
     }),
   );
-  const healing = new Healing(within, all, afterMs);
-  const found = healing.deeds().map(({ node, op }) => [node, op]);
-  return { found, whole: healing.whole };
+  const healing = new HealingPlanner(regionConfig, all, failureTimeoutMs);
+  const found = healing.plan().map(({ node, op }) => [node, op]);
+  return { found, whole: healing.isHealthy };
 }
 
 const leader = replica('n1-1', { serving: true, phase: 'leader' });
@@ -101,12 +103,12 @@ const follower = replica('n3-1');
 describe('a group with a missing member', () => {
   it('is left alone until the member has been down for long enough, and while it has no leader', () => {
     const n2 = [replica('n2-1')];
-    expect(deeds({ n1: [leader], n2, n3: [follower] })).toEqual({ found: [], whole: true });
-    expect(deeds({ n1: [leader], n2: afterMs - 1, n3: [follower] })).toEqual({
+    expect(planHealing({ n1: [leader], n2, n3: [follower] })).toEqual({ found: [], whole: true });
+    expect(planHealing({ n1: [leader], n2: failureTimeoutMs - 1, n3: [follower] })).toEqual({
       found: [],
       whole: true,
     });
-    expect(deeds({ n1: [replica('n1-1')], n2: afterMs, n3: [follower] })).toEqual({
+    expect(planHealing({ n1: [replica('n1-1')], n2: failureTimeoutMs, n3: [follower] })).toEqual({
       found: [],
       whole: false,
     });
@@ -114,18 +116,22 @@ describe('a group with a missing member', () => {
 
   it('gets a log replica, which catches up first and is then proposed for the observed epoch', () => {
     const build = ['l1', { kind: 'build', source: 'n1' }];
-    expect(deeds({ n1: [leader], n2: afterMs, n3: [follower] })).toEqual({
+    expect(planHealing({ n1: [leader], n2: failureTimeoutMs, n3: [follower] })).toEqual({
       found: [build],
       whole: false,
     });
-    const waits = replica('l1-a', { epoch: 0, members: [], storage: [], copied: 8 });
+    const newcomer = replica('l1-a', { epoch: 0, members: [], storage: [], copied: 8 });
     const behind = replica('n1-1', { serving: true, commit: 9 + lagMax });
-    expect(deeds({ n1: [behind], n2: afterMs, n3: [follower], l1: [waits] })).toEqual({
+    expect(
+      planHealing({ n1: [behind], n2: failureTimeoutMs, n3: [follower], l1: [newcomer] }),
+    ).toEqual({
       found: [build],
       whole: false,
     });
     const change = { epoch: 1, members: ['n1-1', 'l1-a', 'n3-1'], storage: ['n1-1', 'n3-1'] };
-    expect(deeds({ n1: [leader], n2: afterMs, n3: [follower], l1: [waits] })).toEqual({
+    expect(
+      planHealing({ n1: [leader], n2: failureTimeoutMs, n3: [follower], l1: [newcomer] }),
+    ).toEqual({
       found: [['n1', { kind: 'reconfigure', ...change }]],
       whole: false,
     });
@@ -133,20 +139,20 @@ describe('a group with a missing member', () => {
 
   it('keeps its log replica until the replacement has the items, however short the log is', () => {
     const epoch = { epoch: 2, members: ['n1-1', 'l1-a', 'n3-1'], storage: ['n1-1', 'n3-1'] };
-    const asked = (copied: number, base = 0) =>
-      deeds({
+    const planWithProgress = (copied: number, base = 0) =>
+      planHealing({
         n1: [replica('n1-1', { ...epoch, serving: true, base })],
         n2: [replica('n2-a', { epoch: 0, members: [], storage: [], copied })],
         n3: [replica('n3-1', epoch)],
         l1: [replica('l1-a', epoch)],
       });
-    for (const far of [asked(0), asked(4), asked(7, 8)])
-      expect(far).toMatchObject({ found: [['n2', { kind: 'build', source: 'n1' }]] });
-    expect(asked(8, 8)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
+    for (const plan of [planWithProgress(0), planWithProgress(4), planWithProgress(7, 8)])
+      expect(plan).toMatchObject({ found: [['n2', { kind: 'build', source: 'n1' }]] });
+    expect(planWithProgress(8, 8)).toMatchObject({ found: [['n1', { kind: 'reconfigure' }]] });
   });
 
   it('gets a log replica at once if the node is up but has lost its replica', () => {
-    expect(deeds({ n1: [leader], n2: [], n3: [follower] })).toEqual({
+    expect(planHealing({ n1: [leader], n2: [], n3: [follower] })).toEqual({
       found: [['l1', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
@@ -156,16 +162,16 @@ describe('a group with a missing member', () => {
   it('gets a log replica if the node has only a same-named replica of another group', () => {
     const other = replica('n2-1', { group: 2 });
     const quarantined = { n2: 'quarantined' } as const;
-    expect(deeds({ n1: [leader], n2: [other], n3: [follower] }, quarantined)).toEqual({
+    expect(planHealing({ n1: [leader], n2: [other], n3: [follower] }, quarantined)).toEqual({
       found: [['l1', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
   });
 
   it('gets a log replica at once if a node’s disk is full, and sends that node no requests', () => {
-    const seen = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
+    const statuses = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
     const full = { n2: 'readOnly' } as const;
-    expect(deeds(seen, full)).toEqual({
+    expect(planHealing(statuses, full)).toEqual({
       found: [['l1', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
@@ -178,20 +184,20 @@ describe('a group with a missing member', () => {
       n3: [{ ...follower, ...next }],
       l1: [replica('l1-a', { role: 'log', ...next })],
     };
-    expect(deeds(after, full)).toEqual({ found: [], whole: false });
-    expect(deeds({ ...after, n2: [] })).toEqual({
+    expect(planHealing(after, full)).toEqual({ found: [], whole: false });
+    expect(planHealing({ ...after, n2: [] })).toEqual({
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
     // A log that is damaged elsewhere still accepts the writes of a new replica.
-    expect(deeds({ ...after, n2: [] }, { n2: 'quarantined' })).toEqual({
+    expect(planHealing({ ...after, n2: [] }, { n2: 'quarantined' })).toEqual({
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
   });
 
   it('gets a storage replica if no host for a log replica is left', () => {
-    expect(deeds({ n1: [leader], n2: [], n3: [follower], l1: 5 })).toEqual({
+    expect(planHealing({ n1: [leader], n2: [], n3: [follower], l1: 5 })).toEqual({
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
@@ -200,17 +206,17 @@ describe('a group with a missing member', () => {
 
 describe('a group with damaged replicas', () => {
   const all = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
-  const ends = (node: string): unknown => {
+  const retireRequest = (node: string): unknown => {
     return [node, { kind: 'retire', replica: `${node}-1`, epoch: 1 }];
   };
 
   it('replaces one while both others are healthy, and then retires it so that it can be rebuilt', () => {
     const build = ['l1', { kind: 'build', source: 'n1' }];
-    expect(deeds(all, {}, region, ['n3'])).toEqual({ found: [build], whole: false });
-    const waits = replica('l1-2', { epoch: 0, members: [], storage: [], copied: 9 });
+    expect(planHealing(all, {}, region, ['n3'])).toEqual({ found: [build], whole: false });
+    const newcomer = replica('l1-2', { epoch: 0, members: [], storage: [], copied: 9 });
     const members = ['n1-1', 'n2-1', 'l1-2'];
     const change = { epoch: 1, members, storage: ['n1-1', 'n2-1'] };
-    expect(deeds({ ...all, l1: [waits] }, {}, region, ['n3'])).toEqual({
+    expect(planHealing({ ...all, l1: [newcomer] }, {}, region, ['n3'])).toEqual({
       found: [['n1', { kind: 'reconfigure', ...change }]],
       whole: false,
     });
@@ -221,12 +227,18 @@ describe('a group with damaged replicas', () => {
       n3: [follower],
       l1: [replica('l1-2', { ...later, role: 'log' })],
     };
-    expect(deeds(replaced, {}, region, ['n3'])).toEqual({ found: [ends('n3')], whole: false });
+    expect(planHealing(replaced, {}, region, ['n3'])).toEqual({
+      found: [retireRequest('n3')],
+      whole: false,
+    });
   });
 
   it('retires the damaged replica first if no other node can host the group', () => {
-    const within = { ...region, nodes: nodes.filter(({ id }) => id !== 'l1') };
-    expect(deeds(all, {}, within, ['n3'])).toEqual({ found: [ends('n3')], whole: false });
+    const regionConfig = { ...region, nodes: nodes.filter(({ id }) => id !== 'l1') };
+    expect(planHealing(all, {}, regionConfig, ['n3'])).toEqual({
+      found: [retireRequest('n3')],
+      whole: false,
+    });
   });
 
   it.each([
@@ -234,47 +246,53 @@ describe('a group with damaged replicas', () => {
     ['all of them are damaged', all, {}, ['n1', 'n2', 'n3']],
     ['another node does not answer', { ...all, n2: 10 }, {}, ['n3']],
     ['the disk of another node is full', all, { n2: 'readOnly' as const }, ['n1']],
-  ])('keeps the damaged replicas if %s', (_, seen, modes, damagedAt) => {
-    const { found, whole } = deeds(seen, modes, region, damagedAt) as {
+  ])('keeps the damaged replicas if %s', (_, statuses, modes, damagedAt) => {
+    const { found, whole: isHealthy } = planHealing(statuses, modes, region, damagedAt) as {
       found: readonly [string, { readonly kind: string }][];
       whole: boolean;
     };
     expect(found.filter(([, { kind }]) => kind === 'retire')).toEqual([]);
-    expect(whole).toBe(false);
+    expect(isHealthy).toBe(false);
   });
 
   it('counts as unhealthy while a member is in doubt', () => {
-    expect(deeds(all, {}, region, [], ['n2'])).toEqual({ found: [], whole: false });
+    expect(planHealing(all, {}, region, [], ['n2'])).toEqual({ found: [], whole: false });
   });
 
   it('keeps a damaged replica while another member is in doubt and needs all others to recover', () => {
-    expect(deeds(all, {}, region, ['n3'], ['n2'])).toEqual({ found: [], whole: false });
+    expect(planHealing(all, {}, region, ['n3'], ['n2'])).toEqual({ found: [], whole: false });
   });
 
   it('is rebuilt on the same node although another is free, which also repairs that node', () => {
     const n4 = { ...nodes[0]!, id: 'n4', zone: 'z4' };
     const later = { epoch: 2, members: ['l1-2', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
-    const seen = {
+    const statuses = {
       n1: [],
       n2: [replica('n2-1', { ...later, serving: true, phase: 'leader' })],
       n3: [replica('n3-1', later)],
       l1: [replica('l1-2', { ...later, role: 'log' })],
     };
-    const within = { ...region, nodes: [n4, ...nodes] };
+    const regionConfig = { ...region, nodes: [n4, ...nodes] };
     const build = { kind: 'build', source: 'n2' };
-    expect(deeds(seen, {}, within, ['n1'])).toEqual({ found: [['n1', build]], whole: false });
-    expect(deeds(seen, {}, within)).toEqual({ found: [['n4', build]], whole: false });
+    expect(planHealing(statuses, {}, regionConfig, ['n1'])).toEqual({
+      found: [['n1', build]],
+      whole: false,
+    });
+    expect(planHealing(statuses, {}, regionConfig)).toEqual({
+      found: [['n4', build]],
+      whole: false,
+    });
   });
 
   it('keeps the second damaged replica while the first is rebuilt, and then replaces it', () => {
     const later = { epoch: 2, members: ['l1-2', 'n2-1', 'n3-1'], storage: ['n2-1', 'n3-1'] };
-    const standIn = {
+    const withLogReplica = {
       n1: [replica('n1-7', { epoch: 0, members: [], storage: [], copied: 0 })],
       n2: [replica('n2-1', { ...later, serving: true, phase: 'leader' })],
       n3: [replica('n3-1', later)],
       l1: [replica('l1-2', { ...later, role: 'log' })],
     };
-    expect(JSON.stringify(deeds(standIn, {}, region, ['n3']))).not.toContain('retire');
+    expect(JSON.stringify(planHealing(withLogReplica, {}, region, ['n3']))).not.toContain('retire');
     const built = {
       epoch: 3,
       members: ['n1-7', 'n2-1', 'n3-1'],
@@ -286,7 +304,7 @@ describe('a group with damaged replicas', () => {
       n3: [replica('n3-1', built)],
     };
     const found = [['l1', { kind: 'build', source: 'n2' }]];
-    expect(deeds(after, {}, region, ['n3'])).toEqual({ found, whole: false });
+    expect(planHealing(after, {}, region, ['n3'])).toEqual({ found, whole: false });
   });
 });
 
@@ -297,29 +315,29 @@ describe('a group with a log replica', () => {
   const [n3, l1] = [[replica('n3-1', now)], [replica('l1-a', { ...now, role: 'log' })]];
 
   it('retires a removed replica that is too far behind, and then builds a storage replica there', () => {
-    const cut = [{ ...n1[0]!, base: 10 }];
-    expect(deeds({ n1: cut, n2: [replica('n2-1')], n3, l1 })).toEqual({
+    const truncated = [{ ...n1[0]!, base: 10 }];
+    expect(planHealing({ n1: truncated, n2: [replica('n2-1')], n3, l1 })).toEqual({
       found: [['n2', { kind: 'retire', replica: 'n2-1', epoch: 1 }]],
       whole: false,
     });
-    expect(deeds({ n1, n2: [], n3, l1 })).toEqual({
+    expect(planHealing({ n1, n2: [], n3, l1 })).toEqual({
       found: [['n2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
-    const waits = replica('n2-b', { epoch: 0, members: [], storage: [] });
+    const newcomer = replica('n2-b', { epoch: 0, members: [], storage: [] });
     const change = {
       epoch: 2,
       members: ['n1-1', 'n2-b', 'n3-1'],
       storage: ['n1-1', 'n3-1', 'n2-b'],
     };
-    expect(deeds({ n1, n2: [waits], n3, l1 })).toEqual({
+    expect(planHealing({ n1, n2: [newcomer], n3, l1 })).toEqual({
       found: [['n1', { kind: 'reconfigure', ...change }]],
       whole: false,
     });
   });
 
   describe('and a node that has returned', () => {
-    const seen = { n1, n2: [replica('n2-1')], n3, l1 };
+    const statuses = { n1, n2: [replica('n2-1')], n3, l1 };
     const kinds = (result: unknown): string[] =>
       (result as { found: [string, { kind: string }][] }).found.map(
         ([node, { kind }]) => `${kind} ${node}`,
@@ -328,51 +346,56 @@ describe('a group with a log replica', () => {
 
     it('resumes from its old replica, even if another node is free', () => {
       const found = [['n2', { kind: 'resume', replica: 'n2-1', epoch: 1, source: 'n1' }]];
-      expect(deeds(seen)).toEqual({ found, whole: false });
-      expect(deeds(seen, {}, spare)).toEqual({ found, whole: false });
+      expect(planHealing(statuses)).toEqual({ found, whole: false });
+      expect(planHealing(statuses, {}, spare)).toEqual({ found, whole: false });
     });
 
     it('copies nothing elsewhere while that node may be restarting', () => {
-      expect(kinds(deeds({ ...seen, n2: returnMs - 1 }, {}, spare))).toEqual([]);
-      expect(kinds(deeds({ ...seen, n2: returnMs }, {}, spare))).toEqual(['build n4']);
+      expect(kinds(planHealing({ ...statuses, n2: restartGraceMs - 1 }, {}, spare))).toEqual([]);
+      expect(kinds(planHealing({ ...statuses, n2: restartGraceMs }, {}, spare))).toEqual([
+        'build n4',
+      ]);
     });
 
     it('copies to a node that has free space, but resumes on one that has none', () => {
-      const low = (now: typeof seen, node: string) => deeds(now, {}, spare, [], [], [], [node]);
-      expect(kinds(low({ ...seen, n2: [] }, 'n2'))).toEqual(['build n4']);
-      expect(kinds(low({ ...seen, n2: [] }, 'n4'))).toEqual(['build n2']);
-      expect(kinds(low(seen, 'n2'))).toEqual(['resume n2']);
+      const planWithLowSpace = (now: typeof statuses, node: string) =>
+        planHealing(now, {}, spare, [], [], [], [node]);
+      expect(kinds(planWithLowSpace({ ...statuses, n2: [] }, 'n2'))).toEqual(['build n4']);
+      expect(kinds(planWithLowSpace({ ...statuses, n2: [] }, 'n4'))).toEqual(['build n2']);
+      expect(kinds(planWithLowSpace(statuses, 'n2'))).toEqual(['resume n2']);
     });
 
     it('does not resume from a replica that is damaged or in doubt', () => {
-      expect(kinds(deeds(seen, {}, region, ['n2']))).toEqual(['retire n2']);
-      expect(kinds(deeds(seen, {}, region, [], ['n2']))).toEqual(['retire n2']);
+      expect(kinds(planHealing(statuses, {}, region, ['n2']))).toEqual(['retire n2']);
+      expect(kinds(planHealing(statuses, {}, region, [], ['n2']))).toEqual(['retire n2']);
     });
 
     it('does not ask an earlier version to resume', () => {
-      const within = { ...region, nodes: nodes.with(1, { ...nodes[1]!, id: 'earlier' }) };
+      const regionConfig = { ...region, nodes: nodes.with(1, { ...nodes[1]!, id: 'earlier' }) };
       const old = replica('earlier-1', { members: ['n1-1', 'earlier-1', 'n3-1'] });
-      expect(kinds(deeds({ n1, earlier: [old], n3, l1 }, {}, within))).toEqual(['retire earlier']);
+      expect(kinds(planHealing({ n1, earlier: [old], n3, l1 }, {}, regionConfig))).toEqual([
+        'retire earlier',
+      ]);
     });
 
     it('does not resume if a forced recovery may have discarded the old replica’s entries', () => {
-      const others = replica('n2-1', { members: ['n1-1', 'n2-1', 'n3-lost'] });
-      expect(kinds(deeds({ ...seen, n2: [others] }))).toEqual(['retire n2']);
-      const apart = [replica('n3-1', { epoch: 2, members: ['n1-1', 'n2-9', 'n3-1'] })];
-      expect(kinds(deeds({ ...seen, n3: apart }))).toEqual(['retire n2']);
+      const withLostMember = replica('n2-1', { members: ['n1-1', 'n2-1', 'n3-lost'] });
+      expect(kinds(planHealing({ ...statuses, n2: [withLostMember] }))).toEqual(['retire n2']);
+      const diverged = [replica('n3-1', { epoch: 2, members: ['n1-1', 'n2-9', 'n3-1'] })];
+      expect(kinds(planHealing({ ...statuses, n3: diverged }))).toEqual(['retire n2']);
     });
 
     it('keeps the old replica while a member that could vouch for it is briefly silent', () => {
-      expect(kinds(deeds({ ...seen, n3: afterMs - 1 }))).toEqual([]);
+      expect(kinds(planHealing({ ...statuses, n3: failureTimeoutMs - 1 }))).toEqual([]);
     });
   });
 
   it('keeps a snapshot transfer running while another member fails', () => {
     const another = { ...nodes[3]!, id: 'l2', zone: 'z3' };
-    const within = { ...region, nodes: [...nodes, another] };
+    const regionConfig = { ...region, nodes: [...nodes, another] };
     const waiting = { epoch: 0, members: [], storage: [], copied: 0 };
     const n2 = [replica('n2-x', waiting)];
-    expect(deeds({ n1, n2, n3: afterMs, l1 }, {}, within)).toEqual({
+    expect(planHealing({ n1, n2, n3: failureTimeoutMs, l1 }, {}, regionConfig)).toEqual({
       found: [['l2', { kind: 'build', source: 'n1' }]],
       whole: false,
     });
@@ -380,17 +403,17 @@ describe('a group with a log replica', () => {
     const l2 = [replica('l2-x', { ...waiting, role: 'log' })];
     const retired = ['l2', { kind: 'retire', replica: 'l2-x', epoch: 0 }];
     const built = ['n2', { kind: 'build', source: 'n1' }];
-    expect(deeds({ n1, n2: [], n3, l1, l2 }, {}, within)).toEqual({
+    expect(planHealing({ n1, n2: [], n3, l1, l2 }, {}, regionConfig)).toEqual({
       found: [retired, built],
       whole: false,
     });
   });
 
   it('stays unchanged while no node is free, and retires a copy that is no longer needed', () => {
-    expect(deeds({ n1, n2: afterMs, n3, l1 })).toEqual({ found: [], whole: false });
-    const waits = replica('l1-b', { epoch: 0, members: [], storage: [] });
+    expect(planHealing({ n1, n2: failureTimeoutMs, n3, l1 })).toEqual({ found: [], whole: false });
+    const newcomer = replica('l1-b', { epoch: 0, members: [], storage: [] });
     const n2 = [replica('n2-1')];
-    expect(deeds({ n1: [leader], n2, n3: [follower], l1: [waits] })).toEqual({
+    expect(planHealing({ n1: [leader], n2, n3: [follower], l1: [newcomer] })).toEqual({
       found: [['l1', { kind: 'retire', replica: 'l1-b', epoch: 0 }]],
       whole: true,
     });
@@ -401,54 +424,60 @@ describe('zones', () => {
   const host = (id: string, zone: string) => {
     return { ...nodes[id.startsWith('l') ? 3 : 0]!, id, zone };
   };
-  const beside = (...more: ReturnType<typeof host>[]): RegionConfig => {
-    return { ...region, nodes: [...nodes.slice(0, 3), ...more] };
+  const regionWith = (...extraNodes: ReturnType<typeof host>[]): RegionConfig => {
+    return { ...region, nodes: [...nodes.slice(0, 3), ...extraNodes] };
   };
   const builds = (node: string) => ({ found: [[node, { kind: 'build', source: 'n1' }]] });
-  const failed = { n1: [leader], n2: afterMs, n3: [follower] };
+  const failed = { n1: [leader], n2: failureTimeoutMs, n3: [follower] };
 
   it('leave a member unreplaced rather than give one zone a quorum', () => {
-    const crowded = beside(host('l1', 'z3'), host('n4', 'z1'));
-    expect(deeds(failed, {}, crowded)).toEqual({ found: [], whole: false });
-    expect(deeds({ ...failed, n2: [] }, {}, crowded)).toMatchObject(builds('n2'));
+    const crowded = regionWith(host('l1', 'z3'), host('n4', 'z1'));
+    expect(planHealing(failed, {}, crowded)).toEqual({ found: [], whole: false });
+    expect(planHealing({ ...failed, n2: [] }, {}, crowded)).toMatchObject(builds('n2'));
   });
 
   it('choose the log host in the zone of the failed member', () => {
-    const each = beside(host('l1', 'z1'), host('l2', 'z2'), host('l3', 'z3'));
-    expect(deeds(failed, {}, each)).toMatchObject(builds('l2'));
+    const logHostPerZone = regionWith(host('l1', 'z1'), host('l2', 'z2'), host('l3', 'z3'));
+    expect(planHealing(failed, {}, logHostPerZone)).toMatchObject(builds('l2'));
   });
 
   const members = ['n1-1', 'l1-a', 'n3-1'];
   const now = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
-  const standIn = {
+  const withLogReplica = {
     n1: [replica('n1-1', { ...now, serving: true })],
-    n2: afterMs,
+    n2: failureTimeoutMs,
     n3: [replica('n3-1', now)],
     l1: [replica('l1-a', { ...now, role: 'log' })],
   };
 
   it('move a log replica only if that takes it out of another member’s zone', () => {
-    const [near, far] = [host('l1', 'z3'), host('l1', 'z2')];
-    expect(deeds(standIn, {}, beside(near, host('l2', 'z2')))).toMatchObject(builds('l2'));
-    expect(deeds(standIn, {}, beside(near, host('l2', 'z1')))).toMatchObject({ found: [] });
-    expect(deeds(standIn, {}, beside(far, host('l2', 'z4')))).toMatchObject({ found: [] });
+    const [near, plan] = [host('l1', 'z3'), host('l1', 'z2')];
+    expect(planHealing(withLogReplica, {}, regionWith(near, host('l2', 'z2')))).toMatchObject(
+      builds('l2'),
+    );
+    expect(planHealing(withLogReplica, {}, regionWith(near, host('l2', 'z1')))).toMatchObject({
+      found: [],
+    });
+    expect(planHealing(withLogReplica, {}, regionWith(plan, host('l2', 'z4')))).toMatchObject({
+      found: [],
+    });
   });
 
   it('replace the log replica while a failed member cannot be replaced', () => {
-    const seen = { ...standIn, n2: [], n3: afterMs };
-    expect(deeds(seen, {}, beside(host('l1', 'z2')))).toMatchObject(builds('n2'));
+    const statuses = { ...withLogReplica, n2: [], n3: failureTimeoutMs };
+    expect(planHealing(statuses, {}, regionWith(host('l1', 'z2')))).toMatchObject(builds('n2'));
   });
 
   it('do not stop a single-zone region from healing', () => {
     const one = { ...region, nodes: nodes.map((node) => ({ ...node, zone: 'z1' })) };
-    expect(deeds(failed, {}, one)).toMatchObject(builds('l1'));
+    expect(planHealing(failed, {}, one)).toMatchObject(builds('l1'));
   });
 });
 
 describe('the name of a replica', () => {
   it('identifies its node, and is unique', () => {
     const [group] = region.groups;
-    const [one, other] = [newReplica('n2-x'), newReplica('n2-x')];
+    const [one, other] = [newReplicaName('n2-x'), newReplicaName('n2-x')];
     expect([nodeOf(group, one), one === other]).toEqual(['n2-x', false]);
     expect([nodeOf(group, 'n3-1'), nodeOf(undefined, '')]).toEqual(['n3', '']);
   });
@@ -456,19 +485,21 @@ describe('the name of a replica', () => {
 
 describe('the remains of a damaged replica', () => {
   const healthy = { n1: [leader], n2: [replica('n2-1')], n3: [follower] };
-  const left = (seen: Parameters<typeof deeds>[0], node: string): unknown =>
-    deeds(seen, {}, region, [], [], [node]);
+  const planWithRemains = (statuses: Parameters<typeof planHealing>[0], node: string): unknown =>
+    planHealing(statuses, {}, region, [], [], [node]);
 
   it('are discarded if a leader serves without a member on that node', () => {
     const retire = ['l1', { kind: 'retire', replica: '', epoch: 0 }];
-    expect(left(healthy, 'l1')).toMatchObject({ found: [retire] });
-    expect(left({ ...healthy, n1: [replica('n1-1')] }, 'l1')).toMatchObject({ found: [] });
+    expect(planWithRemains(healthy, 'l1')).toMatchObject({ found: [retire] });
+    expect(planWithRemains({ ...healthy, n1: [replica('n1-1')] }, 'l1')).toMatchObject({
+      found: [],
+    });
   });
 
   it('are kept while they may belong to a member', () => {
     const members = ['n1-1', 'l1-a', 'n3-1'];
     const next = { epoch: 2, members, storage: ['n1-1', 'n3-1'] };
-    const seen = { n1: [{ ...leader, ...next }], n3: [{ ...follower, ...next }] };
-    expect(JSON.stringify(left(seen, 'l1'))).not.toContain('retire');
+    const statuses = { n1: [{ ...leader, ...next }], n3: [{ ...follower, ...next }] };
+    expect(JSON.stringify(planWithRemains(statuses, 'l1'))).not.toContain('retire');
   });
 });

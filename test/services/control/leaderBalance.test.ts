@@ -1,6 +1,6 @@
 /** Tests when the control plane moves leaders between nodes, and when it does not. */
 import { describe, expect, it } from 'vitest';
-import { LeaderBalance, settleMs } from '../../../src/services/control/leaderBalance.ts';
+import { LeaderBalancer, settleMs } from '../../../src/services/control/leaderBalance.ts';
 import type { ObservedNode } from '../../../src/services/control/leaderBalance.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 
@@ -9,28 +9,28 @@ const address = { host: '127.0.0.1', port: 1 };
 
 /** Three nodes that hold every group, under a replica name equal to the node's. */
 class Region {
-  readonly #balance = new LeaderBalance();
+  readonly #balance = new LeaderBalancer();
   /** The leader of each group, indexed by group number minus 1. */
   readonly leaders: string[];
   change = (node: ObservedNode): ObservedNode => node;
   #nowMs = 0;
 
-  constructor(...leads: number[]) {
-    this.leaders = ids.flatMap((id, i) => Array<string>(leads[i]!).fill(id));
+  constructor(...leaderCounts: number[]) {
+    this.leaders = ids.flatMap((id, i) => Array<string>(leaderCounts[i]!).fill(id));
   }
 
-  get leads(): number[] {
+  get leaderCounts(): number[] {
     return ids.map((id) => this.leaders.filter((leader) => leader === id).length);
   }
 
   #observed(id: string): ObservedNode {
     const groups = this.leaders.map((leader, i) => {
-      const about = { group: i + 1, replica: id, epoch: 1, members: ids, storage: ids };
-      return { ...about, leader, serving: leader === id } as unknown as GroupStatus;
+      const common = { group: i + 1, replica: id, epoch: 1, members: ids, storage: ids };
+      return { ...common, leader, serving: leader === id } as unknown as GroupStatus;
     });
     const peers = ids.filter((other) => other !== id);
-    const about = { node: id, zone: id, region: 'local', mode: 'up' } as const;
-    const status = { ...about, peers, groups, reasons: [], handsOver: true };
+    const common = { node: id, zone: id, region: 'local', mode: 'up' } as const;
+    const status = { ...common, peers, groups, reasons: [], handsOver: true };
     return { entry: { id, zone: id, role: 'storage', address, http: address }, status, run: 1 };
   }
 
@@ -43,7 +43,7 @@ class Region {
       const move = this.#balance.next(this.#nowMs);
       if (move === undefined) continue;
       expect(move.nodes.at(-1)).toBe(this.leaders[move.group - 1]);
-      this.#balance.moved(move, this.#nowMs);
+      this.#balance.recordMove(move, this.#nowMs);
       this.leaders[move.group - 1] = winner(move.op.to, move.op.from);
       moves += 1;
     }
@@ -55,23 +55,23 @@ const onN3 =
   (change: (node: ObservedNode) => Partial<ObservedNode>) =>
   (node: ObservedNode): ObservedNode =>
     node.entry.id === 'n3' ? { ...node, ...change(node) } : node;
-const n3Reports = (changed: Partial<NodeStatus>): Region['change'] =>
-  onN3(({ status }) => ({ status: { ...status!, ...changed } }));
+const n3Reports = (overrides: Partial<NodeStatus>): Region['change'] =>
+  onN3(({ status }) => ({ status: { ...status!, ...overrides } }));
 
 describe('leader balancing', () => {
   it('waits for the nodes to settle, makes the fewest moves, and stops', () => {
     const region = new Region(0, 10, 0);
     expect(region.pass(settleMs)).toBe(0);
     expect(region.pass(600_000)).toBe(6);
-    expect(region.leads).toEqual([3, 4, 3]);
+    expect(region.leaderCounts).toEqual([3, 4, 3]);
   });
 
   it.each([
     [2, 0, 0],
     [5, 3, 3],
     [52, 50, 48],
-  ])('tolerates %i, %i and %i leaders', (...leads) => {
-    expect(new Region(...leads).pass(2 * settleMs)).toBe(0);
+  ])('tolerates %i, %i and %i leaders', (...leaderCounts) => {
+    expect(new Region(...leaderCounts).pass(2 * settleMs)).toBe(0);
   });
 
   it.each([
@@ -85,7 +85,7 @@ describe('leader balancing', () => {
     const region = new Region(7, 4, 0);
     region.change = change;
     region.pass(10 * settleMs);
-    expect(region.leads[2]).toBe(0);
+    expect(region.leaderCounts[2]).toBe(0);
   });
 
   it('backs off from a node that does not keep its leaders, and uses it once it does', () => {
@@ -94,6 +94,6 @@ describe('leader balancing', () => {
     // After 30 s, then 1, 2, 4, 8 and 16 minutes.
     expect(region.pass(hourMs, (_, from) => from)).toBe(6);
     region.pass(hourMs);
-    expect(region.leads[2]).toBe(3);
+    expect(region.leaderCounts[2]).toBe(3);
   });
 });

@@ -1,10 +1,10 @@
 /** Tests which nodes receive the members of new groups. */
 import { describe, expect, it } from 'vitest';
-import { newMembers } from '../../../src/services/control/members.ts';
+import { chooseNewMembers } from '../../../src/services/control/members.ts';
 import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
 import type { NodeEntry } from '../../../src/services/region/regionConfig.ts';
 import { nodeOf } from '../../../src/services/region/replicaNames.ts';
-import { canBegin } from '../../../src/services/region/replicaNames.ts';
+import { hasDisk } from '../../../src/services/region/replicaNames.ts';
 
 const address = { host: '127.0.0.1', port: 1 };
 const node = (id: string, zone: string, role: NodeEntry['role'] = 'storage'): NodeEntry => ({
@@ -16,44 +16,50 @@ const nodes = [
 ];
 const up = (id: string): NodeStatus =>
   ({ node: id, mode: 'up', disk: `d${id}`, groups: [] }) as unknown as NodeStatus;
-const seen = nodes.map(({ id }) => up(id));
+const statuses = nodes.map(({ id }) => up(id));
 
 const nodesIn = (groups: readonly (readonly string[])[] | undefined): string[][] =>
   (groups ?? []).map((members) => members.map((member) => nodeOf(undefined, member)));
 
 describe('the members of new groups', () => {
   it('are on three nodes in three zones, and are spread evenly', () => {
-    const groups = nodesIn(newMembers(nodes, seen, 10));
-    const zoneOf = (id: string) => nodes.find((each) => each.id === id)!.zone;
+    const groups = nodesIn(chooseNewMembers(nodes, statuses, 10));
+    const zoneOf = (id: string) => nodes.find((entry) => entry.id === id)!.zone;
     for (const ids of groups) expect(new Set(ids.map(zoneOf)).size).toBe(3);
-    const shares = ['n1', 'n4', 'n2', 'n5'].map((id) => groups.flat().filter((one) => one === id));
+    const shares = ['n1', 'n4', 'n2', 'n5'].map((id) =>
+      groups.flat().filter((holder) => holder === id),
+    );
     expect(shares.map(({ length }) => length)).toEqual([5, 5, 5, 5]);
-    const leads = new Map(groups.map(([first]) => [first, 0]));
-    for (const [first] of groups) leads.set(first, leads.get(first)! + 1);
-    expect([...leads.values()]).toEqual([2, 2, 2, 2, 2]);
+    const leaderCounts = new Map(groups.map(([first]) => [first, 0]));
+    for (const [first] of groups) leaderCounts.set(first, leaderCounts.get(first)! + 1);
+    expect([...leaderCounts.values()]).toEqual([2, 2, 2, 2, 2]);
   });
 
   it('include a placeholder for a node that is down', () => {
     const three = nodes.slice(0, 3);
-    const [members] = newMembers(three, [up('n1'), undefined, up('n3')], 1)!;
+    const [members] = chooseNewMembers(three, [up('n1'), undefined, up('n3')], 1)!;
     expect(nodesIn([members!])[0]!.sort()).toEqual(['n1', 'n2', 'n3']);
-    expect(members!.map(canBegin)).toEqual([true, true, false]);
+    expect(members!.map(hasDisk)).toEqual([true, true, false]);
   });
 
   it('avoid a node that is low on space, if its zone has another', () => {
     const low = (id: string): NodeStatus => ({ ...up(id), terms: { isLow: true } }) as NodeStatus;
-    const groups = nodesIn(newMembers(nodes, seen.with(0, low('n1')).with(2, low('n3')), 4));
+    const groups = nodesIn(
+      chooseNewMembers(nodes, statuses.with(0, low('n1')).with(2, low('n3')), 4),
+    );
     expect(new Set(groups.flat())).toEqual(new Set(['n2', 'n3', 'n4', 'n5']));
   });
 
   it('do not share a zone just because another zone is down', () => {
-    const [members] = newMembers(nodes, ['n1', 'n4', 'n2', 'n5'].map(up), 1)!;
+    const [members] = chooseNewMembers(nodes, ['n1', 'n4', 'n2', 'n5'].map(up), 1)!;
     expect(members).toEqual(['n1-dn1', 'n2-dn2', 'n3-none']);
     const more = [...nodes, node('n6', 'z1')];
-    expect(newMembers(more, ['n1', 'n4', 'n6'].map(up), 1)).toBeUndefined();
+    expect(chooseNewMembers(more, ['n1', 'n4', 'n6'].map(up), 1)).toBeUndefined();
   });
 
   it('are not chosen if a majority could not start', () => {
-    expect(newMembers(nodes.slice(0, 3), [up('n1'), undefined, undefined], 1)).toBeUndefined();
+    expect(
+      chooseNewMembers(nodes.slice(0, 3), [up('n1'), undefined, undefined], 1),
+    ).toBeUndefined();
   });
 });

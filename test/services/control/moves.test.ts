@@ -1,69 +1,75 @@
 /** Replicas move until the nodes have even shares, and then stop moving. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { moves, movesMax } from '../../../src/services/control/moves.ts';
-import type { Placed } from '../../../src/services/control/moves.ts';
+import { planMoves, movesMax } from '../../../src/services/control/moves.ts';
+import type { GroupPlacement } from '../../../src/services/control/moves.ts';
 import type { NodeEntry } from '../../../src/services/region/regionConfig.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const address = { host: '127.0.0.1', port: 1 };
-const nodeOf = (id: string, zone: string, more: Partial<NodeEntry> = {}): NodeEntry => {
-  return { id, zone, role: 'storage', address, http: address, ...more };
+const nodeOf = (id: string, zone: string, overrides: Partial<NodeEntry> = {}): NodeEntry => {
+  return { id, zone, role: 'storage', address, http: address, ...overrides };
 };
-const all = (): boolean => true;
+const isAlwaysReachable = (): boolean => true;
 
 /** Applies the planned moves repeatedly, until none are planned. */
-function settled(
+function applyMovesUntilStable(
   nodes: readonly NodeEntry[],
-  groups: readonly Placed[],
-): { readonly groups: readonly Placed[]; readonly rounds: number } {
+  groups: readonly GroupPlacement[],
+): { readonly groups: readonly GroupPlacement[]; readonly rounds: number } {
   for (let rounds = 0; ; rounds += 1) {
-    const planned = moves(nodes, groups, all);
+    const planned = planMoves(nodes, groups, isAlwaysReachable);
     if (planned.size === 0) return { groups, rounds };
     expect(planned.size).toBeLessThanOrEqual(movesMax);
     groups = groups.map((group) => {
       const move = planned.get(group.number);
       if (move === undefined) return group;
-      const kept = group.nodes.filter((node) => node !== move.from);
-      expect([kept.length, kept.includes(move.to.id)]).toEqual([group.nodes.length - 1, false]);
-      return { ...group, nodes: [...kept, move.to.id] };
+      const remaining = group.nodes.filter((node) => node !== move.from);
+      expect([remaining.length, remaining.includes(move.to.id)]).toEqual([
+        group.nodes.length - 1,
+        false,
+      ]);
+      return { ...group, nodes: [...remaining, move.to.id] };
     });
     if (rounds > groups.length * nodes.length) throw new Error('the moves do not terminate');
   }
 }
 
-const shareOf = (groups: readonly Placed[], id: string): number =>
+const shareOf = (groups: readonly GroupPlacement[], id: string): number =>
   groups.filter(({ nodes }) => nodes.includes(id)).length;
-const zonesOf = (nodes: readonly NodeEntry[], { nodes: held }: Placed): number =>
-  new Set(nodes.filter(({ id }) => held.includes(id)).map(({ zone }) => zone)).size;
+const zonesOf = (nodes: readonly NodeEntry[], { nodes: holders }: GroupPlacement): number =>
+  new Set(nodes.filter(({ id }) => holders.includes(id)).map(({ zone }) => zone)).size;
 
 describe('moves', () => {
   const region = fc
     .array(fc.integer({ min: 1, max: 3 }), { minLength: 3, maxLength: 8 })
     .chain((zones) => {
       const nodes = zones.map((zone, i) => nodeOf(`n${i + 1}`, `z${zone}`));
-      const held = fc.shuffledSubarray(nodes, { minLength: 3, maxLength: 3 });
-      return fc.tuple(fc.constant(nodes), fc.array(held, { minLength: 1, maxLength: 30 }));
+      const holders = fc.shuffledSubarray(nodes, { minLength: 3, maxLength: 3 });
+      return fc.tuple(fc.constant(nodes), fc.array(holders, { minLength: 1, maxLength: 30 }));
     });
 
-  it.prop([region], { seed, numRuns: 200 })('terminate, and never reduce the number of zones of a group', ([nodes, held]) => {
-    const before = held.map((some, i) => ({
-      number: i + 1,
-      nodes: some.map(({ id }) => id),
-      writes: (i % 3) * 500,
-    }));
-    const { groups } = settled(nodes, before);
-    for (const [i, group] of groups.entries()) {
-      expect(zonesOf(nodes, group)).toBeGreaterThanOrEqual(zonesOf(nodes, before[i]!));
-    }
-  });
+  it.prop([region], { seed, numRuns: 200 })(
+    'terminate, and never reduce the number of zones of a group',
+    ([nodes, holders]) => {
+      const before = holders.map((groupNodes, i) => ({
+        number: i + 1,
+        nodes: groupNodes.map(({ id }) => id),
+        writes: (i % 3) * 500,
+      }));
+      const { groups } = applyMovesUntilStable(nodes, before);
+      for (const [i, group] of groups.entries()) {
+        expect(zonesOf(nodes, group)).toBeGreaterThanOrEqual(zonesOf(nodes, before[i]!));
+      }
+    },
+  );
 
   const three = ['n1', 'n2', 'n3'];
   const placed = Array.from({ length: 20 }, (_, i) => ({ number: i + 1, nodes: three }));
 
   it('give a new node an even share where zones allow', () => {
     const nodes = [...three, 'n4'].map((id) => nodeOf(id, id));
-    const { groups } = settled(nodes, placed);
+    const { groups } = applyMovesUntilStable(nodes, placed);
     expect(nodes.map(({ id }) => shareOf(groups, id))).toEqual([15, 15, 15, 15]);
   });
 
@@ -76,7 +82,9 @@ describe('moves', () => {
           ? { number, nodes: three, writes: 1_000 }
           : { number, nodes: ['n4', 'n2', 'n3'] },
       );
-    const hot = settled(nodes, before).groups.filter(({ writes }) => writes !== undefined);
+    const hot = applyMovesUntilStable(nodes, before).groups.filter(
+      ({ writes }) => writes !== undefined,
+    );
     expect(nodes.map(({ id }) => shareOf(hot, id))).toEqual([5, 8, 8, 3]);
   });
 
@@ -90,14 +98,14 @@ describe('moves', () => {
     ['no zone that would gain a quorum', ['n1', 'n2', 'n3', 'n1'], [10, 20, 20, 10]],
   ])('drain a leaving node into %s', (_, zones, shares) => {
     const nodes = zones.map((zone, i) => nodeOf(`n${i + 1}`, zone, { leaving: i === 2 }));
-    const { groups } = settled(nodes, placed);
+    const { groups } = applyMovesUntilStable(nodes, placed);
     expect(nodes.map(({ id }) => shareOf(groups, id))).toEqual(shares);
   });
 
   it('are not planned to unreachable nodes, nor in a region of three nodes', () => {
     const nodes = [...three, 'n4'].map((id) => nodeOf(id, id));
-    expect(moves(nodes, placed, () => false).size).toBe(0);
-    expect(moves(nodes.slice(0, 3), placed, all).size).toBe(0);
+    expect(planMoves(nodes, placed, () => false).size).toBe(0);
+    expect(planMoves(nodes.slice(0, 3), placed, isAlwaysReachable).size).toBe(0);
   });
 });
 
@@ -110,29 +118,33 @@ describe('moves in three zones of two nodes', () => {
   }));
 
   it('drain a node into its own zone', () => {
-    const targets = [...moves(leaving, placed, all).values()].map(({ to }) => to.id);
+    const targets = [...planMoves(leaving, placed, isAlwaysReachable).values()].map(
+      ({ to }) => to.id,
+    );
     expect(targets).toEqual(Array.from({ length: movesMax }, () => 'a2'));
   });
 
   it('restore the zone that a group has lost', () => {
-    const { groups } = settled(nodes, [{ number: 1, nodes: ['b1', 'b2', 'c1'] }]);
+    const { groups } = applyMovesUntilStable(nodes, [{ number: 1, nodes: ['b1', 'b2', 'c1'] }]);
     expect(zonesOf(nodes, groups[0]!)).toBe(3);
   });
 
   it('give the first node of a new zone at most twice the mean share', () => {
-    const two = ['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'b3', 'b4', 'c1'].map((id) =>
+    const unevenZones = ['a1', 'a2', 'a3', 'a4', 'b1', 'b2', 'b3', 'b4', 'c1'].map((id) =>
       nodeOf(id, id[0]!),
     );
     const before = placed.map(({ number }) => ({ number, nodes: ['a1', 'a2', 'b1'] }));
-    expect(shareOf(settled(two, before).groups, 'c1')).toBe((2 * 3 * placed.length) / two.length);
+    expect(shareOf(applyMovesUntilStable(unevenZones, before).groups, 'c1')).toBe(
+      (2 * 3 * placed.length) / unevenZones.length,
+    );
   });
 
   it('skip groups without a leader, and continue copies that have started', () => {
-    const told = placed.map((group) => ({
+    const reported = placed.map((group) => ({
       ...group,
       isStuck: group.number < 9,
       copying: group.number === 23 ? ['a2'] : [],
     }));
-    expect([...moves(leaving, told, all).keys()]).toEqual([23, 9, 11, 13]);
+    expect([...planMoves(leaving, reported, isAlwaysReachable).keys()]).toEqual([23, 9, 11, 13]);
   });
 });

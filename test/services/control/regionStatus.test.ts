@@ -29,21 +29,21 @@ const group: GroupStatus = {
   ...{ leader: 'n1-1', epoch: 1, members: storage, storage, copied: 40, round: 1 },
   ...{ log: 40, base: 0, commit: 40 },
 };
-const node = (id: string, more: Partial<NodeStatus>): NodeStatus => ({
+const node = (id: string, overrides: Partial<NodeStatus>): NodeStatus => ({
   ...{ node: id, zone: id, region: 'shop', mode: 'up', peers: [] },
   ...{ groups: [{ ...group, replica: `${id}-1` }] },
-  ...more,
+  ...overrides,
 });
-const leads = { groups: [{ ...group, phase: 'leader', serving: true }] } as const;
+const asLeader = { groups: [{ ...group, phase: 'leader', serving: true }] } as const;
 
 describe('the status of a region', () => {
   it('shows which nodes are unhealthy and why, and which replicas are read-only, damaged or copying', () => {
-    const copies = { ...group, replica: 'n4-abc', epoch: 0, members: [], storage: [], copied: 12 };
+    const copying = { ...group, replica: 'n4-abc', epoch: 0, members: [], storage: [], copied: 12 };
     const status = regionStatus(region, [
-      node('n1', leads),
+      node('n1', asLeader),
       node('n2', { mode: 'readOnly', reasons: ['its disk is full'], damaged: [] }),
       node('n3', { mode: 'quarantined', reasons: ['it is damaged'], damaged: [1], groups: [] }),
-      node('n4', { groups: [copies] }),
+      node('n4', { groups: [copying] }),
     ]);
     expect(statusText(status).split('\n').slice(2)).toEqual([
       '  node      zone      state     replicas  leads',
@@ -62,8 +62,8 @@ describe('the status of a region', () => {
   });
 
   it('warns against wiping a node while a log replica substitutes for a storage replica', () => {
-    const standIn = { epoch: 2, storage: ['n1-1', 'n2-1'] };
-    const groups = [{ ...leads.groups[0], ...standIn }];
+    const withLogReplica = { epoch: 2, storage: ['n1-1', 'n2-1'] };
+    const groups = [{ ...asLeader.groups[0], ...withLogReplica }];
     const status = regionStatus(region, [node('n1', { groups }), undefined, undefined, undefined]);
     expect(statusText(status)).toContain(
       'a replica of a group is missing: do not wipe any node until',
@@ -79,18 +79,18 @@ describe('the status of a region', () => {
     const metrics = controlMetrics();
     const series = 'triad_group_majority_in_zone{group="1",zone="n3"} 1';
     expect(await metrics(status)).toContain(series);
-    const whole = regionStatus(
+    const healthy = regionStatus(
       crowded,
       ['n1', 'n2', 'n3'].map((id) => node(id, {})),
     );
-    expect(whole.zoneWarnings).toBeUndefined();
-    expect(await metrics(whole)).not.toContain(series);
+    expect(healthy.zoneWarnings).toBeUndefined();
+    expect(await metrics(healthy)).not.toContain(series);
   });
 
   it('says why a member that is down or leaving is not replaced', () => {
-    const warnings = (within: typeof region, ...up: string[]) =>
+    const warnings = (config: typeof region, ...up: string[]) =>
       regionStatus(
-        within,
+        config,
         up.map((id) => node(id, {})),
       ).zoneWarnings;
     const blocked = [
@@ -103,7 +103,12 @@ describe('the status of a region', () => {
   });
 
   it('is still shown if nodes report few fields or do not respond', () => {
-    const status = regionStatus(region, [node('n1', leads), node('n2', {}), undefined, undefined]);
+    const status = regionStatus(region, [
+      node('n1', asLeader),
+      node('n2', {}),
+      undefined,
+      undefined,
+    ]);
     expect(status.nodes.map(({ up, reasons }) => [up, reasons])).toEqual([
       [true, []],
       [true, []],
@@ -137,9 +142,16 @@ describe('the status of a region', () => {
       (id, group) => (id === 'a' ? 10 * group : undefined),
     );
     expect(tables.map(({ bytes }) => bytes)).toEqual([60, undefined]);
-    const known = { partitions: 4, bytes: 5_000, asked: 7, digest: 1, news: 4, nodes: ['n1'] };
+    const metadataStats = {
+      partitions: 4,
+      bytes: 5_000,
+      asked: 7,
+      digest: 1,
+      news: 4,
+      nodes: ['n1'],
+    };
     const metadata = [
-      { node: 'm1', up: true, ...known },
+      { node: 'm1', up: true, ...metadataStats },
       { node: 'm2', up: false },
     ];
     const text = statusText({ ...regionStatus(region, []), tables, metadata });

@@ -3,22 +3,27 @@
  * nodes.
  */
 import { expect, it } from 'vitest';
-import { toRecover } from '../../../src/services/control/toRecover.ts';
+import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
 import type { GroupStatus, NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
-import { placedAfter } from '../../../src/storage/placement.ts';
+import { configuredGroupsMax } from '../../../src/storage/placement.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
 const region = { ...threeNodes({ leaseMs: 1_000, driftMs: 10, inMemory: false }, 1), groups: [] };
-const [parent, child] = [placedAfter + 1, placedAfter + 2];
+const [parent, child] = [configuredGroupsMax + 1, configuredGroupsMax + 2];
 const members = ['n1-a', 'n2-a', 'n3-a'];
 
 /**
  * Builds a node's status. For each group, its replica is healthy (`sure`), in doubt (`doubtful`),
  * or has been in doubt for too long (`overdue`).
  */
-function node(id: string, held: Record<number, 'sure' | 'doubtful' | 'overdue'>): NodeStatus {
-  const those = (...kinds: string[]): number[] =>
-    Object.entries(held).flatMap(([group, kind]) => (kinds.includes(kind) ? Number(group) : []));
+function node(
+  id: string,
+  replicaStates: Record<number, 'sure' | 'doubtful' | 'overdue'>,
+): NodeStatus {
+  const groupsIn = (...kinds: string[]): number[] =>
+    Object.entries(replicaStates).flatMap(([group, kind]) =>
+      kinds.includes(kind) ? Number(group) : [],
+    );
   const status = (group: number): GroupStatus => ({
     group,
     replica: `${id}-a`,
@@ -41,37 +46,41 @@ function node(id: string, held: Record<number, 'sure' | 'doubtful' | 'overdue'>)
     region: region.region,
     mode: 'up',
     peers: [],
-    groups: those('sure', 'doubtful').map(status),
-    doubtful: those('doubtful'),
-    overdue: those('overdue').map(status),
-    damaged: those('overdue'),
+    groups: groupsIn('sure', 'doubtful').map(status),
+    doubtful: groupsIn('doubtful'),
+    overdue: groupsIn('overdue').map(status),
+    damaged: groupsIn('overdue'),
   };
 }
 
-const nothing = { plans: [], waiting: [], stuck: [] };
-const without = { group: parent, members: ['n3-a'], lost: ['n3'], left: ['n1', 'n2'] };
+const noRecovery = { plans: [], waiting: [], stuck: [] };
+const withoutN3 = { group: parent, members: ['n3-a'], lost: ['n3'], left: ['n1', 'n2'] };
 
 it.each([
   ['sure', 'doubtful'],
   ['sure', 'overdue'],
   ['overdue', 'overdue'],
 ] as const)('abandons the third member if the other two are %s and %s', (first, second) => {
-  const left = [node('n1', { [parent]: first }), node('n2', { [parent]: second })];
-  const found = (silent: string[]) => ({ ...nothing, waiting: [{ ...without, silent }] });
-  expect(toRecover(region, [...left, undefined])).toEqual(found(['n3']));
-  expect(toRecover(region, [...left, node('n3', {})])).toEqual(found([]));
+  const survivors = [node('n1', { [parent]: first }), node('n2', { [parent]: second })];
+  const found = (silent: string[]) => ({ ...noRecovery, waiting: [{ ...withoutN3, silent }] });
+  expect(findGroupsToRecover(region, [...survivors, undefined])).toEqual(found(['n3']));
+  expect(findGroupsToRecover(region, [...survivors, node('n3', {})])).toEqual(found([]));
 });
 
 it('leaves alone a group that can elect a leader', () => {
   const [n1, n2] = [node('n1', { [parent]: 'sure' }), node('n2', { [parent]: 'sure' })];
-  expect(toRecover(region, [n1, n2, undefined])).toEqual(nothing);
+  expect(findGroupsToRecover(region, [n1, n2, undefined])).toEqual(noRecovery);
   const inDoubt = ['n2', 'n3'].map((id) => node(id, { [parent]: 'doubtful' }));
-  expect(toRecover(region, [n1, ...inDoubt])).toEqual(nothing);
+  expect(findGroupsToRecover(region, [n1, ...inDoubt])).toEqual(noRecovery);
 });
 
 it('does not force a group whose member may be waiting for a parent that is in doubt', () => {
   const n1 = node('n1', { [parent]: 'sure', [child]: 'sure' });
-  const found = toRecover(region, [n1, node('n2', { [parent]: 'overdue' }), node('n3', {})]);
+  const found = findGroupsToRecover(region, [
+    n1,
+    node('n2', { [parent]: 'overdue' }),
+    node('n3', {}),
+  ]);
   expect([found.plans, found.waiting.length]).toEqual([[], 1]);
   expect(found.stuck).toEqual([{ group: child, why: expect.stringContaining('again') as string }]);
 });
@@ -81,13 +90,21 @@ const ballot = (round: number) => ({ logBallot: { epoch: 1, round, replica: `n${
 
 it.each([
   ['of a later leader', { log: 9, ...ballot(1) }, { log: 6, ...ballot(2) }],
-  ['that is longer, if both have the same leader', { log: 6, ...ballot(2) }, { log: 7, commit: 4, ...ballot(2) }],
-  ['with more chosen slots, if one reports no ballot', { log: 9, ...ballot(1) }, { log: 6, commit: 6 }],
+  [
+    'that is longer, if both have the same leader',
+    { log: 6, ...ballot(2) },
+    { log: 7, commit: 4, ...ballot(2) },
+  ],
+  [
+    'with more chosen slots, if one reports no ballot',
+    { log: 9, ...ballot(1) },
+    { log: 6, commit: 6 },
+  ],
 ])('continues from the log %s', (_, worse, better) => {
-  const left = [worse, better].map((log, i) => {
-    const { groups, ...about } = node(`n${i + 1}`, { [parent]: 'sure' });
-    return { ...about, groups: [{ ...groups[0]!, members: five, storage: five, ...log }] };
+  const survivors = [worse, better].map((log, i) => {
+    const { groups, ...rest } = node(`n${i + 1}`, { [parent]: 'sure' });
+    return { ...rest, groups: [{ ...groups[0]!, members: five, storage: five, ...log }] };
   });
-  const { plans } = toRecover(region, [...left, node('n3', {})]);
+  const { plans } = findGroupsToRecover(region, [...survivors, node('n3', {})]);
   expect(plans.map(({ from }) => from)).toEqual(['n2']);
 });

@@ -7,24 +7,24 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { generate } from 'selfsigned';
 import { expect, it, onTestFinished } from 'vitest';
-import { endpointAt } from '../../../src/services/deployment/endpointAddress.ts';
+import { parseEndpointAddress } from '../../../src/services/deployment/endpointAddress.ts';
 import { survey } from '../../../src/services/deployment/survey.ts';
 import { upgradePlan } from '../../../src/services/deployment/upgradePlan.ts';
-import { besides } from '../../../src/services/local/besides.ts';
-import { makeKeys } from '../../../src/services/region/authority.ts';
+import { withFreePorts } from '../../../src/services/local/withFreePorts.ts';
+import { makeKeys } from '../../../src/services/region/certificateAuthority.ts';
 import { program } from '../../../src/services/region/formats.ts';
 import { startHttpServer } from '../../../src/services/region/httpServer.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import { KeyFile } from '../../../src/world/keys.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import { KeyFile } from '../../../src/platform/keys.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
 
-const three = threeNodes({ leaseMs: 1_000, driftMs: 50 });
+const baseConfig = threeNodes({ leaseMs: 1_000, driftMs: 50 });
 
 it('considers a node stopped only if nothing listens on its port', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-survey-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   for (const id of ids) mkdirSync(join(folder, id));
-  const region = await besides(three);
+  const region = await withFreePorts(baseConfig);
   await makeKeys({
     region,
     disk: await realDisk(folder),
@@ -36,14 +36,14 @@ it('considers a node stopped only if nothing listens on its port', async () => {
   const httpServer = await startHttpServer(http, {});
   onTestFinished(() => httpServer.close());
 
-  const seen = await survey({ region, keys, folder, endpoints: [] });
-  expect(seen.processes.map(({ state }) => state)).toEqual([
+  const surveyed = await survey({ region, keys, folder, endpoints: [] });
+  expect(surveyed.processes.map(({ state }) => state)).toEqual([
     'stopped',
     'unknown',
     'stopped',
     'silent',
   ]);
-  expect(upgradePlan(seen, program)).toMatchObject({
+  expect(upgradePlan(surveyed, program)).toMatchObject({
     verdict: 'wait',
     reasons: ['n2 may be running but cannot be queried: it uses plain HTTP', expect.any(String)],
   });
@@ -63,23 +63,31 @@ it('queries an endpoint over HTTPS if its certificate is trusted', async () => {
     delete globalAgent.options.ca;
     server.close().closeAllConnections();
   });
-  const endpoints = [endpointAt(`https://127.0.0.1:${(server.address() as AddressInfo).port}`)];
-  const asked = { region: await besides(three), keys: undefined, folder: undefined, endpoints };
-  const seen = async () => (await survey(asked)).processes.find(({ role }) => role === 'endpoint');
+  const endpoints = [
+    parseEndpointAddress(`https://127.0.0.1:${(server.address() as AddressInfo).port}`),
+  ];
+  const options = {
+    region: await withFreePorts(baseConfig),
+    keys: undefined,
+    folder: undefined,
+    endpoints,
+  };
+  const surveyed = async () =>
+    (await survey(options)).processes.find(({ role }) => role === 'endpoint');
 
-  expect(await seen()).toMatchObject({
+  expect(await surveyed()).toMatchObject({
     state: 'unknown',
     reasons: [expect.stringContaining('certificate')],
   });
   globalAgent.options.ca = cert;
-  expect(await seen()).toMatchObject({ state: 'ready', ...program });
+  expect(await surveyed()).toMatchObject({ state: 'ready', ...program });
 });
 
 it('parses the address of an endpoint as a URL or as HOST:PORT', () => {
-  expect(['https://[::1]', 'http://shop/', 'shop:8000'].map(endpointAt)).toEqual([
+  expect(['https://[::1]', 'http://shop/', 'shop:8000'].map(parseEndpointAddress)).toEqual([
     { host: '::1', port: 443, isHttps: true },
     { host: 'shop', port: 80, isHttps: false },
     { host: 'shop', port: 8000 },
   ]);
-  expect(() => endpointAt('ftp://shop:21')).toThrow(SyntaxError);
+  expect(() => parseEndpointAddress('ftp://shop:21')).toThrow(SyntaxError);
 });

@@ -1,9 +1,9 @@
 /** Tests which process is restarted next in an upgrade, and how far a region can be rolled back. */
 import { expect, it } from 'vitest';
 import type { RegionStatus } from '../../../src/services/control/regionStatus.ts';
-import type { Survey, Surveyed } from '../../../src/services/deployment/survey.ts';
+import type { Survey, SurveyedProcess } from '../../../src/services/deployment/survey.ts';
 import { upgradePlan } from '../../../src/services/deployment/upgradePlan.ts';
-import { keptIn } from '../../../src/services/region/formats.ts';
+import { persistedFormats } from '../../../src/services/region/formats.ts';
 
 const [old, next] = [
   { version: '1', reads: 3 },
@@ -16,18 +16,18 @@ const ids = ['n1', 'n2', 'n3'];
  * of individual processes.
  */
 function surveyOf(
-  changed: Readonly<Record<string, Partial<Surveyed>>> = {},
+  overrides: Readonly<Record<string, Partial<SurveyedProcess>>> = {},
   leader = 'n1',
 ): Survey {
   const roles = { n1: 'node', n2: 'node', n3: 'node', control: 'control', e: 'endpoint' } as const;
-  const processes = Object.entries(roles).map(([name, role]): Surveyed => {
+  const processes = Object.entries(roles).map(([name, role]): SurveyedProcess => {
     return {
       name,
       role,
       state: 'ready',
       ...old,
       ...(role === 'node' && { pinned: 2 }),
-      ...changed[name],
+      ...overrides[name],
     };
   });
   const nodes = ids.map((node) => ({ node, leads: Number(node === leader) }));
@@ -35,13 +35,17 @@ function surveyOf(
   return { processes, status: { region: 'shop', nodes, groups } as unknown as RegionStatus };
 }
 
-const all = Object.fromEntries([...ids, 'e', 'control'].map((name) => [name, next]));
+const allUpgraded = Object.fromEntries([...ids, 'e', 'control'].map((name) => [name, next]));
 
 it('upgrades the nodes first, with leaders last among them, and rolls back from the other end', () => {
-  const up = ['n2', 'n3', 'n1', 'e', 'control'];
-  expect(upgradePlan(surveyOf(), next)).toMatchObject({ verdict: 'go', next: 'n2', order: up });
-  expect(upgradePlan(surveyOf(all), next)).toMatchObject({ verdict: 'done', order: [] });
-  expect(upgradePlan(surveyOf(all), { reads: 3 }).order).toEqual([
+  const upgradeOrder = ['n2', 'n3', 'n1', 'e', 'control'];
+  expect(upgradePlan(surveyOf(), next)).toMatchObject({
+    verdict: 'go',
+    next: 'n2',
+    order: upgradeOrder,
+  });
+  expect(upgradePlan(surveyOf(allUpgraded), next)).toMatchObject({ verdict: 'done', order: [] });
+  expect(upgradePlan(surveyOf(allUpgraded), { reads: 3 }).order).toEqual([
     'control',
     'e',
     'n2',
@@ -58,10 +62,10 @@ it.each([
   ['1.0.0+9', '1.0.1-rc.1+1'],
 ])('orders by version between %s and %s, which read the same formats', (earlier, later) => {
   const program = (version: string) => ({ version, reads: 3 });
-  const running = (version: string, names = Object.keys(all)) =>
+  const running = (version: string, names = Object.keys(allUpgraded)) =>
     Object.fromEntries(names.map((name) => [name, program(version)]));
-  const order = (changed: Parameters<typeof surveyOf>[0], version: string): string =>
-    upgradePlan(surveyOf(changed), program(version)).order.join(' ');
+  const order = (overrides: Parameters<typeof surveyOf>[0], version: string): string =>
+    upgradePlan(surveyOf(overrides), program(version)).order.join(' ');
   expect(order(running(earlier), later)).toBe('n2 n3 n1 e control');
   expect(order(running(later), earlier)).toBe('control e n2 n3 n1');
   const halfway = { ...running(earlier), ...running(later, [...ids, 'e']) };
@@ -75,8 +79,8 @@ it.each([
   ],
   [surveyOf({ n2: { ...next, state: 'stopped' } }), 'n2 does not answer'],
   [surveyOf({}, ''), 'group 1 has no leader'],
-])('restarts no node until the previous one has recovered: %#', (survey, why) => {
-  expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'wait', reasons: [why] });
+])('restarts no node until the previous one has recovered: %#', (survey, reason) => {
+  expect(upgradePlan(survey, next)).toMatchObject({ verdict: 'wait', reasons: [reason] });
 });
 
 it('does not restart a node that is the only link between two others', () => {
@@ -99,15 +103,15 @@ it('starts with a node that is already down', () => {
 });
 
 it('is not done until every process is known to run the new version', () => {
-  const stopped = surveyOf({ ...all, n3: { ...next, state: 'stopped' } });
+  const stopped = surveyOf({ ...allUpgraded, n3: { ...next, state: 'stopped' } });
   expect(upgradePlan(stopped, next)).toMatchObject({
     verdict: 'wait',
     reasons: ['n3 does not answer'],
   });
-  const { processes, status } = surveyOf(all);
+  const { processes, status } = surveyOf(allUpgraded);
   for (const name of ['n3', 'control']) {
-    const muted = processes.map((each): Surveyed =>
-      each.name === name ? { name, role: each.role, state: 'silent' } : each,
+    const muted = processes.map((surveyed): SurveyedProcess =>
+      surveyed.name === name ? { name, role: surveyed.role, state: 'silent' } : surveyed,
     );
     const plan = upgradePlan({ processes: muted, status }, { reads: next.reads });
     expect(plan).toMatchObject({ verdict: 'go', next: name });
@@ -115,26 +119,35 @@ it('is not done until every process is known to run the new version', () => {
 });
 
 it.each(['n2', 'e'])('restarts no process while one cannot be queried: %s', (name) => {
-  const survey = surveyOf({ ...all, [name]: { state: 'unknown', reasons: ['no answer'] } });
-  const why = `${name} may be running but cannot be queried: no answer`;
-  const waits = { verdict: 'wait', reasons: expect.arrayContaining([why]) };
+  const survey = surveyOf({ ...allUpgraded, [name]: { state: 'unknown', reasons: ['no answer'] } });
+  const reason = `${name} may be running but cannot be queried: no answer`;
+  const waitVerdict = { verdict: 'wait', reasons: expect.arrayContaining([reason]) };
   expect([upgradePlan(survey, next), upgradePlan(survey, next, name)]).toMatchObject([
-    waits,
-    waits,
+    waitVerdict,
+    waitVerdict,
   ]);
 });
 
 it('does not roll back below the format that any node has pinned', () => {
-  const survey = surveyOf({ ...all, n3: { ...next, pinned: 4 } });
+  const survey = surveyOf({ ...allUpgraded, n3: { ...next, pinned: 4 } });
   expect(upgradePlan(survey, old)).toMatchObject({ verdict: 'refused', backTo: 4, order: [] });
   expect(upgradePlan(survey, { reads: 4 }).verdict).toBe('go');
 });
 
 it('treats as pinned every format that a version without pins may have written since', () => {
-  const own = { region: 'shop', node: 'n1', history: '', groups: [], placement: '', grantMs: 0 };
-  const recorded = { ...own, bears: true, formats: { pinned: 3, inUse: 3, starts: 7 } };
-  const pins = [7, 8].map((starts) => keptIn({ ...recorded, starts }).pinned);
-  expect([...pins, keptIn(own).pinned, keptIn(undefined).pinned]).toEqual([3, 5, 1, 0]);
+  const identity = {
+    region: 'shop',
+    node: 'n1',
+    history: '',
+    groups: [],
+    placement: '',
+    grantMs: 0,
+  };
+  const recorded = { ...identity, bears: true, formats: { pinned: 3, inUse: 3, starts: 7 } };
+  const pins = [7, 8].map((starts) => persistedFormats({ ...recorded, starts }).pinned);
+  expect([...pins, persistedFormats(identity).pinned, persistedFormats(undefined).pinned]).toEqual([
+    3, 5, 1, 0,
+  ]);
 });
 
 it('lets a service upgrade, but not roll back, while a node’s machine is off', () => {

@@ -8,19 +8,19 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it, onTestFinished } from 'vitest';
-import { tableRules } from '../../../src/api/validItems.ts';
+import { tableRules } from '../../../src/api/verifyStoredTables.ts';
 import { Findings } from '../../../src/services/gameday/findings.ts';
 import { gameday } from '../../../src/services/gameday/gameday.ts';
-import { checkGround } from '../../../src/services/gameday/ground.ts';
+import { checkPreflight } from '../../../src/services/gameday/preflight.ts';
 import { launch, Machines } from '../../../src/services/gameday/machines.ts';
-import { hostsOf } from '../../../src/services/gameday/outages.ts';
-import { Stuck, Waiting } from '../../../src/services/gameday/waiting.ts';
+import { layOutHosts } from '../../../src/services/gameday/outages.ts';
+import { Stuck, Waiter } from '../../../src/services/gameday/waiter.ts';
 import { devLayout } from '../../../src/services/local/devLayout.ts';
 import type { DevRegion } from '../../../src/services/local/devRegion.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { roleVariable } from '../../../src/services/local/roleVariable.ts';
 import { BadConfig } from '../../../src/services/region/regionConfig.ts';
-import { realClock } from '../../../src/world/clock.ts';
+import { realClock } from '../../../src/platform/clock.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-machines-test-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -30,19 +30,22 @@ it.each([
   { asked: 'SIGTERM', does: 'process.exit(1)', failed: 1 },
   { asked: 'SIGTERM', does: 'process.exit(0)', failed: 0 },
   { asked: 'SIGKILL', does: '', failed: 0 },
-] as const)('counts $failed failures for a process that receives $asked and runs $does', async (end) => {
-  const findings = new Findings();
-  const script = `for (const event of ['SIGTERM', 'message']) process.on(event, () => { ${end.does} });
+] as const)(
+  'counts $failed failures for a process that receives $asked and runs $does',
+  async (testCase) => {
+    const findings = new Findings();
+    const script = `for (const event of ['SIGTERM', 'message']) process.on(event, () => { ${testCase.does} });
     process.send('up');`;
-  const program = () => [process.execPath, '-e', script] as const;
-  const { signal } = new AbortController();
-  const child = launch({ folder, program, findings, signal }, 'n1', []);
-  await once(child, 'message');
-  if (end.asked === undefined) child.send('end');
-  else child.kill(end.asked);
-  await once(child, 'exit');
-  expect(findings.failed).toBe(end.failed);
-});
+    const program = () => [process.execPath, '-e', script] as const;
+    const { signal } = new AbortController();
+    const child = launch({ folder, program, findings, signal }, 'n1', []);
+    await once(child, 'message');
+    if (testCase.asked === undefined) child.send('end');
+    else child.kill(testCase.asked);
+    await once(child, 'exit');
+    expect(findings.failed).toBe(testCase.failed);
+  },
+);
 
 it('passes a process its role, so that it leaves the first Ctrl-C to its parent', async () => {
   const program = () => ['sh', '-c', `test "$${roleVariable}" = n1`] as const;
@@ -58,17 +61,17 @@ it('stops waiting for a hung process after the timeout, or on Ctrl-C', async () 
     process: () => ({}),
   };
   const machines = new Machines(wedged as unknown as DevRegion, 0, undefined);
-  const impatient = new Waiting(realClock, new AbortController().signal, 0);
+  const impatient = new Waiter(realClock, new AbortController().signal, 0);
   await expect(machines.stop(['n1'], impatient)).rejects.toThrow('n1 did not exit on SIGTERM');
-  const interrupted = new Waiting(realClock, AbortSignal.abort(new Error('Ctrl-C')), Infinity);
+  const interrupted = new Waiter(realClock, AbortSignal.abort(new Error('Ctrl-C')), Infinity);
   await expect(machines.stop(['n1'], interrupted)).rejects.toThrow('Ctrl-C');
 });
 
 /** Runs a game day whose processes all fail immediately. */
-const failingDay = (at: string) =>
+const runFailingGameday = (dayFolder: string) =>
   gameday({
-    folder: at,
-    hosts: hostsOf(3),
+    folder: dayFolder,
+    hosts: layOutHosts(3),
     program: () => ['sh', '-c', 'echo no way; exit 1'],
     rounds: 1,
     limitMs: Infinity,
@@ -82,20 +85,20 @@ const failingDay = (at: string) =>
   });
 
 it('reports a region that does not start as stuck, keeps the log, and can reuse the folder', async () => {
-  const at = join(folder, 'unstarted');
-  await expect(failingDay(at)).rejects.toThrow(Stuck);
-  expect(readFileSync(join(at, 'gameday.log'), 'utf8')).toContain('no way');
+  const dayFolder = join(folder, 'unstarted');
+  await expect(runFailingGameday(dayFolder)).rejects.toThrow(Stuck);
+  expect(readFileSync(join(dayFolder, 'gameday.log'), 'utf8')).toContain('no way');
   await expect(
-    checkGround({ folder: at, hasOwnDisks: false, hasNodes: true }),
+    checkPreflight({ folder: dayFolder, hasOwnDisks: false, hasNodes: true }),
   ).resolves.toBeUndefined();
 });
 
 it('rejects a region if one of its ports is in use', async () => {
-  const at = mkdtempSync(join(folder, 'busy-'));
+  const dayFolder = mkdtempSync(join(folder, 'busy-'));
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
-  await devLayout({ folder: at, groups: 1, inMemory: false, controlPort });
+  await devLayout({ folder: dayFolder, groups: 1, inMemory: false, controlPort });
   const server = createServer().listen(controlPort, '127.0.0.1');
   onTestFinished(() => void server.close());
   await once(server, 'listening');
-  await expect(failingDay(at)).rejects.toThrow(BadConfig);
+  await expect(runFailingGameday(dayFolder)).rejects.toThrow(BadConfig);
 });

@@ -5,23 +5,27 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { Bank, bankTable } from '../../../src/services/gameday/bank.ts';
 import type { Customer } from '../../../src/services/gameday/customer.ts';
-import { Dice } from '../../../src/services/gameday/dice.ts';
-import { endpointCalls } from '../../../src/services/gameday/endpointCalls.ts';
-import type { Answer, Call, EndpointCalls } from '../../../src/services/gameday/endpointCalls.ts';
+import { SeededRandom } from '../../../src/services/gameday/seededRandom.ts';
+import { createEndpointClient } from '../../../src/services/gameday/endpointCalls.ts';
+import type {
+  EndpointResponse,
+  Call,
+  EndpointClient,
+} from '../../../src/services/gameday/endpointCalls.ts';
 import { Findings } from '../../../src/services/gameday/findings.ts';
 import { Orders, ordersTable } from '../../../src/services/gameday/orders.ts';
-import { hostsOf, outageOf } from '../../../src/services/gameday/outages.ts';
+import { layOutHosts, chooseOutage } from '../../../src/services/gameday/outages.ts';
 import { Traffic } from '../../../src/services/gameday/traffic.ts';
-import { Waiting } from '../../../src/services/gameday/waiting.ts';
-import { realClock } from '../../../src/world/clock.ts';
+import { Waiter } from '../../../src/services/gameday/waiter.ts';
+import { realClock } from '../../../src/platform/clock.ts';
 import { startedEndpoint } from '../../api/startedEndpoint.ts';
 import type { StartedEndpoint } from '../../api/startedEndpoint.ts';
 
 let endpoint: StartedEndpoint;
-let calls: EndpointCalls;
+let calls: EndpointClient;
 beforeAll(async () => {
   endpoint = await startedEndpoint();
-  calls = endpointCalls({ host: '127.0.0.1', port: Number(new URL(endpoint.url).port) });
+  calls = createEndpointClient({ host: '127.0.0.1', port: Number(new URL(endpoint.url).port) });
   await calls.call('CreateTable', ordersTable('orders'));
 });
 afterAll(async () => {
@@ -29,7 +33,7 @@ afterAll(async () => {
   await endpoint.close();
 });
 
-const acknowledged: Answer = { is: 'ok', body: {} };
+const acknowledged: EndpointResponse = { is: 'ok', body: {} };
 const dropped: Call = () => Promise.resolve(acknowledged);
 const unanswered: Call = async (...request) => {
   await calls.call(...request);
@@ -37,53 +41,55 @@ const unanswered: Call = async (...request) => {
 };
 
 /** Creates a customer whose next requests are handled by `faults`, one request each. */
-function customerOf(name: string, faults: Call[]): Customer {
-  const waiter = new Waiting(realClock, new AbortController().signal, 120_000);
+function newCustomer(name: string, faults: Call[]): Customer {
+  const waiter = new Waiter(realClock, new AbortController().signal, 120_000);
   const call: Call = (...request) => (faults.shift() ?? calls.call)(...request);
-  return { name, dice: new Dice(1, name), call, waiter, findings: new Findings() };
+  return { name, random: new SeededRandom(1, name), call, waiter, findings: new Findings() };
 }
 
-const failed = ({ findings }: Customer): readonly string[] =>
+const failuresOf = ({ findings }: Customer): readonly string[] =>
   findings.results.flatMap(({ check, examples }) => examples.map((text) => `${check}: ${text}`));
 
-it.each(['read', 'change', 'remove'] as const)('detects a lost update on %s', async (deed) => {
+it.each(['read', 'change', 'remove'] as const)('detects a lost update on %s', async (action) => {
   const faults: Call[] = [];
-  const customer = customerOf(deed, faults);
+  const customer = newCustomer(action, faults);
   const orders = new Orders(customer, 'orders');
   await orders.place();
   faults.push(dropped);
   await orders.change();
-  await orders[deed]();
+  await orders[action]();
   await orders.read();
-  expect(failed(customer)).toEqual([
+  expect(failuresOf(customer)).toEqual([
     expect.stringMatching(/^lost: .* version 2 was acknowledged, but version 1 was read$/),
   ]);
 });
 
 it('treats a write whose response was lost as applied, not as a fault', async () => {
   const faults = [unanswered];
-  const customer = customerOf('patient', faults);
+  const customer = newCustomer('patient', faults);
   const orders = new Orders(customer, 'orders');
   await orders.place();
   faults.push(unanswered);
   await orders.change();
   await orders.list();
-  expect(failed(customer)).toEqual([]);
-  expect([...orders.kept.values()]).toMatchObject([{ version: { N: '2' } }]);
+  expect(failuresOf(customer)).toEqual([]);
+  expect([...orders.acknowledged.values()]).toMatchObject([{ version: { N: '2' } }]);
 });
 
 it.each(['place', 'change', 'remove'] as const)(
   'detects a condition that holds but is reported as failed, on %s',
-  async (deed) => {
+  async (action) => {
     const faults: Call[] = [];
-    const customer = customerOf(`refused-${deed}`, faults);
+    const customer = newCustomer(`refused-${action}`, faults);
     const orders = new Orders(customer, 'orders');
-    if (deed !== 'place') await orders.place();
-    const [Item] = orders.kept.values();
+    if (action !== 'place') await orders.place();
+    const [Item] = orders.acknowledged.values();
     const error = 'ConditionalCheckFailedException';
     faults.push(() => Promise.resolve({ is: 'refused', error, body: { ...(Item && { Item }) } }));
-    await orders[deed]();
-    expect(failed(customer)).toEqual([expect.stringMatching(/^answers: .* which satisfies it$/)]);
+    await orders[action]();
+    expect(failuresOf(customer)).toEqual([
+      expect.stringMatching(/^answers: .* which satisfies it$/),
+    ]);
   },
 );
 
@@ -106,63 +112,67 @@ it.each([
   ['a sufficient balance', cancelled(1_000, 'None', 'None'), ['answers']],
   ['a missing account', cancelled('ConditionalCheckFailed', 'None', 'None'), ['answers']],
   ['the receiver', cancelled('None', 0, 'None'), ['answers']],
-] as const)('judges a transfer whose condition failed on %s', async (_what, fault, found) => {
-  const customer = customerOf('banker', [fault]);
-  await new Bank('refusing').transfer(customer);
-  expect(failed(customer).map((text) => text.split(':')[0])).toEqual(found);
-});
+] as const)(
+  'judges a transfer whose condition failed on %s',
+  async (_what, fault, expectedChecks) => {
+    const customer = newCustomer('banker', [fault]);
+    await new Bank('refusing').transfer(customer);
+    expect(failuresOf(customer).map((text) => text.split(':')[0])).toEqual(expectedChecks);
+  },
+);
 
 it('does not finish a game day in which no transfer commits', async () => {
   const conflict = cancelled('TransactionConflict', 'None', 'None');
   const call: Call = (operation, input) =>
     (operation === 'TransactWriteItems' ? conflict : calls.call)(operation, input);
-  const waiter = new Waiting(realClock, new AbortController().signal, 0);
+  const waiter = new Waiter(realClock, new AbortController().signal, 0);
   const traffic = new Traffic({ call, seed: 1, clients: 0, waiter, findings: new Findings() });
-  await expect(traffic.end()).rejects.toThrow('no transfer commits');
+  await expect(traffic.stop()).rejects.toThrow('no transfer commits');
 });
 
-const halfDone: Call = (operation, input) => {
+const partiallyApplied: Call = (operation, input) => {
   const { TransactItems: all } = input as { TransactItems: object[] };
   return calls.call(operation, { TransactItems: all.slice(1) });
 };
-const twice: Call = (...request) => calls.call(...request).then(() => calls.call(...request));
+const appliedTwice: Call = (...request) =>
+  calls.call(...request).then(() => calls.call(...request));
 
 it.each([
   ['transfer', 'whose answer was lost', unanswered, []],
   ['transfer', 'that was lost', dropped, ['lost']],
-  ['transfer', 'that was done in part', halfDone, ['books', 'books']],
+  ['transfer', 'that was done in part', partiallyApplied, ['books', 'books']],
   ['visit', 'that was lost', dropped, ['lost']],
-  ['visit', 'that was done twice', twice, ['books']],
-] as const)('judges a %s %s', async (deed, how, fault, found) => {
-  const TableName = `${deed} ${how}`.replaceAll(' ', '-');
+  ['visit', 'that was done twice', appliedTwice, ['books']],
+] as const)('judges a %s %s', async (action, how, fault, expectedChecks) => {
+  const TableName = `${action} ${how}`.replaceAll(' ', '-');
   const faults: Call[] = [];
-  const customer = customerOf('banker', faults);
+  const customer = newCustomer('banker', faults);
   const bank = new Bank(TableName);
   await calls.call('CreateTable', bankTable(TableName));
   await bank.open(customer);
   faults.push(fault);
-  await bank[deed](customer);
+  await bank[action](customer);
   await expect.poll(() => bank.count(customer), { timeout: 60_000 }).toBe(true);
   const { body } = await calls.call('Scan', { TableName, ConsistentRead: true });
   bank.audit(body.Items ?? [], customer.findings);
-  expect(failed(customer).map((text) => text.split(':')[0])).toEqual(found);
+  expect(failuresOf(customer).map((text) => text.split(':')[0])).toEqual(expectedChecks);
 });
 
 it('generates the same outages from the same seed: nodes, racks, zones and the region', () => {
-  const hosts = hostsOf(9);
-  const day = (seed: number, of = hosts) => {
-    const dice = new Dice(seed, 'outages');
-    return Array.from({ length: 200 }, (_, i) => outageOf(i + 1, of, dice));
+  const hosts = layOutHosts(9);
+  const outagesOf = (seed: number, dayHosts = hosts) => {
+    const random = new SeededRandom(seed, 'outages');
+    return Array.from({ length: 200 }, (_, i) => chooseOutage(i + 1, dayHosts, random));
   };
-  expect(day(1)).toEqual(day(1));
-  expect(day(1)).not.toEqual(day(2));
-  const hit = new Map(day(1).map(({ name, nodes }) => [name, nodes.join()]));
-  expect(hit.size).toBe(9 + 6 + 3 + 1);
-  expect(['z2/r1', 'z2/r2', 'z2'].map((name) => hit.get(name))).toEqual([
+  expect(outagesOf(1)).toEqual(outagesOf(1));
+  expect(outagesOf(1)).not.toEqual(outagesOf(2));
+  const nodesByOutage = new Map(outagesOf(1).map(({ name, nodes }) => [name, nodes.join()]));
+  expect(nodesByOutage.size).toBe(9 + 6 + 3 + 1);
+  expect(['z2/r1', 'z2/r2', 'z2'].map((name) => nodesByOutage.get(name))).toEqual([
     'n2,n5',
     'n8',
     'n2,n5,n8',
   ]);
   const rackless = hosts.map(({ rack: _, ...host }) => host);
-  expect(day(1, rackless).filter(({ kind }) => kind === 'rack')).toEqual([]);
+  expect(outagesOf(1, rackless).filter(({ kind }) => kind === 'rack')).toEqual([]);
 });

@@ -14,22 +14,26 @@ import type { NodeProcess } from '../../../src/services/node/nodeProcess.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { connect } from '../../../src/services/requests/client.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const limitMs = 240_000;
-const waits = { timeout: limitMs, interval: 200 };
+const waitOptions = { timeout: limitMs, interval: 200 };
 const logger = pino({ level: 'silent' });
 const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
 const valueOf = (key: string): string => `${key} and some words that come again `;
 
 async function regionIn(folder: string): Promise<RegionConfig> {
   const ports = await freePorts(7, '127.0.0.1');
-  const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
+  const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
   const archive = { kind: 'directory', path: join(folder, 'archive') } as const;
   const config = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false, archive }, 2);
-  const nodes = config.nodes.map((node) => ({ ...node, address: next(), http: next() }));
-  return { ...config, nodes, control: next() };
+  const nodes = config.nodes.map((node) => ({
+    ...node,
+    address: nextAddress(),
+    http: nextAddress(),
+  }));
+  return { ...config, nodes, control: nextAddress() };
 }
 
 const isReady = async ({ node }: NodeProcess): Promise<boolean> => {
@@ -56,32 +60,36 @@ const damages: Readonly<Record<string, (items: string) => Promise<void>>> = {
   },
 };
 
-it.each(Object.keys(damages))('the item store is rebuilt if %s', { timeout: limitMs }, async (damage) => {
-  const folder = await mkdtemp(join(tmpdir(), 'triad-aside-'));
-  const region = await regionIn(folder);
-  const start = (node: string, fresh = false): Promise<NodeProcess> =>
-    startNode({ region, node, folder, logger, fresh });
-  const control = await startControl(region, logger);
-  let nodes = await Promise.all(ids.map((id) => start(id, true)));
-  const client = connect(region.nodes, 2, { timeoutMs: limitMs });
-  await Promise.all(keys.map((key) => client.put(key, valueOf(key))));
-  await nodes[1]!.close();
-  await damages[damage]!(join(folder, 'n2/items'));
+it.each(Object.keys(damages))(
+  'the item store is rebuilt if %s',
+  { timeout: limitMs },
+  async (damage) => {
+    const folder = await mkdtemp(join(tmpdir(), 'triad-aside-'));
+    const region = await regionIn(folder);
+    const start = (node: string, fresh = false): Promise<NodeProcess> =>
+      startNode({ region, node, folder, logger, fresh });
+    const control = await startControl(region, logger);
+    let nodes = await Promise.all(ids.map((id) => start(id, true)));
+    const client = connect(region.nodes, 2, { timeoutMs: limitMs });
+    await Promise.all(keys.map((key) => client.put(key, valueOf(key))));
+    await nodes[1]!.close();
+    await damages[damage]!(join(folder, 'n2/items'));
 
-  nodes[1] = await start('n2');
-  expect(await readdir(join(folder, 'n2'))).toContain('items.aside-1');
-  const [, again] = nodes;
-  await vi.waitFor(async () => expect(await isReady(again)).toBe(true), waits);
+    nodes[1] = await start('n2');
+    expect(await readdir(join(folder, 'n2'))).toContain('items.aside-1');
+    const [, restarted] = nodes;
+    await vi.waitFor(async () => expect(await isReady(restarted)).toBe(true), waitOptions);
 
-  await nodes[0]!.close();
-  const read = await Promise.all(keys.map((key) => client.get(key)));
-  expect(read).toEqual(keys.map(valueOf));
-  await vi.waitFor(async () => {
-    expect(await readdir(join(folder, 'n2'))).not.toContain('items.aside-1');
-  }, waits);
-  client.close();
-  nodes = nodes.slice(1);
-  await Promise.all(nodes.map((node) => node.close()));
-  await control.close();
-  await rm(folder, { recursive: true });
-});
+    await nodes[0]!.close();
+    const read = await Promise.all(keys.map((key) => client.get(key)));
+    expect(read).toEqual(keys.map(valueOf));
+    await vi.waitFor(async () => {
+      expect(await readdir(join(folder, 'n2'))).not.toContain('items.aside-1');
+    }, waitOptions);
+    client.close();
+    nodes = nodes.slice(1);
+    await Promise.all(nodes.map((node) => node.close()));
+    await control.close();
+    await rm(folder, { recursive: true });
+  },
+);

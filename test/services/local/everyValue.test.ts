@@ -14,7 +14,7 @@ import { startNode } from '../../../src/services/node/nodeProcess.ts';
 import type { NodeProcess } from '../../../src/services/node/nodeProcess.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { connect } from '../../../src/services/requests/client.ts';
-import { keyBytesMax, valueBytesMax } from '../../../src/services/requests/texts.ts';
+import { keyBytesMax, valueBytesMax } from '../../../src/services/requests/requestLimits.ts';
 import { scrub } from '../../../src/services/scrub/scrub.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
 
@@ -24,7 +24,7 @@ const groups = 2;
 const logger = pino({ level: 'silent' });
 
 /** Each string is used both as a key and as a value. */
-const corners = [
+const edgeCases = [
   ...['', ' ', 'k', '0', '10', '9', '01', '-0', 'null', 'undefined', 'false', '[]', '{"a":1}'],
   ...['__proto__', 'constructor', 'toString', 'hasOwnProperty', '\n', '\r\n', '\t', '../..', '%00'],
   ...['\0', '\0\0', 'k\0', '\0k', '\u007f', '\u0080', '\u00ff', '\u2028', '\u202e', '\u200b'],
@@ -36,31 +36,36 @@ const corners = [
   ...['k'.repeat(keyBytesMax), 'é'.repeat(keyBytesMax / 2), '\0'.repeat(keyBytesMax)],
 ];
 
-function everything(): ReadonlyMap<string, string> {
+function generateItems(): ReadonlyMap<string, string> {
   const text = fc
     .string({ unit: 'binary', maxLength: 40 })
     .filter((each) => !/\p{Surrogate}/u.test(each));
-  const drawn = fc.sample(fc.tuple(text, text), { seed, numRuns: 60 });
-  const all = new Map(drawn);
-  for (const [i, key] of corners.entries()) all.set(key, corners[(i * 7 + seed) % corners.length]!);
-  for (const [i, value] of corners.entries()) all.set(`value ${i}`, value);
-  return all.set('large', 'v'.repeat(valueBytesMax));
+  const sampled = fc.sample(fc.tuple(text, text), { seed, numRuns: 60 });
+  const items = new Map(sampled);
+  for (const [i, key] of edgeCases.entries())
+    items.set(key, edgeCases[(i * 7 + seed) % edgeCases.length]!);
+  for (const [i, value] of edgeCases.entries()) items.set(`value ${i}`, value);
+  return items.set('large', 'v'.repeat(valueBytesMax));
 }
 
 async function regionIn(folder: string): Promise<RegionConfig> {
   const ports = await freePorts(7, '127.0.0.1');
-  const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
+  const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
   const archive = { kind: 'directory', path: join(folder, 'archive') } as const;
   const config = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false, archive }, groups);
-  const nodes = config.nodes.map((node) => ({ ...node, address: next(), http: next() }));
-  return { ...config, nodes, control: next() };
+  const nodes = config.nodes.map((node) => ({
+    ...node,
+    address: nextAddress(),
+    http: nextAddress(),
+  }));
+  return { ...config, nodes, control: nextAddress() };
 }
 
 /**
  * Polls the node's readiness page, without sending any other request, until the next node may be
  * stopped.
  */
-async function ready({ node }: NodeProcess): Promise<void> {
+async function waitUntilReady({ node }: NodeProcess): Promise<void> {
   const { host, port } = node.entry.http;
   while ((await fetch(`http://${host}:${port}/ready`)).status !== 200);
 }
@@ -69,14 +74,14 @@ async function ready({ node }: NodeProcess): Promise<void> {
  * Reads all items through `nodes`, and returns each mismatch as its key and the two value lengths.
  * `get` reads from the leader, and `eventualGet` from any replica on those nodes.
  */
-async function wrong(
+async function findMismatches(
   { nodes }: Pick<RegionConfig, 'nodes'>,
-  all: ReadonlyMap<string, string>,
+  items: ReadonlyMap<string, string>,
   read: 'get' | 'eventualGet',
 ): Promise<unknown[]> {
   const client = connect(nodes, groups, { timeoutMs: limitMs });
   const found = await Promise.all(
-    [...all].map(async ([key, value]) => {
+    [...items].map(async ([key, value]) => {
       const got = await client[read](key);
       return got === value ? [] : [[key.slice(0, 20), value.length, got?.length]];
     }),
@@ -92,17 +97,17 @@ it(`every key and value is read back unchanged (seed ${seed})`, { timeout: limit
     startNode({ region, node, folder, logger, fresh });
   const control = await startControl(region, logger);
   const running = new Map<string, NodeProcess>();
-  const all = everything();
+  const items = generateItems();
   try {
     for (const id of ids) running.set(id, await start(id, true));
     const client = connect(region.nodes, groups, { timeoutMs: limitMs });
     // Regression: an empty value that was read before it reached the disk failed its checksum.
-    await Promise.all([...all].map(([key, value]) => client.put(key, value)));
-    expect(await wrong(region, all, 'get')).toEqual([]);
+    await Promise.all([...items].map(([key, value]) => client.put(key, value)));
+    expect(await findMismatches(region, items, 'get')).toEqual([]);
     // Any replica may answer, and followers learn of chosen slots slightly later.
-    const late = { timeout: limitMs, interval: 10 };
-    await expect.poll(() => wrong(region, all, 'eventualGet'), late).toEqual([]);
-    const small = [...all].filter(([, { length }]) => length <= keyBytesMax);
+    const pollOptions = { timeout: limitMs, interval: 10 };
+    await expect.poll(() => findMismatches(region, items, 'eventualGet'), pollOptions).toEqual([]);
+    const small = [...items].filter(([, { length }]) => length <= keyBytesMax);
     const same = await Promise.all(small.map(([key, value]) => client.putIf(key, value, value)));
     expect(same).toEqual(small.map(() => true));
     client.close();
@@ -112,8 +117,8 @@ it(`every key and value is read back unchanged (seed ${seed})`, { timeout: limit
       await running.get(node.id)!.close();
       await rm(join(folder, node.id), { recursive: true });
       running.set(node.id, await start(node.id));
-      await ready(running.get(node.id)!);
-      expect(await wrong({ nodes: [node] }, all, 'eventualGet')).toEqual([]);
+      await waitUntilReady(running.get(node.id)!);
+      expect(await findMismatches({ nodes: [node] }, items, 'eventualGet')).toEqual([]);
     }
 
     const scrubbed = await scrub({ region, signal: new AbortController().signal });
@@ -121,7 +126,7 @@ it(`every key and value is read back unchanged (seed ${seed})`, { timeout: limit
 
     await Promise.all([...running.values()].map((each) => each.close()));
     for (const id of ids) running.set(id, await start(id));
-    expect(await wrong(region, all, 'get')).toEqual([]);
+    expect(await findMismatches(region, items, 'get')).toEqual([]);
   } finally {
     await control.close();
     await Promise.all([...running.values()].map((each) => each.close()));

@@ -7,15 +7,17 @@ import { freePorts } from '../../../src/services/local/freePorts.ts';
 const host = '127.0.0.1';
 const open: Server[] = [];
 afterEach(async () => {
-  await Promise.all(open.splice(0).map((server) => new Promise((done) => server.close(done))));
+  await Promise.all(
+    open.splice(0).map((server) => new Promise((resolve) => server.close(resolve))),
+  );
 });
 
 function listen(port: number): Promise<number> {
-  return new Promise((done, failed) => {
-    const server = createServer().once('error', failed);
+  return new Promise((resolve, reject) => {
+    const server = createServer().once('error', reject);
     server.listen(port, host, () => {
       open.push(server);
-      done((server.address() as AddressInfo).port);
+      resolve((server.address() as AddressInfo).port);
     });
   });
 }
@@ -29,8 +31,8 @@ describe('free ports', () => {
 
   it('lie below the ephemeral ports that the system assigns in the meantime', async () => {
     const chosen = await freePorts(8, host);
-    const given = await Promise.all(Array.from({ length: 500 }, () => listen(0)));
-    expect(Math.max(...chosen)).toBeLessThan(Math.min(...given));
+    const ephemeral = await Promise.all(Array.from({ length: 500 }, () => listen(0)));
+    expect(Math.max(...chosen)).toBeLessThan(Math.min(...ephemeral));
   });
 
   it('exclude ports that are in use', async () => {

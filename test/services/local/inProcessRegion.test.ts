@@ -14,18 +14,18 @@ import { startInProcessRegion } from '../../../src/services/local/inProcessRegio
 it('persists writes in its folder, and releases the folder and the ports on close', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'triad-in-process-'));
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
-  const o = { folder, groups: 2, inMemory: false, controlPort, leaseMs: 500 };
+  const options = { folder, groups: 2, inMemory: false, controlPort, leaseMs: 500 };
   const logger = pino({ level: 'silent' });
-  const seen: (string | null)[] = [];
+  const reads: (string | null)[] = [];
   for (const value of ['first', 'second']) {
-    const { region, close } = await startInProcessRegion({ ...o, logger });
+    const { region, close } = await startInProcessRegion({ ...options, logger });
     const client = connect(region.nodes, region.groups.length);
-    seen.push(await client.get('k'));
+    reads.push(await client.get('k'));
     await client.put('k', value);
-    seen.push(await client.get('k'));
+    reads.push(await client.get('k'));
     client.close();
     await close();
   }
   await rm(folder, { recursive: true });
-  expect(seen).toEqual([null, 'first', 'first', 'second']);
+  expect(reads).toEqual([null, 'first', 'first', 'second']);
 });

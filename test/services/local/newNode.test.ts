@@ -20,68 +20,93 @@ import { find } from '../../../src/services/requests/find.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
 
 const limitMs = 240_000;
-const waits = { timeout: limitMs, interval: 200 };
+const waitOptions = { timeout: limitMs, interval: 200 };
 const groups = 4;
 const logger = pino({ level: 'silent' });
 const keys = Array.from({ length: 40 }, (_, i) => `k${i}`);
 
 /** Returns the number of group members on each node. */
-async function shares({ control, nodes }: RegionConfig): Promise<readonly number[]> {
+async function replicaCounts({ control, nodes }: RegionConfig): Promise<readonly number[]> {
   const page = await fetchPage(control, '/status');
   const members = (page as RegionStatus).groups.flatMap((group) => group.members);
   expect(members.every(({ role, phase }) => role === 'storage' && phase !== 'down')).toBe(true);
   return nodes.map(({ id }) => members.filter(({ node }) => node === id).length);
 }
 
-it('fills a new node and drains a leaving one without losing data', { timeout: limitMs }, async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'triad-new-node-'));
-  const ports = await freePorts(9, '127.0.0.1');
-  const next = () => ({ host: '127.0.0.1', port: ports.pop()! });
-  const archive = { kind: 'directory', path: join(folder, 'archive') } as const;
-  const three = threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false, archive }, groups);
-  const nodes = three.nodes.map((node) => ({ ...node, address: next(), http: next() }));
-  const before: RegionConfig = { ...three, nodes, control: next() };
-  const n4 = { id: 'n4', zone: 'n3', role: 'storage' as const, address: next(), http: next() };
-  const after = { ...before, nodes: [...nodes, n4] };
-  const start = (region: RegionConfig, node: string, fresh = false): Promise<NodeProcess> =>
-    startNode({ region, node, folder, logger, fresh });
-  const ready = ({ node }: NodeProcess): Promise<void> => {
-    const { host, port } = node.entry.http;
-    return vi.waitFor(async () => {
-      expect((await fetch(`http://${host}:${port}/ready`)).status).toBe(200);
-    }, waits);
-  };
-  const running = new Map<string, NodeProcess>();
-  for (const id of ids) running.set(id, await start(before, id, true));
-  const client = connect(before.nodes, groups, { timeoutMs: limitMs });
-  await expect(find('127.0.0.1:1')).rejects.toThrow('no control plane answers at 127.0.0.1:1');
-  await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
+it(
+  'fills a new node and drains a leaving one without losing data',
+  { timeout: limitMs },
+  async () => {
+    const folder = await mkdtemp(join(tmpdir(), 'triad-new-node-'));
+    const ports = await freePorts(9, '127.0.0.1');
+    const nextAddress = () => ({ host: '127.0.0.1', port: ports.pop()! });
+    const archive = { kind: 'directory', path: join(folder, 'archive') } as const;
+    const baseConfig = threeNodes(
+      { leaseMs: 1_000, driftMs: 50, inMemory: false, archive },
+      groups,
+    );
+    const nodes = baseConfig.nodes.map((node) => ({
+      ...node,
+      address: nextAddress(),
+      http: nextAddress(),
+    }));
+    const before: RegionConfig = { ...baseConfig, nodes, control: nextAddress() };
+    const n4 = {
+      id: 'n4',
+      zone: 'n3',
+      role: 'storage' as const,
+      address: nextAddress(),
+      http: nextAddress(),
+    };
+    const after = { ...before, nodes: [...nodes, n4] };
+    const start = (region: RegionConfig, node: string, fresh = false): Promise<NodeProcess> =>
+      startNode({ region, node, folder, logger, fresh });
+    const waitUntilReady = ({ node }: NodeProcess): Promise<void> => {
+      const { host, port } = node.entry.http;
+      return vi.waitFor(async () => {
+        expect((await fetch(`http://${host}:${port}/ready`)).status).toBe(200);
+      }, waitOptions);
+    };
+    const running = new Map<string, NodeProcess>();
+    for (const id of ids) running.set(id, await start(before, id, true));
+    const client = connect(before.nodes, groups, { timeoutMs: limitMs });
+    await expect(find('127.0.0.1:1')).rejects.toThrow('no control plane answers at 127.0.0.1:1');
+    await Promise.all(keys.map((key) => client.put(key, `of ${key}`)));
 
-  // The control plane learns of the new node before the other nodes do, so no replica moves there
-  // yet.
-  let control = await startControl(after, logger);
-  running.set('n4', await start(after, 'n4'));
-  for (const id of ids) {
-    await running.get(id)!.close();
-    running.set(id, await start(after, id));
-    await ready(running.get(id)!);
-  }
-  await vi.waitFor(async () => expect(await shares(after)).toEqual([4, 4, 2, 2]), waits);
-  const found = await find(`127.0.0.1:${after.control.port}`, { timeoutMs: limitMs });
-  expect(await found.get(keys[3]!)).toBe(`of ${keys[3]}`);
-  found.close();
+    // The control plane learns of the new node before the other nodes do, so no replica moves there
+    // yet.
+    let control = await startControl(after, logger);
+    running.set('n4', await start(after, 'n4'));
+    for (const id of ids) {
+      await running.get(id)!.close();
+      running.set(id, await start(after, id));
+      await waitUntilReady(running.get(id)!);
+    }
+    await vi.waitFor(
+      async () => expect(await replicaCounts(after)).toEqual([4, 4, 2, 2]),
+      waitOptions,
+    );
+    const discoveredClient = await find(`127.0.0.1:${after.control.port}`, { timeoutMs: limitMs });
+    expect(await discoveredClient.get(keys[3]!)).toBe(`of ${keys[3]}`);
+    discoveredClient.close();
 
-  const leaving = after.nodes.map((node) => (node.id === 'n3' ? { ...node, leaving: true } : node));
-  await control.close();
-  control = await startControl({ ...after, nodes: leaving }, logger);
-  await vi.waitFor(async () => expect(await shares(after)).toEqual([4, 4, 0, 4]), waits);
-  await running.get('n3')!.close();
-  running.delete('n3');
-  await Promise.all(keys.map((key) => client.put(`${key} again`, 'v')));
-  const read = await Promise.all(keys.map((key) => client.get(key)));
-  expect(read).toEqual(keys.map((key) => `of ${key}`));
-  client.close();
-  await control.close();
-  await Promise.all([...running.values()].map((node) => node.close()));
-  await rm(folder, { recursive: true });
-});
+    const leaving = after.nodes.map((node) =>
+      node.id === 'n3' ? { ...node, leaving: true } : node,
+    );
+    await control.close();
+    control = await startControl({ ...after, nodes: leaving }, logger);
+    await vi.waitFor(
+      async () => expect(await replicaCounts(after)).toEqual([4, 4, 0, 4]),
+      waitOptions,
+    );
+    await running.get('n3')!.close();
+    running.delete('n3');
+    await Promise.all(keys.map((key) => client.put(`${key} again`, 'v')));
+    const read = await Promise.all(keys.map((key) => client.get(key)));
+    expect(read).toEqual(keys.map((key) => `of ${key}`));
+    client.close();
+    await control.close();
+    await Promise.all([...running.values()].map((node) => node.close()));
+    await rm(folder, { recursive: true });
+  },
+);

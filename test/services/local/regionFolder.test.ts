@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { filling } from '../../../src/services/backup/backup.ts';
+import { fillEmptyFolder } from '../../../src/services/backup/backup.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { inRegionFolder } from '../../../src/services/local/regionFolder.ts';
 
@@ -11,17 +11,17 @@ let root: string;
 beforeEach(() => void (root = mkdtempSync(join(tmpdir(), 'triad-folder-'))));
 afterEach(() => rmSync(root, { recursive: true }));
 
-const all = (): string[] => readdirSync(root, { recursive: true, encoding: 'utf8' }).sort();
-const make = (path: string): void => void mkdirSync(join(root, path), { recursive: true });
+const listFiles = (): string[] => readdirSync(root, { recursive: true, encoding: 'utf8' }).sort();
+const makeFolder = (path: string): void => void mkdirSync(join(root, path), { recursive: true });
 
 async function layout(path: string) {
   const [controlPort = 0] = await freePorts(1, '127.0.0.1');
   return { folder: join(root, path), groups: 1, inMemory: false, controlPort };
 }
 
-function failing(...paths: string[]): () => Promise<never> {
+function failAfterCreating(...paths: string[]): () => Promise<never> {
   return () => {
-    for (const path of paths) make(path);
+    for (const path of paths) makeFolder(path);
     return Promise.reject(new Error('it fails'));
   };
 }
@@ -30,31 +30,34 @@ it.each([
   { others: [], left: [] },
   { others: ['regions/b'], left: ['regions', 'regions/b'] },
   { others: ['regions/a/b'], left: ['regions', 'regions/a', 'regions/a/b'] },
-])('keeps $others after a failed start', async ({ others, left }) => {
-  const start = failing('regions/a/n1/items', 'regions/a/archive/some', ...others);
+])('keeps $others after a failed start', async ({ others, left: remaining }) => {
+  const start = failAfterCreating('regions/a/n1/items', 'regions/a/archive/some', ...others);
   await expect(inRegionFolder(await layout('regions/a'), start)).rejects.toThrow('it fails');
-  expect(all()).toEqual(left);
+  expect(listFiles()).toEqual(remaining);
 });
 
 it('leaves a new folder to whichever of two concurrent starts locked it', async () => {
-  const o = await layout('new');
-  const start = () => inRegionFolder(o, ({ release }) => Promise.resolve({ close: release }));
-  const ends = await Promise.allSettled([start(), start()]);
-  for (const end of ends) if (end.status === 'fulfilled') await end.value.close();
-  expect(ends.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
-  expect(all()).toEqual(['new', 'new/region.json']);
+  const options = await layout('new');
+  const start = () => inRegionFolder(options, ({ release }) => Promise.resolve({ close: release }));
+  const results = await Promise.allSettled([start(), start()]);
+  for (const result of results) if (result.status === 'fulfilled') await result.value.close();
+  expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
+  expect(listFiles()).toEqual(['new', 'new/region.json']);
 });
 
 it('keeps a backup that is next to a failed one', async () => {
-  const fill = failing('backups/a/n1', 'backups/b');
-  await expect(filling(join(root, 'backups/a'), fill)).rejects.toThrow('it fails');
-  expect(all()).toEqual(['backups', 'backups/b']);
+  const fill = failAfterCreating('backups/a/n1', 'backups/b');
+  await expect(fillEmptyFolder(join(root, 'backups/a'), fill)).rejects.toThrow('it fails');
+  expect(listFiles()).toEqual(['backups', 'backups/b']);
 });
 
 it('lets only one of two concurrent writers fill a folder', async () => {
   const folder = join(root, 'backup');
   const fill = (name: string) => () => Promise.resolve(writeFileSync(join(folder, name), ''));
-  const ends = await Promise.allSettled([filling(folder, fill('a')), filling(folder, fill('b'))]);
-  expect(ends.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
+  const results = await Promise.allSettled([
+    fillEmptyFolder(folder, fill('a')),
+    fillEmptyFolder(folder, fill('b')),
+  ]);
+  expect(results.map(({ status }) => status).sort()).toEqual(['fulfilled', 'rejected']);
   expect(readdirSync(folder)).toHaveLength(1);
 });

@@ -2,16 +2,16 @@
 import { expect, it } from 'vitest';
 import { RouteServer } from '../../../src/services/metadata/routeServer.ts';
 import { writeHello } from '../../../src/services/requests/hello.ts';
-import { ByteWriter, Malformed } from '../../../src/world/bytes.ts';
-import type { Link, LinkEvents, Wire } from '../../../src/world/wire.ts';
-import { table } from './metadataWorld.ts';
+import { ByteWriter, Malformed } from '../../../src/platform/bytes.ts';
+import type { Link, LinkEvents, Wire } from '../../../src/platform/wire.ts';
+import { table } from './metadataCluster.ts';
 
 const address = { host: 'm1', port: 1 };
 
 it('still answers one link correctly after another has sent a malformed key', async () => {
   let events: LinkEvents | undefined;
-  const listen: Wire['listen'] = async (_, given) => {
-    events = given;
+  const listen: Wire['listen'] = async (_, linkEvents) => {
+    events = linkEvents;
     return { address, close: async () => undefined };
   };
   const wire: Wire = { listen, connect: () => Promise.reject(new Error('it calls nobody')) };
@@ -19,13 +19,13 @@ it('still answers one link correctly after another has sent a malformed key', as
   await server.start();
   const link = () => {
     const sent: string[] = [];
-    let heard = (_: Buffer): void => undefined;
+    let onFrame = (_: Buffer): void => undefined;
     const self: Link = {
-      ...{ remote: 'e1', close: () => undefined, heardBy: (frame) => void (heard = frame) },
+      ...{ remote: 'e1', close: () => undefined, heardBy: (handler) => void (onFrame = handler) },
       send: (content) => sent.push(Buffer.from(content).toString('hex')) > 0,
     };
     events!.frame(writeHello({ role: 'client', region: 'r', from: 'router' }), self);
-    return { sent, ask: (questions: ByteWriter) => heard(questions.take()) };
+    return { sent, ask: (lookups: ByteWriter) => onFrame(lookups.take()) };
   };
   const [good, bad] = [link(), link()];
   good.ask(new ByteWriter().text(table));

@@ -5,22 +5,25 @@
 import { expect, it, vi } from 'vitest';
 import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { Router } from '../../../src/services/router/router.ts';
-import type { Link, Wire } from '../../../src/world/wire.ts';
-import { table, whole } from './metadataWorld.ts';
+import type { Link, Wire } from '../../../src/platform/wire.ts';
+import { table, fullRange } from './metadataCluster.ts';
 
 it('keeps the link with outstanding lookups when a slow dial yields a second link', async () => {
   const clock = new SimulatedClock();
   const dials: ((link: Link) => void)[] = [];
-  const wire = { connect: () => new Promise((done) => dials.push(done)) } as unknown as Wire;
+  const wire = { connect: () => new Promise((resolve) => dials.push(resolve)) } as unknown as Wire;
   const router = new Router({ instances: [{ host: 'm1', port: 1 }], region: 'r', wire, clock });
-  const ask = (ms: number): Promise<void> => (router.ask(table, 'a', whole), clock.pass(ms));
-  await ask(600);
-  await ask(50);
+  const lookUpAndWait = (ms: number): Promise<void> => (
+    router.ask(table, 'a', fullRange),
+    clock.advance(ms)
+  );
+  await lookUpAndWait(600);
+  await lookUpAndWait(50);
   const links = dials.map(() => ({ send: vi.fn(() => true), close: vi.fn() }));
   for (const [i, link] of links.entries()) {
     dials[i]!(link as unknown as Link);
-    await clock.pass(1);
-    await ask(50);
+    await clock.advance(1);
+    await lookUpAndWait(50);
   }
   expect(links.map(({ send }) => send.mock.calls.length)).toEqual([3, 0]);
   expect(links[1]!.close).toHaveBeenCalled();

@@ -1,9 +1,9 @@
 /** Tests which data format a write requires before a node accepts it. */
 import { expect, it } from 'vitest';
-import { changeText } from '../../../src/item/change.ts';
+import { encodeChange } from '../../../src/item/change.ts';
 import type { Indexing } from '../../../src/item/indexes.ts';
 import { formatOfChange } from '../../../src/services/node/serving/changeFormats.ts';
-import { stepsText } from '../../../src/services/transactions/steps.ts';
+import { encodeSteps } from '../../../src/services/transactions/steps.ts';
 
 const plain: Indexing = { key: 'k', end: '', local: [], global: [], marks: '', atMs: 0 };
 const streaming = { records: 'r', view: 'KEYS_ONLY', keys: [], since: 0 } as const;
@@ -15,8 +15,14 @@ it.each([
   [plain, 'secondary indexes', 'transactions'],
   [{ stream: streaming, ...plain }, 'streams', 'streams'],
   [{ destination: streaming, ...plain }, 'Kinesis destinations', 'Kinesis destinations'],
-] as const)('derives the required format from the table, for a single write and in a transaction: %#', (indexing, alone, together) => {
-  const change = changeText({ kind: 'put', item, values: new Map(), indexing });
-  const step = JSON.stringify({ is: 'prepare', shape: { version: 0, indexing }, change });
-  expect([change, stepsText([step])].map(formatOfChange)).toEqual([alone, together]);
-});
+] as const)(
+  'derives the required format from the table, for a single write and in a transaction: %#',
+  (indexing, singleFormat, transactionFormat) => {
+    const change = encodeChange({ kind: 'put', item, values: new Map(), indexing });
+    const step = JSON.stringify({ is: 'prepare', shape: { version: 0, indexing }, change });
+    expect([change, encodeSteps([step])].map(formatOfChange)).toEqual([
+      singleFormat,
+      transactionFormat,
+    ]);
+  },
+);

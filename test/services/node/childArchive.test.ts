@@ -3,12 +3,12 @@
  * that a retired replica leaves behind.
  */
 import { expect, it, vi } from 'vitest';
-import { childBegins } from '../../../src/services/node/archiving/childArchive.ts';
+import { startChildArchive } from '../../../src/services/node/archiving/childArchive.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 it('writes no base snapshot if the items are removed while the archive is being queried', async () => {
   const [group, base] = [7, 5];
@@ -16,9 +16,11 @@ it('writes no base snapshot if the items are removed while the archive is being 
   store.apply(group, { first: 1, last: base, writes: [{ key: 'k', value: 'v' }] });
   const range = { table: 't', group, from: '', until: null, generation: 2, child: null, base };
   const items = { range, snapshot: () => store.snapshot(group) };
-  const archived = new Archive(diskStore(memoryDisk())).snapshots(group);
-  vi.spyOn(archived, 'births').mockImplementationOnce(() => store.remove(group).then(() => []));
+  const snapshots = new Archive(diskStore(memoryDisk())).snapshots(group);
+  vi.spyOn(snapshots, 'births').mockImplementationOnce(() => store.remove(group).then(() => []));
 
-  await expect(childBegins(archived, items, () => 1)).rejects.toThrow('no longer on this node');
-  expect([await archived.births(), await archived.slots()]).toEqual([[], []]);
+  await expect(startChildArchive(snapshots, items, () => 1)).rejects.toThrow(
+    'no longer on this node',
+  );
+  expect([await snapshots.births(), await snapshots.slots()]).toEqual([[], []]);
 });

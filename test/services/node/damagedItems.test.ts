@@ -5,13 +5,13 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import type { NodeStorageOptions } from '../../../src/services/node/disk/nodeStorage.ts';
-import { Ranges } from '../../../src/services/node/serving/ranges.ts';
+import { RangeReader } from '../../../src/services/node/serving/rangeReader.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { StoreDamaged } from '../../../src/storage/items/storeFailure.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 
 let root: string;
 let folder: string;
@@ -40,7 +40,7 @@ async function damageOneBlock(): Promise<void> {
   await writeFile(join(folder, table), bytes);
 }
 
-const kept = async (): Promise<string[]> =>
+const listStores = async (): Promise<string[]> =>
   (await readdir(root)).filter((name) => /^items(\.|$)/.test(name));
 
 it('stops if a group cannot be removed, and creates a new store at its next start', async () => {
@@ -58,14 +58,14 @@ it('stops if a group cannot be removed, and creates a new store at its next star
   // Bypasses the check at startup, as damage that appears while the node runs does.
   const storage = await open({ engine: async () => diskEngine(await realDisk(root), folder) });
   expect(storage.itemsOf(1).applied).toBe(1);
-  await expect(storage.forget(1)).rejects.toThrow(StoreDamaged);
+  await expect(storage.deleteItems(1)).rejects.toThrow(StoreDamaged);
   expect(failures).toEqual([expect.any(StoreDamaged)]);
   await storage.close();
-  expect(await kept()).toEqual(['items']);
+  expect(await listStores()).toEqual(['items']);
 
   const next = await open();
-  expect([next.itemsOf(1).applied, await kept()]).toEqual([0, ['items', 'items.aside-1']]);
-  await next.forget(1);
+  expect([next.itemsOf(1).applied, await listStores()]).toEqual([0, ['items', 'items.aside-1']]);
+  await next.deleteItems(1);
   await next.close();
   expect(failures).toHaveLength(1);
 });
@@ -88,7 +88,7 @@ it.each([false, true])(
     expect(lost.length).toBeGreaterThan(0);
     const [from, until] = isReverse ? ['k', `${lost.at(-1)!}\0`] : [lost[0]!, 'l'];
     const op = { kind: 'range', until, isReverse, isEventual: false, itemsMax: 1 } as const;
-    await expect(new Ranges().read(store.snapshot(1), from, op)).rejects.toThrow(ItemsDamaged);
+    await expect(new RangeReader().read(store.snapshot(1), from, op)).rejects.toThrow(ItemsDamaged);
     await store.close();
   },
 );

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import {
   DiskFailed,
-  endOf,
+  toExitError,
   FilesShort,
   ItemsSetAside,
 } from '../../../src/services/node/disk/diskFailed.ts';
@@ -12,21 +12,21 @@ import { StoreStopped } from '../../../src/storage/items/storeFailure.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { checksum } from '../../../src/storage/log/record.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 const entry = { group: 1, kind: 1, body: Buffer.from('x'), sum: checksum(Buffer.from('x')) };
 
 /** Returns the error with which a log stops when opening a file fails with `code`. */
-async function endedBy(code: string): Promise<Error> {
+async function logErrorFor(code: string): Promise<Error> {
   const disk = memoryDisk();
-  let isShort = false;
+  let shouldFail = false;
   const open: typeof disk.open = (name, mode) =>
-    isShort
+    shouldFail
       ? Promise.reject(Object.assign(new Error(`${code}: ${name}`), { code }))
       : disk.open(name, mode);
   const log = await LogFile.open({ ...disk, open }, { segmentBytesMax: 1, pendingMax: 10 });
   await log.append(entry);
-  isShort = true;
+  shouldFail = true;
   return log.append(entry).then(
     () => new Error('it was written'),
     (error: Error) => error,
@@ -34,11 +34,11 @@ async function endedBy(code: string): Promise<Error> {
 }
 
 it('blames the limit on open files if that was reached, and not the disk', async () => {
-  const end = endOf('/data/n1', await endedBy('EMFILE'));
-  expect(end).toBeInstanceOf(FilesShort);
-  expect(end.message).toMatch(/ulimit -n.*restart.*EMFILE/);
-  const said = new Error('IO error: 000009.ldb: Too many open files');
-  expect(endOf('/data/n1', new StoreStopped('it failed', { cause: said }))).toBeInstanceOf(
+  const fatalError = toExitError('/data/n1', await logErrorFor('EMFILE'));
+  expect(fatalError).toBeInstanceOf(FilesShort);
+  expect(fatalError.message).toMatch(/ulimit -n.*restart.*EMFILE/);
+  const cause = new Error('IO error: 000009.ldb: Too many open files');
+  expect(toExitError('/data/n1', new StoreStopped('it failed', { cause }))).toBeInstanceOf(
     FilesShort,
   );
 });
@@ -51,11 +51,11 @@ it('blames the item store if it rejects writes because of damage, so the node ma
   const items = await ItemStore.open(broken, { pendingBytesMax: 1 << 20 });
   items.apply(1, { first: 1, last: 1, writes: [] });
   const error = await items.commit().catch((failure: Error) => failure);
-  expect(endOf('/data/n1', error as Error)).toBeInstanceOf(ItemsSetAside);
+  expect(toExitError('/data/n1', error as Error)).toBeInstanceOf(ItemsSetAside);
 });
 
 it('blames the disk for any other error', async () => {
-  const end = endOf('/data/n1', await endedBy('EIO'));
-  expect(end).toBeInstanceOf(DiskFailed);
-  expect(end.message).toContain('Replace the disk or wipe /data/n1');
+  const fatalError = toExitError('/data/n1', await logErrorFor('EIO'));
+  expect(fatalError).toBeInstanceOf(DiskFailed);
+  expect(fatalError.message).toContain('Replace the disk or wipe /data/n1');
 });

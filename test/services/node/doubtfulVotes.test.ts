@@ -8,7 +8,7 @@ import { receivePromise } from '../../../src/protocol/replication/election.ts';
 import { init } from '../../../src/protocol/membership/state.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
 import type { PromiseMessage } from '../../../src/protocol/replication/state.ts';
-import { Doubts } from '../../../src/services/node/hosting/doubts.ts';
+import { DoubtTracker } from '../../../src/services/node/hosting/doubtTracker.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 
 const ballotOf = (round: number, replica: string) => ({ epoch: 1, round, replica });
@@ -19,10 +19,10 @@ function candidate(members: readonly string[]): {
   readonly replica: Replica;
   readonly state: () => State;
 } {
-  const first = { epoch: 1, members, storage: members };
+  const configuration = { epoch: 1, members, storage: members };
   const log = CommandLog.of([noop, noop]);
-  const own = { phase: 'candidate', ballot, promised: ballot, log, commit: 1 } as const;
-  let state: State = { ...init({ id: 'c', leaseMs: 0, driftMs: 0 }, first), ...own };
+  const campaign = { phase: 'candidate', ballot, promised: ballot, log, commit: 1 } as const;
+  let state: State = { ...init({ id: 'c', leaseMs: 0, driftMs: 0 }, configuration), ...campaign };
   const replica = {
     group: 1,
     get state() {
@@ -52,26 +52,31 @@ it.each([
 ] as const)('a candidate in doubt %s', (_, start, phase, length) => {
   const { replica, state } = candidate(['a', 'b', 'c']);
   const trusted = vi.fn();
-  const doubts = new Doubts({
-    ...{ replicas: new Map(), send: () => undefined, nodeOf: (_group, id) => id, trusted },
+  const doubts = new DoubtTracker({
+    ...{
+      replicas: new Map(),
+      send: () => undefined,
+      nodeOf: (_group, id) => id,
+      onDoubtResolved: trusted,
+    },
   });
   doubts.add(1, replica);
-  doubts.takes(1, promise('b', 3, 0), 'b', 0);
+  doubts.intercept(1, promise('b', 3, 0), 'b', 0);
   expect(state().phase).toBe('candidate');
-  doubts.takes(1, promise('a', 4, start), 'a', 0);
+  doubts.intercept(1, promise('a', 4, start), 'a', 0);
   expect([state().phase, state().log.length]).toEqual([phase, length]);
   expect(trusted).toHaveBeenCalledTimes(phase === 'leader' ? 1 : 0);
 });
 
 it('a candidate that is not in doubt counts the held promises once a normal promise completes them', () => {
   const { replica, state } = candidate(['a', 'b', 'c', 'd', 'e']);
-  const doubts = new Doubts({
+  const doubts = new DoubtTracker({
     ...{ replicas: new Map([[1, replica]]), send: () => undefined, nodeOf: (_group, id) => id },
-    trusted: () => undefined,
+    onDoubtResolved: () => undefined,
   });
-  for (const from of ['a', 'b', 'd']) doubts.takes(1 + 2 ** 33, promise(from, 3, 0), from, 0);
+  for (const from of ['a', 'b', 'd']) doubts.intercept(1 + 2 ** 33, promise(from, 3, 0), from, 0);
   expect(state().phase).toBe('candidate');
-  expect(doubts.takes(1, promise('e', 3, 0), 'e', 0)).toBe(true);
+  expect(doubts.intercept(1, promise('e', 3, 0), 'e', 0)).toBe(true);
   expect(state().phase).toBe('leader');
 });
 
@@ -80,14 +85,14 @@ it.each([
   ['is waited for again once it sends a message', true, 'candidate'],
 ])('a member that was declared lost %s', (_, isHeard, phase) => {
   const { replica, state } = candidate(['a', 'b', 'c']);
-  const doubts = new Doubts({
+  const doubts = new DoubtTracker({
     replicas: new Map([[1, replica]]),
     send: () => undefined,
     nodeOf: (_group, id) => id,
-    trusted: () => undefined,
+    onDoubtResolved: () => undefined,
   });
   doubts.proceedWithout(1, ['a']);
-  if (isHeard) doubts.takes(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
-  doubts.takes(1 + 2 ** 33, promise('b', 3, 0), 'b', 0);
+  if (isHeard) doubts.intercept(1, { type: 'question', from: 'a', number: 0 }, 'a', 0);
+  doubts.intercept(1 + 2 ** 33, promise('b', 3, 0), 'b', 0);
   expect(state().phase).toBe(phase);
 });

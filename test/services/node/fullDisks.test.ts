@@ -23,14 +23,14 @@ afterEach(async () => {
 });
 
 async function outcomeOf<T>(work: Promise<T>): Promise<T | Error> {
-  let ended = false;
-  const outcome = work.catch((error: Error) => error).finally(() => (ended = true));
-  while (!ended) await region.pass(100);
+  let isSettled = false;
+  const outcome = work.catch((error: Error) => error).finally(() => (isSettled = true));
+  while (!isSettled) await region.pass(100);
   return outcome;
 }
 
 /** Fills the node's disk, and writes once so that the node notices. */
-async function fill(node: string): Promise<void> {
+async function fillDisk(node: string): Promise<void> {
   region.full.add(node);
   await outcomeOf(client.put('last', node));
   expect(region.nodes.get(node)!.mode).toBe('readOnly');
@@ -40,16 +40,18 @@ it('reads continue, writes fail with the reason, and writes resume once a disk h
   expect(await outcomeOf(client.put('k', 'v'))).toBeUndefined();
   const [leader = ''] = region.serving(1);
   const [other = '', third = ''] = ['n1', 'n2', 'n3'].filter((node) => node !== leader);
-  await fill(other);
+  await fillDisk(other);
   expect(await outcomeOf(client.put('k', 'w'))).toBeUndefined();
-  await fill(leader);
+  await fillDisk(leader);
   await region.pass(5 * leaseMs);
 
   expect(await outcomeOf(client.get('k'))).toBe('w');
   const refused = await outcomeOf(client.put('k', 'x'));
-  const both = [leader, other].sort().join(', ');
+  const fullNodes = [leader, other].sort().join(', ');
   expect(refused).toBeInstanceOf(Unavailable);
-  expect((refused as Error).message).toContain(`rejects writes: the disks of ${both} are full`);
+  expect((refused as Error).message).toContain(
+    `rejects writes: the disks of ${fullNodes} are full`,
+  );
 
   region.full.delete(other);
   await region.restart(other, leaseMs);
@@ -61,7 +63,7 @@ it('reads continue, writes fail with the reason, and writes resume once a disk h
 
 it('a leader hands over if only its own disk is full', async () => {
   const [leader = ''] = region.serving(1);
-  await fill(leader);
+  await fillDisk(leader);
   await region.pass(2 * leaseMs);
   expect(region.serving(1)).toHaveLength(1);
   expect(region.serving(1)).not.toContain(leader);

@@ -4,30 +4,32 @@ import { SimulatedClock } from '../../../bench/lessons/simulatedClock.ts';
 import { loadOf } from '../../../src/services/node/serving/groupLoad.ts';
 import { NodeAdmission } from '../../../src/services/node/serving/nodeAdmission.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
-import { placeOfKey, partitionPrefix } from '../../../src/storage/placement.ts';
+import { keyHashOfKey, partitionPrefix } from '../../../src/storage/placement.ts';
 
 const size = { bytes: 1_000, middle: 'V' };
-const placesOf = (keys: number): string[] =>
-  Array.from({ length: 256 }, (_, i) => placeOfKey(partitionPrefix('a'.repeat(16), `${i % keys}`)));
-const heat = { read: 0, write: 900, throttled: 0, places: placesOf(100) };
+const keyHashesOf = (keys: number): string[] =>
+  Array.from({ length: 256 }, (_, i) =>
+    keyHashOfKey(partitionPrefix('a'.repeat(16), `${i % keys}`)),
+  );
+const load = { read: 0, write: 900, throttled: 0, places: keyHashesOf(100) };
 
 it('reports the median key hash of a group that is close to its throughput limit', () => {
-  const { hot = '' } = loadOf(size, heat);
-  const before = heat.places.filter((place) => place < hot).length;
+  const { hot = '' } = loadOf(size, load);
+  const before = load.places.filter((keyHash) => keyHash < hot).length;
   expect(Math.abs(before / 256 - 1 / 2)).toBeLessThan(0.05);
 });
 
 it.each([
-  ['that is far below its limit', { ...heat, write: 100 }],
-  ['with one hot item', { ...heat, places: placesOf(1) }],
-  ['that is scanned sequentially', { ...heat, places: placesOf(256).sort() }],
+  ['that is far below its limit', { ...load, write: 100 }],
+  ['with one hot item', { ...load, places: keyHashesOf(1) }],
+  ['that is scanned sequentially', { ...load, places: keyHashesOf(256).sort() }],
   ['that receives no requests', undefined],
-])('does not split a group %s', (_, asked) => {
-  expect(loadOf(size, asked)).toEqual(size);
+])('does not split a group %s', (_, otherLoad) => {
+  expect(loadOf(size, otherLoad)).toEqual(size);
 });
 
 it('ignores key hashes that the group has since split off', () => {
-  const { hot = '' } = loadOf(size, heat, { from: '', until: 'F' });
+  const { hot = '' } = loadOf(size, load, { from: '', until: 'F' });
   expect([hot > '', hot < 'F']).toEqual([true, true]);
 });
 
@@ -44,15 +46,18 @@ it.each([
       ...{ send: () => undefined, nodeOf: () => '' },
     });
     const members = ['a', 'b', 'c'];
-    const lasting = { phase: 'leader', group: { id: 'a', members, storage: members } };
-    const replica = { group: 1, lasting } as unknown as Replica;
-    const toll = { cost: units * 100, share: 0, isHeld: false };
+    const state = { phase: 'leader', group: { id: 'a', members, storage: members } };
+    const replica = { group: 1, stateWithoutLeases: state } as unknown as Replica;
+    const charge = { cost: units * 100, share: 0, isHeld: false };
     for (let i = 0; i < 110; i += 1) {
       const key = partitionPrefix('a'.repeat(16), `${i}`);
-      admission.admits({ id: i, group: 1, key, op: { kind: 'item', isEventual }, toll }, replica);
-      await clock.pass(100);
+      admission.admits(
+        { id: i, group: 1, key, op: { kind: 'item', isEventual }, toll: charge },
+        replica,
+      );
+      await clock.advance(100);
     }
-    expect('hot' in loadOf(size, admission.consumption.of(1))).toBe(isHot);
+    expect('hot' in loadOf(size, admission.consumption.loadOf(1))).toBe(isHot);
     expect(admission.consumption.all).toMatchObject([{ now: { read: units } }]);
   },
 );

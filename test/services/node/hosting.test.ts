@@ -8,28 +8,32 @@ import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
 import { init } from '../../../src/protocol/replication/state.ts';
-import { entryOf, imageRecord, recordsOf } from '../../../src/services/replica/groupRecords.ts';
-import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
+import {
+  toLogEntry,
+  imageRecord,
+  encodeImageChange,
+} from '../../../src/services/replica/groupRecords.ts';
+import { ReplicaHost } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
-import { droppable } from '../../../src/storage/log/truncationRule.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import type { Disk } from '../../../src/world/disk.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { countDroppableSegments } from '../../../src/storage/log/truncationRule.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import type { Disk } from '../../../src/platform/disk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
 const region = threeNodes({ leaseMs: 1_000, driftMs: 50 }, 2);
 
 function open(disk: Disk, itemsFolder?: string): Promise<NodeStorage> {
-  const nothing = (): void => undefined;
+  const doNothing = (): void => undefined;
   return NodeStorage.open({
     disk,
     itemsFolder,
     clock: realClock,
-    full: nothing,
-    failed: nothing,
+    full: doNothing,
+    failed: doNothing,
   });
 }
 
@@ -37,32 +41,39 @@ function open(disk: Disk, itemsFolder?: string): Promise<NodeStorage> {
 async function run<T>(
   disk: Disk,
   fresh: boolean,
-  work: (hosting: Hosting, storage: NodeStorage) => T | Promise<T>,
+  work: (hosting: ReplicaHost, storage: NodeStorage) => T | Promise<T>,
   itemsFolder?: string,
 ): Promise<T> {
   const storage = await open(disk, itemsFolder);
-  const nothing = (): void => undefined;
-  const options = { region, node: 'n1', storage, clock: realClock, send: nothing, dirty: nothing };
-  const hosting = new Hosting(options, new Map());
-  await hosting.begin(fresh);
+  const doNothing = (): void => undefined;
+  const options = {
+    region,
+    node: 'n1',
+    storage,
+    clock: realClock,
+    send: doNothing,
+    dirty: doNothing,
+  };
+  const hosting = new ReplicaHost(options, new Map());
+  await hosting.start(fresh);
   const result = await work(hosting, storage);
   await storage.close();
   return result;
 }
 
-const held = ({ replicas }: Hosting): unknown =>
+const hostedReplicas = ({ replicas }: ReplicaHost): unknown =>
   [...replicas].map(([group, { state }]) => [group, state.group.id, state.epoch]);
 
 describe('a node', () => {
   it('hosts its configured replicas when the region is new, and later only those in its log', async () => {
     const disk = memoryDisk();
-    const first = [
+    const initial = [
       [1, 'n1-1', 1],
       [2, 'n1-1', 1],
     ];
-    expect(await run(disk, true, held)).toEqual(first);
-    expect(await run(disk, false, held)).toEqual(first);
-    expect(await run(memoryDisk(), false, held)).toEqual([]);
+    expect(await run(disk, true, hostedReplicas)).toEqual(initial);
+    expect(await run(disk, false, hostedReplicas)).toEqual(initial);
+    expect(await run(memoryDisk(), false, hostedReplicas)).toEqual([]);
   });
 
   it('assigns a log from before epochs existed to its initial replica', async () => {
@@ -72,17 +83,17 @@ describe('a node', () => {
     const ballot = { epoch: 0, round: 4, replica: 'n2-1' };
     const promised = { ...empty, promised: ballot };
     const joined = { ...promised, logBallot: ballot, log: promised.log.append(noop) };
-    await storage.log.append(entryOf(1, recordsOf(empty, promised, 0)[0]!));
-    await storage.log.append(entryOf(1, recordsOf(promised, joined, 0)[0]!));
+    await storage.log.append(toLogEntry(1, encodeImageChange(empty, promised, 0)[0]!));
+    await storage.log.append(toLogEntry(1, encodeImageChange(promised, joined, 0)[0]!));
     await storage.close();
     for (let start = 0; start < 2; start += 1) {
       const {
-        promised: now,
+        promised: currentPromise,
         logBallot,
         log,
       } = await run(disk, false, ({ replicas }) => replicas.get(1)!.state);
-      const lifted = { ...ballot, epoch: 1 };
-      expect([now, logBallot, log.length]).toEqual([lifted, lifted, 1]);
+      const inEpochOne = { ...ballot, epoch: 1 };
+      expect([currentPromise, logBallot, log.length]).toEqual([inEpochOne, inEpochOne, 1]);
     }
   });
 
@@ -93,37 +104,37 @@ describe('a node', () => {
     );
     expect([names[0] === names[1], names[2]]).toEqual([true, undefined]);
     expect(names[0]).toMatch(/^n1-[0-9a-f]{12}$/);
-    expect(await run(disk, false, held)).toEqual([[1, names[0], 0]]);
+    expect(await run(disk, false, hostedReplicas)).toEqual([[1, names[0], 0]]);
     expect(await run(memoryDisk(), true, (hosting) => hosting.build(1, 'n2'))).toBe(undefined);
   });
 
   it('recovers its commit index after a restart, but not from items installed as a snapshot', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'triad-hosting-'));
-    const at = { disk: await realDisk(folder), items: join(folder, 'items') };
+    const location = { disk: await realDisk(folder), items: join(folder, 'items') };
     const entries = [1, 2, 3].map((i) => {
       return { kind: 'write', call: `c${i}`, key: 'k', value: `v${i}` } as const;
     });
-    async function* copied(): AsyncGenerator<Item> {
+    async function* snapshotItems(): AsyncGenerator<Item> {
       yield { key: Buffer.from('k'), value: Buffer.from('v2') };
     }
     const empty = init({ id: 'n1-1', members: [], storage: [], leaseMs: 0, driftMs: 0 });
     const after = { ...empty, log: CommandLog.of(entries) };
     await run(
-      at.disk,
+      location.disk,
       true,
       async (_, storage) => {
         for (const group of [1, 2]) {
-          for (const record of recordsOf(empty, after, 0)) {
-            await storage.log.append(entryOf(group, record));
+          for (const record of encodeImageChange(empty, after, 0)) {
+            await storage.log.append(toLogEntry(group, record));
           }
         }
         storage.itemsOf(1).apply(1, entries.slice(0, 2));
-        await storage.itemsOf(2).install(2, copied());
+        await storage.itemsOf(2).install(2, snapshotItems());
       },
-      at.items,
+      location.items,
     );
-    const known = await run(
-      at.disk,
+    const commitState = await run(
+      location.disk,
       false,
       ({ replicas }, storage) => {
         return [1, 2].map((group) => {
@@ -132,10 +143,10 @@ describe('a node', () => {
           return { group, applied, kept, commit: state.commit, length: state.log.length };
         });
       },
-      at.items,
+      location.items,
     );
     await rm(folder, { recursive: true });
-    expect(known).toEqual([
+    expect(commitState).toEqual([
       { group: 1, applied: 2, kept: 2, commit: 2, length: 3 },
       { group: 2, applied: 2, kept: 0, commit: 0, length: 3 },
     ]);
@@ -148,12 +159,12 @@ describe('a node', () => {
       return { kind: 'write', call: `c${i}`, key: `k${i}`, value: `v${i}` } as const;
     });
     const values: unknown[] = [];
-    for (const piece of [1, 2]) {
+    for (const part of [1, 2]) {
       await run(disk, false, async (hosting, storage) => {
         await hosting.build(1, 'n2');
         const replica = hosting.replicas.get(1)!;
         replica.tick(realClock.nowMs());
-        const [start, end] = piece === 1 ? [0, 2] : [2, 3];
+        const [start, end] = part === 1 ? [0, 2] : [2, 3];
         const message = { type: 'copy', start, entries: entries.slice(start, end) } as const;
         replica.receive(message, 'n2', realClock.nowMs());
         // This node keeps its items only in memory, so the next run finds only the log.
@@ -173,16 +184,16 @@ describe('a node', () => {
   // slots, which must not count as chosen.
   it('does not commit beyond its log because of items that it copied before it was a member', async () => {
     const folder = await mkdtemp(join(tmpdir(), 'triad-hosting-'));
-    const at = { disk: await realDisk(folder), items: join(folder, 'items') };
+    const location = { disk: await realDisk(folder), items: join(folder, 'items') };
     const write = { kind: 'write', call: 'c', key: 'k', value: 'v' } as const;
     const stored: unknown[] = [];
-    const known = ({ replicas }: Hosting, storage: NodeStorage): unknown => {
+    const commitState = ({ replicas }: ReplicaHost, storage: NodeStorage): unknown => {
       const { commit, log, epoch } = replicas.get(1)!.state;
       const { applied, kept } = storage.itemsOf(1);
       return { epoch, commit, length: log.length, applied, kept };
     };
     await run(
-      at.disk,
+      location.disk,
       false,
       async (hosting, storage) => {
         const id = (await hosting.build(1, 'n2'))!;
@@ -193,13 +204,13 @@ describe('a node', () => {
         replica.tick(realClock.nowMs());
         const entries = [write, change, { ...write, call: 'd' }];
         replica.receive({ type: 'copy', start: 0, entries }, 'n2', realClock.nowMs());
-        const began = { ...opening, type: 'epoch', start: 2, entries: [] } as const;
-        replica.receive(began, 'n2', realClock.nowMs());
-        stored.push(known(hosting, storage));
+        const epochMessage = { ...opening, type: 'epoch', start: 2, entries: [] } as const;
+        replica.receive(epochMessage, 'n2', realClock.nowMs());
+        stored.push(commitState(hosting, storage));
       },
-      at.items,
+      location.items,
     );
-    stored.push(await run(at.disk, false, known, at.items));
+    stored.push(await run(location.disk, false, commitState, location.items));
     await rm(folder, { recursive: true });
     const entered = { epoch: 2, commit: 2, length: 2, applied: 3 };
     expect(stored).toEqual([
@@ -212,15 +223,18 @@ describe('a node', () => {
   it('keeps the name of a replica that is created while the log is being truncated', async () => {
     const disk = memoryDisk();
     const name = await run(disk, false, (hosting, storage) => {
-      const begin = storage.begin.bind(storage);
-      vi.spyOn(storage, 'begin').mockImplementation(async (group, replica) => {
-        const begun = begin(group, replica);
-        const { kind, body } = hosting.keptOf(group).image;
-        await Promise.all([begun, storage.log.append(entryOf(group, { kind, slot: 0, body }))]);
+      const begin = storage.resetGroup.bind(storage);
+      vi.spyOn(storage, 'resetGroup').mockImplementation(async (group, replica) => {
+        const creating = begin(group, replica);
+        const { kind, body } = hosting.retentionOf(group).image;
+        await Promise.all([
+          creating,
+          storage.log.append(toLogEntry(group, { kind, slot: 0, body })),
+        ]);
       });
       return hosting.build(1, 'n2');
     });
-    expect(await run(disk, false, held)).toEqual([[1, name, 0]]);
+    expect(await run(disk, false, hostedReplicas)).toEqual([[1, name, 0]]);
   });
 
   // All nodes may have lost their items, and then only these logs hold the entries that the archive
@@ -231,19 +245,26 @@ describe('a node', () => {
     const members = ['n1-1', 'n2-1', 'n3-1'];
     const ballot = { epoch: 1, round: 1, replica: 'n2-1' };
     const configuration = { epoch: 1, opened: 0, members, storage: members };
-    const facts = { replica: 'n1-1', promised: ballot, logBallot: ballot, configuration };
-    await storage.log.append(entryOf(1, imageRecord({ ...facts, base: 5, kept: 5, tokens: [] })));
+    const metadata = { replica: 'n1-1', promised: ballot, logBallot: ballot, configuration };
+    await storage.log.append(
+      toLogEntry(1, imageRecord({ ...metadata, base: 5, kept: 5, tokens: [] })),
+    );
     await storage.close();
     const segmentOf = (group: number) => [
       { listed: { first: 1, salt: 0 }, end: 64, slots: new Map([[group, 5]]) },
       { listed: { first: 9, salt: 0 }, end: 64, slots: new Map() },
     ];
     await run(disk, false, async (hosting) => {
-      expect([held(hosting), hosting.damagedGroups]).toEqual([[], [1]]);
-      const keptOf = hosting.keptOf.bind(hosting);
+      expect([hostedReplicas(hosting), hosting.damagedGroups]).toEqual([[], [1]]);
+      const keptOf = hosting.retentionOf.bind(hosting);
       const dropped = [1, 2].map((group) => {
         const segments = segmentOf(group);
-        return droppable({ segments, firstDamage: undefined, isUp: () => true, keptOf });
+        return countDroppableSegments({
+          segments,
+          firstDamage: undefined,
+          isUp: () => true,
+          retentionOf: keptOf,
+        });
       });
       expect(dropped).toEqual([0, 1]);
       expect(await hosting.build(1, 'n2')).toMatch(/^n1-[0-9a-f]{12}$/);
@@ -253,25 +274,25 @@ describe('a node', () => {
 
   it('creates no configured replica on a disk that has lost records, since it may have had one', async () => {
     const storage = await open(memoryDisk());
-    const nothing = (): void => undefined;
-    const own = { disk: 'd', bears: () => Promise.resolve(), hasForgotten: true };
-    const options = { region, node: 'n1', storage, clock: realClock, own };
-    const hosting = new Hosting({ ...options, send: nothing, dirty: nothing }, new Map());
-    await hosting.begin(true);
-    expect(held(hosting)).toEqual([]);
+    const doNothing = (): void => undefined;
+    const identity = { disk: 'd', bears: () => Promise.resolve(), hasForgotten: true };
+    const options = { region, node: 'n1', storage, clock: realClock, own: identity };
+    const hosting = new ReplicaHost({ ...options, send: doNothing, dirty: doNothing }, new Map());
+    await hosting.start(true);
+    expect(hostedReplicas(hosting)).toEqual([]);
     await storage.close();
   });
 
   it('retires a replica permanently, but only if its name and epoch match the request', async () => {
     const disk = memoryDisk();
-    const ended = await run(disk, true, async (hosting) => [
+    const retired = await run(disk, true, async (hosting) => [
       await hosting.retire(1, 'n1-2', 1),
       await hosting.retire(1, 'n1-1', 0),
       await hosting.retire(1, 'n1-1', 1),
     ]);
-    expect(ended).toEqual([false, false, true]);
-    expect(await run(disk, false, held)).toEqual([[2, 'n1-1', 1]]);
-    expect(await run(disk, true, held)).toEqual([[2, 'n1-1', 1]]);
+    expect(retired).toEqual([false, false, true]);
+    expect(await run(disk, false, hostedReplicas)).toEqual([[2, 'n1-1', 1]]);
+    expect(await run(disk, true, hostedReplicas)).toEqual([[2, 'n1-1', 1]]);
   });
 
   it('permanently retires a replica whose items are damaged, and builds a new one from scratch', async () => {
@@ -279,9 +300,12 @@ describe('a node', () => {
     const after = await run(disk, true, async (hosting, storage) => {
       const value = { kind: 'write', call: 'c', key: 'k', value: 'v' } as const;
       storage.itemsOf(1).apply(1, [value]);
-      hosting.damaged(hosting.replicas.get(1)!, new ItemsDamaged('a bit of it has flipped'));
+      hosting.handleDamagedItems(
+        hosting.replicas.get(1)!,
+        new ItemsDamaged('a bit of it has flipped'),
+      );
       await hosting.retire(1, 'n1-1', 1);
-      const rest = held(hosting);
+      const rest = hostedReplicas(hosting);
       const name = await hosting.build(1, 'n2');
       return [rest, name, storage.itemsOf(1).applied, storage.itemsOf(1).get('k')];
     });
@@ -292,48 +316,52 @@ describe('a node', () => {
   it.each([
     ['stops serving', 'other members also hold the items', ['n1', 'n2', 'n3'], 'notLeader'],
     ['keeps serving', 'it is the last of its group that holds items', ['n1'], 'ok'],
-  ] as const)('%s if %s, and a snapshot transfer finds a damaged item', async (_, __, holders, status) => {
-    const storage = await open(memoryDisk());
-    const members = region.groups[0]!.members.map((member) => {
-      const role = holders.some((node) => node === member.node) ? 'storage' : 'log';
-      return { ...member, role } as const;
-    });
-    const groups = region.groups.map((group) => ({ ...group, members }));
-    const told: unknown[] = [];
-    const nothing = (): void => undefined;
-    const hosting = new Hosting(
-      {
-        ...{ region: { ...region, groups }, node: 'n1', storage, clock: realClock },
-        ...{ send: nothing, dirty: nothing },
-        damaged: (group, { message }) => told.push([group, message]),
-      },
-      new Map(),
-    );
-    await hosting.begin(true);
-    const items = storage.itemsOf(1);
-    items.apply(1, [{ kind: 'write', call: 'c', key: 'k', value: 'v' }]);
-    const snapshot = items.snapshot();
-    await snapshot.close();
-    vi.spyOn(items, 'snapshot').mockReturnValue(snapshot);
-    vi.spyOn(snapshot, 'items').mockImplementation(async function* () {
-      await Promise.resolve();
-      yield { key: Buffer.from('k'), value: Buffer.from('v') };
-      throw new ItemsDamaged('a bit of it has flipped');
-    });
-    const ask = { type: 'itemsAsk', copy: 0, after: null } as const;
-    hosting.replicas.get(1)!.receive(ask, 'n2', realClock.nowMs());
-    while (told.length === 0) await new Promise((turn) => setImmediate(turn));
-    // The damage is reported once, however often it is found.
-    hosting.replicas.get(1)?.receive(ask, 'n3', realClock.nowMs());
-    while (hosting.copies.served.running > 0) await new Promise((turn) => setImmediate(turn));
-    expect(told).toEqual([[1, 'a bit of it has flipped']]);
-    expect([[...hosting.replicas.keys()], hosting.damagedGroups]).toEqual([[1, 2], [1]]);
-    const answers: unknown[] = [];
-    hosting.replicas.get(1)!.calls.read('k', true, (answer) => answers.push(answer.status));
-    expect(answers).toEqual([status]);
-    // All data is retained, for the operator who restarts the node.
-    expect([items.applied, items.get('k')]).toEqual([1, 'v']);
-    await hosting.close();
-    await storage.close();
-  });
+  ] as const)(
+    '%s if %s, and a snapshot transfer finds a damaged item',
+    async (_, __, holders, status) => {
+      const storage = await open(memoryDisk());
+      const members = region.groups[0]!.members.map((member) => {
+        const role = holders.some((node) => node === member.node) ? 'storage' : 'log';
+        return { ...member, role } as const;
+      });
+      const groups = region.groups.map((group) => ({ ...group, members }));
+      const reports: unknown[] = [];
+      const doNothing = (): void => undefined;
+      const hosting = new ReplicaHost(
+        {
+          ...{ region: { ...region, groups }, node: 'n1', storage, clock: realClock },
+          ...{ send: doNothing, dirty: doNothing },
+          damaged: (group, { message }) => reports.push([group, message]),
+        },
+        new Map(),
+      );
+      await hosting.start(true);
+      const items = storage.itemsOf(1);
+      items.apply(1, [{ kind: 'write', call: 'c', key: 'k', value: 'v' }]);
+      const snapshot = items.snapshot();
+      await snapshot.close();
+      vi.spyOn(items, 'snapshot').mockReturnValue(snapshot);
+      vi.spyOn(snapshot, 'items').mockImplementation(async function* () {
+        await Promise.resolve();
+        yield { key: Buffer.from('k'), value: Buffer.from('v') };
+        throw new ItemsDamaged('a bit of it has flipped');
+      });
+      const itemsRequest = { type: 'itemsAsk', copy: 0, after: null } as const;
+      hosting.replicas.get(1)!.receive(itemsRequest, 'n2', realClock.nowMs());
+      while (reports.length === 0) await new Promise((resolve) => setImmediate(resolve));
+      // The damage is reported once, however often it is found.
+      hosting.replicas.get(1)?.receive(itemsRequest, 'n3', realClock.nowMs());
+      while (hosting.copies.outgoing.running > 0)
+        await new Promise((resolve) => setImmediate(resolve));
+      expect(reports).toEqual([[1, 'a bit of it has flipped']]);
+      expect([[...hosting.replicas.keys()], hosting.damagedGroups]).toEqual([[1, 2], [1]]);
+      const answers: unknown[] = [];
+      hosting.replicas.get(1)!.calls.read('k', true, (answer) => answers.push(answer.status));
+      expect(answers).toEqual([status]);
+      // All data is retained, for the operator who restarts the node.
+      expect([items.applied, items.get('k')]).toEqual([1, 'v']);
+      await hosting.close();
+      await storage.close();
+    },
+  );
 });

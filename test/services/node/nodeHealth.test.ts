@@ -1,9 +1,9 @@
 /** Tests how a node reports its own health when something is wrong. */
 import { describe, expect, it } from 'vitest';
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
-import type { Around, Looked } from '../../../src/services/node/status/nodeHealth.ts';
+import type { HealthContext, HealthSubject } from '../../../src/services/node/status/nodeHealth.ts';
 
-const well: Looked = {
+const healthy: HealthSubject = {
   mode: 'up',
   slow: false,
   damagedGroups: [],
@@ -12,17 +12,17 @@ const well: Looked = {
   archiver: { failing: undefined, sinceWorkedMs: 90_000 },
 };
 
-const around: Around = { others: 1, lacking: new Map() };
+const context: HealthContext = { others: 1, lacking: new Map() };
 
 describe('the health of a node', () => {
   it('is good if nothing is wrong, with or without an archive, and for a region’s only node', () => {
     const good = { ready: true, reasons: [], notes: [] };
-    expect(nodeHealth(well, around)).toEqual(good);
-    expect(nodeHealth({ ...well, archiver: undefined }, around)).toEqual(good);
-    expect(nodeHealth({ ...well, connectedPeers: [] }, { ...around, others: 0 })).toEqual(good);
+    expect(nodeHealth(healthy, context)).toEqual(good);
+    expect(nodeHealth({ ...healthy, archiver: undefined }, context)).toEqual(good);
+    expect(nodeHealth({ ...healthy, connectedPeers: [] }, { ...context, others: 0 })).toEqual(good);
   });
 
-  it.each<[string, Partial<Looked>, boolean, string]>([
+  it.each<[string, Partial<HealthSubject>, boolean, string]>([
     ['a full disk', { mode: 'readOnly' }, false, 'its disk is full'],
     ['a log that stopped', { mode: 'down' }, false, 'its log has stopped'],
     [
@@ -45,32 +45,32 @@ describe('the health of a node', () => {
       true,
       'has stalled for 61 s and logs are growing: access denied',
     ],
-  ])('reports %s, and whether the node is still ready', (_, wrong, ready, reason) => {
-    const health = nodeHealth({ ...well, ...wrong }, around);
+  ])('reports %s, and whether the node is still ready', (_, problem, ready, reason) => {
+    const health = nodeHealth({ ...healthy, ...problem }, context);
     expect(health).toEqual({ ready, reasons: [expect.stringContaining(reason)], notes: [] });
   });
 
   it('warns about a certificate during its last thirty days', () => {
     const day = 86_400_000;
-    const told = [undefined, 31, 29.5, 1.5, -1].map((days) => {
+    const warnings = [undefined, 31, 29.5, 1.5, -1].map((days) => {
       const certificateLeftMs = () => days && days * day;
-      const { ready, reasons } = nodeHealth(well, { ...around, certificateLeftMs });
+      const { ready, reasons } = nodeHealth(healthy, { ...context, certificateLeftMs });
       return ready && reasons.map((reason) => reason.split(':')[0]);
     });
-    const ends = ['expires in 29 days', 'expires in a day', 'has expired'];
-    expect(told).toEqual([[], [], ...ends.map((text) => [`its certificate ${text}`])]);
+    const expiryTexts = ['expires in 29 days', 'expires in a day', 'has expired'];
+    expect(warnings).toEqual([[], [], ...expiryTexts.map((text) => [`its certificate ${text}`])]);
   });
 
   it('reports a key file that cannot be used', () => {
-    const health = nodeHealth(well, { ...around, unusableKeys: () => 'EACCES' });
+    const health = nodeHealth(healthy, { ...context, unusableKeys: () => 'EACCES' });
     expect(health).toMatchObject({ ready: true, reasons: ['EACCES'] });
   });
 
   it('reports damage only in groups whose replica must be rebuilt', () => {
-    const damaged: Looked = { ...well, mode: 'quarantined', damagedGroups: [3, 4] };
-    const { ready, reasons } = nodeHealth(damaged, { ...around, lacking: new Map([[3, 'lost']]) });
+    const damaged: HealthSubject = { ...healthy, mode: 'quarantined', damagedGroups: [3, 4] };
+    const { ready, reasons } = nodeHealth(damaged, { ...context, lacking: new Map([[3, 'lost']]) });
     expect([ready, reasons]).toEqual([false, [expect.stringContaining('for group 3 is damaged')]]);
-    expect(nodeHealth(damaged, around).ready).toBe(true);
+    expect(nodeHealth(damaged, context).ready).toBe(true);
   });
 
   it('is not ready while the node lacks replicas of its groups, and names those groups', () => {
@@ -79,7 +79,7 @@ describe('the health of a node', () => {
       [2, 'copying'],
       [3, 'lost'],
     ] as const);
-    expect(nodeHealth(well, { ...around, lacking })).toEqual({
+    expect(nodeHealth(healthy, { ...context, lacking })).toEqual({
       ready: false,
       reasons: ['it is waiting for a new replica of groups 1, 3', 'it is copying group 2'],
       notes: [],
@@ -91,14 +91,18 @@ describe('the health of a node', () => {
     const notes = [
       'a replica of group 3 is missing: do not wipe any other node until it is rebuilt',
     ];
-    expect(nodeHealth({ ...well, hosting }, around)).toEqual({ ready: true, reasons: [], notes });
+    expect(nodeHealth({ ...healthy, hosting }, context)).toEqual({
+      ready: true,
+      reasons: [],
+      notes,
+    });
   });
 
   it('names only the first few of many groups, and lists every problem', () => {
     const damagedGroups = Array.from({ length: 2_000 }, (_, i) => i + 1);
     const { reasons } = nodeHealth(
-      { ...well, mode: 'quarantined', damagedGroups, slow: true },
-      { ...around, lacking: new Map(damagedGroups.map((group) => [group, 'lost'])) },
+      { ...healthy, mode: 'quarantined', damagedGroups, slow: true },
+      { ...context, lacking: new Map(damagedGroups.map((group) => [group, 'lost'])) },
     );
     expect(reasons).toEqual([
       expect.stringContaining('groups 1, 2, 3, 4, 5, 6, 7, 8 and 1992 more'),

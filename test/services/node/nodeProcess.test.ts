@@ -4,17 +4,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { besides } from '../../../src/services/local/besides.ts';
-import { AsideStores } from '../../../src/services/node/asideStores.ts';
+import { withFreePorts } from '../../../src/services/local/withFreePorts.ts';
+import { DamagedStoreCleaner } from '../../../src/services/node/damagedStoreCleaner.ts';
 import { startNode } from '../../../src/services/node/nodeProcess.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 
 it('shuts down completely if a component fails to start', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-node-'));
-  const region = await besides(threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }));
+  const region = await withFreePorts(threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }));
   const logger = pino({ level: 'silent' });
   const start = () => startNode({ region, node: 'n1', folder, logger, fresh: true });
-  const watch = vi.spyOn(AsideStores, 'watch');
+  const watch = vi.spyOn(DamagedStoreCleaner, 'watch');
   watch.mockRejectedValueOnce(new Error('EMFILE: too many open files'));
   try {
     await expect(start()).rejects.toThrow('EMFILE');
@@ -28,7 +28,7 @@ it('shuts down completely if a component fails to start', async () => {
 it('waits for a shutdown that has already begun, as after a fatal error', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'triad-node-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
-  const region = await besides(threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }));
+  const region = await withFreePorts(threeNodes({ leaseMs: 1_000, driftMs: 50, inMemory: false }));
   const logger = pino({ level: 'silent' });
   const { node, close } = await startNode({ region, node: 'n1', folder, logger, fresh: true });
   const finished: string[] = [];

@@ -27,7 +27,7 @@ const group: GroupStatus = {
   base: 0,
   commit: 3,
 };
-const whole: NodeStatus = {
+const baseStatus: NodeStatus = {
   node: 'n1',
   zone: 'z1',
   region: 'local',
@@ -35,7 +35,7 @@ const whole: NodeStatus = {
   peers: ['n2'],
   groups: [group],
 };
-const changed: Required<{ [F in keyof GroupStatus]: GroupStatus[F] }> = {
+const changedGroup: Required<{ [F in keyof GroupStatus]: GroupStatus[F] }> = {
   group: 2,
   replica: 'n1-2',
   role: 'log',
@@ -55,53 +55,54 @@ const changed: Required<{ [F in keyof GroupStatus]: GroupStatus[F] }> = {
 };
 
 describe('the status page of a node', () => {
-  const others: [string, NodeStatus][] = [
-    ['mode', { ...whole, mode: 'readOnly' }],
-    ['peers', { ...whole, peers: ['n2', 'n3'] }],
-    ['reasons', { ...whole, reasons: ['its disk is slow'] }],
-    ['damaged', { ...whole, damaged: [1] }],
-    ['groups', { ...whole, groups: [group, { ...group, group: 2 }] }],
-    ...Object.entries(changed).map(([field, value]): [string, NodeStatus] => {
-      return [field, { ...whole, groups: [{ ...group, [field]: value }] }];
+  const variants: [string, NodeStatus][] = [
+    ['mode', { ...baseStatus, mode: 'readOnly' }],
+    ['peers', { ...baseStatus, peers: ['n2', 'n3'] }],
+    ['reasons', { ...baseStatus, reasons: ['its disk is slow'] }],
+    ['damaged', { ...baseStatus, damaged: [1] }],
+    ['groups', { ...baseStatus, groups: [group, { ...group, group: 2 }] }],
+    ...Object.entries(changedGroup).map(([field, value]): [string, NodeStatus] => {
+      return [field, { ...baseStatus, groups: [{ ...group, [field]: value }] }];
     }),
   ];
-  it.each(others)('is sent again if %s has changed, and only then', (_, next) => {
-    let now = whole;
-    const page = statusPage(() => now, 'run');
+  it.each(variants)('is sent again if %s has changed, and only then', (_, next) => {
+    let current = baseStatus;
+    const page = statusPage(() => current, 'run');
     const { tag } = page('') as Page;
-    now = { ...whole, groups: [{ ...group }] };
+    current = { ...baseStatus, groups: [{ ...group }] };
     expect(page(tag!)).toEqual({ known: tag });
-    now = next;
+    current = next;
     expect(JSON.parse((page(tag!) as Page).body)).toEqual(next);
   });
 
   it('is sent again by a new process, even if it is unchanged', () => {
-    const { tag } = statusPage(() => whole, 'before')('') as Page;
-    expect(statusPage(() => whole, 'after')(tag!)).toHaveProperty('body');
+    const { tag } = statusPage(() => baseStatus, 'before')('') as Page;
+    expect(statusPage(() => baseStatus, 'after')(tag!)).toHaveProperty('body');
   });
 });
 
 describe('a cached page', () => {
-  let now = whole;
+  let current = baseStatus;
   let httpServer: HttpServer;
   const address = { host: '127.0.0.1', port: 0 };
   beforeAll(async () => {
     [address.port = 0] = await freePorts(1, address.host);
-    httpServer = await startHttpServer(address, { '/status': statusPage(() => now, 'run') });
+    httpServer = await startHttpServer(address, { '/status': statusPage(() => current, 'run') });
   });
   afterAll(() => httpServer.close());
 
   it('is reused until the status changes', async () => {
-    const kept: FetchOptions['kept'] = new Map();
-    const fetched = (o: FetchOptions): Promise<unknown> => fetchPage(address, '/status', o);
-    const first = await fetched({ kept });
-    const again = await fetched({ kept });
-    const whoKeepsNone = await fetched({});
-    now = { ...whole, mode: 'readOnly' };
-    const next = await fetched({ kept });
-    expect(first).toEqual(whole);
+    const cache: FetchOptions['cache'] = new Map();
+    const fetchStatus = (options: FetchOptions): Promise<unknown> =>
+      fetchPage(address, '/status', options);
+    const first = await fetchStatus({ cache });
+    const again = await fetchStatus({ cache });
+    const uncached = await fetchStatus({});
+    current = { ...baseStatus, mode: 'readOnly' };
+    const next = await fetchStatus({ cache });
+    expect(first).toEqual(baseStatus);
     expect(again).toBe(first);
-    expect(whoKeepsNone).toEqual(whole);
-    expect(next).toEqual(now);
+    expect(uncached).toEqual(baseStatus);
+    expect(next).toEqual(current);
   });
 });

@@ -5,24 +5,24 @@
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
 import { replicaRecord } from '../../../src/services/replica/groupRecords.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 const group = 1;
-const fails = (error: unknown): never => {
+const rethrow = (error: unknown): never => {
   throw error;
 };
 
 let storage: NodeStorage;
 beforeEach(async () => {
-  const at = { disk: memoryDisk(), itemsFolder: undefined, clock: realClock };
-  storage = await NodeStorage.open({ ...at, full: fails, failed: fails });
+  const options = { disk: memoryDisk(), itemsFolder: undefined, clock: realClock };
+  storage = await NodeStorage.open({ ...options, full: rethrow, failed: rethrow });
 });
 afterEach(() => storage.close());
 
 it('ends a pending checksum request when its replica is replaced', async () => {
-  const { reading } = storage.itemsOf(group).mark(5);
-  await storage.begin(group, replicaRecord('n1-2'));
+  const { result: checksumResult } = storage.itemsOf(group).checksumAt(5);
+  await storage.resetGroup(group, replicaRecord('n1-2'));
   storage.itemsOf(group).apply(1, [{ kind: 'write', call: 'c1', key: 'k', value: 'v' }]);
-  expect(await reading).toEqual({ kind: 'dropped', applied: 0 });
+  expect(await checksumResult).toEqual({ kind: 'dropped', applied: 0 });
 });

@@ -3,24 +3,24 @@
  * group at most once.
  */
 import { describe, expect, it, vi } from 'vitest';
-import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
+import { ReplicaHost } from '../../../src/services/node/hosting/hosting.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
-import { copyRecord, entryOf } from '../../../src/services/replica/groupRecords.ts';
+import { copyRecord, toLogEntry } from '../../../src/services/replica/groupRecords.ts';
 import { ItemsDamaged, receiptRange } from '../../../src/storage/items/itemCodec.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
-import { placedAfter } from '../../../src/storage/placement.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import type { Disk } from '../../../src/world/disk.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { configuredGroupsMax } from '../../../src/storage/placement.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import type { Disk } from '../../../src/platform/disk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 import { threeNodes } from '../region/threeNodes.ts';
 import { tear } from './tear.ts';
 
 const region = threeNodes({ leaseMs: 1_000, driftMs: 50 }, 1);
-const number = placedAfter + 7;
+const number = configuredGroupsMax + 7;
 const members = ['n2-b', 'n1-a', 'n3-c'];
 
-interface Running {
+interface NodeParts {
   readonly storage: NodeStorage;
   readonly own: { readonly disk: string; bears: () => Promise<void> };
 }
@@ -28,26 +28,26 @@ interface Running {
 /** Starts node n1 on its disk `a`, runs `work`, and stops the node. */
 async function run<T>(
   disk: Disk,
-  work: (hosting: Hosting, running: Running) => Promise<T>,
+  work: (hosting: ReplicaHost, parts: NodeParts) => Promise<T>,
   engine?: Engine,
 ): Promise<T> {
-  const nothing = (): void => undefined;
+  const noop = (): void => undefined;
   const storage = await NodeStorage.open({
     ...{ disk, itemsFolder: undefined, clock: realClock },
-    ...{ full: nothing, failed: nothing },
+    ...{ full: noop, failed: noop },
     ...(engine !== undefined && { engine: () => Promise.resolve(engine) }),
   });
   const own = { disk: 'a', bears: () => Promise.resolve(), hasForgotten: false };
   const common = { region, node: 'n1', storage, own, clock: realClock };
-  const hosting = new Hosting({ ...common, send: nothing, dirty: nothing }, new Map());
-  await hosting.begin(false);
+  const hosting = new ReplicaHost({ ...common, send: noop, dirty: noop }, new Map());
+  await hosting.start(false);
   const result = await work(hosting, { storage, own });
   await hosting.close();
   await storage.close();
   return result;
 }
 
-const held = ({ replicas }: Hosting): unknown =>
+const hostedReplicas = ({ replicas }: ReplicaHost): unknown =>
   [...replicas].map(([group, { state }]) => [
     group,
     state.group.id,
@@ -58,17 +58,20 @@ const held = ({ replicas }: Hosting): unknown =>
 const write = { kind: 'write', call: 'a call', key: 'key', value: 'value' } as const;
 
 /** An in-memory engine that survives being closed, as a folder does. */
-const lastingEngine = async (): Promise<Engine> =>
+const persistentEngine = async (): Promise<Engine> =>
   Object.assign(await memoryEngine(), { close: () => Promise.resolve() });
 
 /**
  * Creates a replica, writes an item and retires the replica. Its items are marked as damaged, so
  * they are retained.
  */
-async function writeAndEnd(hosting: Hosting, { storage }: Running): Promise<void> {
+async function writeAndRetire(hosting: ReplicaHost, { storage }: NodeParts): Promise<void> {
   await hosting.bear(number, members);
   storage.itemsOf(number).apply(1, [write]);
-  hosting.damaged(hosting.replicas.get(number)!, new ItemsDamaged('a bit of it has flipped'));
+  hosting.handleDamagedItems(
+    hosting.replicas.get(number)!,
+    new ItemsDamaged('a bit of it has flipped'),
+  );
   expect(await hosting.retire(number, 'n1-a', 1)).toBe(true);
 }
 
@@ -76,8 +79,8 @@ describe('a group that is created while the region runs', () => {
   it('keeps its member on this node after a restart', async () => {
     const disk = memoryDisk();
     expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(true);
-    const here = await run(disk, (hosting) => Promise.resolve(held(hosting)));
-    expect(here).toEqual([[number, 'n1-a', 1, members]]);
+    const hosted = await run(disk, (hosting) => Promise.resolve(hostedReplicas(hosting)));
+    expect(hosted).toEqual([[number, 'n1-a', 1, members]]);
     expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(true);
   });
 
@@ -86,7 +89,7 @@ describe('a group that is created while the region runs', () => {
     await run(disk, async (hosting) => {
       expect(await hosting.bear(number, ['n1-older', 'n2-b', 'n3-c'])).toBe(false);
       expect(await hosting.bear(1, members)).toBe(false);
-      expect(held(hosting)).toEqual([]);
+      expect(hostedReplicas(hosting)).toEqual([]);
     });
   });
 
@@ -99,7 +102,7 @@ describe('a group that is created while the region runs', () => {
       expect(await hosting.bear(number, members)).toBe(false);
     });
     await run(disk, async (hosting) => {
-      expect(held(hosting)).toEqual([]);
+      expect(hostedReplicas(hosting)).toEqual([]);
       expect(await hosting.bear(number, members)).toBe(false);
       expect(await hosting.bear(number + 1, members)).toBe(false);
       expect(await hosting.bear(number + 2, members)).toBe(true);
@@ -107,18 +110,19 @@ describe('a group that is created while the region runs', () => {
   });
 
   it('is first recorded in the disk’s identity, even if it arrives as a copy', async () => {
-    const ways = [
-      (hosting: Hosting) => hosting.bear(number, members),
-      (hosting: Hosting) => hosting.build(number, 'n2'),
+    const creators = [
+      (hosting: ReplicaHost) => hosting.bear(number, members),
+      (hosting: ReplicaHost) => hosting.build(number, 'n2'),
     ];
-    for (const begin of ways) {
-      const told: unknown[] = [];
+    for (const create of creators) {
+      const replicasAtRecording: unknown[] = [];
       await run(memoryDisk(), async (hosting, { own }) => {
-        own.bears = () => Promise.resolve(void told.push([...hosting.replicas.keys()]));
+        own.bears = () =>
+          Promise.resolve(void replicasAtRecording.push([...hosting.replicas.keys()]));
         await hosting.build(1, 'n2');
-        expect(told).toEqual([]);
-        await begin(hosting);
-        expect(told).toEqual([[1]]);
+        expect(replicasAtRecording).toEqual([]);
+        await create(hosting);
+        expect(replicasAtRecording).toEqual([[1]]);
         expect([...hosting.replicas.keys()]).toEqual([1, number]);
       });
     }
@@ -136,15 +140,15 @@ describe('a group that is created while the region runs', () => {
 
   it('counts toward the bytes that truncation rewrites, even after it is dropped', async () => {
     await run(memoryDisk(), async (hosting) => {
-      for (const each of [number, number + 1]) await hosting.drop(each);
-      expect(hosting.carriedBytes).toBe(2 * 72);
+      for (const group of [number, number + 1]) await hosting.drop(group);
+      expect(hosting.rewrittenBytes).toBe(2 * 72);
     });
   });
 
   it('leaves no items once it is dropped, even if its replica was retired earlier', async () => {
-    await run(memoryDisk(), async (hosting, running) => {
-      await writeAndEnd(hosting, running);
-      const { storage } = running;
+    await run(memoryDisk(), async (hosting, parts) => {
+      await writeAndRetire(hosting, parts);
+      const { storage } = parts;
       expect(storage.itemsOf(number).get('key')).toBe('value');
       expect(await hosting.drop(number)).toBe(true);
       expect(storage.itemsOf(number).get('key')).toBeNull();
@@ -153,8 +157,8 @@ describe('a group that is created while the region runs', () => {
 
   it('leaves no items if the process stopped between removing its replica and its items', async () => {
     const disk = memoryDisk();
-    const engine = await lastingEngine();
-    await run(disk, writeAndEnd, engine);
+    const engine = await persistentEngine();
+    await run(disk, writeAndRetire, engine);
     const keys = (): Promise<readonly unknown[]> => engine.keys({ lt: receiptRange.gte }).all();
     expect(await keys()).not.toEqual([]);
     const areGone = async (): Promise<void> => expect(await keys()).toEqual([]);
@@ -169,13 +173,15 @@ describe('a group that is created while the region runs', () => {
 });
 
 describe('a group whose replica was retired, in a damaged log', () => {
-  const other = number + 1;
+  const otherGroup = number + 1;
 
   /**
    * Returns a disk whose records 1 and 2 create and retire a replica. `then` writes record 3, and
    * any later records belong to another group.
    */
-  async function ended(then: (hosting: Hosting) => Promise<unknown>): Promise<Disk> {
+  async function diskWithRetiredReplica(
+    then: (hosting: ReplicaHost) => Promise<unknown>,
+  ): Promise<Disk> {
     const disk = memoryDisk();
     await run(disk, async (hosting) => {
       await hosting.build(number, 'n2');
@@ -185,7 +191,7 @@ describe('a group whose replica was retired, in a damaged log', () => {
     return disk;
   }
 
-  const found = (disk: Disk, engine?: Engine): Promise<unknown> =>
+  const restartAndInspect = (disk: Disk, engine?: Engine): Promise<unknown> =>
     run(
       disk,
       async (hosting, { storage }) => [
@@ -197,39 +203,45 @@ describe('a group whose replica was retired, in a damaged log', () => {
     );
 
   it('stays retired if the first record of the next replica was torn', async () => {
-    const disk = await ended((hosting) => hosting.build(number, 'n2'));
+    const disk = await diskWithRetiredReplica((hosting) => hosting.build(number, 'n2'));
     await tear(disk);
     for (let start = 0; start < 2; start += 1)
-      expect(await found(disk)).toEqual(['up', false, false]);
+      expect(await restartAndInspect(disk)).toEqual(['up', false, false]);
   });
 
   it('stays retired if a record before its retirement is damaged', async () => {
-    const disk = await ended((hosting) => hosting.drop(other));
+    const disk = await diskWithRetiredReplica((hosting) => hosting.drop(otherGroup));
     await tear(disk, ({ position }) => position === 1);
     for (let start = 0; start < 2; start += 1)
-      expect(await found(disk)).toEqual(['up', false, false]);
+      expect(await restartAndInspect(disk)).toEqual(['up', false, false]);
   });
 
   it('stays retired if its only record is damaged', async () => {
     const disk = memoryDisk();
-    await run(disk, async (hosting) => [await hosting.drop(number), await hosting.drop(other)]);
+    await run(disk, async (hosting) => [
+      await hosting.drop(number),
+      await hosting.drop(otherGroup),
+    ]);
     await tear(disk, ({ group }) => group === number);
     for (let start = 0; start < 2; start += 1)
-      expect(await found(disk)).toEqual(['up', false, false]);
+      expect(await restartAndInspect(disk)).toEqual(['up', false, false]);
   });
 
   it('is quarantined if a later replica has left records or items', async () => {
-    for (const left of ['records', 'items']) {
-      const disk = await ended((hosting) => hosting.build(number, 'n2'));
-      const engine = await lastingEngine();
-      const goOn = async (hosting: Hosting, { storage }: Running): Promise<void> => {
-        await hosting.drop(other);
-        if (left === 'items') storage.itemsOf(number).apply(1, [write]);
-        else await storage.log.append(entryOf(number, copyRecord(0, [write])));
+    for (const leftover of ['records', 'items']) {
+      const disk = await diskWithRetiredReplica((hosting) => hosting.build(number, 'n2'));
+      const engine = await persistentEngine();
+      const writeMore = async (hosting: ReplicaHost, { storage }: NodeParts): Promise<void> => {
+        await hosting.drop(otherGroup);
+        if (leftover === 'items') storage.itemsOf(number).apply(1, [write]);
+        else await storage.log.append(toLogEntry(number, copyRecord(0, [write])));
       };
-      await run(disk, goOn, engine);
+      await run(disk, writeMore, engine);
       await tear(disk, ({ position }) => position === 3);
-      expect([left, await found(disk, engine)]).toEqual([left, ['quarantined', false, false]]);
+      expect([leftover, await restartAndInspect(disk, engine)]).toEqual([
+        leftover,
+        ['quarantined', false, false],
+      ]);
     }
   });
 });
@@ -240,28 +252,31 @@ describe('the remains of a damaged replica', () => {
     await run(disk, (hosting) => hosting.bear(number, members));
     await tear(disk, ({ position }) => position === 1, 'body');
     await run(disk, async (hosting, { storage }) => {
-      expect([storage.mode, hosting.remains]).toEqual(['quarantined', [number]]);
+      expect([storage.mode, hosting.orphanedDamage]).toEqual(['quarantined', [number]]);
       expect(await hosting.retire(number, '', 0)).toBe(true);
-      expect([storage.modeOf(number), hosting.remains]).toEqual(['up', []]);
+      expect([storage.modeOf(number), hosting.orphanedDamage]).toEqual(['up', []]);
       expect(await hosting.bear(number, members)).toBe(false);
     });
     expect(await run(disk, (hosting) => hosting.bear(number, members))).toBe(false);
   });
 
   it('count as damaged until they are discarded, if the items were damaged', async () => {
-    await run(memoryDisk(), async (hosting, running) => {
-      await writeAndEnd(hosting, running);
-      expect([hosting.damagedGroups, hosting.remains]).toEqual([[number], [number]]);
+    await run(memoryDisk(), async (hosting, parts) => {
+      await writeAndRetire(hosting, parts);
+      expect([hosting.damagedGroups, hosting.orphanedDamage]).toEqual([[number], [number]]);
       expect(await hosting.retire(number, '', 0)).toBe(true);
-      expect([hosting.damagedGroups, hosting.remains]).toEqual([[], []]);
+      expect([hosting.damagedGroups, hosting.orphanedDamage]).toEqual([[], []]);
     });
   });
 
   it('do not include a replica that is still hosted, even a damaged one', async () => {
     await run(memoryDisk(), async (hosting) => {
       await hosting.bear(number, members);
-      hosting.damaged(hosting.replicas.get(number)!, new ItemsDamaged('a bit of it has flipped'));
-      expect([hosting.remains, await hosting.retire(number, '', 0)]).toEqual([[], false]);
+      hosting.handleDamagedItems(
+        hosting.replicas.get(number)!,
+        new ItemsDamaged('a bit of it has flipped'),
+      );
+      expect([hosting.orphanedDamage, await hosting.retire(number, '', 0)]).toEqual([[], false]);
     });
   });
 });

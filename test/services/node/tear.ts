@@ -3,7 +3,7 @@ import { headerBytes, recordBytes } from '../../../src/storage/log/record.ts';
 import type { RecordHeader } from '../../../src/storage/log/record.ts';
 import { decodeSegmentHeader, scanSegment } from '../../../src/storage/log/segment.ts';
 import { readWhole, writeFully } from '../../../src/storage/wholeFile.ts';
-import type { Disk } from '../../../src/world/disk.ts';
+import type { Disk } from '../../../src/platform/disk.ts';
 
 /**
  * Corrupts one record of the newest segment, as if its sectors had not been synced. It is the last
@@ -11,19 +11,22 @@ import type { Disk } from '../../../src/world/disk.ts';
  */
 export async function tear(
   disk: Disk,
-  isMeant: (header: RecordHeader, last: RecordHeader) => boolean = (one, last) => one === last,
+  isTarget: (header: RecordHeader, last: RecordHeader) => boolean = (candidate, last) =>
+    candidate === last,
   /** Corrupting only the body leaves the header, which identifies the record's group. */
   part: 'header' | 'body' = 'header',
 ): Promise<void> {
-  const name = (await disk.list()).filter((one) => one.endsWith('.wal')).at(-1)!;
+  const name = (await disk.list()).filter((candidate) => candidate.endsWith('.wal')).at(-1)!;
   const bytes = (await readWhole(disk, name))!;
   const { first, salt } = decodeSegmentHeader(bytes, name)!;
   const records = [...scanSegment({ bytes, salt }, { position: first, previous: undefined })];
   const last = records.at(-1)!.header!;
-  const { header, end } = records.findLast((one) => one.header && isMeant(one.header, last))!;
+  const { header, end } = records.findLast(
+    (candidate) => candidate.header && isTarget(candidate.header, last),
+  )!;
   const file = await disk.open(name, 'existing');
-  const begin = end - recordBytes(header!.bodyLength);
-  if (part === 'header') await writeFully(file, Buffer.alloc(8), begin);
-  else await writeFully(file, Buffer.of(~bytes[begin + headerBytes]!), begin + headerBytes);
+  const start = end - recordBytes(header!.bodyLength);
+  if (part === 'header') await writeFully(file, Buffer.alloc(8), start);
+  else await writeFully(file, Buffer.of(~bytes[start + headerBytes]!), start + headerBytes);
   await file.close();
 }

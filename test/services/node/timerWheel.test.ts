@@ -1,26 +1,26 @@
 /** An idle group is not ticked until its deadline, or until an event wakes it. */
 import { fc, it } from '@fast-check/vitest';
 import { describe, expect } from 'vitest';
-import { Ticks } from '../../../src/services/node/hosting/timerWheel.ts';
+import { TimerWheel } from '../../../src/services/node/hosting/timerWheel.ts';
 
 const roundMs = 100;
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 
 describe('the timer wheel', () => {
   it('ticks a group when its deadline has passed, and not before', () => {
-    const ticks = new Ticks(roundMs);
-    for (const group of [1, 2, 3]) ticks.wake(group);
-    const looked: string[] = [];
+    const wheel = new TimerWheel(roundMs);
+    for (const group of [1, 2, 3]) wheel.wake(group);
+    const ticked: string[] = [];
     for (let nowMs = 50; nowMs < 3_000; nowMs += roundMs) {
-      ticks.run(nowMs, (group) => {
-        looked.push(`${group} ${nowMs}`);
+      wheel.run(nowMs, (group) => {
+        ticked.push(`${group} ${nowMs}`);
         if (group === 3) return undefined;
         return nowMs + (group === 1 ? 1_000 : Infinity);
       });
-      if (nowMs === 2_250) ticks.wake(2);
+      if (nowMs === 2_250) wheel.wake(2);
     }
-    const all = ['1 50', '2 50', '3 50', '1 1050', '1 2050', '2 2350'];
-    expect(looked).toEqual(all);
+    const expected = ['1 50', '2 50', '3 50', '1 1050', '1 2050', '2 2350'];
+    expect(ticked).toEqual(expected);
   });
 
   const step = fc.record({
@@ -31,21 +31,21 @@ describe('the timer wheel', () => {
   it.prop([fc.array(step, { maxLength: 60 })], { seed, numRuns: 300 })(
     'misses no deadline, however late a round runs and whichever groups are woken',
     (steps) => {
-      const ticks = new Ticks(roundMs);
+      const wheel = new TimerWheel(roundMs);
       const dueMs = [0, 0, 0, 0, 0];
-      for (const group of dueMs.keys()) ticks.wake(group);
+      for (const group of dueMs.keys()) wheel.wake(group);
       let nowMs = 0;
-      for (const { passMs, woken, restMs } of steps) {
-        nowMs += passMs;
+      for (const { passMs: elapsedMs, woken, restMs: sleepMs } of steps) {
+        nowMs += elapsedMs;
         for (const group of woken) {
-          ticks.wake(group);
+          wheel.wake(group);
           dueMs[group] = 0;
         }
-        const looked = new Set<number>();
-        ticks.run(nowMs, (group) => {
-          expect(looked.has(group)).toBe(false);
-          looked.add(group);
-          return (dueMs[group] = nowMs + restMs[group]!);
+        const ticked = new Set<number>();
+        wheel.run(nowMs, (group) => {
+          expect(ticked.has(group)).toBe(false);
+          ticked.add(group);
+          return (dueMs[group] = nowMs + sleepMs[group]!);
         });
         for (const [group, atMs] of dueMs.entries())
           expect([group, atMs < nowMs]).toEqual([group, false]);

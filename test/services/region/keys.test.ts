@@ -8,17 +8,17 @@ import { connect as connectPlainly } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { makeKeys } from '../../../src/services/region/authority.ts';
-import type { MadeKeys } from '../../../src/services/region/authority.ts';
+import { makeKeys } from '../../../src/services/region/certificateAuthority.ts';
+import type { GeneratedKeys } from '../../../src/services/region/certificateAuthority.ts';
 import { fetchPage } from '../../../src/services/region/fetchPage.ts';
 import { jsonPage, startHttpServer } from '../../../src/services/region/httpServer.ts';
-import { keysFor, keysFolder } from '../../../src/services/region/regionKeys.ts';
+import { loadProcessKeys, keysFolder } from '../../../src/services/region/regionKeys.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import { frame } from '../../../src/world/frames.ts';
-import { KeyFile } from '../../../src/world/keys.ts';
-import { makeWire } from '../../../src/world/wire.ts';
-import type { Link, LinkEvents, Listener } from '../../../src/world/wire.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import { frame } from '../../../src/platform/frames.ts';
+import { KeyFile } from '../../../src/platform/keys.ts';
+import { makeWire } from '../../../src/platform/wire.ts';
+import type { Link, LinkEvents, Listener } from '../../../src/platform/wire.ts';
 import { threeNodes } from './threeNodes.ts';
 
 const stalledMs = 5_000;
@@ -35,11 +35,12 @@ afterEach(async () => {
   rmSync(folder, { recursive: true });
 });
 
-async function make(name = 'region', changeAuthority = false): Promise<MadeKeys> {
+async function generateKeys(name = 'region', changeAuthority = false): Promise<GeneratedKeys> {
   const disk = await realDisk(join(folder, name));
   return makeKeys({ region, disk, changeAuthority, nowMs: Date.now() });
 }
-const file = (name: string, where = 'region'): string => join(folder, where, `${name}.pem`);
+const file = (name: string, folderName = 'region'): string =>
+  join(folder, folderName, `${name}.pem`);
 
 /** Starts a listener that answers each frame with the sender's name. */
 async function listen(keys: KeyFile): Promise<void> {
@@ -51,23 +52,23 @@ async function listen(keys: KeyFile): Promise<void> {
 }
 
 /** Returns the listener's answer, or undefined if it closes the connection. */
-async function asked(keys: KeyFile | undefined): Promise<string | undefined> {
-  return new Promise((done, failed) => {
+async function requestName(keys: KeyFile | undefined): Promise<string | undefined> {
+  return new Promise((resolve, reject) => {
     const events = {
       frame: (content: Buffer, link: Link) => {
-        done(content.toString());
+        resolve(content.toString());
         link.close();
       },
-      closed: () => done(undefined),
+      closed: () => resolve(undefined),
     };
     const dialled = makeWire({ stalledMs, keys }).connect(listener!.address, events);
-    dialled.then((link) => link.send(Buffer.from('who am I?')), failed);
+    dialled.then((link) => link.send(Buffer.from('who am I?')), reject);
   });
 }
 
 describe('a node with keys', () => {
   it('accepts the processes of its region, identified by the names in their certificates', async () => {
-    const { files } = await make();
+    const { files } = await generateKeys();
     expect(files).toEqual([
       ...region.nodes.map(({ id }) => `${id}.node.pem`),
       'control.pem',
@@ -75,41 +76,41 @@ describe('a node with keys', () => {
     ]);
     for (const name of files) expect(statSync(join(folder, 'region', name)).mode & 0o077).toBe(0);
     await listen(new KeyFile(file('n1.node')));
-    expect(await asked(new KeyFile(file('n2.node')))).toBe('n2');
-    expect(await asked(new KeyFile(file('client')))).toBe('client');
+    expect(await requestName(new KeyFile(file('n2.node')))).toBe('n2');
+    expect(await requestName(new KeyFile(file('client')))).toBe('client');
   });
 
   it('rejects a peer without keys, or with keys from another CA', async () => {
-    await make();
-    await make('other');
+    await generateKeys();
+    await generateKeys('other');
     await listen(new KeyFile(file('n1.node')));
-    expect(await asked(undefined)).toBeUndefined();
-    await expect(asked(new KeyFile(file('n2.node', 'other')))).rejects.toThrow(/certificate/);
+    expect(await requestName(undefined)).toBeUndefined();
+    await expect(requestName(new KeyFile(file('n2.node', 'other')))).rejects.toThrow(/certificate/);
   });
 
   it('cannot be impersonated with a client certificate', async () => {
-    await make();
+    await generateKeys();
     await listen(new KeyFile(file('client')));
-    await expect(asked(new KeyFile(file('n2.node')))).rejects.toThrow(
+    await expect(requestName(new KeyFile(file('n2.node')))).rejects.toThrow(
       "to client in 'local', not to node",
     );
   });
 
   it('communicates in both directions with peers without keys while mTLS is optional', async () => {
-    await make();
+    await generateKeys();
     await listen(new KeyFile(file('n1.node'), true));
-    expect(await asked(undefined)).toBe('nobody');
-    expect(await asked(new KeyFile(file('n2.node')))).toBe('n2');
+    expect(await requestName(undefined)).toBe('nobody');
+    expect(await requestName(new KeyFile(file('n2.node')))).toBe('n2');
     await listener!.close();
     listener = await makeWire({ stalledMs }).listen(
       { host, port: 0 },
       { ...ignored, frame: (_, link) => void link.send(Buffer.from('plain')) },
     );
-    expect(await asked(new KeyFile(file('n2.node'), true))).toBe('plain');
+    expect(await requestName(new KeyFile(file('n2.node'), true))).toBe('plain');
   });
 
   it('immediately drops a peer that does not speak TLS, and can close despite a silent peer', async () => {
-    await make();
+    await generateKeys();
     await listen(new KeyFile(file('n1.node')));
     const socket = connectPlainly(listener!.address).on('error', () => undefined);
     socket.write(frame(Buffer.from('hello')));
@@ -124,16 +125,16 @@ describe('a node with keys', () => {
 
 describe('the key file of another process', () => {
   it('is rejected at startup', async () => {
-    await make('region.keys');
+    await generateKeys('region.keys');
     const config = join(folder, 'region.json');
-    const keys = (): unknown => keysFor({ region, config, role: 'node', name: 'n1' });
+    const keys = (): unknown => loadProcessKeys({ region, config, role: 'node', name: 'n1' });
     expect(keys()).toMatchObject({ identity: { name: 'n1' } });
     copyFileSync(file('n2.node', 'region.keys'), file('n1.node', 'region.keys'));
     expect(keys).toThrow("was issued to n2 in 'local', not to n1 in 'local'");
   });
 
   it('does not replace the keys of a running process', async () => {
-    await make();
+    await generateKeys();
     const started = performance.now();
     let aheadMs = 0;
     const now = vi.spyOn(performance, 'now').mockImplementation(() => started + aheadMs);
@@ -147,17 +148,17 @@ describe('the key file of another process', () => {
 
 describe('a new CA', () => {
   it('replaces the old one in three steps, and processes one step apart can communicate', async () => {
-    await make();
+    await generateKeys();
     const started = performance.now();
     let aheadMs = 0;
     const now = vi.spyOn(performance, 'now').mockImplementation(() => started + aheadMs);
     const running = new KeyFile(file('n1.node'));
     for (const step of ['believed', 'signs', 'alone']) {
-      expect((await make('region', true)).step).toBe(step);
+      expect((await generateKeys('region', true)).step).toBe(step);
       await listen(running);
       const replaced = new KeyFile(file('n1.node'));
       expect(running.secure.cert).not.toBe(replaced.secure.cert);
-      expect(await asked(new KeyFile(file('n2.node'))), step).toBe('n2');
+      expect(await requestName(new KeyFile(file('n2.node'))), step).toBe('n2');
       await listener!.close();
       // The new file applies to later connections, without a restart.
       aheadMs += 10_000;
@@ -170,7 +171,7 @@ describe('a new CA', () => {
 
 describe('the HTTP pages of a process with keys', () => {
   it('require a certificate of the region, except for the health check', async () => {
-    await make();
+    await generateKeys();
     const keys = new KeyFile(file('n1.node'));
     const address = { host, port: 20_000 + (process.pid % 20_000) };
     const pages = { '/health': () => jsonPage('lives'), '/status': () => jsonPage('secret') };
@@ -183,9 +184,9 @@ describe('the HTTP pages of a process with keys', () => {
       const { ca } = keys.secure;
       const { default: https } = await import('node:https');
       const status = (path: string): Promise<number | undefined> =>
-        new Promise((done, failed) => {
+        new Promise((resolve, reject) => {
           const options = { ...address, path, ca, checkServerIdentity: () => undefined };
-          https.get(options, (answer) => done(answer.resume().statusCode)).on('error', failed);
+          https.get(options, (answer) => resolve(answer.resume().statusCode)).on('error', reject);
         });
       expect([await status('/health'), await status('/status')]).toEqual([200, 403]);
     } finally {
@@ -195,36 +196,36 @@ describe('the HTTP pages of a process with keys', () => {
 });
 
 describe('a region that other machines can reach', () => {
-  const open: RegionConfig = { ...region, control: { host: '10.0.0.9', port: 7400 } };
-  const asNode = (over: object) => {
+  const exposed: RegionConfig = { ...region, control: { host: '10.0.0.9', port: 7400 } };
+  const loadNodeKeys = (overrides: object) => {
     const config = join(folder, 'region.json');
-    return keysFor({ region: open, config, role: 'node', name: 'n1', ...over });
+    return loadProcessKeys({ region: exposed, config, role: 'node', name: 'n1', ...overrides });
   };
 
   it('cannot be created without keys, but an existing one starts with a warning', async () => {
-    const next = /10\.0\.0\.9:7400 can be reached.*Run `triad keys --config/;
-    expect(() => asNode({ isNew: true })).toThrow(next);
+    const advice = /10\.0\.0\.9:7400 can be reached.*Run `triad keys --config/;
+    expect(() => loadNodeKeys({ isNew: true })).toThrow(advice);
     const warn = vi.fn();
-    expect(asNode({ warn })).toBeUndefined();
-    expect(warn).toHaveBeenCalledWith(expect.stringMatching(next));
-    expect(asNode({ region, isNew: true })).toBeUndefined();
-    const sure = { ...region, keys: 'required' } as const;
-    expect(() => asNode({ region: sure })).toThrow('n1.node.pem is missing');
+    expect(loadNodeKeys({ warn })).toBeUndefined();
+    expect(warn).toHaveBeenCalledWith(expect.stringMatching(advice));
+    expect(loadNodeKeys({ region, isNew: true })).toBeUndefined();
+    const keysRequired = { ...region, keys: 'required' } as const;
+    expect(() => loadNodeKeys({ region: keysRequired })).toThrow('n1.node.pem is missing');
 
     await makeKeys({
-      ...{ region: open, changeAuthority: false, nowMs: Date.now() },
+      ...{ region: exposed, changeAuthority: false, nowMs: Date.now() },
       disk: await realDisk(keysFolder(join(folder, 'region.json'))),
     });
-    expect(asNode({ isNew: true })?.identity).toEqual({
+    expect(loadNodeKeys({ isNew: true })?.identity).toEqual({
       region: 'local',
       role: 'node',
       name: 'n1',
     });
-    expect(() => asNode({ name: 'n9' })).toThrow('n9.node.pem is missing');
+    expect(() => loadNodeKeys({ name: 'n9' })).toThrow('n9.node.pem is missing');
 
-    const offering = { ...open, keys: 'offered' } as const;
-    expect(() => asNode({ region: offering, isNew: true })).toThrow('"keys": "required"');
-    expect(asNode({ region: offering, warn })?.isOffered).toBe(true);
+    const keysOptional = { ...exposed, keys: 'offered' } as const;
+    expect(() => loadNodeKeys({ region: keysOptional, isNew: true })).toThrow('"keys": "required"');
+    expect(loadNodeKeys({ region: keysOptional, warn })?.isOptional).toBe(true);
     expect(warn).toHaveBeenLastCalledWith(expect.stringContaining('mTLS is optional'));
   });
 });

@@ -6,21 +6,21 @@ import pino from 'pino';
 import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startMetadata } from '../../../src/services/metadata/metadataProcess.ts';
-import { makeKeys } from '../../../src/services/region/authority.ts';
-import { fetchPage, keptAgents } from '../../../src/services/region/fetchPage.ts';
+import { makeKeys } from '../../../src/services/region/certificateAuthority.ts';
+import { fetchPage, createKeepAliveAgents } from '../../../src/services/region/fetchPage.ts';
 import { jsonPage, startHttpServer } from '../../../src/services/region/httpServer.ts';
-import { keysFor } from '../../../src/services/region/regionKeys.ts';
+import { loadProcessKeys } from '../../../src/services/region/regionKeys.ts';
 import { connect } from '../../../src/services/requests/client.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import { lookMs } from '../../../src/world/fileAgain.ts';
-import { KeyFile, readKeys } from '../../../src/world/keys.ts';
-import type { KeyRing } from '../../../src/world/keys.ts';
-import { securedWire } from '../../../src/world/wire.ts';
-import type { Address, Link } from '../../../src/world/wire.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import { filePollMs } from '../../../src/platform/reloadingFile.ts';
+import { KeyFile, readKeys } from '../../../src/platform/keys.ts';
+import type { KeyRing } from '../../../src/platform/keys.ts';
+import { securedWire } from '../../../src/platform/wire.ts';
+import type { Address, Link } from '../../../src/platform/wire.ts';
 import { threeNodes } from './threeNodes.ts';
 
 const host = '127.0.0.1';
-const three = threeNodes({ leaseMs: 1_000, driftMs: 50 });
+const baseConfig = threeNodes({ leaseMs: 1_000, driftMs: 50 });
 
 let folder: string;
 beforeEach(() => {
@@ -33,18 +33,26 @@ afterEach(() => {
 });
 
 const file = (name: string): string => join(folder, 'region.keys', `${name}.pem`);
-const copyOf = (name: string): KeyRing => readKeys(readFileSync(file(name), 'utf8'));
-const free = async (): Promise<Address> => ({ host, port: (await freePorts(1, host))[0]! });
+const frozenKeysOf = (name: string): KeyRing => readKeys(readFileSync(file(name), 'utf8'));
+const freeAddress = async (): Promise<Address> => ({ host, port: (await freePorts(1, host))[0]! });
 
-async function make(o: Partial<Parameters<typeof makeKeys>[0]> = {}): Promise<void> {
+async function generateKeys(
+  overrides: Partial<Parameters<typeof makeKeys>[0]> = {},
+): Promise<void> {
   const disk = await realDisk(join(folder, 'region.keys'));
-  await makeKeys({ region: three, disk, changeAuthority: false, nowMs: Date.now(), ...o });
+  await makeKeys({
+    region: baseConfig,
+    disk,
+    changeAuthority: false,
+    nowMs: Date.now(),
+    ...overrides,
+  });
 }
 
 /** Performs the next step of a CA rotation, and waits until every process has reloaded its file. */
-async function step(): Promise<void> {
-  await make({ changeAuthority: true });
-  vi.advanceTimersByTime(lookMs);
+async function rotateOneStep(): Promise<void> {
+  await generateKeys({ changeAuthority: true });
+  vi.advanceTimersByTime(filePollMs);
 }
 
 /** Starts a listener, and returns its address. */
@@ -62,73 +70,73 @@ async function listen(
  * Opens a link to an echo server. Returns a function that checks whether the link still echoes a
  * frame.
  */
-async function linked(from: KeyRing, to: KeyRing): Promise<() => Promise<boolean>> {
+async function openLink(from: KeyRing, to: KeyRing): Promise<() => Promise<boolean>> {
   const address = await listen(to, (content, link) => link.send(content));
-  let told: (isOpen: boolean) => void = () => undefined;
-  const events = { frame: () => told(true), closed: () => told(false) };
+  let reportOpen: (isOpen: boolean) => void = () => undefined;
+  const events = { frame: () => reportOpen(true), closed: () => reportOpen(false) };
   const link = await securedWire(from).connect(address, events);
   return () =>
-    new Promise((done) => {
-      told = done;
-      if (!link.send(Buffer.from('there?'))) done(false);
+    new Promise((resolve) => {
+      reportOpen = resolve;
+      if (!link.send(Buffer.from('there?'))) resolve(false);
     });
 }
 
 it('closes links that use the old CA at either end, once that CA is no longer trusted', async () => {
-  await make();
-  const [running, copied] = [new KeyFile(file('n1.node')), copyOf('n2.node')];
-  const links = [await linked(copied, running), await linked(running, copied)];
-  const open = (): Promise<boolean[]> => Promise.all(links.map((isOpen) => isOpen()));
+  await generateKeys();
+  const [running, copied] = [new KeyFile(file('n1.node')), frozenKeysOf('n2.node')];
+  const links = [await openLink(copied, running), await openLink(running, copied)];
+  const areOpen = (): Promise<boolean[]> => Promise.all(links.map((isOpen) => isOpen()));
   for (let steps = 0; steps < 2; steps += 1) {
-    await open();
-    await step();
+    await areOpen();
+    await rotateOneStep();
   }
-  links.push(await linked(copyOf('n2.node'), running));
-  expect(await open()).toEqual([true, true, true]);
-  await step();
-  expect(await open()).toEqual([false, false, true]);
+  links.push(await openLink(frozenKeysOf('n2.node'), running));
+  expect(await areOpen()).toEqual([true, true, true]);
+  await rotateOneStep();
+  expect(await areOpen()).toEqual([false, false, true]);
 });
 
 it('serves no more pages over a keep-alive connection from the old CA', async () => {
-  await make();
-  const [address, agents] = [await free(), keptAgents()];
+  await generateKeys();
+  const [address, agents] = [await freeAddress(), createKeepAliveAgents()];
   const pages = { '/status': () => jsonPage('secret') };
   const httpServer = await startHttpServer(address, pages, new KeyFile(file('n1.node')));
   onTestFinished(() => httpServer.close());
-  const keys = copyOf('client');
+  const keys = frozenKeysOf('client');
   const page = (): Promise<unknown> => fetchPage(address, '/status', { keys, agents });
   for (let steps = 0; steps < 3; steps += 1) {
     expect(await page()).toBe('secret');
-    await step();
+    await rotateOneStep();
   }
   await expect(page()).rejects.toThrow();
 });
 
 it('accepts a client that was given the path of its key file before the CA was rotated', async () => {
-  await make();
-  let heard: (link: Link) => void = () => undefined;
-  const address = await listen(new KeyFile(file('n1.node')), (_, link) => heard(link));
+  await generateKeys();
+  let onFrame: (link: Link) => void = () => undefined;
+  const address = await listen(new KeyFile(file('n1.node')), (_, link) => onFrame(link));
   const client = connect([{ id: 'n1', address }], 1, { keysFile: file('client') });
   onTestFinished(() => client.close());
-  for (let steps = 0; steps < 3; steps += 1) await step();
+  for (let steps = 0; steps < 3; steps += 1) await rotateOneStep();
   client.get('cart').catch(() => undefined);
-  const link = await new Promise<Link>((done) => (heard = done));
+  const link = await new Promise<Link>((resolve) => (onFrame = resolve));
   expect(link.identity?.name).toBe('client');
 });
 
 it('reports an expiring certificate and an unusable key file at /health and in the log', async () => {
-  const [address, http] = [await free(), await free()];
-  const region = { ...three, metadata: [{ id: 'm1', address, http }] };
-  await make({ region, nowMs: Date.now() - 819.5 * 86_400_000 });
+  const [address, http] = [await freeAddress(), await freeAddress()];
+  const region = { ...baseConfig, metadata: [{ id: 'm1', address, http }] };
+  await generateKeys({ region, nowMs: Date.now() - 819.5 * 86_400_000 });
   const [config, warn] = [join(folder, 'region.json'), vi.fn<(message: string) => void>()];
-  const keys = keysFor({ region, config, role: 'metadata', name: 'm1', warn });
+  const keys = loadProcessKeys({ region, config, role: 'metadata', name: 'm1', warn });
   const logger = pino({ level: 'silent' });
   const started = await startMetadata({ region, instance: 'm1', logger, keys });
   onTestFinished(() => started.close());
   const health = (): Promise<unknown> => fetchPage(http, '/health', { keys });
 
   copyFileSync(file('n1.node'), file('m1.metadata'));
-  vi.advanceTimersByTime(3 * lookMs);
+  vi.advanceTimersByTime(3 * filePollMs);
   const reasons = warn.mock.calls.flat();
   expect(reasons).toEqual([
     expect.stringContaining('expires in 5 days'),
@@ -136,7 +144,7 @@ it('reports an expiring certificate and an unusable key file at /health and in t
   ]);
   expect(await health()).toMatchObject({ healthy: false, reasons });
 
-  await make({ region });
-  vi.advanceTimersByTime(lookMs);
+  await generateKeys({ region });
+  vi.advanceTimersByTime(filePollMs);
   expect(await health()).toMatchObject({ healthy: true, reasons: [] });
 });

@@ -3,10 +3,10 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { makeKeys } from '../../../src/services/region/authority.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import { readKeys, type KeyRing } from '../../../src/world/keys.ts';
-import { realWire, securedWire, type Link, type Wire } from '../../../src/world/wire.ts';
+import { makeKeys } from '../../../src/services/region/certificateAuthority.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import { readKeys, type KeyRing } from '../../../src/platform/keys.ts';
+import { realWire, securedWire, type Link, type Wire } from '../../../src/platform/wire.ts';
 import { threeNodes } from './threeNodes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'triad-optional-tls-'));

@@ -8,9 +8,9 @@ export const ids = ['n1', 'n2', 'n3'];
 const host = '127.0.0.1';
 const role = 'storage';
 
-type Given = Pick<RegionConfig, 'leaseMs' | 'driftMs'> & Partial<RegionConfig>;
+type Settings = Pick<RegionConfig, 'leaseMs' | 'driftMs'> & Partial<RegionConfig>;
 
-export function threeNodes(given: Given, groups = 1): RegionConfig {
+export function threeNodes(settings: Settings, groups = 1): RegionConfig {
   return {
     region: 'local',
     control: { host, port: 9 },
@@ -22,6 +22,6 @@ export function threeNodes(given: Given, groups = 1): RegionConfig {
       members: ids.map((node) => ({ replica: `${node}-1`, node, role })),
     })),
     inMemory: true,
-    ...given,
+    ...settings,
   };
 }

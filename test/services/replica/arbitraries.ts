@@ -47,10 +47,10 @@ const opening = fc.record({
 const tokens = fc
   .array(fc.record({ token: text, slot: count }), { maxLength: 4 })
   .map((all) => all.sort((a, b) => a.slot - b.slot));
-const of = <T extends string>(type: T) => fc.constant(type);
+const literal = <T extends string>(type: T) => fc.constant(type);
 
 const anyPromise = fc.record({
-  type: of('promise'),
+  type: literal('promise'),
   ballot: anyBallot,
   from: replica,
   logBallot: anyBallot,
@@ -59,7 +59,7 @@ const anyPromise = fc.record({
   grants,
 });
 const anyJoin = fc.record({
-  type: of('join'),
+  type: literal('join'),
   ballot: anyBallot,
   to: replica,
   start: count,
@@ -67,33 +67,33 @@ const anyJoin = fc.record({
 });
 
 export const anyMessage: fc.Arbitrary<GroupMessage> = fc.oneof(
-  fc.record({ type: of('prepare'), ballot: anyBallot, commit: count }),
+  fc.record({ type: literal('prepare'), ballot: anyBallot, commit: count }),
   anyPromise,
   anyJoin,
-  fc.record({ type: of('accept'), ballot: anyBallot, slot: count, command: anyCommand }),
-  fc.record({ type: of('accepted'), ballot: anyBallot, from: replica, length: count }),
-  fc.record({ type: of('commit'), ballot: anyBallot, slot: count }),
-  fc.record({ type: of('renew'), ballot: anyBallot, sentAtMs: count }),
-  fc.record({ type: of('grant'), ballot: anyBallot, from: replica, sentAtMs: count }),
-  fc.record({ type: of('relinquish'), ballot: anyBallot }),
-  fc.record({ type: of('question'), from: replica, number: count }),
-  fc.record({ type: of('answer'), from: replica, number: count, hears: fc.boolean() }),
+  fc.record({ type: literal('accept'), ballot: anyBallot, slot: count, command: anyCommand }),
+  fc.record({ type: literal('accepted'), ballot: anyBallot, from: replica, length: count }),
+  fc.record({ type: literal('commit'), ballot: anyBallot, slot: count }),
+  fc.record({ type: literal('renew'), ballot: anyBallot, sentAtMs: count }),
+  fc.record({ type: literal('grant'), ballot: anyBallot, from: replica, sentAtMs: count }),
+  fc.record({ type: literal('relinquish'), ballot: anyBallot }),
+  fc.record({ type: literal('question'), from: replica, number: count }),
+  fc.record({ type: literal('answer'), from: replica, number: count, hears: fc.boolean() }),
   fc.record({
-    type: of('epoch'),
+    type: literal('epoch'),
     epoch: count,
     members: fc.array(replica, { maxLength: 4 }),
     storage: fc.array(replica, { maxLength: 3 }),
     start: count,
     entries,
   }),
-  fc.record({ type: of('copyAsk'), epoch: count, have: count }),
-  fc.record({ type: of('copy'), start: count, entries }),
-  fc.record({ type: of('kept'), epoch: count, from: replica, kept: count }),
-  fc.record({ type: of('floor'), epoch: count, floor: count }),
-  fc.record({ type: of('takeUp'), slot: count, from: opening }),
-  fc.record({ type: of('itemsAsk'), copy: count, after: value }),
+  fc.record({ type: literal('copyAsk'), epoch: count, have: count }),
+  fc.record({ type: literal('copy'), start: count, entries }),
+  fc.record({ type: literal('kept'), epoch: count, from: replica, kept: count }),
+  fc.record({ type: literal('floor'), epoch: count, floor: count }),
+  fc.record({ type: literal('takeUp'), slot: count, from: opening }),
+  fc.record({ type: literal('itemsAsk'), copy: count, after: value }),
   fc.record({
-    type: of('items'),
+    type: literal('items'),
     copy: count,
     slot: count,
     base: count,
@@ -104,46 +104,46 @@ export const anyMessage: fc.Arbitrary<GroupMessage> = fc.oneof(
     last: fc.boolean(),
     tokens,
   }),
-  fc.record({ type: of('holds'), ballot: anyBallot, logBallot: anyBallot, length: count }),
+  fc.record({ type: literal('holds'), ballot: anyBallot, logBallot: anyBallot, length: count }),
   fc.record({
-    type: of('partly'),
+    type: literal('partly'),
     logBallot: anyBallot,
     left: count,
     message: fc.oneof(anyPromise, anyJoin),
   }),
 );
 
-const undated: fc.Arbitrary<Request> = fc.record({
+const requestWithoutValidity: fc.Arbitrary<Request> = fc.record({
   id: count,
   group: count,
   key: text,
   op: fc.oneof(
-    fc.record({ kind: of('put'), token, value }),
-    fc.record({ kind: of('cas'), token, value, expected: value }),
+    fc.record({ kind: literal('put'), token, value }),
+    fc.record({ kind: literal('cas'), token, value, expected: value }),
     fc.record({ kind: fc.constantFrom('get' as const, 'eventualGet' as const) }),
     fc.record({ kind: fc.constantFrom('where' as const, 'archive' as const, 'snapshot' as const) }),
-    fc.record({ kind: of('wrong'), replica }),
-    fc.record({ kind: of('again'), first: count, last: count }),
-    fc.record({ kind: of('checksum'), slot: count, waitMs: count }),
-    fc.record({ kind: of('build'), source: text }),
-    fc.record({ kind: of('resume'), replica, epoch: count, source: text }),
-    fc.record({ kind: of('handOver'), from: replica, to: replica }),
-    fc.record({ kind: of('retire'), replica, epoch: count }),
+    fc.record({ kind: literal('wrong'), replica }),
+    fc.record({ kind: literal('again'), first: count, last: count }),
+    fc.record({ kind: literal('checksum'), slot: count, waitMs: count }),
+    fc.record({ kind: literal('build'), source: text }),
+    fc.record({ kind: literal('resume'), replica, epoch: count, source: text }),
+    fc.record({ kind: literal('handOver'), from: replica, to: replica }),
+    fc.record({ kind: literal('retire'), replica, epoch: count }),
     fc.record({
-      kind: of('reconfigure'),
+      kind: literal('reconfigure'),
       epoch: count,
       members: fc.array(replica, { maxLength: 4 }),
       storage: fc.array(replica, { maxLength: 3 }),
     }),
     fc.record({
-      kind: of('force'),
+      kind: literal('force'),
       epoch: count,
       members: fc.array(replica, { maxLength: 4 }),
       storage: fc.array(replica, { maxLength: 3 }),
       lost: fc.array(text, { maxLength: 3 }),
     }),
     fc.record({
-      kind: of('without'),
+      kind: literal('without'),
       members: fc.array(replica, { maxLength: 2 }),
       lost: fc.array(text, { maxLength: 2 }),
     }),
@@ -151,12 +151,12 @@ const undated: fc.Arbitrary<Request> = fc.record({
 });
 
 export const anyRequest: fc.Arbitrary<Request> = fc.oneof(
-  undated,
+  requestWithoutValidity,
   fc.record({
     ...{ id: count, group: count, key: text },
     op: fc.oneof(
-      fc.record({ kind: of('put'), token, value }),
-      fc.record({ kind: of('cas'), token, value, expected: value }),
+      fc.record({ kind: literal('put'), token, value }),
+      fc.record({ kind: literal('cas'), token, value, expected: value }),
     ),
     valid: fc.record({ bornMs: count, untilMs: count }),
   }),

@@ -9,13 +9,13 @@ import {
   writeRequest,
   writeResponse,
 } from '../../../src/services/requests/requestCodec.ts';
-import { ByteReader, ByteWriter, Malformed } from '../../../src/world/bytes.ts';
+import { ByteReader, ByteWriter, Malformed } from '../../../src/platform/bytes.ts';
 import { anyMessage, anyRequest, anyResponse } from './arbitraries.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
 const runs = { seed, numRuns: process.env['BISIM_LONG'] === '1' ? 1_000_000 : 500 };
 
-function written(write: (to: ByteWriter) => void): Buffer {
+function encode(write: (to: ByteWriter) => void): Buffer {
   const to = new ByteWriter();
   write(to);
   return to.take();
@@ -25,7 +25,7 @@ function written(write: (to: ByteWriter) => void): Buffer {
 function readAll(bytes: Uint8Array, read: (from: ByteReader) => unknown): void {
   const from = new ByteReader(bytes);
   try {
-    while (from.left > 0) read(from);
+    while (from.remaining > 0) read(from);
   } catch (error) {
     expect(error).toBeInstanceOf(Malformed);
   }
@@ -37,7 +37,7 @@ describe('codecs', () => {
   it.prop([fc.array(fc.tuple(fc.nat(), anyMessage))], runs)(
     'round-trip a sequence of messages',
     (messages) => {
-      const bytes = written((to) => {
+      const bytes = encode((to) => {
         for (const [group, message] of messages) writeMessage(to, group, message);
       });
       const from = new ByteReader(bytes);
@@ -48,11 +48,16 @@ describe('codecs', () => {
     },
   );
 
-  it.prop([anyRequest, anyResponse], runs)('round-trip requests and responses', (asked, answer) => {
-    expect(readRequest(new ByteReader(written((to) => writeRequest(to, asked))))).toEqual(asked);
-    const bytes = written((to) => writeResponse(to, answer));
-    expect(readResponse(new ByteReader(bytes))).toEqual(answer);
-  });
+  it.prop([anyRequest, anyResponse], runs)(
+    'round-trip requests and responses',
+    (request, response) => {
+      expect(readRequest(new ByteReader(encode((to) => writeRequest(to, request))))).toEqual(
+        request,
+      );
+      const bytes = encode((to) => writeResponse(to, response));
+      expect(readResponse(new ByteReader(bytes))).toEqual(response);
+    },
+  );
 
   it.prop([fc.constantFrom('peer', 'client'), fc.string(), fc.string()], runs)(
     'round-trip a hello message',
@@ -76,19 +81,19 @@ describe('codecs', () => {
   it.prop(
     [fc.array(anyMessage, { minLength: 1 }), fc.nat(), fc.integer({ min: 1, max: 255 })],
     runs,
-  )('decode corrupted messages as other messages, or reject them', (messages, place, change) => {
-    const bytes = written((to) => {
+  )('decode corrupted messages as other messages, or reject them', (messages, position, mask) => {
+    const bytes = encode((to) => {
       for (const message of messages) writeMessage(to, 1, message);
     });
-    const at = place % bytes.length;
-    bytes[at] = bytes[at]! ^ change;
+    const at = position % bytes.length;
+    bytes[at] = bytes[at]! ^ mask;
     readAll(bytes, readMessage);
     readAll(bytes.subarray(0, at), readMessage);
   });
 
   it('reject integers beyond the safe range, and lengths beyond the input', () => {
-    const many = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f);
-    expect(() => new ByteReader(many).count()).toThrow(Malformed);
+    const tooLarge = Uint8Array.of(0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0x7f);
+    expect(() => new ByteReader(tooLarge).count()).toThrow(Malformed);
     expect(() => new ByteReader(Uint8Array.of(5, 65)).text()).toThrow('a string is truncated');
     const list = new ByteReader(Uint8Array.of(100, 1));
     expect(() => list.list((each) => each.byte())).toThrow('a list is truncated');

@@ -11,15 +11,15 @@ import { init } from '../../../src/protocol/replication/state.ts';
 import type { Image } from '../../../src/protocol/replication/state.ts';
 import {
   copyRecord,
-  inFirstEpoch,
+  upgradeToFirstEpoch,
   recordKinds,
-  recordsOf,
+  encodeImageChange,
   replicaRecord,
 } from '../../../src/services/replica/groupRecords.ts';
 import type { GroupRecord } from '../../../src/services/replica/groupRecords.ts';
 import { ImageReader } from '../../../src/services/replica/imageReader.ts';
-import { Tokens } from '../../../src/services/replica/tokens.ts';
-import { Malformed } from '../../../src/world/bytes.ts';
+import { DeduplicationTable } from '../../../src/services/replica/deduplicationTable.ts';
+import { Malformed } from '../../../src/platform/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -33,20 +33,24 @@ const change: fc.Arbitrary<Change> = fc.oneof(
     .tuple(anyBallot, fc.nat(), fc.array(anyCommand, { maxLength: 4 }))
     .map(([logBallot, keep, commands]) => (image: Image) => {
       const kept = image.log.length === 0 ? 0 : keep % image.log.length;
-      const below = compareBallots(image.promised, logBallot) < 0;
-      const promised = below ? logBallot : image.promised;
+      const isBelow = compareBallots(image.promised, logBallot) < 0;
+      const promised = isBelow ? logBallot : image.promised;
       return { promised, logBallot, log: image.log.replaceAfter(kept, commands) };
     }),
 );
 
 const ballot = (epoch: number, round: number) => ({ epoch, round, replica: 'a' });
 
-function onlyOf(records: readonly GroupRecord[]): GroupRecord {
+function singleRecord(records: readonly GroupRecord[]): GroupRecord {
   expect(records.length).toBe(1);
   return records[0]!;
 }
 
-const plain = ({ promised, logBallot, log }: Image) => ({ promised, logBallot, log: log.slice(1) });
+const comparable = ({ promised, logBallot, log }: Image) => ({
+  promised,
+  logBallot,
+  log: log.slice(1),
+});
 
 describe('the records of a group', () => {
   it.prop([fc.array(change, { maxLength: 30 })], { seed, numRuns: 500 })(
@@ -56,17 +60,19 @@ describe('the records of a group', () => {
       let image: Image = init(group);
       for (const next of changes.map((each) => each)) {
         const after = next(image);
-        for (const record of recordsOf(image, after, 0)) reader.add(record);
+        for (const record of encodeImageChange(image, after, 0)) reader.add(record);
         image = after;
-        expect(plain(reader.image)).toEqual(plain(image));
+        expect(comparable(reader.image)).toEqual(comparable(image));
       }
     },
   );
 
   it('start over for a new replica, which adopts the entries that it copied', () => {
     const reader = new ImageReader();
-    reader.add(onlyOf(recordsOf(init(group), { ...init(group), promised: ballot(0, 3) }, 0)));
-    expect([reader.replica, inFirstEpoch(reader.image).promised]).toEqual([
+    reader.add(
+      singleRecord(encodeImageChange(init(group), { ...init(group), promised: ballot(0, 3) }, 0)),
+    );
+    expect([reader.replica, upgradeToFirstEpoch(reader.image).promised]).toEqual([
       undefined,
       ballot(1, 3),
     ]);
@@ -77,27 +83,30 @@ describe('the records of a group', () => {
     const copied = reader.image;
     expect([copied.promised, copied.log.length]).toEqual([noBallot, 3]);
     const entered = { promised: ballot(2, 0), logBallot: ballot(2, 0), log: copied.log };
-    const record = onlyOf(recordsOf(copied, entered, 0));
+    const record = singleRecord(encodeImageChange(copied, entered, 0));
     reader.add(record);
-    expect([plain(reader.image), record.body.length < 10]).toEqual([plain(entered), true]);
+    expect([comparable(reader.image), record.body.length < 10]).toEqual([
+      comparable(entered),
+      true,
+    ]);
   });
 
   it('are rejected if they are not consecutive, or are malformed', () => {
     const log = CommandLog.of([{ kind: 'noop' }, { kind: 'noop' }]);
     const before = { ...init(group), log: CommandLog.of([{ kind: 'noop' }]) };
     const after = { ...before, log: before.log.append({ kind: 'noop' }) };
-    const record = onlyOf(recordsOf(before, after, 1));
+    const record = singleRecord(encodeImageChange(before, after, 1));
     const reader = new ImageReader();
     reader.add(record);
     expect(() => reader.image).toThrow('slots 1 to 1 are missing');
     expect(() => reader.add(record)).toThrow(Malformed);
-    const begun = new ImageReader();
-    begun.add(replicaRecord('a-2'));
-    expect(() => begun.add(record)).toThrow(Malformed);
+    const newReplicaReader = new ImageReader();
+    newReplicaReader.add(replicaRecord('a-2'));
+    expect(() => newReplicaReader.add(record)).toThrow(Malformed);
     expect(log.length).toBe(2);
     expect(() => new ImageReader().add({ kind: 99, body: Buffer.alloc(0) })).toThrow(Malformed);
-    const cut = { kind: recordKinds.promised, body: Buffer.from([1]) };
-    expect(() => new ImageReader().add(cut)).toThrow(Malformed);
+    const truncated = { kind: recordKinds.promised, body: Buffer.from([1]) };
+    expect(() => new ImageReader().add(truncated)).toThrow(Malformed);
   });
 });
 
@@ -105,19 +114,21 @@ describe('idempotency tokens', () => {
   it.prop([fc.array(change, { maxLength: 30 })], { seed, numRuns: 500 })(
     'map to the slots of their writes in the log, and to no others',
     (changes) => {
-      const tokens = new Tokens();
+      const tokens = new DeduplicationTable();
       let image: Image = init(group);
       let serial = 0;
-      const named = (command: Command): Command =>
+      const withUniqueToken = (command: Command): Command =>
         command.kind === 'write' ? { ...command, call: `t${(serial += 1)}` } : command;
       for (const next of changes) {
         const after = next(image);
         const kept = image.log.slice(1);
         const log = CommandLog.of(
-          after.log.slice(1).map((command, i) => (command === kept[i] ? command : named(command))),
+          after.log
+            .slice(1)
+            .map((command, i) => (command === kept[i] ? command : withUniqueToken(command))),
         );
         image = { ...after, log };
-        tokens.follow(log, 0);
+        tokens.trackLog(log, 0);
         const inLog = new Map(
           log.slice(1).flatMap((each, i) => (each.kind === 'write' ? [[each.call, i + 1]] : [])),
         );

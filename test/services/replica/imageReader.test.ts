@@ -13,13 +13,13 @@ import {
   copyRecord,
   imageRecord,
   keptRecord,
-  recordsOf,
+  encodeImageChange,
   replicaRecord,
 } from '../../../src/services/replica/groupRecords.ts';
 import type { GroupRecord } from '../../../src/services/replica/groupRecords.ts';
 import { ImageReader } from '../../../src/services/replica/imageReader.ts';
-import { Tokens } from '../../../src/services/replica/tokens.ts';
-import { Malformed } from '../../../src/world/bytes.ts';
+import { DeduplicationTable } from '../../../src/services/replica/deduplicationTable.ts';
+import { Malformed } from '../../../src/platform/bytes.ts';
 import { anyBallot, anyCommand } from './arbitraries.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -27,7 +27,7 @@ const numRuns = process.env['BISIM_LONG'] === '1' ? 100_000 : 300;
 const group = { id: 'a', members: ['a'], storage: ['a'], leaseMs: 0, driftMs: 0 };
 const configuration = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
 
-type Act =
+type Operation =
   | { readonly kind: 'promise'; readonly ballot: Image['promised'] }
   | { readonly kind: 'append'; readonly command: Command }
   | {
@@ -45,7 +45,7 @@ type Act =
   | { readonly kind: 'drop'; readonly share: number };
 
 const share = fc.double({ min: 0, max: 1, noNaN: true });
-const act: fc.Arbitrary<Act> = fc.oneof(
+const operation: fc.Arbitrary<Operation> = fc.oneof(
   fc.record({ kind: fc.constant('promise' as const), ballot: anyBallot }),
   {
     weight: 4,
@@ -62,71 +62,74 @@ const act: fc.Arbitrary<Act> = fc.oneof(
 );
 
 /** A replica's image, together with those of its records that are still on disk. */
-class Kept {
+class StoredReplica {
   image: Image = init(group);
   records: GroupRecord[] = [];
-  tokens = new Tokens();
+  tokens = new DeduplicationTable();
   commit = 0;
-  needless = 0;
+  truncatable = 0;
   #serial = 0;
 
-  take(next: Act): void {
+  apply(next: Operation): void {
     const { image } = this;
     const { length } = image.log;
     switch (next.kind) {
       case 'promise':
         return this.#change({ ...image, promised: next.ballot });
       case 'append':
-        return this.#change({ ...image, log: image.log.append(this.#named(next.command)) });
+        return this.#change({
+          ...image,
+          log: image.log.append(this.#withUniqueToken(next.command)),
+        });
       case 'join': {
-        const kept = this.commit + (next.keep % (length - this.commit + 1));
-        const below = compareBallots(image.promised, next.ballot) < 0;
-        const promised = below ? next.ballot : image.promised;
-        const commands = next.commands.map((command) => this.#named(command));
-        const log = image.log.replaceAfter(kept, commands);
+        const keptLength = this.commit + (next.keep % (length - this.commit + 1));
+        const isBelow = compareBallots(image.promised, next.ballot) < 0;
+        const promised = isBelow ? next.ballot : image.promised;
+        const commands = next.commands.map((command) => this.#withUniqueToken(command));
+        const log = image.log.replaceAfter(keptLength, commands);
         return this.#change({ promised, logBallot: next.ballot, log });
       }
       case 'learn':
         this.commit += Math.round(next.share * (length - this.commit));
         return;
       case 'forget':
-        this.needless += Math.round(next.share * (this.commit - this.needless));
-        this.image = { ...image, log: image.log.truncate(this.needless) };
-        this.records.push(keptRecord(this.commit, this.needless));
+        this.truncatable += Math.round(next.share * (this.commit - this.truncatable));
+        this.image = { ...image, log: image.log.truncate(this.truncatable) };
+        this.records.push(keptRecord(this.commit, this.truncatable));
         return;
       case 'drop':
         return this.#drop(next.share);
       case 'restart': {
-        const found = this.read();
-        this.image = found;
-        this.needless = found.log.base;
-        this.tokens = new Tokens(found.tokens);
-        this.tokens.follow(found.log, this.commit);
+        const recovered = this.read();
+        this.image = recovered;
+        this.truncatable = recovered.log.base;
+        this.tokens = new DeduplicationTable(recovered.tokens);
+        this.tokens.trackLog(recovered.log, this.commit);
       }
     }
   }
 
   #change(after: Image): void {
-    this.records.push(...recordsOf(this.image, after, this.commit));
+    this.records.push(...encodeImageChange(this.image, after, this.commit));
     this.image = after;
-    this.tokens.follow(after.log, this.commit);
+    this.tokens.trackLog(after.log, this.commit);
   }
 
   /** Gives each write a unique idempotency token, as clients do. */
-  #named(command: Command): Command {
+  #withUniqueToken(command: Command): Command {
     if (command.kind !== 'write') return command;
     return { ...command, call: `t${(this.#serial += 1)}` };
   }
 
   #drop(part: number): void {
-    const base = this.needless;
+    const base = this.truncatable;
     const { promised, logBallot } = this.image;
     const tokens = this.tokens.through(base);
-    const facts = { promised, logBallot, base, kept: this.commit, configuration, tokens };
+    const metadata = { promised, logBallot, base, kept: this.commit, configuration, tokens };
     const blocking = this.records.findIndex(({ slot }) => slot > base);
-    const most = blocking < 0 ? this.records.length : blocking;
-    this.records.push(imageRecord({ replica: 'a', ...facts }));
-    this.records.splice(0, Math.round(part * most));
+    const removableCount = blocking < 0 ? this.records.length : blocking;
+    this.records.push(imageRecord({ replica: 'a', ...metadata }));
+    this.records.splice(0, Math.round(part * removableCount));
   }
 
   read() {
@@ -135,27 +138,29 @@ class Kept {
     return reader.image;
   }
 
-  get known(): readonly (number | undefined)[] {
+  get tokenSlots(): readonly (number | undefined)[] {
     return Array.from({ length: this.#serial }, (_, n) => this.tokens.slotOf(`t${n + 1}`));
   }
 }
 
 describe('the records of a group after truncation', () => {
-  it.prop([fc.array(act, { maxLength: 40 })], { seed, numRuns })(
+  it.prop([fc.array(operation, { maxLength: 40 })], { seed, numRuns })(
     'reproduce its image, and the idempotency tokens of the truncated slots',
-    (acts) => {
-      const kept = new Kept();
-      for (const next of acts) {
-        kept.take(next);
-        const found = kept.read();
-        const { promised, logBallot, log } = kept.image;
-        expect([found.promised, found.logBallot]).toEqual([promised, logBallot]);
-        expect([found.log.length, found.log.base >= log.base]).toEqual([log.length, true]);
-        expect(found.log.slice(found.log.base + 1)).toEqual(log.slice(found.log.base + 1));
-        const tokens = new Tokens(found.tokens);
-        tokens.follow(found.log, found.log.base);
-        const again = kept.known.map((_, n) => tokens.slotOf(`t${n + 1}`));
-        expect(again).toEqual(kept.known);
+    (operations) => {
+      const stored = new StoredReplica();
+      for (const next of operations) {
+        stored.apply(next);
+        const recovered = stored.read();
+        const { promised, logBallot, log } = stored.image;
+        expect([recovered.promised, recovered.logBallot]).toEqual([promised, logBallot]);
+        expect([recovered.log.length, recovered.log.base >= log.base]).toEqual([log.length, true]);
+        expect(recovered.log.slice(recovered.log.base + 1)).toEqual(
+          log.slice(recovered.log.base + 1),
+        );
+        const tokens = new DeduplicationTable(recovered.tokens);
+        tokens.trackLog(recovered.log, recovered.log.base);
+        const recoveredSlots = stored.tokenSlots.map((_, n) => tokens.slotOf(`t${n + 1}`));
+        expect(recoveredSlots).toEqual(stored.tokenSlots);
       }
     },
   );
@@ -165,8 +170,8 @@ describe('the records of a group after truncation', () => {
     const reader = new ImageReader();
     reader.add(replicaRecord('a-2'));
     const tokens = [{ token: 't', slot: 7 }];
-    const facts = { promised: noBallot, logBallot: noBallot, base: 9, kept: 9, tokens };
-    reader.add(imageRecord({ replica: 'a-2', ...facts, configuration }));
+    const metadata = { promised: noBallot, logBallot: noBallot, base: 9, kept: 9, tokens };
+    reader.add(imageRecord({ replica: 'a-2', ...metadata, configuration }));
     reader.add(copyRecord(9, [noop, noop]));
     const { log, kept: commit, tokens: known } = reader.image;
     expect([log.base, log.length, commit, known]).toEqual([9, 11, 9, tokens]);
@@ -178,25 +183,25 @@ describe('the records of a group after truncation', () => {
     const command = (call: string): Command => ({ kind: 'write', call, key: 'k', value });
     const commands = Array.from({ length: 9 }, () => command('b'));
     const ballot = { epoch: 1, round: 2, replica: 'a' };
-    const [cut, kept] = [new Kept(), new Kept()];
-    for (const each of [cut, kept]) each.take({ kind: 'append', command: command('a') });
-    cut.take({ kind: 'join', ballot, keep: 1, commands });
+    const [cut, stored] = [new StoredReplica(), new StoredReplica()];
+    for (const each of [cut, stored]) each.apply({ kind: 'append', command: command('a') });
+    cut.apply({ kind: 'join', ballot, keep: 1, commands });
     const staged = cut.records[1]!;
-    kept.records.push(staged);
+    stored.records.push(staged);
     for (let slot = 2; slot <= staged.slot; slot += 1) {
-      kept.take({ kind: 'append', command: command('c') });
+      stored.apply({ kind: 'append', command: command('c') });
     }
-    kept.take({ kind: 'join', ballot, keep: staged.slot, commands });
-    expect(kept.read().log.slice(1)).toEqual(kept.image.log.slice(1));
+    stored.apply({ kind: 'join', ballot, keep: staged.slot, commands });
+    expect(stored.read().log.slice(1)).toEqual(stored.image.log.slice(1));
   });
 
   it('may start with a checkpoint that precedes missing slots, if those are no longer needed', () => {
     const write = (slot: number): GroupRecord => {
       const log = CommandLog.of(Array.from({ length: slot }, () => noop));
       const before = { promised: noBallot, logBallot: noBallot, log: log.truncate(0) };
-      return recordsOf(before, { ...before, log: log.append(noop) }, 0)[0]!;
+      return encodeImageChange(before, { ...before, log: log.append(noop) }, 0)[0]!;
     };
-    const facts = {
+    const metadata = {
       replica: 'a',
       promised: noBallot,
       logBallot: noBallot,
@@ -207,48 +212,48 @@ describe('the records of a group after truncation', () => {
 
     // The record of slot 2 was written before the first checkpoint, and was removed with the other
     // old records.
-    reader.add(imageRecord({ ...facts, base: 1, kept: 1 }));
+    reader.add(imageRecord({ ...metadata, base: 1, kept: 1 }));
     reader.add(write(2));
-    reader.add(imageRecord({ ...facts, base: 2, kept: 2 }));
+    reader.add(imageRecord({ ...metadata, base: 2, kept: 2 }));
 
     expect(reader.image.log).toMatchObject({ base: 2, length: 3 });
   });
 
   it('are rejected if a slot that is still needed is missing', () => {
-    const kept = new Kept();
+    const stored = new StoredReplica();
     for (let slot = 1; slot <= 4; slot += 1) {
-      kept.take({ kind: 'append', command: { kind: 'noop' } });
+      stored.apply({ kind: 'append', command: { kind: 'noop' } });
     }
-    kept.take({ kind: 'learn', share: 0.5 });
-    kept.take({ kind: 'forget', share: 1 });
-    expect(kept.needless).toBe(2);
-    kept.take({ kind: 'drop', share: 1 });
-    expect(kept.read().log.base).toBe(2);
-    kept.records.splice(0, 1);
-    expect(() => kept.read()).toThrow(Malformed);
+    stored.apply({ kind: 'learn', share: 0.5 });
+    stored.apply({ kind: 'forget', share: 1 });
+    expect(stored.truncatable).toBe(2);
+    stored.apply({ kind: 'drop', share: 1 });
+    expect(stored.read().log.base).toBe(2);
+    stored.records.splice(0, 1);
+    expect(() => stored.read()).toThrow(Malformed);
   });
 
   it('store a large change in several records, which take effect together or not at all', () => {
     const value = 'x'.repeat(1 << 20);
     const command = (call: string): Command => ({ kind: 'write', call, key: 'k', value });
-    const kept = new Kept();
-    kept.take({ kind: 'append', command: command('a') });
+    const stored = new StoredReplica();
+    stored.apply({ kind: 'append', command: command('a') });
     const commands = Array.from({ length: 9 }, () => command('b'));
     const ballot = { epoch: 1, round: 2, replica: 'a' };
-    kept.take({ kind: 'join', ballot, keep: 1, commands });
-    expect(kept.records.length).toBeGreaterThan(4);
-    const whole = kept.records;
-    for (let cut = 1; cut < whole.length; cut += 1) {
-      kept.records = whole.slice(0, cut);
-      expect([kept.read().log.length, kept.read().logBallot.round]).toEqual([1, 0]);
+    stored.apply({ kind: 'join', ballot, keep: 1, commands });
+    expect(stored.records.length).toBeGreaterThan(4);
+    const allRecords = stored.records;
+    for (let cut = 1; cut < allRecords.length; cut += 1) {
+      stored.records = allRecords.slice(0, cut);
+      expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([1, 0]);
     }
-    kept.records = whole;
-    expect([kept.read().log.length, kept.read().logBallot.round]).toEqual([10, 2]);
-    kept.take({ kind: 'learn', share: 1 });
-    kept.take({ kind: 'forget', share: 1 });
-    for (let left = 0; left < whole.length; left += 1) {
-      kept.take({ kind: 'drop', share: 1 / (whole.length - left) });
-      expect([kept.read().log.length, kept.read().logBallot.round]).toEqual([10, 2]);
+    stored.records = allRecords;
+    expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
+    stored.apply({ kind: 'learn', share: 1 });
+    stored.apply({ kind: 'forget', share: 1 });
+    for (let removed = 0; removed < allRecords.length; removed += 1) {
+      stored.apply({ kind: 'drop', share: 1 / (allRecords.length - removed) });
+      expect([stored.read().log.length, stored.read().logBallot.round]).toEqual([10, 2]);
     }
   });
 });

@@ -5,7 +5,7 @@
 import { fc, it as prop } from '@fast-check/vitest';
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
-import { CopyMark } from '../../../src/services/replica/copyMark.ts';
+import { ChecksumMarker } from '../../../src/services/replica/checksumMarker.ts';
 import { Items } from '../../../src/services/replica/items.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import type { ItemSnapshot } from '../../../src/storage/items/itemSnapshot.ts';
@@ -21,17 +21,17 @@ const writes = (first: number, last: number): Command[] =>
 
 let store: ItemStore;
 let items: Items;
-const begin = async (): Promise<void> => {
+const openStore = async (): Promise<void> => {
   store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   items = new Items(store, group, () => 0);
 };
-beforeEach(begin);
+beforeEach(openStore);
 
 /** Returns the checksum of a store that has applied exactly the slots up to `slot`. */
 async function sumAt(slot: number): Promise<string> {
-  const plain = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
-  if (slot > 0) new Items(plain, group, () => 0).apply(1, writes(1, slot));
-  return (await plain.checksum(group)).sum;
+  const reference = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
+  if (slot > 0) new Items(reference, group, () => 0).apply(1, writes(1, slot));
+  return (await reference.checksum(group)).sum;
 }
 
 it('writes all keys of an entry', () => {
@@ -48,54 +48,57 @@ describe('a checksum at a slot', () => {
   prop.prop(
     [fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 8 }), fc.nat(40)],
     { seed: Number(process.env['BISIM_SEED'] ?? 1), numRuns: 60 },
-  )('is computed at exactly that slot, although slots are applied in batches', async (batches, at) => {
-    await begin();
-    const { reading, late } = items.mark(at);
-    let last = 0;
-    for (const [index, count] of batches.entries()) {
-      items.apply(last + 1, writes(last + 1, last + count));
-      last += count;
-      if (index % 3 === 1) await store.commit();
-    }
-    late();
-    const seen = await reading;
-    if (last < at) expect(seen).toEqual({ kind: 'dropped', applied: last });
-    else expect(seen).toMatchObject({ kind: 'read', slot: at, sum: await sumAt(at) });
-    expect((await store.checksum(group)).sum).toBe(await sumAt(last));
-  });
+  )(
+    'is computed at exactly that slot, although slots are applied in batches',
+    async (batches, at) => {
+      await openStore();
+      const { result: reading, cancel: late } = items.checksumAt(at);
+      let last = 0;
+      for (const [index, count] of batches.entries()) {
+        items.apply(last + 1, writes(last + 1, last + count));
+        last += count;
+        if (index % 3 === 1) await store.commit();
+      }
+      late();
+      const result = await reading;
+      if (last < at) expect(result).toEqual({ kind: 'dropped', applied: last });
+      else expect(result).toMatchObject({ kind: 'read', slot: at, sum: await sumAt(at) });
+      expect((await store.checksum(group)).sum).toBe(await sumAt(last));
+    },
+  );
 
   it('is computed at once if the replica is at that slot, and not if it has passed it', async () => {
     items.apply(1, writes(1, 6));
-    expect(await items.mark(5).reading).toEqual({ kind: 'passed', applied: 6 });
-    expect(await items.mark(6).reading).toMatchObject({ slot: 6, sum: await sumAt(6) });
+    expect(await items.checksumAt(5).result).toEqual({ kind: 'passed', applied: 6 });
+    expect(await items.checksumAt(6).result).toMatchObject({ slot: 6, sum: await sumAt(6) });
   });
 
   it('is pending only for the most recent request', async () => {
-    const first = items.mark(4);
-    const second = items.mark(3);
+    const first = items.checksumAt(4);
+    const second = items.checksumAt(3);
     items.apply(1, writes(1, 6));
-    expect(await first.reading).toEqual({ kind: 'dropped', applied: 0 });
-    expect(await second.reading).toMatchObject({ kind: 'read', slot: 3, sum: await sumAt(3) });
+    expect(await first.result).toEqual({ kind: 'dropped', applied: 0 });
+    expect(await second.result).toMatchObject({ kind: 'read', slot: 3, sum: await sumAt(3) });
   });
 
   describe('when a snapshot is installed', () => {
-    async function* none() {}
+    async function* noItems() {}
 
     it('is reported as passed if the snapshot is beyond that slot', async () => {
-      const { reading } = items.mark(4);
-      await items.install(9, none());
+      const { result: reading } = items.checksumAt(4);
+      await items.install(9, noItems());
       expect(await reading).toEqual({ kind: 'passed', applied: 9 });
     });
 
     it('is computed if the snapshot is at that slot', async () => {
-      const { reading } = items.mark(9);
-      await items.install(9, none());
+      const { result: reading } = items.checksumAt(9);
+      await items.install(9, noItems());
       expect(await reading).toMatchObject({ kind: 'read', slot: 9, items: 0 });
     });
 
     it('stays pending if the snapshot is before that slot', async () => {
-      const { reading } = items.mark(10);
-      await items.install(9, none());
+      const { result: reading } = items.checksumAt(10);
+      await items.install(9, noItems());
       items.apply(10, writes(10, 11));
       expect(await reading).toMatchObject({ kind: 'read', slot: 10, items: 0 });
     });
@@ -112,14 +115,14 @@ describe('a checksum at a slot', () => {
       value[value.length - 1]! ^= 1;
       await engine.put(key, value);
     }
-    expect(await copy.mark(3).reading).toMatchObject({ kind: 'damaged' });
+    expect(await copy.checksumAt(3).result).toMatchObject({ kind: 'damaged' });
   });
 
   it('does not report other read errors as damage', async () => {
     const why = 'IO error: items/000005.ldb: Too many open files';
     const copy = { checksum: () => Promise.reject(new Error(why)), close: () => Promise.resolve() };
-    const reading = await new Promise((answer) => {
-      new CopyMark(3, 3, answer).read(() => copy as unknown as ItemSnapshot);
+    const reading = await new Promise((resolve) => {
+      new ChecksumMarker(3, 3, resolve).checksumIfReached(() => copy as unknown as ItemSnapshot);
     });
     expect(reading).toEqual({ kind: 'unreadable', why });
   });

@@ -1,6 +1,6 @@
 /** A join message omits only entries that are chosen, which the member can copy separately. */
 import { describe, expect, it } from 'vitest';
-import { trimmed } from '../../../src/services/replica/joining.ts';
+import { trimJoin } from '../../../src/services/replica/joining.ts';
 
 const ballot = { epoch: 1, round: 2, replica: 'a' };
 const value = 'x'.repeat(1 << 20);
@@ -10,18 +10,18 @@ const join = { type: 'join', ballot, to: 'b', start: 1, entries } as const;
 
 describe('a join', () => {
   it('waits for a copy if it would carry many chosen entries, and then omits them', () => {
-    expect(trimmed(join, 0, 10)).toBe(undefined);
-    expect(trimmed(join, 3, 10)).toBe(undefined);
-    const rest = trimmed(join, 9, 10);
+    expect(trimJoin(join, 0, 10)).toBe(undefined);
+    expect(trimJoin(join, 3, 10)).toBe(undefined);
+    const rest = trimJoin(join, 9, 10);
     expect([rest?.start, rest?.entries.length]).toEqual([9, 1]);
-    expect(trimmed(join, 12, 10)?.entries.length).toBe(0);
+    expect(trimJoin(join, 12, 10)?.entries.length).toBe(0);
   });
 
   // A join that waited for a copy of these entries would wait forever, because copies contain only
   // chosen entries.
   it('carries unchosen entries, however large, since no other message does', () => {
-    expect(trimmed(join, 0, 1)).toBe(join);
-    expect(trimmed(join, 7, 1)).toBe(join);
-    expect(trimmed(join, 7, 3)?.start).toBe(3);
+    expect(trimJoin(join, 0, 1)).toBe(join);
+    expect(trimJoin(join, 7, 1)).toBe(join);
+    expect(trimJoin(join, 7, 3)?.start).toBe(3);
   });
 });

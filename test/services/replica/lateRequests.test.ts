@@ -3,7 +3,7 @@
  * resume after they have been replaced.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { OutcomeUnknown } from '../../../src/services/requests/client.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { SteppedRegion } from './steppedRegion.ts';
@@ -17,7 +17,7 @@ let region: SteppedRegion;
 let client: Client;
 let other: Client;
 beforeEach(async () => {
-  region = await SteppedRegion.start(1, leaseMs, { ...usualLimits, tokens });
+  region = await SteppedRegion.start(1, leaseMs, { ...defaultLimits, tokens });
   client = region.client('late', timeoutMs);
   other = region.client('other', timeoutMs);
   await region.pass(10_000);
@@ -29,9 +29,9 @@ afterEach(async () => {
 
 /** Advances time until the operation settles, and returns its result or error. */
 async function outcomeOf<T>(work: Promise<T>): Promise<T | Error> {
-  let ended = false;
-  const outcome = work.catch((error: Error) => error).finally(() => (ended = true));
-  for (let ms = 0; !ended && ms <= timeoutMs; ms += 100) await region.pass(100);
+  let isSettled = false;
+  const outcome = work.catch((error: Error) => error).finally(() => (isSettled = true));
+  for (let ms = 0; !isSettled && ms <= timeoutMs; ms += 100) await region.pass(100);
   return outcome;
 }
 
@@ -77,17 +77,17 @@ describe('a leader whose machine was suspended', () => {
   it('returns no stale value when it resumes, although its clock was stopped', async () => {
     expect(await outcomeOf(client.put('k', 'old'))).toBeUndefined();
     const first = leader();
-    const reading = region.client('reading', timeoutMs);
-    expect(await outcomeOf(reading.get('k'))).toBe('old');
+    const reader = region.client('reading', timeoutMs);
+    expect(await outcomeOf(reader.get('k'))).toBe('old');
     region.suspend(first);
     // The read will arrive as soon as the leader resumes, before it hears from other members.
     await region.pass(leaseMs + 3_000);
     expect(await outcomeOf(client.put('k', 'new'))).toBeUndefined();
-    const seen = outcomeOf(reading.get('k'));
+    const value = outcomeOf(reader.get('k'));
     region.wake(first);
 
-    expect(await seen).toBe('new');
-    reading.close();
+    expect(await value).toBe('new');
+    reader.close();
   });
 });
 
@@ -100,9 +100,9 @@ describe('a client whose machine was suspended', () => {
     await region.pass(100);
     expect(await outcomeOf(other.get('k'))).toBe('old');
     region.cut('late');
-    region.hangUp('late');
+    region.closeLinks('late');
     for (let i = 0; i < 3 * tokens; i += 1) await outcomeOf(other.put('k', 'new'));
-    region.mend();
+    region.healNetwork();
     region.wake('late');
 
     expect(await outcomeOf(writing)).toBeInstanceOf(OutcomeUnknown);
@@ -126,8 +126,8 @@ describe('a leader whose group is dropped', () => {
     const replica = region.nodes.get(leader())!.replicas.get(group)!;
     const { log } = replica.state;
     await replica.close();
-    const answer = await new Promise((done) =>
-      replica.calls.put({ token: 'a call', key: 'k', value: 'v' }, done),
+    const answer = await new Promise((resolve) =>
+      replica.calls.put({ token: 'a call', key: 'k', value: 'v' }, resolve),
     );
 
     expect(answer).toMatchObject({ status: 'notLeader' });

@@ -11,11 +11,11 @@ afterEach(() => region.close());
  * Advances time until a node other than `isolated` serves the group, and returns the elapsed
  * milliseconds.
  */
-async function untilServed(off: string): Promise<number> {
+async function untilServed(isolated: string): Promise<number> {
   for (let ms = 0; ms < 30_000; ms += 10) {
     const serving = region.serving(1);
     expect([ms, serving.length]).toEqual([ms, Math.min(1, serving.length)]);
-    if (serving.some((node) => node !== off)) return ms;
+    if (serving.some((node) => node !== isolated)) return ms;
     await region.pass(10);
   }
   throw new Error('no node serves the group');
@@ -25,10 +25,10 @@ it.each([
   ['longer', 500, 2_500],
   ['shorter', 2_500, 500],
 ])('a lease that becomes %s is never relied on after it has expired', async (_, before, after) => {
-  for (const changed of [1, 2]) {
+  for (const changedNodes of [1, 2]) {
     region = await SteppedRegion.start(1, before);
     await region.pass(2 * before);
-    for (let restarts = 0; restarts < changed; restarts += 1) {
+    for (let restarts = 0; restarts < changedNodes; restarts += 1) {
       await region.restart(['n3', 'n2'][restarts]!, after);
       await region.pass(200);
     }
@@ -37,10 +37,10 @@ it.each([
     region.cut(leader);
     await untilServed(leader);
     expect(region.serving(1)).not.toContain(leader);
-    region.mend();
+    region.healNetwork();
     await region.pass(2 * Math.max(before, after));
     expect(region.serving(1)).toHaveLength(1);
-    if (changed === 1) await region.close();
+    if (changedNodes === 1) await region.close();
   }
 });
 

@@ -22,14 +22,14 @@ afterEach(() => rmSync(folder, { recursive: true }));
 
 const fileOf = (node: string): string => join(folder, `${node}.ndjson`);
 
-function recording(node: string) {
+function startRecording(node: string) {
   const recorder = createRecorder({ file: fileOf(node), process: node });
   const trace = replicationTrace<Change>(recorder, change);
   const state = init({ ...group('r1'), id: node });
   return {
     ...trace,
-    act: (action: string, args: object = {}, of = 1) => {
-      trace.of(of, node)(action, args, state, state, []);
+    act: (action: string, args: object = {}, groupNumber = 1) => {
+      trace.of(groupNumber, node)(action, args, state, state, []);
     },
   };
 }
@@ -39,14 +39,14 @@ const readActions = async (): Promise<string[]> =>
 
 describe('steps of several nodes', () => {
   it('are ordered by time if they are independent', async () => {
-    const [n1, n2] = nodes.map(recording);
+    const [n1, n2] = nodes.map(startRecording);
     n1!.act('Persisted');
     n2!.act('Promise', early);
     expect(await readActions()).toEqual(['n2 Promise', 'n1 Persisted']);
   });
 
   it('follow the steps that their node had heard of, whatever its clock says', async () => {
-    const [n1, n2, n3] = nodes.map(recording);
+    const [n1, n2, n3] = nodes.map(startRecording);
     n3!.act('Renew', early);
     n1!.act('Persisted');
     n2!.tokens!.receive(n1!.tokens!.send(), 'n1');
@@ -64,7 +64,7 @@ describe('steps of several nodes', () => {
   });
 
   it('keep that order even if the step that linked them belongs to another group', async () => {
-    const [n1, n2] = nodes.map(recording);
+    const [n1, n2] = nodes.map(startRecording);
     n1!.act('Persisted');
     n2!.tokens!.receive(n1!.tokens!.send(), 'n1');
     n2!.act('Promise', early, 2);

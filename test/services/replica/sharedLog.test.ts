@@ -8,27 +8,27 @@ import type { State } from '../../../src/protocol/membership/state.ts';
 import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import type { PromiseMessage } from '../../../src/protocol/replication/state.ts';
-import { Hosting } from '../../../src/services/node/hosting/hosting.ts';
+import { ReplicaHost } from '../../../src/services/node/hosting/hosting.ts';
 import { readMessage, writeMessage } from '../../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import { NodeStorage } from '../../../src/services/node/disk/nodeStorage.ts';
-import { contentBytesMax, framesOf } from '../../../src/services/node/links/parts.ts';
+import { contentBytesMax, splitIntoFrames } from '../../../src/services/node/links/frameParts.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { SharedLog } from '../../../src/services/replica/sharedLog.ts';
-import type { Partly } from '../../../src/services/replica/sharedLog.ts';
-import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import type { PartialMessage } from '../../../src/services/replica/sharedLog.ts';
+import { ByteReader, ByteWriter } from '../../../src/platform/bytes.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 import { ids as nodes, threeNodes } from '../region/threeNodes.ts';
 
 const leaseMs = 1_000;
 const stepMs = 25;
 const region = threeNodes({ leaseMs, driftMs: 10 });
-const fails = (error: unknown): never => {
+const rethrow = (error: unknown): never => {
   throw error;
 };
 
-interface Mail {
+interface Envelope {
   readonly from: string;
   readonly to: string;
   readonly message: GroupMessage;
@@ -42,11 +42,11 @@ class Group {
   readonly #replicas = new Map<string, Replica>();
   readonly #storages: NodeStorage[] = [];
   readonly #dirty = new Set<Replica>();
-  #mail: Mail[] = [];
+  #inFlight: Envelope[] = [];
   #nowMs = 1;
   /** Selects the messages to drop. */
-  lost = (_: Mail): boolean => false;
-  bytesMost = 0;
+  shouldDrop = (_: Envelope): boolean => false;
+  largestMessageBytes = 0;
 
   static async open(): Promise<Group> {
     const group = new Group();
@@ -60,50 +60,50 @@ class Group {
       disk,
       itemsFolder: undefined,
       clock: realClock,
-      full: fails,
-      failed: fails,
+      full: rethrow,
+      failed: rethrow,
     });
-    const hosting = new Hosting(
+    const hosting = new ReplicaHost(
       {
         region,
         node,
         storage,
         clock,
-        send: (to, _, message) => this.#mail.push({ from: node, to, message }),
+        send: (to, _, message) => this.#inFlight.push({ from: node, to, message }),
         dirty: (replica) => this.#dirty.add(replica),
       },
       new Map(),
     );
-    await hosting.begin(fresh);
+    await hosting.start(fresh);
     this.#replicas.set(node, hosting.replicas.get(1)!);
     this.#storages.push(storage);
   }
 
-  at(node: string): Replica {
+  replicaOn(node: string): Replica {
     return this.#replicas.get(node)!;
   }
 
   get serving(): string | undefined {
-    return nodes.find((node) => this.at(node).serving);
+    return nodes.find((node) => this.replicaOn(node).serving);
   }
 
-  #deliver(mail: Mail): void {
+  #deliver(envelope: Envelope): void {
     const to = new ByteWriter();
-    writeMessage(to, 1, mail.message);
+    writeMessage(to, 1, envelope.message);
     const bytes = to.take();
-    this.bytesMost = Math.max(this.bytesMost, bytes.length);
-    if (framesOf(bytes).length === 0) return;
+    this.largestMessageBytes = Math.max(this.largestMessageBytes, bytes.length);
+    if (splitIntoFrames(bytes).length === 0) return;
     const { message } = readMessage(new ByteReader(bytes));
-    this.at(mail.to).receive(message, mail.from, this.#nowMs);
+    this.replicaOn(envelope.to).receive(message, envelope.from, this.#nowMs);
   }
 
   /** Delivers the pending messages, lets fsyncs finish, and advances the clock by one step. */
   async step(): Promise<void> {
     for (let turn = 0; turn < 8; turn += 1) {
-      const mail = this.#mail;
-      this.#mail = [];
-      for (const each of mail) if (!this.lost(each)) this.#deliver(each);
-      await new Promise((done) => setImmediate(done));
+      const pending = this.#inFlight;
+      this.#inFlight = [];
+      for (const each of pending) if (!this.shouldDrop(each)) this.#deliver(each);
+      await new Promise((resolve) => setImmediate(resolve));
       for (const replica of this.#dirty) replica.settle();
       this.#dirty.clear();
     }
@@ -115,9 +115,9 @@ class Group {
   }
 
   /** Steps until the condition holds, for at most ten leases. */
-  async until(so: () => boolean): Promise<boolean> {
-    for (let ms = 0; !so() && ms < 10 * leaseMs; ms += stepMs) await this.step();
-    return so();
+  async until(condition: () => boolean): Promise<boolean> {
+    for (let ms = 0; !condition() && ms < 10 * leaseMs; ms += stepMs) await this.step();
+    return condition();
   }
 
   async close(): Promise<void> {
@@ -132,40 +132,40 @@ const count = Math.ceil((1.1 * contentBytesMax) / value.length);
  * Fills all three logs with large values that are not known to be chosen, and returns the leader's
  * node.
  */
-async function withMuch(group: Group): Promise<string> {
+async function fillWithUnchosen(group: Group): Promise<string> {
   expect(await group.until(() => group.serving !== undefined)).toBe(true);
   const leader = group.serving!;
-  const { length } = group.at(leader).state.log;
+  const { length } = group.replicaOn(leader).state.log;
   expect(
-    await group.until(() => nodes.every((each) => group.at(each).state.commit >= length)),
+    await group.until(() => nodes.every((each) => group.replicaOn(each).state.commit >= length)),
   ).toBe(true);
-  group.lost = ({ message }) => message.type === 'accepted';
+  group.shouldDrop = ({ message }) => message.type === 'accepted';
   for (let i = 0; i < count; i += 1) {
-    group.at(leader).calls.put({ token: `t${i}`, key: `k${i}`, value }, () => undefined);
+    group.replicaOn(leader).calls.put({ token: `t${i}`, key: `k${i}`, value }, () => undefined);
     await group.step();
   }
-  const whole = (): boolean =>
-    nodes.every((each) => group.at(each).state.log.length === length + count);
-  expect(await group.until(whole)).toBe(true);
+  const isComplete = (): boolean =>
+    nodes.every((each) => group.replicaOn(each).state.log.length === length + count);
+  expect(await group.until(isComplete)).toBe(true);
   return leader;
 }
 
 describe('members with a large suffix that none of them knows to be chosen', () => {
   it('still elect a leader, and lose none of it', { timeout: 300_000 }, async () => {
     const group = await Group.open();
-    const gone = await withMuch(group);
-    const { length } = group.at(gone).state.log;
-    group.bytesMost = 0;
-    group.lost = ({ from, to }) => from === gone || to === gone;
-    const elected = (): boolean => group.serving !== undefined && group.serving !== gone;
+    const oldLeader = await fillWithUnchosen(group);
+    const { length } = group.replicaOn(oldLeader).state.log;
+    group.largestMessageBytes = 0;
+    group.shouldDrop = ({ from, to }) => from === oldLeader || to === oldLeader;
+    const elected = (): boolean => group.serving !== undefined && group.serving !== oldLeader;
     expect(await group.until(elected)).toBe(true);
-    expect(group.bytesMost).toBeLessThan(1 << 20);
-    const leader = group.at(group.serving!);
+    expect(group.largestMessageBytes).toBeLessThan(1 << 20);
+    const leader = group.replicaOn(group.serving!);
     expect(leader.state.commit).toBeGreaterThan(length);
     expect(leader.state.log.at(length)).toMatchObject({ call: `t${count - 1}`, value });
     // The old leader returns and joins the new ballot.
-    group.lost = () => false;
-    expect(await group.until(() => group.at(gone).state.commit > length)).toBe(true);
+    group.shouldDrop = () => false;
+    expect(await group.until(() => group.replicaOn(oldLeader).state.commit > length)).toBe(true);
     await group.close();
   });
 });
@@ -173,17 +173,17 @@ describe('members with a large suffix that none of them knows to be chosen', () 
 const identity = (id: string) => ({ id, leaseMs, driftMs: 10 });
 const members = ['n1-1', 'n2-1', 'n3-1'];
 const ballotOf = (round: number) => ({ epoch: 1, round, replica: 'n1-1' });
-const kilobytes = 'v'.repeat(20 << 10);
+const mediumValue = 'v'.repeat(20 << 10);
 const commands = Array.from({ length: 9 }, (_, i): Command => {
-  return { kind: 'write', call: `c${i}`, key: 'k', value: kilobytes };
+  return { kind: 'write', call: `c${i}`, key: 'k', value: mediumValue };
 });
 
 /**
  * Builds a candidate and a member that has promised its ballot, with logs of the given lengths.
  * `round` is the round of the promiser's log.
  */
-function pair(o: { candidate: number; promiser: number; round?: number }) {
-  const own = (id: string, length: number, round: number): State => ({
+function setUpPair(options: { candidate: number; promiser: number; round?: number }) {
+  const stateOf = (id: string, length: number, round: number): State => ({
     ...init(identity(id), { epoch: 1, members, storage: members }),
     promised: ballotOf(7),
     logBallot: ballotOf(round),
@@ -191,11 +191,11 @@ function pair(o: { candidate: number; promiser: number; round?: number }) {
     commit: 1,
   });
   const candidate: State = {
-    ...own('n1-1', o.candidate, 5),
+    ...stateOf('n1-1', options.candidate, 5),
     phase: 'candidate',
     ballot: ballotOf(7),
   };
-  const promiser = own('n2-1', o.promiser, o.round ?? 5);
+  const promiser = stateOf('n2-1', options.promiser, options.round ?? 5);
   const promise: PromiseMessage = {
     type: 'promise',
     ballot: ballotOf(7),
@@ -212,15 +212,16 @@ function pair(o: { candidate: number; promiser: number; round?: number }) {
         () => 0,
       ),
   );
-  const asked = to!.sent({ type: 'prepare', ballot: ballotOf(7), commit: 1 });
-  for (const each of asked) if (each.type === 'holds') from!.receive(each, () => undefined);
-  return { promise, sent: from!.sent(promise), to: to! };
+  const prepareMessages = to!.toOutgoing({ type: 'prepare', ballot: ballotOf(7), commit: 1 });
+  for (const each of prepareMessages)
+    if (each.type === 'holds') from!.receive(each, () => undefined);
+  return { promise, sent: from!.toOutgoing(promise), to: to! };
 }
 
-function together(to: SharedLog, sent: readonly object[]): readonly object[] {
-  const whole: object[] = [];
-  to.receive(sent[0] as Partly, (message) => whole.push(message));
-  return whole;
+function reassemble(to: SharedLog, sent: readonly object[]): readonly object[] {
+  const reassembled: object[] = [];
+  to.receive(sent[0] as PartialMessage, (message) => reassembled.push(message));
+  return reassembled;
 }
 
 describe('a promise', () => {
@@ -228,30 +229,33 @@ describe('a promise', () => {
     { candidate: 9, promiser: 9, left: 8 },
     { candidate: 5, promiser: 9, left: 4 },
     { candidate: 9, promiser: 5, left: 4 },
-  ])('omits the entries that both replicas hold, and is reassembled unchanged: %o', ({ left, ...lengths }) => {
-    const { promise, sent, to } = pair(lengths);
-    expect(sent).toEqual([
-      {
-        type: 'partly',
-        logBallot: promise.logBallot,
-        left,
-        message: { ...promise, entries: promise.entries.slice(left) },
-      },
-    ]);
-    expect(together(to, sent)).toEqual([promise]);
-  });
+  ])(
+    'omits the entries that both replicas hold, and is reassembled unchanged: %o',
+    ({ left: omitted, ...lengths }) => {
+      const { promise, sent, to } = setUpPair(lengths);
+      expect(sent).toEqual([
+        {
+          type: 'partly',
+          logBallot: promise.logBallot,
+          left: omitted,
+          message: { ...promise, entries: promise.entries.slice(omitted) },
+        },
+      ]);
+      expect(reassemble(to, sent)).toEqual([promise]);
+    },
+  );
 
   it('is sent in full if the logs are from different ballots or have little in common', () => {
     for (const round of [4, 6]) {
-      const { promise, sent } = pair({ candidate: 9, promiser: 9, round });
+      const { promise, sent } = setUpPair({ candidate: 9, promiser: 9, round });
       expect(sent).toEqual([promise]);
     }
-    const { promise, sent } = pair({ candidate: 2, promiser: 9 });
+    const { promise, sent } = setUpPair({ candidate: 2, promiser: 9 });
     expect(sent).toEqual([promise]);
   });
 
   it('is discarded if the receiver does not hold the omitted entries', () => {
-    const { sent } = pair({ candidate: 9, promiser: 9 });
-    expect(together(pair({ candidate: 5, promiser: 9 }).to, sent)).toEqual([]);
+    const { sent } = setUpPair({ candidate: 9, promiser: 9 });
+    expect(reassemble(setUpPair({ candidate: 5, promiser: 9 }).to, sent)).toEqual([]);
   });
 });

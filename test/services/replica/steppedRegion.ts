@@ -3,16 +3,16 @@
  * test advances it.
  */
 import { vi } from 'vitest';
-import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import type { Limits } from '../../../src/services/replica/limits.ts';
 import { Replica } from '../../../src/services/replica/replica.ts';
 import { StorageNode } from '../../../src/services/node/storageNode.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
-import type { Clock } from '../../../src/world/clock.ts';
-import type { Disk } from '../../../src/world/disk.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
-import type { Link, LinkEvents, Wire } from '../../../src/world/wire.ts';
+import type { Clock } from '../../../src/platform/clock.ts';
+import type { Disk } from '../../../src/platform/disk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
+import type { Link, LinkEvents, Wire } from '../../../src/platform/wire.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
 import { Client } from '../../../src/services/requests/client.ts';
 import { ids, threeNodes } from '../region/threeNodes.ts';
@@ -20,43 +20,43 @@ import { ids, threeNodes } from '../region/threeNodes.ts';
 const stepMs = 10;
 
 /** One manual clock per machine. A timer runs when its clock passes the due time. */
-class MovedTime {
+class ManualTime {
   readonly #clocks = new Map<string, { nowMs: number; readonly step: () => void }>();
   /** The machines whose clocks are stopped. */
-  readonly asleep = new Set<string>();
+  readonly suspended = new Set<string>();
   #wallMs = 0;
 
   readonly wallMs = (): number => this.#wallMs;
 
   clockOf(machine: string): Clock {
     const timers = new Set<{ dueMs: number; readonly run: () => void }>();
-    const own = {
+    const machineClock = {
       nowMs: 0,
       step: (): void => {
-        own.nowMs += stepMs;
+        machineClock.nowMs += stepMs;
         for (const timer of timers) {
-          if (timer.dueMs <= own.nowMs && timers.delete(timer)) timer.run();
+          if (timer.dueMs <= machineClock.nowMs && timers.delete(timer)) timer.run();
         }
       },
     };
-    this.#clocks.set(machine, own);
-    const at = (dueMs: number, run: () => void) => {
+    this.#clocks.set(machine, machineClock);
+    const schedule = (dueMs: number, run: () => void) => {
       const timer = { dueMs, run };
       timers.add(timer);
       return timer;
     };
     return {
-      nowMs: () => own.nowMs,
+      nowMs: () => machineClock.nowMs,
       every(periodMs, run) {
-        const timer = at(own.nowMs + periodMs, () => {
-          timer.dueMs = own.nowMs + periodMs;
+        const timer = schedule(machineClock.nowMs + periodMs, () => {
+          timer.dueMs = machineClock.nowMs + periodMs;
           timers.add(timer);
           run();
         });
         return { cancel: () => void timers.delete(timer) };
       },
       after(delayMs, run) {
-        const timer = at(own.nowMs + delayMs, run);
+        const timer = schedule(machineClock.nowMs + delayMs, run);
         return { cancel: () => void timers.delete(timer) };
       },
       soon: (run) => void setImmediate(run),
@@ -66,8 +66,8 @@ class MovedTime {
   /** Advances the clocks by one step, and lets the resulting work run. */
   async step(): Promise<void> {
     this.#wallMs += stepMs;
-    for (const [machine, { step }] of this.#clocks) if (!this.asleep.has(machine)) step();
-    for (let turn = 0; turn < 4; turn += 1) await new Promise((done) => setImmediate(done));
+    for (const [machine, { step }] of this.#clocks) if (!this.suspended.has(machine)) step();
+    for (let turn = 0; turn < 4; turn += 1) await new Promise((resolve) => setImmediate(resolve));
   }
 }
 
@@ -81,28 +81,28 @@ interface Frame {
  * The links between nodes, and from clients to nodes. Frames to or from an isolated host are lost,
  * and held frames arrive later.
  */
-class Cuts {
-  readonly off = new Set<string>();
+class FakeNetwork {
+  readonly isolated = new Set<string>();
   #isHeld: (frame: Frame) => boolean = () => false;
   #held: Frame[] = [];
   readonly #listening = new Map<number, { readonly node: string; readonly events: LinkEvents }>();
   readonly #links = new Set<{
     readonly nodes: readonly string[];
-    readonly end: () => void;
-    readonly deafen: () => void;
+    readonly closeLinks: () => void;
+    readonly blackholeLinks: () => void;
   }>();
 
   /** Closes all links of a host, as if its process had exited. */
-  end(node: string): void {
-    for (const link of this.#links) if (link.nodes.includes(node)) link.end();
+  closeLinks(node: string): void {
+    for (const link of this.#links) if (link.nodes.includes(node)) link.closeLinks();
   }
 
   /**
    * Makes a host's existing links drop all frames without closing, as they do for a long time after
    * a network partition.
    */
-  deafen(node: string): void {
-    for (const link of this.#links) if (link.nodes.includes(node)) link.deafen();
+  blackholeLinks(node: string): void {
+    for (const link of this.#links) if (link.nodes.includes(node)) link.blackholeLinks();
   }
 
   /** Holds the frames that match from now on, and releases all others. */
@@ -110,10 +110,10 @@ class Cuts {
     this.#isHeld = isHeld;
     const waiting = this.#held;
     this.#held = [];
-    for (const frame of waiting) this.#carry(frame);
+    for (const frame of waiting) this.#deliver(frame);
   }
 
-  #carry(frame: Frame): void {
+  #deliver(frame: Frame): void {
     if (this.#isHeld(frame)) this.#held.push(frame);
     else setImmediate(frame.arrive);
   }
@@ -125,44 +125,44 @@ class Cuts {
         return Promise.resolve({ address, close: () => Promise.resolve() });
       },
       connect: ({ port }, events) => {
-        const there = this.#listening.get(port);
-        if (there === undefined) return Promise.reject(new Error('nobody listens there'));
-        if (this.off.has(node) || this.off.has(there.node))
+        const listener = this.#listening.get(port);
+        if (listener === undefined) return Promise.reject(new Error('nobody listens there'));
+        if (this.isolated.has(node) || this.isolated.has(listener.node))
           return Promise.reject(new Error('it is cut off'));
         let isOpen = true;
-        const heard = new Map<Link, (content: Buffer) => void>();
-        const link = (from: string, to: string, far: () => Link, into: LinkEvents): Link => ({
+        const handlers = new Map<Link, (content: Buffer) => void>();
+        const link = (from: string, to: string, far: () => Link, farEvents: LinkEvents): Link => ({
           send: (content) => {
             const bytes = Buffer.from(content);
-            const isLost = !isOpen || this.off.has(from) || this.off.has(to);
+            const isLost = !isOpen || this.isolated.has(from) || this.isolated.has(to);
             const arrive = (): void => {
-              const own = heard.get(far());
+              const handler = handlers.get(far());
               if (!isOpen) return;
-              if (own === undefined) into.frame(bytes, far());
-              else own(bytes);
+              if (handler === undefined) farEvents.frame(bytes, far());
+              else handler(bytes);
             };
-            if (!isLost) this.#carry({ from, to, arrive });
+            if (!isLost) this.#deliver({ from, to, arrive });
             return true;
           },
           heardBy(this: Link, frame) {
-            heard.set(this, frame);
+            handlers.set(this, frame);
           },
-          close: () => setImmediate(made.end),
+          close: () => setImmediate(created.closeLinks),
           remote: node,
         });
-        const near: Link = link(node, there.node, () => far, there.events);
-        const far: Link = link(there.node, node, () => near, events);
-        const made = {
-          nodes: [node, there.node],
-          deafen: () => void (isOpen = false),
-          end: () => {
+        const near: Link = link(node, listener.node, () => far, listener.events);
+        const far: Link = link(listener.node, node, () => near, events);
+        const created = {
+          nodes: [node, listener.node],
+          blackholeLinks: () => void (isOpen = false),
+          closeLinks: () => {
             isOpen = false;
-            if (!this.#links.delete(made)) return;
-            there.events.closed(far);
+            if (!this.#links.delete(created)) return;
+            listener.events.closed(far);
             events.closed(near);
           },
         };
-        this.#links.add(made);
+        this.#links.add(created);
         return Promise.resolve(near);
       },
     };
@@ -195,8 +195,8 @@ export class SteppedRegion {
   /** The nodes whose disks are full. */
   readonly full = new Set<string>();
   readonly nodes = new Map<string, StorageNode>();
-  readonly #time = new MovedTime();
-  readonly #cuts = new Cuts();
+  readonly #time = new ManualTime();
+  readonly #network = new FakeNetwork();
   readonly #disks = new Map(ids.map((node) => [node, fillingDisk(() => this.full.has(node))]));
   readonly #store = diskStore(memoryDisk());
   readonly #region: RegionConfig;
@@ -211,12 +211,12 @@ export class SteppedRegion {
   static async start(
     groups: number,
     leaseMs: number,
-    limits = usualLimits,
+    limits = defaultLimits,
   ): Promise<SteppedRegion> {
     const region = threeNodes({ leaseMs, driftMs: 10, inMemory: false }, groups);
-    const made = new SteppedRegion(region, limits);
-    for (const node of ids) await made.#start(node, leaseMs, true);
-    return made;
+    const created = new SteppedRegion(region, limits);
+    for (const node of ids) await created.#start(node, leaseMs, true);
+    return created;
   }
 
   async #start(node: string, leaseMs: number, fresh: boolean): Promise<void> {
@@ -227,7 +227,7 @@ export class SteppedRegion {
       fresh,
       limits: this.#limits,
       itemsFolder: undefined,
-      wire: this.#cuts.wireOf(node),
+      wire: this.#network.wireOf(node),
       clock: this.#time.clockOf(node),
       wallMs: this.#time.wallMs,
       stopped: (error) => {
@@ -242,19 +242,21 @@ export class SteppedRegion {
   async restart(node: string, leaseMs: number): Promise<void> {
     const closed = this.nodes.get(node)!.close();
     this.nodes.delete(node);
-    await this.#until(closed);
-    this.#cuts.end(node);
+    await this.#advanceUntil(closed);
+    this.#network.closeLinks(node);
     await this.#start(node, leaseMs, false);
   }
 
   /** Stops all nodes, lets `alterDisk` change each disk, and restarts them. */
-  async restartAll(leaseMs: number, befalls: (disk: Disk, node: string) => Promise<void>) {
+  async restartAll(leaseMs: number, alterDisk: (disk: Disk, node: string) => Promise<void>) {
     const all = [...this.nodes];
     this.nodes.clear();
-    await this.#until(Promise.all(all.map(([, node]) => node.close())).then(() => undefined));
-    for (const node of ids) this.#cuts.end(node);
+    await this.#advanceUntil(
+      Promise.all(all.map(([, node]) => node.close())).then(() => undefined),
+    );
+    for (const node of ids) this.#network.closeLinks(node);
     for (const node of ids) {
-      await befalls(this.#disks.get(node)!, node);
+      await alterDisk(this.#disks.get(node)!, node);
       await this.#start(node, leaseMs, false);
     }
   }
@@ -264,7 +266,7 @@ export class SteppedRegion {
   }
 
   /** Returns the number of replica ticks since the last call. */
-  looks(): number {
+  takeTickCount(): number {
     const { length } = this.#tick.mock.calls;
     this.#tick.mockClear();
     return length;
@@ -283,60 +285,60 @@ export class SteppedRegion {
 
   /** Isolates a host: all frames to and from it are lost. */
   cut(node: string): void {
-    this.#cuts.off.add(node);
+    this.#network.isolated.add(node);
   }
 
   /** Suspends a machine: it takes no steps, its clock stops, and incoming frames are held. */
   suspend(node: string): void {
-    this.#time.asleep.add(node);
-    this.#cuts.hold(({ to }) => to === node);
+    this.#time.suspended.add(node);
+    this.#network.hold(({ to }) => to === node);
   }
 
   /** Closes a host's links, as a long timeout would. */
-  hangUp(node: string): void {
-    this.#cuts.end(node);
+  closeLinks(node: string): void {
+    this.#network.closeLinks(node);
   }
 
   wake(node: string): void {
-    this.#time.asleep.delete(node);
+    this.#time.suspended.delete(node);
     this.release();
   }
 
   /** Holds the frames from a client to a node until `release` is called. */
   delay(client: string, node: string): void {
-    this.#cuts.hold(({ from, to }) => from === client && to === node);
+    this.#network.hold(({ from, to }) => from === client && to === node);
   }
 
   release(): void {
-    this.#cuts.hold(() => false);
+    this.#network.hold(() => false);
   }
 
   client(name: string, timeoutMs: number): Client {
     const { nodes, groups } = this.#region;
-    const [wire, clock] = [this.#cuts.wireOf(name), this.#time.clockOf(name)];
+    const [wire, clock] = [this.#network.wireOf(name), this.#time.clockOf(name)];
     return new Client(nodes, groups.length, { wire, clock, wallMs: this.#time.wallMs, timeoutMs });
   }
 
   /**
    * Makes a host's existing links drop all frames, even after the partition heals. New links work.
    */
-  deafen(node: string): void {
-    this.#cuts.deafen(node);
+  blackholeLinks(node: string): void {
+    this.#network.blackholeLinks(node);
   }
 
-  mend(): void {
-    this.#cuts.off.clear();
+  healNetwork(): void {
+    this.#network.isolated.clear();
   }
 
   async close(): Promise<void> {
     this.#tick.mockRestore();
-    for (const node of this.nodes.values()) await this.#until(node.close());
+    for (const node of this.nodes.values()) await this.#advanceUntil(node.close());
   }
 
   /**
    * Keeps advancing time while it waits, because archive segments are compressed in other threads.
    */
-  async #until(closed: Promise<void>): Promise<void> {
+  async #advanceUntil(closed: Promise<void>): Promise<void> {
     let isOpen = true;
     const settle = (): void => void (isOpen = false);
     closed.then(settle, settle);

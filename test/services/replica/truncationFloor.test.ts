@@ -7,7 +7,7 @@ import { init } from '../../../src/protocol/membership/state.ts';
 import type { State } from '../../../src/protocol/membership/state.ts';
 import { truncate } from '../../../src/protocol/membership/truncation.ts';
 import { CommandLog, noop } from '../../../src/protocol/replication/commandLog.ts';
-import { Floor } from '../../../src/services/replica/truncationFloor.ts';
+import { TruncationFloor } from '../../../src/services/replica/truncationFloor.ts';
 import type { FloorMessage, KeptMessage } from '../../../src/services/replica/messageCodec.ts';
 
 const members = ['a', 'b', 'c'];
@@ -17,32 +17,32 @@ class Member {
   nowMs = 0;
   applied = slots;
   archived = slots;
-  held = Infinity;
-  readonly noted: number[] = [];
+  retainAfter = Infinity;
+  readonly durableCommits: number[] = [];
   readonly sent: (KeptMessage | FloorMessage)[] = [];
   state: State;
-  readonly floor: Floor;
+  readonly floor: TruncationFloor;
 
   constructor(phase: State['phase']) {
     const identity = { id: 'a', leaseMs: 0, driftMs: 0 };
     const state = init(identity, { epoch: 2, members, storage: members });
     const log = CommandLog.of(Array.from({ length: slots }, () => noop));
     this.state = { ...state, phase, log, commit: slots };
-    this.floor = new Floor({
+    this.floor = new TruncationFloor({
       state: () => this.state,
       nowMs: () => this.nowMs,
       leader: () => 'b',
       send: (_, message) => this.sent.push(message),
       applied: () => this.applied,
       archived: () => this.archived,
-      held: () => this.held,
+      retainAfter: () => this.retainAfter,
       write: () => Promise.resolve(),
       truncate: (through) => {
         const step = truncate(this.state, { through });
         this.state = step?.state ?? this.state;
         return step !== undefined;
       },
-      keeps: (kept) => this.noted.push(kept),
+      onKeptAdvanced: (kept) => this.durableCommits.push(kept),
       kept: 0,
     });
   }
@@ -52,7 +52,7 @@ class Member {
     this.floor.tick();
   }
 
-  hear(from: string, kept: number, epoch = 2): void {
+  receiveReport(from: string, kept: number, epoch = 2): void {
     this.floor.receive({ type: 'kept', epoch, from, kept });
   }
 }
@@ -60,36 +60,36 @@ class Member {
 describe('the last truncation message of an idle group', () => {
   it.each(['leader', 'follower'] as const)('is repeated by a %s whose link was lost', (phase) => {
     const member = new Member(phase);
-    for (const other of ['b', 'c']) member.hear(other, slots);
+    for (const other of ['b', 'c']) member.receiveReport(other, slots);
     member.tick();
     member.tick();
-    const [told] = member.sent;
+    const [firstMessage] = member.sent;
     expect([member.sent.length, member.floor.dueMs]).toEqual([1, Infinity]);
-    member.floor.mayHaveLost();
+    member.floor.onPossibleMessageLoss();
     expect(member.floor.dueMs).toBeLessThan(Infinity);
     member.tick();
-    expect(member.sent).toEqual([told, told]);
+    expect(member.sent).toEqual([firstMessage, firstMessage]);
   });
 });
 
 describe('the floor of a leader', () => {
   it('waits for all members of its epoch', () => {
     const leader = new Member('leader');
-    leader.hear('b', 3_000);
-    leader.hear('c', 2_500, 1);
-    leader.hear('d', 2_500);
+    leader.receiveReport('b', 3_000);
+    leader.receiveReport('c', 2_500, 1);
+    leader.receiveReport('d', 2_500);
     leader.tick();
     expect([leader.floor.floor, leader.state.log.base]).toEqual([0, 0]);
-    leader.hear('c', 2_500);
+    leader.receiveReport('c', 2_500);
     leader.tick();
     expect([leader.floor.floor, leader.state.log.base]).toEqual([2_500, 2_500]);
     expect(leader.sent).toEqual([{ type: 'floor', epoch: 2, floor: 2_500 }]);
-    leader.floor.entered();
+    leader.floor.onEpochEntered();
     leader.applied = slots;
-    leader.hear('b', slots);
+    leader.receiveReport('b', slots);
     leader.tick();
     expect(leader.floor.floor).toBe(2_500);
-    expect(leader.noted).toEqual([slots]);
+    expect(leader.durableCommits).toEqual([slots]);
   });
 
   it.each([
@@ -99,11 +99,11 @@ describe('the floor of a leader', () => {
       'what a member is known to hold',
       (leader: Member) => (leader.state = { ...leader.state, acked: { b: 1_100, c: slots } }),
     ],
-  ])('does not exceed %s', (_, hold) => {
+  ])('does not exceed %s', (_, limit) => {
     const leader = new Member('leader');
-    hold(leader);
-    leader.hear('b', slots);
-    leader.hear('c', slots);
+    limit(leader);
+    leader.receiveReport('b', slots);
+    leader.receiveReport('c', slots);
     leader.tick();
     expect([leader.floor.floor, leader.state.log.base]).toEqual([1_100, 1_100]);
   });
@@ -121,7 +121,7 @@ describe('the floor of a follower', () => {
     ]);
     follower.floor.receive({ type: 'floor', epoch: 2, floor: 3_000 });
     follower.tick();
-    expect([follower.floor.needless, follower.state.log.base]).toEqual([2_000, 2_000]);
+    expect([follower.floor.truncatableThrough, follower.state.log.base]).toEqual([2_000, 2_000]);
     expect(follower.sent.length).toBe(1);
   });
 
@@ -129,19 +129,19 @@ describe('the floor of a follower', () => {
     const follower = new Member('follower');
     follower.floor.receive({ type: 'floor', epoch: 2, floor: 500 });
     follower.tick();
-    follower.held = 0;
+    follower.retainAfter = 0;
     follower.floor.receive({ type: 'floor', epoch: 2, floor: slots });
     follower.tick();
-    expect([follower.floor.needless, follower.state.log.base]).toEqual([500, 0]);
+    expect([follower.floor.truncatableThrough, follower.state.log.base]).toEqual([500, 0]);
   });
 
   it('retains the slots that are being copied from it, and skips small truncations', () => {
     const follower = new Member('follower');
-    follower.held = 500;
+    follower.retainAfter = 500;
     follower.floor.receive({ type: 'floor', epoch: 2, floor: slots });
     follower.tick();
-    expect([follower.floor.needless, follower.state.log.base]).toEqual([500, 0]);
-    follower.held = Infinity;
+    expect([follower.floor.truncatableThrough, follower.state.log.base]).toEqual([500, 0]);
+    follower.retainAfter = Infinity;
     follower.tick();
     expect(follower.state.log.base).toBe(slots);
   });

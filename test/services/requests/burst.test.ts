@@ -2,7 +2,7 @@
  * Tests of thousands of concurrent writes. Each is either acknowledged or reported as not applied.
  */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { callsMax } from '../../../src/services/node/serving/requests.ts';
+import { writesInFlightMax } from '../../../src/services/node/serving/requests.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { SteppedRegion } from '../replica/steppedRegion.ts';
 
@@ -16,19 +16,21 @@ beforeEach(async () => {
 afterEach(() => region.close());
 
 /** Advances time until all writes have settled, and counts their outcomes by error name or `ok`. */
-async function outcomes(writes: readonly Promise<unknown>[]): Promise<ReadonlyMap<string, number>> {
+async function countOutcomes(
+  writes: readonly Promise<unknown>[],
+): Promise<ReadonlyMap<string, number>> {
   const count = new Map<string, number>();
-  const note = (name: string): void => void count.set(name, (count.get(name) ?? 0) + 1);
-  let left = writes.length;
+  const record = (name: string): void => void count.set(name, (count.get(name) ?? 0) + 1);
+  let pending = writes.length;
   for (const write of writes) {
     write
       .then(
-        () => note('ok'),
-        ({ name }: Error) => note(name),
+        () => record('ok'),
+        ({ name }: Error) => record(name),
       )
-      .finally(() => (left -= 1));
+      .finally(() => (pending -= 1));
   }
-  while (left > 0) await region.pass(10);
+  while (pending > 0) await region.pass(10);
   return count;
 }
 
@@ -36,7 +38,7 @@ describe('a burst of writes', () => {
   it('from one client is queued, and every write is applied', async () => {
     const client = region.client('one', 60_000);
     const keys = Array.from({ length: 1_500 }, (_, i) => `k${i}`);
-    expect(await outcomes(keys.map((key) => client.put(key, key)))).toEqual(
+    expect(await countOutcomes(keys.map((key) => client.put(key, key)))).toEqual(
       new Map([['ok', keys.length]]),
     );
     client.close();
@@ -49,13 +51,13 @@ describe('a burst of writes', () => {
     );
     const [leader] = region.serving(1);
     const { replicas } = region.nodes.get(leader!)!;
-    let most = 0;
-    const looks = setInterval(() => {
-      most = Math.max(most, replicas.get(1)!.state.waiting.length);
+    let peakWaiting = 0;
+    const sampler = setInterval(() => {
+      peakWaiting = Math.max(peakWaiting, replicas.get(1)!.state.waiting.length);
     }, 0);
-    expect(await outcomes(writes)).toEqual(new Map([['ok', writes.length]]));
-    clearInterval(looks);
-    expect(most).toBeLessThanOrEqual(callsMax);
+    expect(await countOutcomes(writes)).toEqual(new Map([['ok', writes.length]]));
+    clearInterval(sampler);
+    expect(peakWaiting).toBeLessThanOrEqual(writesInFlightMax);
     for (const client of clients) client.close();
   });
 
@@ -63,21 +65,21 @@ describe('a burst of writes', () => {
     await region.close();
     region = await SteppedRegion.start(3, leaseMs);
     await region.pass(5_000);
-    for (const replica of region.replicasOf(1)) replica.withhold();
+    for (const replica of region.replicasOf(1)) replica.stopServing();
     const client = region.client('one', 8_000);
     const keys = Array.from({ length: 1_200 }, (_, i) => `k${i}`);
-    const puts = (isIn: (group: number) => boolean): Promise<unknown>[] =>
-      keys.filter((key) => isIn(client.groupOf(key))).map((key) => client.put(key, 'v'));
-    const without = outcomes(puts((group) => group === 1));
+    const puts = (includesGroup: (group: number) => boolean): Promise<unknown>[] =>
+      keys.filter((key) => includesGroup(client.groupOf(key))).map((key) => client.put(key, 'v'));
+    const leaderless = countOutcomes(puts((group) => group === 1));
     const others = puts((group) => group !== 1);
     let ms = 0;
-    const done = outcomes(others);
+    const done = countOutcomes(others);
     for (let isOver = false; !isOver; ms += 100) {
       await Promise.race([done.then(() => (isOver = true)), region.pass(100)]);
     }
     expect(await done).toEqual(new Map([['ok', others.length]]));
     expect(ms).toBeLessThan(4_000);
-    expect((await without).get('ok')).toBeUndefined();
+    expect((await leaderless).get('ok')).toBeUndefined();
     client.close();
   });
 
@@ -86,7 +88,7 @@ describe('a burst of writes', () => {
     for (const node of ['n1', 'n2', 'n3']) region.cut(node);
     const writes = Array.from({ length: 600 }, (_, i) => client.put(`k${i}`, 'v'));
     const last = writes.at(-1)!.catch((error: Error) => error);
-    const count = await outcomes(writes);
+    const count = await countOutcomes(writes);
     expect(await last).toBeInstanceOf(Unavailable);
     expect(((await last) as Error).message).toContain('Start fewer operations at once');
     expect(count.get('ok')).toBeUndefined();

@@ -21,8 +21,8 @@ import { startNode } from '../../../src/services/node/nodeProcess.ts';
 import type { NodeProcess } from '../../../src/services/node/nodeProcess.ts';
 import { regionSchema } from '../../../src/services/region/regionConfig.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
-import { placedAfter } from '../../../src/storage/placement.ts';
-import { realClock } from '../../../src/world/clock.ts';
+import { configuredGroupsMax } from '../../../src/storage/placement.ts';
+import { realClock } from '../../../src/platform/clock.ts';
 
 const host = '127.0.0.1';
 const role = 'storage';
@@ -58,17 +58,17 @@ beforeAll(async () => {
 });
 afterAll(() => Promise.all(processes.map((each) => each.close())));
 
-const at = (port: number, id = 'n1'): NodeAddress => ({ id, address: { host, port } });
+const nodeAt = (port: number, id = 'n1'): NodeAddress => ({ id, address: { host, port } });
 
 /** Starts a server that is not a triad node, and returns its port. */
-async function listening(server: Server): Promise<number> {
+async function listen(server: Server): Promise<number> {
   server.listen(0, host);
   await once(server, 'listening');
   const bound = server.address();
   return typeof bound === 'object' ? (bound?.port ?? 0) : 0;
 }
 
-async function failure(work: Promise<unknown>): Promise<Error> {
+async function errorOf(work: Promise<unknown>): Promise<Error> {
   return work.then(
     () => new Error('it did not fail'),
     (error: Error) => error,
@@ -78,58 +78,68 @@ async function failure(work: Promise<unknown>): Promise<Error> {
 describe('a client', () => {
   it('queries the nodes that it was not configured with before it reports a group as gone', async () => {
     const client = connect([nodes[0]!], 1, { region: 'shop', timeoutMs: longMs });
-    const asked = client.ask(placedAfter + 1, 'k', { kind: 'item', isEventual: false });
-    await expect(asked).rejects.toThrow(GroupGone);
+    const response = client.ask(configuredGroupsMax + 1, 'k', { kind: 'item', isEventual: false });
+    await expect(response).rejects.toThrow(GroupGone);
     expect(client.nodes).toEqual(['n1', 'n2', 'n3']);
     client.close();
   });
 
   it('configured with the wrong group count gets an error, and neither reads nor writes', async () => {
-    const right = connect(nodes, 1, { region: 'shop' });
-    const wrong = connect(nodes, 7, { region: 'shop', timeoutMs: longMs });
+    const matching = connect(nodes, 1, { region: 'shop' });
+    const misconfigured = connect(nodes, 7, { region: 'shop', timeoutMs: longMs });
     const keys = Array.from({ length: 40 }, (_, i) => `counted ${i}`);
-    await Promise.all(keys.map((key) => right.put(key, 'right')));
-    const lost = keys.filter((key) => wrong.groupOf(key) !== 1);
-    for (const key of lost) {
-      const works = [wrong.put(key, 'w'), wrong.get(key), wrong.eventualGet(key)];
-      for (const error of await Promise.all(works.map(failure))) {
+    await Promise.all(keys.map((key) => matching.put(key, 'right')));
+    const misrouted = keys.filter((key) => misconfigured.groupOf(key) !== 1);
+    for (const key of misrouted) {
+      const operations = [
+        misconfigured.put(key, 'w'),
+        misconfigured.get(key),
+        misconfigured.eventualGet(key),
+      ];
+      for (const error of await Promise.all(operations.map(errorOf))) {
         expect(error).toBeInstanceOf(WrongRegion);
         expect(error.message).toMatch(
           /groups is 1 at n\d .* is configured for 7: pass 1 to connect/,
         );
       }
     }
-    expect(await Promise.all(keys.map((key) => right.get(key)))).toEqual(keys.map(() => 'right'));
-    right.close();
-    wrong.close();
+    expect(await Promise.all(keys.map((key) => matching.get(key)))).toEqual(
+      keys.map(() => 'right'),
+    );
+    matching.close();
+    misconfigured.close();
   });
 
   it('works in its own region, and fails at once if the nodes belong to another region', async () => {
-    const right = connect(nodes, 1, { region: 'shop' });
-    await right.put('k', 'v');
+    const matching = connect(nodes, 1, { region: 'shop' });
+    await matching.put('k', 'v');
     // Refused connections at other addresses must not hide the nodes' responses.
-    const some = [at(deadPort, 'n0'), ...nodes, at(deadPort, 'n2')];
-    for (const [given, region] of [
+    const partlyDown = [nodeAt(deadPort, 'n0'), ...nodes, nodeAt(deadPort, 'n2')];
+    for (const [addresses, region] of [
       [nodes, undefined],
       [nodes, 'market'],
-      [some, 'market'],
+      [partlyDown, 'market'],
     ] as const) {
-      const wrong = connect(given, 1, {
+      const misconfigured = connect(addresses, 1, {
         ...(region !== undefined && { region }),
         timeoutMs: longMs,
       });
-      const works = [wrong.put('k', 'w'), wrong.get('k'), wrong.eventualGet('k')];
+      const operations = [
+        misconfigured.put('k', 'w'),
+        misconfigured.get('k'),
+        misconfigured.eventualGet('k'),
+      ];
       // The error is the same whichever operation fails first.
-      for (const error of await Promise.all(works.map(failure))) {
+      for (const error of await Promise.all(operations.map(errorOf))) {
         expect(error).toBeInstanceOf(WrongRegion);
         expect(error.message).toContain("belong to region 'shop'");
         expect(error.message).toContain(`configured for '${region ?? 'local'}'`);
         expect(error.message).toContain("pass { region: 'shop' } to connect");
       }
-      wrong.close();
+      misconfigured.close();
     }
-    expect(await right.get('k')).toBe('v');
-    right.close();
+    expect(await matching.get('k')).toBe('v');
+    matching.close();
   });
 
   it('keeps working if one of its addresses now belongs to another region', async () => {
@@ -163,18 +173,18 @@ describe('a client', () => {
   });
 
   it('honours the timeout and the abort signal of an operation', async () => {
-    const client = connect([at(deadPort)], 1, { timeoutMs: longMs });
-    const began = performance.now();
-    expect(await failure(client.get('k', { timeoutMs: 200 }))).toMatchObject({
+    const client = connect([nodeAt(deadPort)], 1, { timeoutMs: longMs });
+    const startedMs = performance.now();
+    expect(await errorOf(client.get('k', { timeoutMs: 200 }))).toMatchObject({
       name: 'Unavailable',
       message: expect.stringContaining('in 200 ms'),
     });
     const abort = new AbortController();
-    const ended = failure(client.put('k', 'v', { signal: abort.signal }));
+    const aborted = errorOf(client.put('k', 'v', { signal: abort.signal }));
     abort.abort(new Error('enough'));
-    expect((await ended).message).toBe('enough');
-    expect((await failure(client.get('k', { signal: abort.signal }))).message).toBe('enough');
-    expect(performance.now() - began).toBeLessThan(longMs / 2);
+    expect((await aborted).message).toBe('enough');
+    expect((await errorOf(client.get('k', { signal: abort.signal }))).message).toBe('enough');
+    expect(performance.now() - startedMs).toBeLessThan(longMs / 2);
     client.close();
   });
 
@@ -191,8 +201,8 @@ describe('a client', () => {
   });
 
   it('lists every address that refuses connections, within its timeout', async () => {
-    const client = connect([at(deadPort), at(deadPort, 'n2')], 1, { timeoutMs: 1_000 });
-    const error = await failure(client.put('k', 'v'));
+    const client = connect([nodeAt(deadPort), nodeAt(deadPort, 'n2')], 1, { timeoutMs: 1_000 });
+    const error = await errorOf(client.put('k', 'v'));
     expect(error).toBeInstanceOf(Unavailable);
     for (const id of ['n1', 'n2']) {
       expect(error.message).toContain(`${id} at ${host}:${deadPort}: connect ECONNREFUSED`);
@@ -206,12 +216,12 @@ describe('a client', () => {
   it('reports a server that is not a node, and times out if that server is silent', async () => {
     const silent = createServer();
     const http = createHttpServer();
-    const ports = [await listening(silent), await listening(http)];
+    const ports = [await listen(silent), await listen(http)];
     for (const port of ports) {
-      const client = connect([at(port)], 1, { timeoutMs: 1_000 });
-      const beganMs = realClock.nowMs();
-      const errors = [await failure(client.get('k')), await failure(client.put('k', 'v'))];
-      expect(realClock.nowMs() - beganMs).toBeLessThan(longMs);
+      const client = connect([nodeAt(port)], 1, { timeoutMs: 1_000 });
+      const startedMs = realClock.nowMs();
+      const errors = [await errorOf(client.get('k')), await errorOf(client.put('k', 'v'))];
+      expect(realClock.nowMs() - startedMs).toBeLessThan(longMs);
       // The outcome of the write is unknown, because the client cannot tell what received it.
       expect(errors.map(({ name }) => name)).toEqual([Unavailable.name, OutcomeUnknown.name]);
       for (const { message } of errors) expect(message).toContain(`n1 at ${host}:${port}: `);
@@ -225,13 +235,13 @@ describe('a client', () => {
 
   it('throws if it is given no storage nodes or an invalid group count', () => {
     expect(() => connect([], 1)).toThrow('no storage node');
-    expect(() => connect([{ ...at(1), role: 'log' }], 1)).toThrow('no storage node');
+    expect(() => connect([{ ...nodeAt(1), role: 'log' }], 1)).toThrow('no storage node');
     for (const groups of [0, NaN, 1.5]) expect(() => connect(nodes, groups)).toThrow('groups');
   });
 
   it('fails pending operations when it is closed', async () => {
-    const client = connect([at(deadPort)], 1, { timeoutMs: longMs });
-    const reading = failure(client.get('k'));
+    const client = connect([nodeAt(deadPort)], 1, { timeoutMs: longMs });
+    const reading = errorOf(client.get('k'));
     client.close();
     expect((await reading).message).toContain('before the client was closed');
   });

@@ -7,10 +7,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import pino from 'pino';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { changeText } from '../../../src/item/change.ts';
+import { encodeChange } from '../../../src/item/change.ts';
 import { Expressions } from '../../../src/item/expressions/expressions.ts';
-import { attributesJson, attributesOf } from '../../../src/item/json.ts';
-import { readStored } from '../../../src/item/storedText.ts';
+import { attributesToJson, parseAttributeMap } from '../../../src/item/json.ts';
+import { decodeStoredItem } from '../../../src/item/storedText.ts';
 import { freePorts } from '../../../src/services/local/freePorts.ts';
 import { startInProcessRegion } from '../../../src/services/local/inProcessRegion.ts';
 import { connect } from '../../../src/services/requests/client.ts';
@@ -42,74 +42,102 @@ afterAll(async () => {
 
 const prefix = partitionPrefix('a-table-of-tests', 'one');
 const put = (n: number): string =>
-  changeText({ kind: 'put', item: attributesOf({ n: { N: String(n) } }), values: new Map() });
-const numberIn = (stored: string): unknown => attributesJson(readStored(stored))['n'];
-
-it('applies concurrent increments one after another, without losing any', { timeout: limitMs }, async () => {
-  const values = attributesOf({ ':one': { N: '1' } });
-  const update = new Expressions(new Map(), values).update('ADD n :one');
-  const change = changeText({ kind: 'update', key: new Map(), update, values });
-  const key = `${prefix}counter`;
-  const all = await Promise.all(Array.from({ length: 50 }, () => items.change(key, change)));
-  // A retry whose first response was lost does not return the previous item.
-  const told = all.flatMap(({ seen }) => (seen === undefined ? [] : [seen]));
-  const seen = told.map((text) => (text === null ? 0 : Number(readStored(text).get('n')?.value)));
-  expect(new Set(seen).size).toBe(seen.length);
-  expect(Math.max(...seen)).toBeLessThan(50);
-  expect(numberIn((await items.get(key, false))!)).toEqual({ N: '50' });
-});
-
-it('rejects a write whose condition is false, and returns the current item', { timeout: limitMs }, async () => {
-  const condition = new Expressions(new Map(), new Map()).condition(
-    'ConditionExpression',
-    'attribute_not_exists(n)',
-  );
-  const change = changeText({
-    ...{ kind: 'put', item: attributesOf({ n: { N: '1' } }) },
-    ...{ condition, values: new Map() },
+  encodeChange({
+    kind: 'put',
+    item: parseAttributeMap({ n: { N: String(n) } }),
+    values: new Map(),
   });
-  const key = `${prefix}once`;
-  expect(await items.change(key, change)).toEqual({ isDone: true, seen: null });
-  const { isDone, seen } = await items.change(key, change);
-  expect([isDone, numberIn(seen!)]).toEqual([false, { N: '1' }]);
-});
+const numberIn = (stored: string): unknown => attributesToJson(decodeStoredItem(stored))['n'];
 
-it('returns the previous item to a blind write only if its condition fails', { timeout: limitMs }, async () => {
-  const blind = { isBlind: true };
-  const key = `${prefix}blind`;
-  const values = attributesOf({ ':one': { N: '1' } });
-  const expressions = new Expressions(new Map(), values);
-  const condition = expressions.condition('ConditionExpression', 'n = :one');
-  const item = attributesOf({ n: { N: '1' } });
-  const toPut = changeText({ kind: 'put', item, values: new Map() }, blind);
-  const toAdd = changeText(
-    { kind: 'update', key: new Map(), update: expressions.update('ADD n :one'), condition, values },
-    blind,
-  );
-  expect(await items.change(key, toPut)).toEqual({ isDone: true, seen: undefined });
-  expect(await items.change(key, toAdd)).toEqual({ isDone: true, seen: undefined });
-  const { isDone, seen } = await items.change(key, toAdd);
-  expect([isDone, numberIn(seen!)]).toEqual([false, { N: '2' }]);
-  const toDelete = changeText({ kind: 'delete', values: new Map() }, blind);
-  expect(await items.change(key, toDelete)).toEqual({ isDone: true, seen: undefined });
-  expect(await items.get(key, false)).toBeNull();
-});
+it(
+  'applies concurrent increments one after another, without losing any',
+  { timeout: limitMs },
+  async () => {
+    const values = parseAttributeMap({ ':one': { N: '1' } });
+    const update = new Expressions(new Map(), values).update('ADD n :one');
+    const change = encodeChange({ kind: 'update', key: new Map(), update, values });
+    const key = `${prefix}counter`;
+    const all = await Promise.all(Array.from({ length: 50 }, () => items.change(key, change)));
+    // A retry whose first response was lost does not return the previous item.
+    const previousItems = all.flatMap(({ seen }) => (seen === undefined ? [] : [seen]));
+    const seen = previousItems.map((text) =>
+      text === null ? 0 : Number(decodeStoredItem(text).get('n')?.value),
+    );
+    expect(new Set(seen).size).toBe(seen.length);
+    expect(Math.max(...seen)).toBeLessThan(50);
+    expect(numberIn((await items.get(key, false))!)).toEqual({ N: '50' });
+  },
+);
+
+it(
+  'rejects a write whose condition is false, and returns the current item',
+  { timeout: limitMs },
+  async () => {
+    const condition = new Expressions(new Map(), new Map()).condition(
+      'ConditionExpression',
+      'attribute_not_exists(n)',
+    );
+    const change = encodeChange({
+      ...{ kind: 'put', item: parseAttributeMap({ n: { N: '1' } }) },
+      ...{ condition, values: new Map() },
+    });
+    const key = `${prefix}once`;
+    expect(await items.change(key, change)).toEqual({ isDone: true, seen: null });
+    const { isDone, seen } = await items.change(key, change);
+    expect([isDone, numberIn(seen!)]).toEqual([false, { N: '1' }]);
+  },
+);
+
+it(
+  'returns the previous item to a blind write only if its condition fails',
+  { timeout: limitMs },
+  async () => {
+    const blind = { isBlind: true };
+    const key = `${prefix}blind`;
+    const values = parseAttributeMap({ ':one': { N: '1' } });
+    const expressions = new Expressions(new Map(), values);
+    const condition = expressions.condition('ConditionExpression', 'n = :one');
+    const item = parseAttributeMap({ n: { N: '1' } });
+    const toPut = encodeChange({ kind: 'put', item, values: new Map() }, blind);
+    const toAdd = encodeChange(
+      {
+        kind: 'update',
+        key: new Map(),
+        update: expressions.update('ADD n :one'),
+        condition,
+        values,
+      },
+      blind,
+    );
+    expect(await items.change(key, toPut)).toEqual({ isDone: true, seen: undefined });
+    expect(await items.change(key, toAdd)).toEqual({ isDone: true, seen: undefined });
+    const { isDone, seen } = await items.change(key, toAdd);
+    expect([isDone, numberIn(seen!)]).toEqual([false, { N: '2' }]);
+    const toDelete = encodeChange({ kind: 'delete', values: new Map() }, blind);
+    expect(await items.change(key, toDelete)).toEqual({ isDone: true, seen: undefined });
+    expect(await items.get(key, false)).toBeNull();
+  },
+);
 
 it('reads a range in both directions, one page at a time', { timeout: limitMs }, async () => {
-  const at = (n: number): string => `${prefix}r${String.fromCharCode(0x61 + n)}`;
-  for (let n = 0; n < 6; n += 1) await items.change(at(n), put(n));
-  await items.change(at(2), changeText({ kind: 'delete', values: new Map() }));
-  const range = { from: at(0), until: at(5), isEventual: false };
-  const numbers = async (o: { itemsMax: number; isReverse?: boolean }) => {
-    const { items: found, isCut } = await items.range({ ...range, ...o });
-    return [...found.map((item) => readStored(item).get('n')?.value), isCut];
+  const keyAt = (n: number): string => `${prefix}r${String.fromCharCode(0x61 + n)}`;
+  for (let n = 0; n < 6; n += 1) await items.change(keyAt(n), put(n));
+  await items.change(keyAt(2), encodeChange({ kind: 'delete', values: new Map() }));
+  const range = { from: keyAt(0), until: keyAt(5), isEventual: false };
+  const numbers = async (options: { itemsMax: number; isReverse?: boolean }) => {
+    const { items: found, isCut } = await items.range({ ...range, ...options });
+    return [...found.map((item) => decodeStoredItem(item).get('n')?.value), isCut];
   };
   expect(await numbers({ itemsMax: 9 })).toEqual(['0', '1', '3', '4', false]);
   expect(await numbers({ itemsMax: 2 })).toEqual(['0', '1', true]);
   expect(await numbers({ itemsMax: 3, isReverse: true })).toEqual(['4', '3', '1', true]);
 });
 
-it('keeps table items separate from the keys of the native client', { timeout: limitMs }, async () => {
-  await client.put('once', 'mine');
-  expect(await client.get('once')).toBe('mine');
-});
+it(
+  'keeps table items separate from the keys of the native client',
+  { timeout: limitMs },
+  async () => {
+    await client.put('once', 'mine');
+    expect(await client.get('once')).toBe('mine');
+  },
+);

@@ -4,17 +4,17 @@
  */
 import { expect, it } from 'vitest';
 import { NodeTime } from '../../../src/services/requests/nodeTime.ts';
-import { realClock } from '../../../src/world/clock.ts';
+import { realClock } from '../../../src/platform/clock.ts';
 
 const minuteMs = 60_000;
 
-function timesOf(startMs: number) {
+function createClock(startMs: number) {
   const local = { nowMs: startMs };
   return { local, clock: { ...realClock, nowMs: () => local.nowMs } };
 }
 
 it("never sets a deadline later than the client's own, however slow the node's response was", () => {
-  const { local, clock } = timesOf(500);
+  const { local, clock } = createClock(500);
   // The node's clock is 1,000 ms ahead, and its response takes 300 ms.
   const time = new NodeTime(clock, '1200');
   expect(time.validity(0, 100)).toEqual({ bornMs: 1_200, untilMs: 1_300 });
@@ -27,21 +27,21 @@ it("never sets a deadline later than the client's own, however slow the node's r
 });
 
 it('shortens deadlines to allow for clock drift, and expires its estimate after a minute', () => {
-  const { local, clock } = timesOf(0);
+  const { local, clock } = createClock(0);
   const time = new NodeTime(clock, '1000');
-  expect(time.isGood).toBe(true);
+  expect(time.isFresh).toBe(true);
   local.nowMs = minuteMs;
-  expect(time.isGood).toBe(false);
+  expect(time.isFresh).toBe(false);
   expect(time.validity(0, 100)?.untilMs).toBeLessThan(1_000 + minuteMs + 100);
 });
 
 it("sets no deadline if the node's version does not report its time", () => {
-  const { clock } = timesOf(0);
+  const { clock } = createClock(0);
   expect(new NodeTime(clock, null).validity(0, 100)).toBeUndefined();
 });
 
 it('rounds deadlines to whole milliseconds if the client has a fractional timeout', () => {
-  const { clock } = timesOf(0);
+  const { clock } = createClock(0);
   expect(new NodeTime(clock, '1000').validity(0.25, 333.3)).toEqual({
     bornMs: 999,
     untilMs: 1_333,

@@ -3,23 +3,23 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
-import { dateAt } from '../../../src/services/region/fetchPage.ts';
-import { regionTime } from '../../../src/services/requests/regionTime.ts';
+import { fetchServerTime } from '../../../src/services/region/fetchPage.ts';
+import { createRegionClock } from '../../../src/services/requests/regionTime.ts';
 import type { RegionTimeOptions } from '../../../src/services/requests/regionTime.ts';
-import { realClock } from '../../../src/world/clock.ts';
+import { realClock } from '../../../src/platform/clock.ts';
 
 /**
  * `datesMs` holds the times of a control plane and three nodes. Undefined means that the machine is
  * unreachable.
  */
-function regionOf(datesMs: (number | undefined)[], own?: RegionTimeOptions['own']) {
+function createRegionTime(datesMs: (number | undefined)[], own?: RegionTimeOptions['own']) {
   const local = { nowMs: 0 };
   const nodes = [1, 2, 3].map((port) => ({ http: { port } }));
-  const regionMs = regionTime({
+  const regionMs = createRegionClock({
     region: { control: { port: 0 }, nodes } as unknown as RegionTimeOptions['region'],
     own,
     clock: { ...realClock, nowMs: () => local.nowMs },
-    dateOf: async ({ port }) => datesMs[port] ?? Promise.reject(new Error('away')),
+    fetchTime: async ({ port }) => datesMs[port] ?? Promise.reject(new Error('away')),
   });
   return { local, regionMs };
 }
@@ -29,7 +29,7 @@ it.each([
   ['one clock is behind', [0, 5_000, 5_000, 5_000]],
   ['only one machine responds', [undefined, undefined, 5_000, undefined]],
 ])('is correct when %s, and advances with the local clock', async (_, datesMs) => {
-  const { local, regionMs } = regionOf(datesMs);
+  const { local, regionMs } = createRegionTime(datesMs);
   expect(await regionMs()).toBe(5_000);
   local.nowMs += 2_000;
   expect(await regionMs()).toBe(7_000);
@@ -37,7 +37,7 @@ it.each([
 
 it('is unknown until a machine responds', async () => {
   const datesMs: number[] = [];
-  const { local, regionMs } = regionOf(datesMs);
+  const { local, regionMs } = createRegionTime(datesMs);
   await expect(regionMs()).rejects.toThrow('HTTP addresses');
   datesMs.push(5_000);
   local.nowMs += 60_000;
@@ -45,7 +45,7 @@ it('is unknown until a machine responds', async () => {
 });
 
 it("ignores the caller's own clock", async () => {
-  const { regionMs } = regionOf([9e6], { port: 0 } as RegionTimeOptions['own']);
+  const { regionMs } = createRegionTime([9e6], { port: 0 } as RegionTimeOptions['own']);
   await expect(regionMs()).rejects.toThrow('HTTP addresses');
 });
 
@@ -56,6 +56,6 @@ it('is also reported by an unhealthy process', async () => {
   );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const { port } = server.address() as AddressInfo;
-  expect(await dateAt({ host: '127.0.0.1', port }, {})).toBe(date.getTime());
+  expect(await fetchServerTime({ host: '127.0.0.1', port }, {})).toBe(date.getTime());
   server.close();
 });

@@ -1,16 +1,16 @@
 /** Tests of how a scrub treats replicas that it could not read. */
 import { expect, it } from 'vitest';
-import type { Reading } from '../../../src/services/replica/copyMark.ts';
+import type { ChecksumResult } from '../../../src/services/replica/checksumMarker.ts';
 import type { NodeLink } from '../../../src/services/requests/nodeLink.ts';
 import type { Request } from '../../../src/services/requests/requestCodec.ts';
 import { GroupScrubber } from '../../../src/services/scrub/scrubGroup.ts';
-import { realClock } from '../../../src/world/clock.ts';
+import { realClock } from '../../../src/platform/clock.ts';
 
 const ids = ['n1', 'n2', 'n3'];
 const members = ids.map((id) => `${id}-1`);
 
 /** A fake link to a node that returns `reading` as the checksum of its replica. */
-function linkOf(id: string, reading: Reading): NodeLink {
+function fakeLink(id: string, reading: ChecksumResult): NodeLink {
   const where = { replica: `${id}-1`, serving: id === 'n1', epoch: 1, commit: 5 };
   const ask = ({ op }: Omit<Request, 'id'>) => {
     const value = op.kind === 'where' ? { ...where, storage: members, members } : reading;
@@ -22,12 +22,16 @@ function linkOf(id: string, reading: Reading): NodeLink {
 it('reports no replica as different if a node could not read its copy', async () => {
   const read = { kind: 'read', slot: 5, sum: 'a', items: 1, bytes: 1 } as const;
   const why = 'too many open files';
-  const scrubbed = await new GroupScrubber({
+  const result = await new GroupScrubber({
     ...{ group: 1, clock: realClock, signal: new AbortController().signal, archive: undefined },
-    links: [linkOf('n1', read), linkOf('n2', { kind: 'unreadable', why }), linkOf('n3', read)],
-    rebuiltAt: () => Promise.reject(new Error('there is no archive')),
+    links: [
+      fakeLink('n1', read),
+      fakeLink('n2', { kind: 'unreadable', why }),
+      fakeLink('n3', read),
+    ],
+    rebuildAt: () => Promise.reject(new Error('there is no archive')),
   }).run();
-  expect(scrubbed.verdict).toBe('partial');
-  expect(scrubbed.copies.map(({ state }) => state)).toEqual(['alike', 'unread', 'alike']);
-  expect(scrubbed.copies[1]?.why).toBe(why);
+  expect(result.verdict).toBe('partial');
+  expect(result.copies.map(({ state }) => state)).toEqual(['alike', 'unread', 'alike']);
+  expect(result.copies[1]?.why).toBe(why);
 });

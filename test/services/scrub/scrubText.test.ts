@@ -1,7 +1,7 @@
 /** Tests of a scrub's printed report and its exit code. */
 import { describe, expect, it } from 'vitest';
 import type { GroupScrub } from '../../../src/services/scrub/scrubGroup.ts';
-import { scrubExitCode, scrubText } from '../../../src/services/scrub/scrubText.ts';
+import { scrubExitCode, formatScrubReport } from '../../../src/services/scrub/scrubText.ts';
 
 const copy = { node: 'n1', replica: 'n1-1', sum: 'x', items: 4, bytes: 40 };
 const equal: GroupScrub = {
@@ -12,7 +12,7 @@ const equal: GroupScrub = {
   rebuilt: { slot: 9, sum: 'x', items: 4, bytes: 40 },
   archive: [],
 };
-const away: GroupScrub = {
+const partial: GroupScrub = {
   ...equal,
   group: 2,
   verdict: 'partial',
@@ -22,7 +22,7 @@ const away: GroupScrub = {
   ],
   rebuilt: { why: 'the region has no archive' },
 };
-const wrong: GroupScrub = {
+const differing: GroupScrub = {
   ...equal,
   group: 3,
   verdict: 'differs',
@@ -35,8 +35,8 @@ const wrong: GroupScrub = {
 
 describe('the report of a scrub', () => {
   it('lists the groups that need attention first, with the cause', () => {
-    const groups = [equal, away, wrong];
-    expect(scrubText({ region: 'local', groups })).toMatchInlineSnapshot(`
+    const groups = [equal, partial, differing];
+    expect(formatScrubReport({ region: 'local', groups })).toMatchInlineSnapshot(`
       "region local
 
         group     slot      verdict   rebuilt
@@ -57,12 +57,12 @@ describe('the report of a scrub', () => {
 
   it('exits with 1 if a group differs, 3 if one was not fully compared, and 0 otherwise', () => {
     const code = (...groups: GroupScrub[]) => scrubExitCode({ region: 'local', groups });
-    expect([code(equal), code(equal, away), code(away, wrong)]).toEqual([0, 3, 1]);
+    expect([code(equal), code(equal, partial), code(partial, differing)]).toEqual([0, 3, 1]);
   });
 });
 
 it('lists more lost segments than a function call can take as arguments', () => {
-  const archive = Array.from({ length: 200_000 }, () => wrong.archive[0]!);
-  const text = scrubText({ region: 'local', groups: [{ ...wrong, archive }] });
+  const archive = Array.from({ length: 200_000 }, () => differing.archive[0]!);
+  const text = formatScrubReport({ region: 'local', groups: [{ ...differing, archive }] });
   expect(text).toContain('0 groups equal, 1 differ');
 });

@@ -4,13 +4,13 @@
  * keeps retrying until the behaviour admits it to a node.
  */
 import { readRequest, readResponse } from '../../../src/services/requests/requestCodec.ts';
-import { ByteReader } from '../../../src/world/bytes.ts';
+import { ByteReader } from '../../../src/platform/bytes.ts';
 import type { Arrival } from '../network.ts';
-import type { ProcessLife } from '../processLife.ts';
+import type { SimulatedProcess } from '../simulatedProcess.ts';
 import { SimulatedEndpoint } from '../simulatedEndpoint.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
 import type { KeyClient } from '../workload.ts';
-import { directedTable, keysOfEndpoint } from './endpointKeys.ts';
+import { directedTable, createEndpointKeyClient } from './endpointKeys.ts';
 
 export interface DirectedClientOptions {
   readonly region: SimulatedRegion;
@@ -25,34 +25,34 @@ export interface DirectedClientOptions {
 
 export class DirectedClient {
   readonly keys: KeyClient;
-  readonly life: ProcessLife;
+  readonly proc: SimulatedProcess;
   readonly endpoint: SimulatedEndpoint | undefined;
   /** The number of this client's requests that have reached a node or been intercepted. */
   requests = 0;
   /** For each node, a function that delivers a duplicate of the last request sent to it. */
   readonly copies = new Map<string, () => void>();
-  readonly #o: DirectedClientOptions;
+  readonly #options: DirectedClientOptions;
   /** The nodes that accept this client's connections. Undefined means all of them. */
   #admitted: ReadonlySet<string> | undefined;
   #isIntercepted = false;
   #isWaiting = false;
   /** The client has abandoned a request, which may therefore still arrive at any node. */
   #isInDoubt = false;
-  readonly #greeted = new WeakSet<object>();
+  readonly #linksWithHandshake = new WeakSet<object>();
   readonly #closers: (() => void)[] = [];
 
-  constructor(o: DirectedClientOptions) {
-    const { region, host, timeoutMs, firstRead } = o;
-    this.#o = o;
+  constructor(options: DirectedClientOptions) {
+    const { region, host, timeoutMs, firstRead } = options;
+    this.#options = options;
     if (firstRead === undefined) {
-      ({ client: this.keys, life: this.life } = region.clientOn(host, timeoutMs));
+      ({ client: this.keys, proc: this.proc } = region.clientOn(host, timeoutMs));
       return;
     }
     this.endpoint = new SimulatedEndpoint(region, host, false);
     Object.assign(this.endpoint, { timeoutMs, hasWorkers: false });
     this.endpoint.start();
-    this.keys = keysOfEndpoint(this.endpoint, firstRead);
-    this.life = this.endpoint.life;
+    this.keys = createEndpointKeyClient(this.endpoint, firstRead);
+    this.proc = this.endpoint.proc;
   }
 
   /**
@@ -81,7 +81,7 @@ export class DirectedClient {
    * duplicates.
    */
   disconnect(): void {
-    const { region, host } = this.#o;
+    const { region, host } = this.#options;
     this.#admitted = new Set();
     this.#isInDoubt ||= this.#isWaiting;
     for (const node of region.hosts) this.#closers.push(region.network.strand(host, node));
@@ -91,13 +91,13 @@ export class DirectedClient {
   release(): void {
     this.#admitted = undefined;
     this.#isIntercepted = false;
-    this.life.synchronizeWallClock();
+    this.proc.synchronizeWallClock();
     for (const close of this.#closers.splice(0)) close();
   }
 
   requestArrived({ to, link, frame, deliver }: Arrival): void {
-    const isHello = !this.#greeted.has(link);
-    this.#greeted.add(link);
+    const isHello = !this.#linksWithHandshake.has(link);
+    this.#linksWithHandshake.add(link);
     if (isHello || this.#admitted === undefined) return deliver(frame);
     // Requests to group 0 only query the node's clock.
     if (readRequest(new ByteReader(frame)).group === 0) return deliver(frame);
@@ -115,6 +115,6 @@ export class DirectedClient {
     this.#isWaiting = false;
     // TCP does not repeat a request that was answered, and the client relies on that.
     if (!this.#isInDoubt) this.copies.delete(from);
-    this.#o.region.events.in(1, () => this.disconnect());
+    this.#options.region.events.schedule(1, () => this.disconnect());
   }
 }

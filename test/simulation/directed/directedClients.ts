@@ -60,9 +60,11 @@ export class DirectedClients {
     return this.#workload.history;
   }
 
-  get wrong(): string | undefined {
+  get failure(): string | undefined {
     const clients = [...this.#byHost.values()];
-    return this.#workload.wrong ?? clients.find((each) => each.endpoint?.wrong)?.endpoint?.wrong;
+    return (
+      this.#workload.failure ?? clients.find((each) => each.endpoint?.failure)?.endpoint?.failure
+    );
   }
 
   /** Needs a serving leader. Afterwards no client can reach a node until it is admitted. */
@@ -72,7 +74,7 @@ export class DirectedClients {
       creator.hasWorkers = false;
       creator.start();
       await creator.ask('CreateTable', directedTable);
-      creator.life.end(true);
+      creator.proc.exit(true);
     }
     for (const call of this.#operations.keys()) this.#add(call, callTimeoutMs);
     for (const node of observed) this.#add(`observer of ${node}`, observerTimeoutMs);
@@ -87,12 +89,12 @@ export class DirectedClients {
     return client;
   }
 
-  of(call: string): DirectedClient {
+  clientFor(call: string): DirectedClient {
     return this.#byHost.get(call)!;
   }
 
   /** Handles a frame to or from one of these clients. Returns false for any other frame. */
-  takes(arrival: Arrival): boolean {
+  intercept(arrival: Arrival): boolean {
     const [sender, receiver] = [this.#byHost.get(arrival.from), this.#byHost.get(arrival.to)];
     sender?.requestArrived(arrival);
     receiver?.responseArrived(arrival);
@@ -118,7 +120,7 @@ export class DirectedClients {
 
   /** Keys are prefixed, because the clients of the fault phase use the same group. */
   #perform(call: string, { kind, key: name, expected }: SpecOperation): Promise<unknown> {
-    const { keys } = this.of(call);
+    const { keys } = this.clientFor(call);
     const key = `directed-${name}`;
     const padded = (value: string): string => value.padEnd(this.#valueBytes);
     const workload = this.#workload;
@@ -144,7 +146,7 @@ export class DirectedClients {
 
   /** Asks this node for a consistent read, and returns whether it answered. */
   observe(node: string): Promise<boolean> {
-    const observer = this.of(`observer of ${node}`);
+    const observer = this.clientFor(`observer of ${node}`);
     observer.admitTo(node);
     return this.#read(observer.keys, this.#random.pick(this.#keys));
   }
@@ -156,7 +158,7 @@ export class DirectedClients {
 
   /** No time passes for the clients until the returned function is called, so none times out. */
   freeze(): () => void {
-    const resumers = [...this.#byHost.values()].map(({ life }) => life.freeze());
+    const resumers = [...this.#byHost.values()].map(({ proc }) => proc.freeze());
     return () => resumers.forEach((resume) => resume());
   }
 
@@ -169,9 +171,9 @@ export class DirectedClients {
    * rejected.
    */
   async readAll(): Promise<void> {
-    const { keys, life } = this.#add('last reader', callTimeoutMs);
-    while ([...this.#calls.values()].includes('open')) await life.wait(retryUs);
-    for (const key of this.#keys) while (!(await this.#read(keys, key))) await life.wait(retryUs);
+    const { keys, proc } = this.#add('last reader', callTimeoutMs);
+    while ([...this.#calls.values()].includes('open')) await proc.wait(retryUs);
+    for (const key of this.#keys) while (!(await this.#read(keys, key))) await proc.wait(retryUs);
   }
 
   judge(): ReturnType<Workload['judge']> {

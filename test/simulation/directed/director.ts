@@ -6,7 +6,7 @@
  * A step counts as followed if the acting replica then agrees with the model on the variables that
  * the step changed. Nodes commit and reply as soon as they can, so they may be ahead of the model
  * in those respects. Whether the spec allows their steps is checked separately, in
- * test/simulation/heldSteps.ts.
+ * test/simulation/stepChecker.ts.
  */
 import type { Deviation, ModelBehaviour } from 'bisim';
 import { base } from '../../../src/protocol/membership/state.ts';
@@ -42,8 +42,10 @@ export interface DirectorOptions {
 }
 
 type Message = HeldMessage['message'];
-type Of<T extends Message['type']> = HeldMessage & { readonly message: { readonly type: T } };
-type Perform = (step: SpecStep, later: readonly SpecStep[]) => Promise<void> | void;
+type HeldOfType<T extends Message['type']> = HeldMessage & {
+  readonly message: { readonly type: T };
+};
+type ActionHandler = (step: SpecStep, later: readonly SpecStep[]) => Promise<void> | void;
 
 export class Director {
   readonly clients: DirectedClients;
@@ -84,9 +86,9 @@ export class Director {
   async follow(): Promise<void> {
     if (await this.#attempt(0, () => this.#reachInitialState())) {
       for (const [index, step] of this.#steps.entries()) {
-        this.#stage.region.say(`step ${index + 1}: ${step.action}(${step.args.join(', ')})`);
-        await this.#attempt(index + 1, () => this.#take(step, index));
-        await this.#observe((replica) => replica.lasting.phase === 'leader');
+        this.#stage.region.log(`step ${index + 1}: ${step.action}(${step.args.join(', ')})`);
+        await this.#attempt(index + 1, () => this.#performStep(step, index));
+        await this.#observe((replica) => replica.stateWithoutLeases.phase === 'leader');
       }
       await this.#observe(() => true);
     }
@@ -121,7 +123,7 @@ export class Director {
     await this.#stage.settle();
     for (const [node, { serving }] of answered) {
       if (!serving)
-        this.#stage.region.wrong ??= `${node} answers a consistent read without serving`;
+        this.#stage.region.failure ??= `${node} answers a consistent read without serving`;
     }
   }
 
@@ -145,7 +147,7 @@ export class Director {
     stage.hold();
     if (Leader !== none) return;
     leader.relinquish();
-    await stage.pass(this.#grantUs);
+    await stage.advance(this.#grantUs);
   }
 
   get #grantUs(): number {
@@ -153,7 +155,7 @@ export class Director {
     return (leaseMs + driftMs + 1) * 1_000;
   }
 
-  async #take(step: SpecStep, index: number): Promise<void> {
+  async #performStep(step: SpecStep, index: number): Promise<void> {
     const perform = this.#actions[step.action];
     if (perform === undefined) throw new NotFollowed('the nodes have no such action');
     await perform(step, this.#steps.slice(index + 1));
@@ -171,9 +173,12 @@ export class Director {
     for (const variable of ['promised', 'logBallot'] as const) {
       const ballot = after[variable][name]!;
       // A leader campaigns in the next epoch as soon as it enters that epoch.
-      const isOfEpoch = variable === 'promised' && ballot % (this.#constants.Rounds ?? 0) === 0;
+      const isFirstOfEpoch =
+        variable === 'promised' && ballot % (this.#constants.Rounds ?? 0) === 0;
       check(variable, before[variable][name] !== ballot, () =>
-        isOfEpoch ? state.epoch === after.epoch?.[name] : this.#isBallot(state[variable], ballot),
+        isFirstOfEpoch
+          ? state.epoch === after.epoch?.[name]
+          : this.#isBallot(state[variable], ballot),
       );
     }
     const { length } = after.log[name]!;
@@ -207,18 +212,18 @@ export class Director {
   }
 
   /** The held messages of a type and ballot for the acting replica, newest first. */
-  #held<T extends Exclude<Message['type'], 'epoch'>>(
+  #heldMessages<T extends Exclude<Message['type'], 'epoch'>>(
     name: string,
     type: T,
     ballot: number | undefined,
-  ): Of<T>[] {
+  ): HeldOfType<T>[] {
     return this.#stage
       .messagesTo(this.#node(name))
       .filter(
         ({ message }) =>
           message.type === type && 'ballot' in message && this.#isBallot(message.ballot, ballot),
       )
-      .reverse() as Of<T>[];
+      .reverse() as HeldOfType<T>[];
   }
 
   #deliver(held: HeldMessage | undefined, type: string): Promise<void> {
@@ -227,9 +232,12 @@ export class Director {
   }
 
   /** Picks the renewal or grant whose remaining time is closest to `ticks`. */
-  #nearestLease(all: readonly Of<'renew' | 'grant'>[], ticks: number): HeldMessage | undefined {
+  #nearestLease(
+    all: readonly HeldOfType<'renew' | 'grant'>[],
+    ticks: number,
+  ): HeldMessage | undefined {
     const wantedMs = (ticks / this.#constants.Lease) * directedLeaseMs;
-    const distance = ({ from, to, message }: Of<'renew' | 'grant'>): number => {
+    const distance = ({ from, to, message }: HeldOfType<'renew' | 'grant'>): number => {
       const nowMs = this.#stage.nowMs(message.type === 'renew' ? from : to);
       return Math.abs(message.sentAtMs + directedLeaseMs - nowMs - wantedMs);
     };
@@ -240,21 +248,22 @@ export class Director {
   async #waitOutLeases(name: string): Promise<void> {
     const nowMs = this.#stage.nowMs(this.#node(name));
     const isWaiting = this.#replica(name).state.waits.some(({ untilMs }) => untilMs > nowMs);
-    if (this.#constants.Lease === 0 && isWaiting) await this.#stage.pass(this.#grantUs);
+    if (this.#constants.Lease === 0 && isWaiting) await this.#stage.advance(this.#grantUs);
   }
 
   async #acquireLease(name: string, ballot: number | undefined): Promise<void> {
     if (this.#constants.Lease > 0 || this.#replica(name).serving) return;
     this.#replica(name).renew(this.#stage.nowMs(this.#node(name)));
     await this.#stage.settle();
-    for (const other of this.#layout.nodes.keys()) this.#held(other, 'renew', ballot)[0]?.deliver();
+    for (const other of this.#layout.nodes.keys())
+      this.#heldMessages(other, 'renew', ballot)[0]?.deliver();
     await this.#stage.settle();
-    for (const grant of this.#held(name, 'grant', ballot)) grant.deliver();
+    for (const grant of this.#heldMessages(name, 'grant', ballot)) grant.deliver();
     await this.#stage.settle();
   }
 
-  readonly #request: Perform = async ({ args: [name = '', call = ''], before }) => {
-    const [client, node] = [this.clients.of(call), this.#node(name)];
+  readonly #request: ActionHandler = async ({ args: [name = '', call = ''], before }) => {
+    const [client, node] = [this.clients.clientFor(call), this.#node(name)];
     const isLateCopy = before.calls !== undefined && before.calls[call]?.status !== 'invoked';
     if (isLateCopy || this.clients.hasReturned(call)) {
       const copy = client.copies.get(node);
@@ -268,7 +277,7 @@ export class Director {
    * A call is invoked only when it is first sent. This makes the history stricter, never weaker.
    */
   async #send(call: string, node: string, isIntercepted: boolean): Promise<void> {
-    const client = this.clients.of(call);
+    const client = this.clients.clientFor(call);
     const { requests } = client;
     client.admitTo(node, isIntercepted);
     this.clients.invoke(call);
@@ -277,7 +286,7 @@ export class Director {
     await this.#stage.settle();
   }
 
-  readonly #read: Perform = async (step, later) => {
+  readonly #read: ActionHandler = async (step, later) => {
     const [name = '', call] = step.args;
     // Membership's read action names no call, so the observers perform it.
     if (call === undefined) {
@@ -292,8 +301,8 @@ export class Director {
    * The client stops waiting, and its request stays in flight to the nodes that receive it in later
    * steps.
    */
-  readonly #abandonAttempt: Perform = async ({ args: [call = ''] }, later) => {
-    const client = this.clients.of(call);
+  readonly #abandonAttempt: ActionHandler = async ({ args: [call = ''] }, later) => {
+    const client = this.clients.clientFor(call);
     client.disconnect();
     await this.#stage.settle();
     for (const { action, args, before } of later) {
@@ -326,19 +335,21 @@ export class Director {
     return this.#replica(name);
   }
 
-  readonly #actions: Readonly<Record<string, Perform>> = {
+  readonly #actions: Readonly<Record<string, ActionHandler>> = {
     StartElection: async ({ args: [name = '', text] }) => {
       const { Rounds = Infinity } = this.#constants;
       const [replica, ballot] = [this.#replica(name), Number(text)];
-      if (!this.#constants.Storage.has(name)) throw new NotFollowed('a log replica never campaigns');
+      if (!this.#constants.Storage.has(name))
+        throw new NotFollowed('a log replica never campaigns');
       const round = (ballot % Rounds) + (replica.state.epoch === 1 ? this.#roundOffset : 0);
       // The model's ballots may skip rounds.
-      for (let left = round - replica.state.promised.round; left > 0; left -= 1) replica.campaign();
+      for (let roundsLeft = round - replica.state.promised.round; roundsLeft > 0; roundsLeft -= 1)
+        replica.campaign();
       if (replica.state.phase === 'follower') replica.campaign();
       this.#ballots.set(ballot, replica.state.ballot);
     },
     Promise: ({ args: [name = ''], after }) =>
-      this.#deliver(this.#held(name, 'prepare', after.promised[name])[0], 'prepare'),
+      this.#deliver(this.#heldMessages(name, 'prepare', after.promised[name])[0], 'prepare'),
     ReceivePromise: ({ args: [name = ''], before, after }) => {
       const sent = [...before.msgs].filter(
         (m) => m.type === 'promise' && m.bal === before.ballot[name],
@@ -348,7 +359,7 @@ export class Director {
         ...added(before.msgs, after.msgs).flatMap(({ to }) => to ?? []),
         ...sent.map(({ from }) => from),
       ];
-      const held = this.#held(name, 'promise', before.ballot[name]);
+      const held = this.#heldMessages(name, 'promise', before.ballot[name]);
       return this.#deliver(
         held.find(({ from }) => from === this.#node(senders[0] ?? '')),
         'promise',
@@ -356,14 +367,14 @@ export class Director {
     },
     Join: ({ args: [name = ''], after }) => {
       const end = after.log[name]!.length + this.#slotOffset;
-      const held = this.#held(name, 'join', after.logBallot[name]);
+      const held = this.#heldMessages(name, 'join', after.logBallot[name]);
       const exact = held.find(({ message }) => message.start + message.entries.length === end);
       return this.#deliver(exact ?? held[0], 'join');
     },
     Accept: ({ args: [name = ''], after }) => {
       const end = after.log[name]!.length + this.#slotOffset;
       const ballots = [after.logBallot[name], ...[...after.msgs].map(({ bal }) => bal)];
-      const held = ballots.flatMap((ballot) => this.#held(name, 'accept', ballot));
+      const held = ballots.flatMap((ballot) => this.#heldMessages(name, 'accept', ballot));
       const exact = held.find(({ message }) => message.slot === end);
       return this.#deliver(exact ?? held.find(({ message }) => message.slot < end), 'accept');
     },
@@ -371,7 +382,7 @@ export class Director {
       const sender = changedName(before.acked[name]!, after.acked[name]!) ?? '';
       const length = (after.acked[name]![sender] ?? 0) + this.#slotOffset;
       // One fsync may cover several slots, and then only the last is acknowledged.
-      const held = this.#held(name, 'accepted', before.ballot[name])
+      const held = this.#heldMessages(name, 'accepted', before.ballot[name])
         .filter(({ from, message }) => from === this.#node(sender) && message.length >= length)
         .sort((a, b) => a.message.length - b.message.length);
       return this.#deliver(held[0], 'accepted');
@@ -383,7 +394,7 @@ export class Director {
     LearnCommit: ({ args: [name = ''], before, after }) => {
       const slot = after.commit[name]! + this.#slotOffset;
       const ballots = [before.logBallot[name], ...[...before.msgs].map(({ bal }) => bal)];
-      const held = ballots.flatMap((ballot) => this.#held(name, 'commit', ballot));
+      const held = ballots.flatMap((ballot) => this.#heldMessages(name, 'commit', ballot));
       return this.#deliver(held.find(({ message }) => message.slot === slot) ?? held[0], 'commit');
     },
     Resend: ({ args: [name = ''] }) => this.#replica(name).resend(),
@@ -397,12 +408,12 @@ export class Director {
       this.#replica(name).renew(this.#stage.nowMs(this.#node(name))),
     Grant: ({ args: [name = ''], before, after }) => {
       const [grant] = added(before.msgs, after.msgs);
-      const held = this.#held(name, 'renew', grant?.bal ?? before.promised[name]);
+      const held = this.#heldMessages(name, 'renew', grant?.bal ?? before.promised[name]);
       return this.#deliver(this.#nearestLease(held, grant?.left ?? this.#constants.Lease), 'renew');
     },
     ReceiveGrant: async ({ args: [name = ''], before, after }) => {
       const sender = changedName(before.held[name]!, after.held[name]!) ?? '';
-      const held = this.#held(name, 'grant', before.ballot[name]);
+      const held = this.#heldMessages(name, 'grant', before.ballot[name]);
       const fromSender = held.filter(({ from }) => from === this.#node(sender));
       await this.#deliver(this.#nearestLease(fromSender, after.held[name]![sender] ?? 0), 'grant');
       const untilMs = this.#replica(name).state.held[this.#replica(sender).state.group.id] ?? 0;
@@ -411,21 +422,24 @@ export class Director {
     },
     Relinquish: ({ args: [name = ''] }) => void this.#replica(name).relinquish(),
     ReceiveRelinquish: ({ args: [name = ''], after }) =>
-      this.#deliver(this.#held(name, 'relinquish', after.relinquished![name])[0], 'relinquish'),
+      this.#deliver(
+        this.#heldMessages(name, 'relinquish', after.relinquished![name])[0],
+        'relinquish',
+      ),
     Advance: async ({ args: [slow = none] }) => {
       const node = this.#layout.nodes.get(slow);
       const resume =
-        node === undefined ? undefined : this.#stage.region.machine(node).life?.freeze();
-      await this.#stage.pass(this.#layout.tickUs);
+        node === undefined ? undefined : this.#stage.region.machine(node).proc?.freeze();
+      await this.#stage.advance(this.#layout.tickUs);
       resume?.();
     },
     Suspend: async ({ args: [name = ''] }) => {
       const machine = this.#stage.region.machine(this.#node(name));
       machine.isTrusted = false;
-      const resume = machine.life!.freeze();
-      await this.#stage.pass(this.#layout.tickUs);
+      const resume = machine.proc!.freeze();
+      await this.#stage.advance(this.#layout.tickUs);
       resume();
-      machine.life!.synchronizeWallClock();
+      machine.proc!.synchronizeWallClock();
       // A node compares its clocks before it handles anything.
       await this.#observe(() => true);
       machine.isTrusted = true;
@@ -444,7 +458,7 @@ export class Director {
     },
     AskAgain: this.#abandonAttempt,
     Overdue: this.#abandonAttempt,
-    GiveUp: ({ args: [call = ''] }) => this.clients.of(call).disconnect(),
+    GiveUp: ({ args: [call = ''] }) => this.clients.clientFor(call).disconnect(),
     Crash: ({ args: [name = ''] }) => this.#stage.region.powerOff(this.#node(name), () => false),
     Restart: ({ args: [name = ''] }) => this.#stage.restart(this.#node(name)),
     Reconfigure: async ({ args: [name = '', plan = ''], before }) => {
@@ -462,9 +476,9 @@ export class Director {
       leader.reconfigure({ epoch, members, storage });
     },
     Announce: ({ args: [name = ''] }) => {
-      const own = this.#node(name);
+      const ownNode = this.#node(name);
       for (const node of this.#layout.nodes.values())
-        if (node !== own) this.#replica(name).announce(node);
+        if (node !== ownNode) this.#replica(name).announce(node);
     },
     Install: async ({ args: [name = ''], after }) => {
       const epoch = after.epoch![name];
@@ -475,14 +489,14 @@ export class Director {
       await this.#deliver(newest(), 'epoch');
       // A replica that lacks the log copies it, and then receives the announcement again.
       if (this.#replica(name).state.epoch === epoch) return;
-      await this.#stage.pass(copyUs);
+      await this.#stage.advance(copyUs);
       await this.#deliver(newest(), 'epoch');
       await this.#deliver(newest(), 'epoch');
     },
     Copy: async (step, later) => {
       const [name = '', source = ''] = step.args;
       const replica = await this.#build(name, this.#node(source));
-      replica.follow(this.#node(source));
+      replica.copyLogFrom(this.#node(source));
       const slots = step.after.commit[name]! + this.#slotOffset;
       await this.#stage.runTimers(
         () => replica.progress.copied >= slots,
@@ -504,7 +518,7 @@ export class Director {
     Truncate: ({ args: [name = ''], after }) => {
       const [replica, slots] = [this.#replica(name), after.first![name]! + this.#slotOffset];
       return this.#stage.runTimers(
-        () => replica.lasting.log.base >= slots,
+        () => replica.stateWithoutLeases.log.base >= slots,
         maintenanceUs,
         'the log is not truncated',
       );

@@ -1,6 +1,6 @@
 /** A key-value client that is implemented by DynamoDB requests to an endpoint. */
 import { OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
-import type { Answered, SimulatedEndpoint } from '../simulatedEndpoint.ts';
+import type { EndpointResponse, SimulatedEndpoint } from '../simulatedEndpoint.ts';
 import type { KeyClient } from '../workload.ts';
 
 const TableName = 'directed';
@@ -15,8 +15,8 @@ export const directedTable = {
 type Item = Readonly<Record<'k' | 'v', { readonly S: string }>>;
 
 /** Successive reads use GetItem, Query and Scan in turn, starting at `firstRead`. */
-export function keysOfEndpoint(endpoint: SimulatedEndpoint, firstRead: number): KeyClient {
-  const ask = async (operation: string, request: object): Promise<Answered> => {
+export function createEndpointKeyClient(endpoint: SimulatedEndpoint, firstRead: number): KeyClient {
+  const send = async (operation: string, request: object): Promise<EndpointResponse> => {
     const answer = await endpoint.ask(operation, { TableName, ...request });
     const { error } = answer;
     if (error === undefined || error === 'ConditionalCheckFailed') return answer;
@@ -33,15 +33,15 @@ export function keysOfEndpoint(endpoint: SimulatedEndpoint, firstRead: number): 
       Scan: {},
     };
     const [operation, request] = Object.entries(requests)[(reads += 1) % 3]!;
-    const { json } = await ask(operation, { ...request, ConsistentRead });
+    const { json } = await send(operation, { ...request, ConsistentRead });
     const items = (json['Items'] ?? [json['Item']]) as readonly (Item | undefined)[];
     return items.find((item) => item?.k.S === key)?.v.S ?? null;
   };
   const write = async (key: string, value: unknown, condition: object = {}): Promise<boolean> => {
     const k = { S: key };
     const { error } = await (value === null
-      ? ask('DeleteItem', { Key: { k }, ...condition })
-      : ask('PutItem', { Item: { k, v: { S: value } }, ...condition }));
+      ? send('DeleteItem', { Key: { k }, ...condition })
+      : send('PutItem', { Item: { k, v: { S: value } }, ...condition }));
     return error === undefined;
   };
   return {

@@ -6,16 +6,16 @@
  */
 import type { EpochMessage } from '../../../src/protocol/membership/state.ts';
 import type { Message } from '../../../src/protocol/replication/state.ts';
-import { LeaseReader } from '../../../src/services/node/links/leaseRounds.ts';
-import { received } from '../../../src/services/replica/actions.ts';
+import { LeaseReader } from '../../../src/services/node/links/leaseRoundCodec.ts';
+import { messageHandlers } from '../../../src/services/replica/actions.ts';
 import {
-  contentOf,
+  readFrameKind,
   readMessage,
   writeMessage,
 } from '../../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
 import { readHello } from '../../../src/services/requests/hello.ts';
-import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
+import { ByteReader, ByteWriter } from '../../../src/platform/bytes.ts';
 import type { Arrival } from '../network.ts';
 
 /** The only group that behaviours act on. */
@@ -42,7 +42,7 @@ interface PeerLink {
 /** Returns undefined for a message that the specs do not model. */
 function protocolMessageIn(message: GroupMessage): HeldMessage['message'] | undefined {
   if (message.type === 'partly') return message.message;
-  const isProtocol = message.type === 'epoch' || message.type in received;
+  const isProtocol = message.type === 'epoch' || message.type in messageHandlers;
   return isProtocol ? (message as HeldMessage['message']) : undefined;
 }
 
@@ -62,7 +62,7 @@ export class HeldMessages {
     if (link === undefined) this.#opened(arrival);
     if (link === undefined || link === null) return deliver(frame);
     const reader = new ByteReader(frame);
-    const content = contentOf(reader);
+    const content = readFrameKind(reader);
     if (content === 'leases') this.#leasesArrived(arrival, link, reader);
     else if (content === 'messages') this.#messagesArrived(arrival, reader);
     else deliver(frame);
@@ -82,10 +82,10 @@ export class HeldMessages {
 
   #messagesArrived(arrival: Arrival, reader: ByteReader): void {
     const { frame } = arrival;
-    while (reader.left > 0) {
-      const start = frame.length - reader.left;
+    while (reader.remaining > 0) {
+      const start = frame.length - reader.remaining;
       const { group, message } = readMessage(reader);
-      const bytes = frame.subarray(start, frame.length - reader.left);
+      const bytes = frame.subarray(start, frame.length - reader.remaining);
       const deliver = (): void => this.#newestLink(arrival).deliver(bytes);
       if (group !== directedGroup || !this.holds(message.type)) deliver();
       else this.#hold(arrival, message, deliver);

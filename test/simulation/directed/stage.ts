@@ -4,7 +4,7 @@
  * each of these delays, so all of the simulator's checks stay valid.
  */
 import type { Replica } from '../../../src/services/replica/replica.ts';
-import { isAtRest } from '../atRest.ts';
+import { isQuiescent } from '../quiescence.ts';
 import type { Until } from '../events.ts';
 import type { Machine } from '../machine.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
@@ -38,13 +38,13 @@ export interface StageOptions {
 export class Stage {
   readonly region: SimulatedRegion;
   readonly clients: DirectedClients;
-  readonly #o: StageOptions;
+  readonly #options: StageOptions;
   readonly #messages = new HeldMessages();
 
   /** Must be created before the nodes start. */
-  constructor(o: StageOptions) {
-    const { region, clients } = o;
-    this.#o = o;
+  constructor(options: StageOptions) {
+    const { region, clients } = options;
+    this.#options = options;
     this.region = region;
     this.clients = clients;
     region.network.times = quickNetwork;
@@ -53,7 +53,7 @@ export class Stage {
     region.network.interceptor = {
       refusesConnection: (from, to) => clients.isRefused(from, to),
       arrived: (arrival) => {
-        if (clients.takes(arrival)) return;
+        if (clients.intercept(arrival)) return;
         const isBetweenNodes = region.machines.has(arrival.from) && region.machines.has(arrival.to);
         if (isBetweenNodes) this.#messages.arrived(arrival);
         else arrival.deliver(arrival.frame);
@@ -67,29 +67,29 @@ export class Stage {
 
   replicaOn(node: string): Replica | undefined {
     const machine = this.region.machine(node);
-    return machine.runs ? machine.node?.replicas.get(directedGroup) : undefined;
+    return machine.isRunning ? machine.node?.replicas.get(directedGroup) : undefined;
   }
 
   nowMs(node: string): number {
-    return this.region.machine(node).life!.clock.nowMs();
+    return this.region.machine(node).proc!.clock.nowMs();
   }
 
   /** Gives the nodes time to finish the current step. */
   settle(): Promise<void> {
-    return this.#o.until(stepUs);
+    return this.#options.until(stepUs);
   }
 
-  /** Throws `NotFollowed` with `otherwise` if the condition does not become true in time. */
-  async waitFor(condition: () => boolean, withinUs: number, otherwise: string): Promise<void> {
-    await this.#o.until(withinUs, condition);
-    if (!condition()) throw new NotFollowed(otherwise);
+  /** Throws `NotFollowed` with `failureMessage` if the condition does not become true in time. */
+  async waitFor(condition: () => boolean, withinUs: number, failureMessage: string): Promise<void> {
+    await this.#options.until(withinUs, condition);
+    if (!condition()) throw new NotFollowed(failureMessage);
   }
 
   /** Waits until `leader` serves and all replicas have its log. Messages must not be held. */
   async establish(leader: string): Promise<void> {
     const isSteady = (): boolean =>
       this.replicaOn(this.region.leader)?.serving === true &&
-      isAtRest(directedGroup, this.#machines);
+      isQuiescent(directedGroup, this.#machines);
     await this.waitFor(isSteady, startUs, 'the region does not start');
     if (this.region.leader === leader) return;
     this.replicaOn(leader)!.campaign();
@@ -107,7 +107,7 @@ export class Stage {
   }
 
   #holdSyncs({ state }: Machine): void {
-    if (this.#o.holdsSyncs) state.heldSyncs = [];
+    if (this.#options.holdsSyncs) state.heldSyncs = [];
   }
 
   /** The held messages for a node, oldest first. */
@@ -129,9 +129,9 @@ export class Stage {
   }
 
   /** Advances time for the nodes, but not for the clients. */
-  async pass(forUs: number): Promise<void> {
+  async advance(durationUs: number): Promise<void> {
     const resume = this.clients.freeze();
-    await this.#o.until(forUs);
+    await this.#options.until(durationUs);
     resume();
   }
 
@@ -141,18 +141,22 @@ export class Stage {
     this.region.start(node);
     // The peers would detect their dead connections only through heartbeats, which are postponed.
     for (const peer of this.region.hosts) this.region.network.strand(peer, node);
-    await this.pass(redialUs);
+    await this.advance(redialUs);
     this.#holdSyncs(machine);
   }
 
   /** Runs the nodes' periodic work, with the leases that it needs, until the condition holds. */
-  async runTimers(condition: () => boolean, withinUs: number, otherwise: string): Promise<void> {
+  async runTimers(
+    condition: () => boolean,
+    withinUs: number,
+    failureMessage: string,
+  ): Promise<void> {
     if (condition()) return;
     const resume = this.clients.freeze();
     this.#messages.holds = (type) => isHeld(type) && type !== 'renew' && type !== 'grant';
     this.#releaseTimers();
     try {
-      await this.waitFor(condition, withinUs, otherwise);
+      await this.waitFor(condition, withinUs, failureMessage);
     } finally {
       this.#messages.holds = isHeld;
       for (const { clocks } of this.#machines) clocks.postponed = [];
@@ -174,15 +178,15 @@ export class Stage {
    */
   release(): void {
     const { network, objects } = this.region;
-    objects.times = objects.calm;
+    objects.times = objects.baseTimes;
     network.interceptor = undefined;
-    network.times = network.calm;
+    network.times = network.baseTimes;
     this.clients.release();
     this.#releaseTimers();
     for (const { id, state } of this.#machines) {
       const { heldSyncs = [] } = state;
       state.heldSyncs = undefined;
-      state.times = state.calm;
+      state.times = state.baseTimes;
       for (const complete of heldSyncs) complete();
       network.reset(id);
     }

@@ -1,6 +1,6 @@
 /** Clients that transfer money through the table API, and audits of what the table then holds. */
-import { bankTable, booking, createBank, itemAt } from '../bankCalls.ts';
-import type { BankItem } from '../bankCalls.ts';
+import { bankTable, booking, createBank, itemAt } from '../bankRequests.ts';
+import type { BankItem } from '../bankRequests.ts';
 import type { Endpoints } from '../endpoints.ts';
 import type { SeededRandom } from '../seededRandom.ts';
 import { Ledger } from './ledger.ts';
@@ -21,7 +21,7 @@ const rejections = ['ServiceUnavailable', 'TransactionCanceled', 'TransactionCon
 /** Abandoned transactions are recovered, and indexes catch up, within this time. */
 const settleSeconds = 30;
 
-const listed = (items: Iterable<BankItem | undefined>): string =>
+const formatItems = (items: Iterable<BankItem | undefined>): string =>
   [...items]
     .flatMap((item) => (item === undefined ? [] : JSON.stringify(item)))
     .sort()
@@ -30,19 +30,22 @@ const listed = (items: Iterable<BankItem | undefined>): string =>
 export class Customers {
   readonly ledger = new Ledger();
   readonly accounts: readonly string[];
-  readonly #o: CustomersOptions;
+  readonly #options: CustomersOptions;
   #clients: Promise<void>[] = [];
   #isRunning = false;
 
-  constructor(o: CustomersOptions) {
-    this.#o = o;
-    this.accounts = Array.from({ length: o.random.pick([4, 8, 16]) }, (_, i) => `account${i}`);
+  constructor(options: CustomersOptions) {
+    this.#options = options;
+    this.accounts = Array.from(
+      { length: options.random.pick([4, 8, 16]) },
+      (_, i) => `account${i}`,
+    );
   }
 
   async createTable(): Promise<void> {
-    const endpoints = this.#o.endpoints();
-    await endpoints.insist('CreateTable', createBank, { already: 'ResourceInUse' });
-    await this.#o.within(settleSeconds, async () => {
+    const endpoints = this.#options.endpoints();
+    await endpoints.askUntilDone('CreateTable', createBank, { already: 'ResourceInUse' });
+    await this.#options.within(settleSeconds, async () => {
       const { json } = await endpoints.ask('DescribeTable', { TableName: bankTable });
       return JSON.stringify(json).includes('"TableStatus":"ACTIVE"') ? undefined : 'no table';
     });
@@ -53,7 +56,7 @@ export class Customers {
     this.#clients = Array.from({ length: clientCount }, async () => {
       while (this.#isRunning) {
         await this.transfer();
-        await this.#o.endpoints().wait(1 + this.#o.random.around(pauseUs));
+        await this.#options.endpoints().wait(1 + this.#options.random.exponential(pauseUs));
       }
     });
   }
@@ -65,7 +68,7 @@ export class Customers {
 
   /** Performs one transfer. Returns the reason if it was not acknowledged. */
   async transfer(): Promise<string | undefined> {
-    const { random, nowMs } = this.#o;
+    const { random, nowMs } = this.#options;
     const from = random.pick(this.accounts);
     const to = random.pick(this.accounts.filter((each) => each !== from));
     const amount = random.between(1, 10);
@@ -74,19 +77,21 @@ export class Customers {
       { Update: booking(from, transfer.id, -amount) },
       { Update: booking(to, transfer.id, amount) },
     ];
-    const { error, json } = await this.#o.endpoints().ask('TransactWriteItems', { TransactItems });
+    const { error, json } = await this.#options
+      .endpoints()
+      .ask('TransactWriteItems', { TransactItems });
     if (error === undefined) Object.assign(transfer, { status: 'ok', answeredMs: nowMs() });
     else if (rejections.includes(error)) transfer.status = 'fail';
-    else this.#o.endpoints().expect('TransactWriteItems', error, json);
+    else this.#options.endpoints().expectTransient('TransactWriteItems', error, json);
     return error && `no transfer commits: ${error}: ${String(json['message'])}`;
   }
 
   /** Returns an error if any account cannot be read. */
-  async unreadable(): Promise<string | undefined> {
+  async checkReadable(): Promise<string | undefined> {
     for (const account of this.accounts) {
       for (const ConsistentRead of [true, false]) {
         const request = { ...itemAt(account), ConsistentRead };
-        const { error } = await this.#o.endpoints().ask('GetItem', request);
+        const { error } = await this.#options.endpoints().ask('GetItem', request);
         if (error !== undefined) return `a read fails: ${JSON.stringify(request)}: ${error}`;
       }
     }
@@ -97,21 +102,23 @@ export class Customers {
    * Call this while the clients are stopped. The first atomic read that succeeds must be correct.
    */
   async audit(): Promise<void> {
-    await this.#o.within(settleSeconds, async () => {
+    await this.#options.within(settleSeconds, async () => {
       const accounts = await this.#read();
       if (typeof accounts === 'string') return accounts;
       const discrepancy = this.ledger.audit(accounts);
       if (discrepancy !== undefined) throw new Error(discrepancy);
       const scan = { TableName: bankTable, IndexName: 'byMoney' };
-      const { Items = [] } = (await this.#o.endpoints().ask('Scan', scan)).json;
-      const [index, table] = [listed(Items as BankItem[]), listed(accounts.values())];
+      const { Items = [] } = (await this.#options.endpoints().ask('Scan', scan)).json;
+      const [index, table] = [formatItems(Items as BankItem[]), formatItems(accounts.values())];
       return index === table ? undefined : `the index differs: it has ${index}, the table ${table}`;
     });
   }
 
   async #read(): Promise<Accounts | string> {
     const TransactItems = this.accounts.map((account) => ({ Get: itemAt(account) }));
-    const { error, json } = await this.#o.endpoints().ask('TransactGetItems', { TransactItems });
+    const { error, json } = await this.#options
+      .endpoints()
+      .ask('TransactGetItems', { TransactItems });
     if (error !== undefined) return `the accounts cannot be read: ${JSON.stringify(json)}`;
     const responses = json['Responses'] as readonly { readonly Item?: BankItem }[];
     return new Map(this.accounts.map((account, i) => [account, responses[i]?.Item]));

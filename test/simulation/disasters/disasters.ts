@@ -7,18 +7,18 @@
  * - Every audit finds only whole transactions, the full amount of money, and an index that matches
  *   its table.
  */
-import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { calmTimes } from '../calmRegion.ts';
-import { limitsOf } from '../drawTimes.ts';
-import { Events } from '../events.ts';
-import { sayStates } from '../sayStates.ts';
+import { randomSmallLimits } from '../randomTimes.ts';
+import { EventQueue } from '../events.ts';
+import { logStates } from '../logStates.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import type { RegionTimes } from '../simulatedRegion.ts';
-import type { StormResult } from '../stormOptions.ts';
+import type { SimulationResult } from '../simulationOptions.ts';
 import { Exercise } from './exercise.ts';
 import { disasters, serviceSeconds } from './kinds.ts';
 import type { DisasterKind, Repair } from './kinds.ts';
-import { restoreAfterTotalLoss, stampMs } from './restoring.ts';
+import { restoreAfterTotalLoss, timestampResolutionMs } from './restoring.ts';
 import { Site } from './site.ts';
 
 const limitUs = 1_200_000_000;
@@ -33,7 +33,7 @@ export const combinations: readonly (readonly DisasterKind[])[] = [
 export const combinationOf = (seed: number): readonly DisasterKind[] =>
   combinations[seed % combinations.length]!;
 
-function timesOf(random: SeededRandom): RegionTimes {
+function randomTimes(random: SeededRandom): RegionTimes {
   return {
     ...calmTimes,
     network: { ...calmTimes.network, jitterUs: random.pick([200, 2_000, 10_000]) },
@@ -41,7 +41,7 @@ function timesOf(random: SeededRandom): RegionTimes {
     objects: { answerUs: random.between(1, 50) * 1_000, failing: 0 },
     groups: random.between(1, 2),
     // With small limits the logs are truncated, so a lost archive cannot be refilled from them.
-    limits: random.chance(0.4) ? usualLimits : limitsOf(random),
+    limits: random.chance(0.4) ? defaultLimits : randomSmallLimits(random),
     logZone: random.pick(['z1', 'z4']),
   };
 }
@@ -51,9 +51,10 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
   exercise.site.start();
   await customers.createTable();
   // Like any write, the table's creation may be timestamped as late as the end of its half second.
-  exercise.restorableFromMs = Math.ceil(exercise.site.nowMs / stampMs) * stampMs;
+  exercise.restorableFromMs =
+    Math.ceil(exercise.site.nowMs / timestampResolutionMs) * timestampResolutionMs;
   customers.start();
-  await exercise.archived(serviceSeconds);
+  await exercise.waitUntilArchived(serviceSeconds);
 
   const repairs = new Map<DisasterKind, Repair>();
   const repair = async (isDue: (kind: DisasterKind) => boolean): Promise<void> => {
@@ -69,10 +70,10 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
     await exercise.seconds(0, 6);
     if (disasters[kind].destroysNodes) await repair((each) => disasters[each].destroysNodes);
     const { site } = exercise;
-    exercise.beginTrouble();
-    const rest = await disasters[kind].strike(exercise);
+    exercise.beginIncident();
+    const pendingRepair = await disasters[kind].strike(exercise);
     if (exercise.site !== site) repairs.clear();
-    if (rest !== undefined) repairs.set(kind, rest);
+    if (pendingRepair !== undefined) repairs.set(kind, pendingRepair);
     exercise.unrepaired = repairs.size;
   }
   await exercise.seconds(0, 6);
@@ -83,29 +84,34 @@ async function run(exercise: Exercise, combination: readonly DisasterKind[]): Pr
 
   // Whatever happened, the region must again be restorable.
   customers.start();
-  await exercise.archived(serviceSeconds);
+  await exercise.waitUntilArchived(serviceSeconds);
   await exercise.seconds(0, 5);
   await restoreAfterTotalLoss(exercise);
   await exercise.within(serviceSeconds, () => customers.transfer());
 }
 
-export async function disasterStorm(seed: number): Promise<StormResult> {
+export async function runDisasterSimulation(seed: number): Promise<SimulationResult> {
   const random = new SeededRandom(seed, 11);
-  const events = new Events();
-  const site = new Site({ seed, events, times: timesOf(random), places: random.chance(0.7) });
+  const events = new EventQueue();
+  const site = new Site({
+    seed,
+    events,
+    times: randomTimes(random),
+    hasDedicatedGroups: random.chance(0.7),
+  });
   const exercise = new Exercise(site, random);
   const happened = combinationOf(seed);
-  let [isOver, thrown] = [false, undefined as string | undefined];
+  let [isDone, thrown] = [false, undefined as string | undefined];
   const fail = (error: unknown): void => {
     thrown ??= error instanceof Error ? error.message : String(error);
   };
   const failureNow = (): string | undefined => thrown ?? exercise.site.failure;
   process.on('unhandledRejection', fail);
   try {
-    run(exercise, happened).then(() => (isOver = true), fail);
-    await events.until(limitUs, () => isOver || failureNow() !== undefined);
-    const failure = failureNow() ?? (isOver ? undefined : 'the exercise does not end');
-    if (failure !== undefined) sayStates(exercise.site.region);
+    run(exercise, happened).then(() => (isDone = true), fail);
+    await events.until(limitUs, () => isDone || failureNow() !== undefined);
+    const failure = failureNow() ?? (isDone ? undefined : 'the exercise does not end');
+    if (failure !== undefined) logStates(exercise.site.region);
     return {
       seed,
       failure,
@@ -122,11 +128,11 @@ export async function disasterStorm(seed: number): Promise<StormResult> {
       readyMs: 0,
       held: [],
       history: exercise.customers.ledger.history,
-      said: exercise.log,
+      logLines: exercise.log,
     };
   } finally {
     // Each region replaced the global source of randomness, so they are shut down in reverse order.
-    for (const { region } of exercise.sites.toReversed()) region.end();
+    for (const { region } of exercise.sites.toReversed()) region.dispose();
     process.off('unhandledRejection', fail);
   }
 }

@@ -1,6 +1,6 @@
 /** The state that the disasters of one seed share, and helpers that wait in simulated time. */
-import type { Said } from '../diagram.ts';
-import type { Events } from '../events.ts';
+import type { LogLine } from '../diagram.ts';
+import type { EventQueue } from '../events.ts';
 import type { SeededRandom } from '../seededRandom.ts';
 import { Customers } from './customers.ts';
 import type { Site } from './site.ts';
@@ -10,7 +10,7 @@ const pollUs = 500_000;
 /**
  * The period from the last archived time before a disaster until the archive has caught up again.
  */
-interface Trouble {
+interface Incident {
   readonly fromMs: number;
   untilMs: number;
 }
@@ -26,8 +26,8 @@ export class Exercise {
   isArchiveLost = false;
   /** The number of disasters that have struck and are not yet repaired. */
   unrepaired = 0;
-  readonly #events: Events;
-  readonly #troubles: Trouble[] = [];
+  readonly #events: EventQueue;
+  readonly #incidents: Incident[] = [];
 
   constructor(site: Site, random: SeededRandom) {
     this.sites = [site];
@@ -45,27 +45,27 @@ export class Exercise {
     return this.sites.at(-1)!;
   }
 
-  get log(): readonly Said[] {
-    return this.sites.flatMap(({ region }) => region.said).sort((a, b) => a.atUs - b.atUs);
+  get log(): readonly LogLine[] {
+    return this.sites.flatMap(({ region }) => region.logLines).sort((a, b) => a.atUs - b.atUs);
   }
 
   /**
    * Call this before a disaster strikes, because it may destroy the timestamps of unarchived
    * writes.
    */
-  beginTrouble(): void {
-    this.#troubles.push({ fromMs: this.site.archivedThroughMs, untilMs: Infinity });
+  beginIncident(): void {
+    this.#incidents.push({ fromMs: this.site.archivedThroughMs, untilMs: Infinity });
   }
 
   /** Returns `atMs`, or the start of the incident that includes it. */
-  lastCalmMs(atMs: number): number {
-    const around = this.#troubles.filter(({ untilMs }) => atMs <= untilMs);
-    return Math.min(atMs, ...around.map(({ fromMs }) => fromMs));
+  lastIncidentFreeMs(atMs: number): number {
+    const overlapping = this.#incidents.filter(({ untilMs }) => atMs <= untilMs);
+    return Math.min(atMs, ...overlapping.map(({ fromMs }) => fromMs));
   }
 
   /** Waits for a random time in this range. */
-  seconds(least: number, most = least): Promise<void> {
-    return this.site.endpoints.wait(this.random.between(least * 1e6, most * 1e6));
+  seconds(min: number, max = min): Promise<void> {
+    return this.site.endpoints.wait(this.random.between(min * 1e6, max * 1e6));
   }
 
   /** Retries until the check returns no problem, and throws the last problem after the limit. */
@@ -81,13 +81,13 @@ export class Exercise {
   }
 
   /** Waits until the archive is marked complete through the present. */
-  async archived(withinSeconds: number): Promise<void> {
+  async waitUntilArchived(withinSeconds: number): Promise<void> {
     const { site } = this;
     const { nowMs } = site;
     await this.within(withinSeconds, () =>
       site.archivedThroughMs >= nowMs ? undefined : 'the archive does not become complete',
     );
     this.isArchiveLost = false;
-    for (const trouble of this.#troubles) trouble.untilMs = Math.min(trouble.untilMs, nowMs);
+    for (const incident of this.#incidents) incident.untilMs = Math.min(incident.untilMs, nowMs);
   }
 }

@@ -1,6 +1,6 @@
 /** The disasters, each with the recovery procedure that the manual gives operators for it. */
 import { fillDisk } from '../diskFaults.ts';
-import { deeds } from '../faults.ts';
+import { faultInjectors } from '../faults.ts';
 import { forceRecovery } from '../operator.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 import type { Exercise } from './exercise.ts';
@@ -35,7 +35,7 @@ async function recoverAndReplace(
     return failed ? `recovery fails: group ${failed.group}: ${failed.why}` : customers.transfer();
   });
   replace();
-  await exercise.within(readySeconds, () => site.unready);
+  await exercise.within(readySeconds, () => site.readinessProblem);
 }
 
 export const disasters = {
@@ -74,11 +74,11 @@ export const disasters = {
     destroysNodes: false,
     async strike(exercise) {
       const { region } = exercise.site;
-      region.say('the archive is lost');
+      region.log('the archive is lost');
       region.objects.all.clear();
       exercise.isArchiveLost = true;
       return async () => {
-        await exercise.archived(reseedSeconds);
+        await exercise.waitUntilArchived(reseedSeconds);
         exercise.restorableFromMs = exercise.site.nowMs;
       };
     },
@@ -96,8 +96,8 @@ export const disasters = {
       const outages: ((() => unknown) | undefined)[] = [];
       for (const node of storageNodes.filter((each) => !lost.includes(each))) {
         if (!random.chance(0.6)) break;
-        site.region.say(`${node} is disconnected`);
-        outages.push(deeds.unplug(site.region, random, node));
+        site.region.log(`${node} is disconnected`);
+        outages.push(faultInjectors.unplug(site.region, random, node));
         await exercise.seconds(1, 8);
       }
       const replace = site.destroy(lost);
@@ -114,12 +114,12 @@ export const disasters = {
     async strike(exercise) {
       const { site, random, customers } = exercise;
       const level = random.pick(['low', 'full'] as const);
-      site.region.say(`the disks of all storage nodes are ${level}`);
+      site.region.log(`the disks of all storage nodes are ${level}`);
       const frees = storageNodes.map((node) => fillDisk(site.region, node, level));
       await exercise.seconds(1, 10);
-      if (exercise.unrepaired === 0) await exercise.within(5, () => customers.unreadable());
+      if (exercise.unrepaired === 0) await exercise.within(5, () => customers.checkReadable());
       return async () => {
-        site.region.say('space is freed');
+        site.region.log('space is freed');
         for (const free of frees) free();
       };
     },

@@ -1,7 +1,7 @@
 /** The clients' own record of their transfers, against which the accounts are audited. */
 import type { Operation, Status } from '../../../conformance/history.ts';
-import { bookedOn, firstMoney, moneyOf } from '../bankCalls.ts';
-import type { BankItem } from '../bankCalls.ts';
+import { bookingIdsOf, initialBalance, balanceOf } from '../bankRequests.ts';
+import type { BankItem } from '../bankRequests.ts';
 
 export interface Transfer {
   readonly id: number;
@@ -32,29 +32,29 @@ export class Ledger {
     }));
   }
 
-  begin(about: Pick<Transfer, 'from' | 'to' | 'amount' | 'sentMs'>): Transfer {
+  begin(details: Pick<Transfer, 'from' | 'to' | 'amount' | 'sentMs'>): Transfer {
     const id = this.#transfers.size + 1;
-    const transfer: Transfer = { ...about, id, status: 'info', answeredMs: Infinity };
+    const transfer: Transfer = { ...details, id, status: 'info', answeredMs: Infinity };
     this.#transfers.set(id, transfer);
     return transfer;
   }
 
   /**
-   * Adjusts the expectations after a restore. Transfers that were acknowledged before `keptMs` must
-   * be present, and those that were sent after `goneMs` must be absent.
+   * Adjusts the expectations after a restore. Transfers that were acknowledged before `presentBeforeMs` must
+   * be present, and those that were sent after `absentAfterMs` must be absent.
    */
-  rollBack(keptMs: number, goneMs: number): void {
+  rollBack(presentBeforeMs: number, absentAfterMs: number): void {
     for (const transfer of this.#transfers.values()) {
-      if (transfer.status === 'fail' || transfer.answeredMs < keptMs) continue;
-      transfer.status = transfer.sentMs > goneMs ? 'fail' : 'info';
+      if (transfer.status === 'fail' || transfer.answeredMs < presentBeforeMs) continue;
+      transfer.status = transfer.sentMs > absentAfterMs ? 'fail' : 'info';
       transfer.answeredMs = Infinity;
     }
   }
 
   /** Returns the first discrepancy. No transfer may start while the accounts are read. */
   audit(accounts: Accounts): string | undefined {
-    const booked = new Map([...accounts].map(([name, item]) => [name, bookedOn(item)]));
-    const balances = new Map([...accounts.keys()].map((name) => [name, firstMoney]));
+    const booked = new Map([...accounts].map(([name, item]) => [name, bookingIdsOf(item)]));
+    const balances = new Map([...accounts.keys()].map((name) => [name, initialBalance]));
     for (const { id, from, to, amount, status } of this.#transfers.values()) {
       const [debits, credits] = [from, to].map(
         (name) => booked.get(name)!.filter((each) => each === id).length,
@@ -68,7 +68,7 @@ export class Ledger {
       balances.set(to, balances.get(to)! + credits * amount);
     }
     for (const [name, item] of accounts) {
-      const [actual, expected] = [moneyOf(item), balances.get(name)];
+      const [actual, expected] = [balanceOf(item), balances.get(name)];
       if (actual !== expected)
         return `money is not conserved: ${name} has ${actual}, and its transfers give ${expected}`;
     }

@@ -1,43 +1,43 @@
 /** `triad restore --to` after the loss of a whole simulated region, and the audit of its result. */
 import { FilledNode } from '../../../src/services/backup/filledNode.ts';
 import { RestoreRefused } from '../../../src/services/backup/restoreFindings.ts';
-import { archivedMs, planRestore } from '../../../src/services/backup/restorePlan.ts';
+import { archiveLagMs, planRestore } from '../../../src/services/backup/restorePlan.ts';
 import { restoreRegion } from '../../../src/services/backup/restoreRegion.ts';
-import type { Restored } from '../../../src/services/backup/restoreRegion.ts';
+import type { RestoreResult } from '../../../src/services/backup/restoreRegion.ts';
 import { BadConfig } from '../../../src/services/region/regionConfig.ts';
-import { newHistory } from '../../../src/storage/identity.ts';
-import { diskOf } from '../processDisk.ts';
+import { newHistoryId } from '../../../src/storage/identity.ts';
+import { createProcessDisk } from '../processDisk.ts';
 import type { SeededRandom } from '../seededRandom.ts';
 import type { Exercise } from './exercise.ts';
 import { Site } from './site.ts';
 
 /** Leaders keep one timestamp for each half second. */
-export const stampMs = 500;
+export const timestampResolutionMs = 500;
 /** The slots of a completeness mark are read up to this long after the mark's time. */
-const passMs = 1_000;
+const markSlackMs = 1_000;
 
 async function restore(
   from: Site,
   to: Site,
   atMs: number,
   random: SeededRandom,
-): Promise<Restored> {
+): Promise<RestoreResult> {
   const { config, objects } = from.region;
-  const process = to.region.lifeOn('control');
+  const process = to.region.spawnProcess('control');
   const archive = objects.storeOf(process);
   const plan = await planRestore(archive, config, { atMs });
   const restored = await restoreRegion(plan, {
     region: config,
     from: archive,
     to: to.region.objects.storeOf(process),
-    history: newHistory(),
+    history: newHistoryId(),
     open: (id) => {
-      const { disk, tables, state } = to.region.machine(id);
+      const { disk, itemEngine: tables, state } = to.region.machine(id);
       const engine = (): ReturnType<typeof tables.open> => tables.open(process, state, random);
-      return FilledNode.on(diskOf(process, disk, state, random), engine);
+      return FilledNode.openOnDisk(createProcessDisk(process, disk, state, random), engine);
     },
   });
-  process.end(true);
+  process.exit(true);
   return restored;
 }
 
@@ -48,44 +48,48 @@ async function restore(
 export async function restoreAfterTotalLoss(exercise: Exercise): Promise<void> {
   const { site: old, random, customers, restorableFromMs } = exercise;
   const lostMs = old.nowMs;
-  old.region.say('the whole region is lost');
+  old.region.log('the whole region is lost');
   const resume = old.blackOut();
   await customers.stop();
   const earlierMs = random.between(restorableFromMs, lostMs);
-  const askedMs = exercise.unrepaired > 0 ? Infinity : random.pick([Infinity, lostMs, earlierMs]);
+  const requestedMs =
+    exercise.unrepaired > 0 ? Infinity : random.pick([Infinity, lostMs, earlierMs]);
   const site = new Site({ ...old.options, seed: random.next() });
-  let restored: Restored;
+  let restored: RestoreResult;
   try {
-    restored = await restore(old, site, askedMs, random);
+    restored = await restore(old, site, requestedMs, random);
   } catch (error) {
-    site.region.end();
+    site.region.dispose();
     const isRefusal = error instanceof RestoreRefused || error instanceof BadConfig;
     if (!isRefusal || !exercise.isArchiveLost) throw error;
-    old.region.say(`the restore is refused: ${error.message}`);
+    old.region.log(`the restore is refused: ${error.message}`);
     resume();
     customers.start();
     return;
   }
   exercise.sites.push(site);
-  const behindMs = Math.min(askedMs, lostMs) - restored.atMs;
-  site.region.say(`restored to ${behindMs} ms before the requested time`);
-  for (const warning of restored.warnings) site.region.say(`the restore warns: ${warning}`);
+  const behindMs = Math.min(requestedMs, lostMs) - restored.atMs;
+  site.region.log(`restored to ${behindMs} ms before the requested time`);
+  for (const warning of restored.warnings) site.region.log(`the restore warns: ${warning}`);
   if (behindMs < 0) throw new Error(`the restore is ${-behindMs} ms later than requested`);
-  if (behindMs > archivedMs && exercise.unrepaired === 0)
+  if (behindMs > archiveLagMs && exercise.unrepaired === 0)
     throw new Error(`the restore is too old: ${behindMs} ms before the requested time`);
   const { atMs, provenMs } = restored;
-  const calmMs = exercise.lastCalmMs(atMs);
+  const incidentFreeMs = exercise.lastIncidentFreeMs(atMs);
   // A restore can prove nothing about a time before the first completeness mark.
   const unprovedMs = atMs - (provenMs || restorableFromMs);
-  if (calmMs === atMs && unprovedMs > archivedMs && restored.warnings.length === 0)
+  if (incidentFreeMs === atMs && unprovedMs > archiveLagMs && restored.warnings.length === 0)
     throw new Error(`the restore proves too little: ${unprovedMs} ms before its time`);
-  customers.ledger.rollBack(Math.max(provenMs, calmMs - (calmMs % stampMs)), atMs + passMs);
+  customers.ledger.rollBack(
+    Math.max(provenMs, incidentFreeMs - (incidentFreeMs % timestampResolutionMs)),
+    atMs + markSlackMs,
+  );
   exercise.isArchiveLost = false;
   // What the restore wrote must be durable.
   site.stopNodes(site.region.hosts);
   for (const machine of site.region.machines.values()) {
-    machine.hasBegun = true;
-    machine.isAway = false;
+    machine.hasStarted = true;
+    machine.isKeptDown = false;
   }
   site.start();
   await customers.audit();

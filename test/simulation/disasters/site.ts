@@ -2,9 +2,9 @@
 import type { ArchiveMarker } from '../../../src/services/control/archiveMarker.ts';
 import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
 import { Endpoints } from '../endpoints.ts';
-import type { Events } from '../events.ts';
+import type { EventQueue } from '../events.ts';
 import { clientHosts } from '../faults.ts';
-import type { ProcessLife } from '../processLife.ts';
+import type { SimulatedProcess } from '../simulatedProcess.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import { SimulatedRegion } from '../simulatedRegion.ts';
 import type { RegionTimes } from '../simulatedRegion.ts';
@@ -12,9 +12,9 @@ import type { RegionTimes } from '../simulatedRegion.ts';
 export interface SiteOptions {
   readonly seed: number;
   readonly times: RegionTimes;
-  readonly events: Events;
+  readonly events: EventQueue;
   /** Whether tables get dedicated groups. */
-  readonly places: boolean;
+  readonly hasDedicatedGroups: boolean;
 }
 
 export class Site {
@@ -22,18 +22,18 @@ export class Site {
   readonly region: SimulatedRegion;
   readonly endpoints: Endpoints;
   /** The process in which the operator's commands run. */
-  readonly operator: ProcessLife;
+  readonly operator: SimulatedProcess;
   readonly #destroyed = new Set<string>();
   #marker: ArchiveMarker | undefined;
 
   constructor(options: SiteOptions) {
-    const { seed, times, events, places } = options;
+    const { seed, times, events, hasDedicatedGroups } = options;
     this.options = options;
     this.region = new SimulatedRegion(seed, times, false, events);
     const random = new SeededRandom(seed, 7);
     const hosts = clientHosts.slice(-2);
-    this.endpoints = new Endpoints({ region: this.region, random, hosts, places });
-    this.operator = this.region.lifeOn('control');
+    this.endpoints = new Endpoints({ region: this.region, random, hosts, hasDedicatedGroups });
+    this.operator = this.region.spawnProcess('control');
   }
 
   get nowMs(): number {
@@ -45,7 +45,7 @@ export class Site {
   }
 
   /** Describes a node that is not ready, or is undefined if all are. */
-  get unready(): string | undefined {
+  get readinessProblem(): string | undefined {
     const machine = [...this.region.machines.values()].find(({ ready }) => !ready);
     if (machine === undefined) return undefined;
     const { id, node, around } = machine;
@@ -54,28 +54,28 @@ export class Site {
   }
 
   get failure(): string | undefined {
-    return this.region.wrong ?? this.endpoints.wrong;
+    return this.region.failure ?? this.endpoints.failure;
   }
 
   start(): void {
     this.region.startAll();
-    this.region.startHealers();
-    this.endpoints.begin();
+    this.region.startControlPlanes();
+    this.endpoints.start();
     const control = this.region.controls[0]!;
-    this.#marker = control.beginMarking(this.region.objects.storeOf(control.life));
+    this.#marker = control.startMarking(this.region.objects.storeOf(control.proc));
   }
 
   /** The nodes stay down until `startNodes`. */
   stopNodes(ids: readonly string[]): void {
     for (const id of ids) {
-      this.region.machine(id).isAway = true;
+      this.region.machine(id).isKeptDown = true;
       this.region.powerOff(id);
     }
   }
 
   startNodes(ids: readonly string[]): void {
     for (const id of ids) {
-      this.region.machine(id).isAway = false;
+      this.region.machine(id).isKeptDown = false;
       this.region.start(id);
     }
   }
@@ -88,24 +88,24 @@ export class Site {
     const { region, endpoints } = this;
     this.stopNodes(region.hosts);
     for (const endpoint of endpoints.all) endpoint.kill();
-    for (const { life } of region.controls) life.stop();
+    for (const { proc } of region.controls) proc.pause();
     return () => {
       this.startNodes(region.hosts.filter((id) => !this.#destroyed.has(id)));
       for (const endpoint of endpoints.all) endpoint.start();
-      for (const { life } of region.controls) life.goOn();
+      for (const { proc } of region.controls) proc.resume();
     };
   }
 
   /** Destroys the machines and their disks. Returns a function that starts empty replacements. */
   destroy(ids: readonly string[]): () => void {
-    this.region.say(`${ids.join(', ')}: destroyed`);
+    this.region.log(`${ids.join(', ')}: destroyed`);
     this.stopNodes(ids);
     for (const id of ids) {
       this.#destroyed.add(id);
       this.region.machine(id).wipe();
     }
     return () => {
-      this.region.say(`${ids.join(', ')}: replaced by empty machines`);
+      this.region.log(`${ids.join(', ')}: replaced by empty machines`);
       for (const id of ids) this.#destroyed.delete(id);
       this.startNodes(ids);
     };

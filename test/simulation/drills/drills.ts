@@ -6,7 +6,7 @@
 import type { Until } from '../events.ts';
 import { SeededRandom } from '../seededRandom.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
-import { Ground, shortfallOf } from './ground.ts';
+import { DrillContext, catchDrillFailure } from './drillContext.ts';
 import { leaderDrills } from './leaderDrills.ts';
 import { mixUpDrills } from './mixUpDrills.ts';
 import { operatorDrills } from './operatorDrills.ts';
@@ -22,21 +22,21 @@ const drills = Object.entries({
  * One seed in this many runs a drill. The drills rotate, so that a short range of seeds covers all
  * of them.
  */
-const drilledEach = 3;
+const seedsPerDrill = 3;
 
 /** Runs the seed's drill, if it has one. Returns the failure, if any. */
-export async function drill(
+export async function runDrill(
   region: SimulatedRegion,
   seed: number,
   until: Until,
 ): Promise<string | undefined> {
-  if (seed % drilledEach > 0) return undefined;
-  const [name, run] = drills[(seed / drilledEach) % drills.length]!;
-  region.say(`the drill ${name} begins`);
-  const ground = new Ground(region, new SeededRandom(seed, 40), until);
-  return shortfallOf(`in the drill ${name}`, async () => {
-    await ground.ready();
-    await run(ground);
-    await ground.ready();
+  if (seed % seedsPerDrill > 0) return undefined;
+  const [name, run] = drills[(seed / seedsPerDrill) % drills.length]!;
+  region.log(`the drill ${name} begins`);
+  const context = new DrillContext(region, new SeededRandom(seed, 40), until);
+  return catchDrillFailure(`in the drill ${name}`, async () => {
+    await context.waitUntilReady();
+    await run(context);
+    await context.waitUntilReady();
   });
 }

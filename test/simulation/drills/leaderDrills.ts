@@ -3,8 +3,8 @@
  * fault that could repair the damage by chance.
  */
 import { hosts, storageNodes } from '../simulatedRegion.ts';
-import { perSecond } from './ground.ts';
-import type { Drill } from './ground.ts';
+import { usPerSecond } from './drillContext.ts';
+import type { Drill } from './drillContext.ts';
 
 const electionMessages = ['prepare', 'promise', 'join', 'accepted'] as const;
 
@@ -12,39 +12,39 @@ const electionMessages = ['prepare', 'promise', 'join', 'accepted'] as const;
  * For each type of election message in turn, the first node that sends it loses its connections or
  * its power.
  */
-const brokenElections: Drill = async (ground) => {
-  const { region, random, leaseUs } = ground;
+const brokenElections: Drill = async (context) => {
+  const { region, random, leaseUs } = context;
   for (const type of electionMessages) {
     const kind = random.pick(['reset', 'powerOff'] as const);
-    let isSprung = false;
+    let hasTriggered = false;
     const disarms = hosts.map((node) => {
-      const spring = (): void => {
+      const onMessage = (): void => {
         for (const disarm of disarms) disarm();
-        region.events.in(0, () => {
-          ground.befall(kind, node, random.below(leaseUs));
-          isSprung = true;
+        region.events.schedule(0, () => {
+          context.injectFault(kind, node, random.below(leaseUs));
+          hasTriggered = true;
         });
       };
-      return region.network.traps.arm({ type, sends: true, node, spring });
+      return region.network.traps.arm({ type, sends: true, node, fire: onMessage });
     });
-    ground.unseat();
-    await ground.reach(() => isSprung, `no node sends '${type}'`);
-    await ground.ready();
-    await ground.atRest(5 * perSecond);
+    context.forceElection();
+    await context.waitFor(() => hasTriggered, `no node sends '${type}'`);
+    await context.waitUntilReady();
+    await context.waitUntilQuiescent(5 * usPerSecond);
   }
 };
 
 /**
  * The leader is paused and replaced. When it resumes, clients reach it before the other nodes do.
  */
-const sleepingLeader: Drill = (ground) =>
-  ground.amidClients(ground.leaseUs / 4, async () => {
-    const { region, random, leaseUs } = ground;
+const sleepingLeader: Drill = (context) =>
+  context.withConcurrentClients(context.leaseUs / 4, async () => {
+    const { region, random, leaseUs } = context;
     for (const kind of ['suspend', random.pick(['suspend', 'stop'] as const)] as const) {
-      const forUs = 2 * leaseUs + perSecond;
-      ground.befall(kind, region.leader, forUs);
-      await ground.pass(forUs + perSecond);
-      await ground.ready();
+      const forUs = 2 * leaseUs + usPerSecond;
+      context.injectFault(kind, region.leader, forUs);
+      await context.advance(forUs + usPerSecond);
+      await context.waitUntilReady();
     }
   });
 
@@ -52,14 +52,14 @@ const sleepingLeader: Drill = (ground) =>
  * After a long partition, retransmission on the old connections is delayed about as long again, so
  * the nodes must reconnect.
  */
-const longCut: Drill = async (ground) => {
-  const { region, random } = ground;
-  const forUs = random.between(13, 16) * perSecond;
-  ground.befall('isolate', random.pick([region.leader, ...storageNodes]), forUs);
-  await ground.pass(forUs);
-  await ground.write();
-  await ground.ready(8 * perSecond);
-  await ground.atRest(perSecond);
+const longCut: Drill = async (context) => {
+  const { region, random } = context;
+  const forUs = random.between(13, 16) * usPerSecond;
+  context.injectFault('isolate', random.pick([region.leader, ...storageNodes]), forUs);
+  await context.advance(forUs);
+  await context.writeKeys();
+  await context.waitUntilReady(8 * usPerSecond);
+  await context.waitUntilQuiescent(usPerSecond);
 };
 
 export const leaderDrills = { brokenElections, sleepingLeader, longCut };

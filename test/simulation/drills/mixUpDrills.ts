@@ -8,95 +8,101 @@
  */
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import type { RegionConfig } from '../../../src/services/region/regionConfig.ts';
-import type { Folder } from '../machine.ts';
-import { Scrubs } from '../scrubs.ts';
+import type { NodeData } from '../machine.ts';
+import { ScrubRunner } from '../scrubs.ts';
 import { configOf, SimulatedRegion } from '../simulatedRegion.ts';
-import { Ground, perSecond, Shortfall } from './ground.ts';
-import type { Drill } from './ground.ts';
+import { DrillContext, usPerSecond, DrillFailure } from './drillContext.ts';
+import type { Drill } from './drillContext.ts';
 
-interface Inheritance {
+interface SuccessorOptions {
   /** The data directories of all machines. If undefined, the region starts empty. */
-  readonly folders?: readonly Folder[];
+  readonly folders?: readonly NodeData[];
   readonly groups?: number;
 }
 
-const foldersOf = ({ region }: Ground): readonly Folder[] =>
+const copyDataDirectories = ({ region }: DrillContext): readonly NodeData[] =>
   [...region.machines.values()].map((machine) => machine.copy());
 
 /** Runs `drill` in a second region that has the same name and a copy of the archive. */
-async function inSuccessor(
-  { region: old, random }: Ground,
-  { folders = [], groups = old.times.groups }: Inheritance,
+async function inSuccessorRegion(
+  { region: original, random }: DrillContext,
+  { folders = [], groups = original.times.groups }: SuccessorOptions,
   drill: Drill,
 ): Promise<void> {
-  const region = new SimulatedRegion(random.next(), { ...old.times, groups });
+  const region = new SimulatedRegion(random.next(), { ...original.times, groups });
   const { events } = region;
-  for (const [name, bytes] of old.objects.all) region.objects.all.set(name, bytes);
-  for (const [i, folder] of folders.entries()) region.machine(region.hosts[i]!).putBack(folder);
-  const ground = new Ground(region, random, (forUs, isOver) =>
+  for (const [name, bytes] of original.objects.all) region.objects.all.set(name, bytes);
+  for (const [i, folder] of folders.entries()) region.machine(region.hosts[i]!).restoreData(folder);
+  const context = new DrillContext(region, random, (forUs, isOver) =>
     events.until(events.nowUs + forUs, isOver),
   );
   try {
     region.startAll();
-    await drill(ground);
+    await drill(context);
   } finally {
-    region.end();
-    old.events.note(Number.parseInt(events.digest, 16));
-    for (const { what } of region.said) old.say(`in another region: ${what}`);
+    region.dispose();
+    original.events.addToDigest(Number.parseInt(events.digest, 16));
+    for (const { what: message } of region.logLines) original.log(`in another region: ${message}`);
   }
 }
 
 /** Archives all chosen entries by running a scrub, which does that first. */
-async function archiveAll(ground: Ground): Promise<void> {
-  const scrubs = new Scrubs(ground.region);
-  await ground.done(scrubs.run(), 'a scrub').finally(() => scrubs.end());
+async function archiveAll(context: DrillContext): Promise<void> {
+  const scrubs = new ScrubRunner(context.region);
+  await context.runToCompletion(scrubs.run(), 'a scrub').finally(() => scrubs.stop());
 }
 
 /**
  * Checks that the region serves writes beyond the end of the archive, but neither adds to the
  * archive nor truncates a log on the strength of it.
  */
-const keepsOffArchive: Drill = async (ground) => {
-  const { objects, machines } = ground.region;
+const expectArchiveUntouched: Drill = async (context) => {
+  const { objects, machines } = context.region;
   const before = new Map(objects.all);
   const replicas = () => [...machines.values()].flatMap(({ node }) => node?.replicas.get(1) ?? []);
-  const dropped = (): number => Math.max(...replicas().map(({ state }) => state.log.base));
-  await ground.write();
-  const droppedBefore = dropped();
-  for (let round = 0; round < 3; round += 1) await ground.write();
-  await ground.pass(8 * perSecond);
+  const truncatedThrough = (): number => Math.max(...replicas().map(({ state }) => state.log.base));
+  await context.writeKeys();
+  const truncatedBefore = truncatedThrough();
+  for (let round = 0; round < 3; round += 1) await context.writeKeys();
+  await context.advance(8 * usPerSecond);
   const [changed] = [...objects.all].find(([name, bytes]) => before.get(name) !== bytes) ?? [];
-  if (changed !== undefined) throw new Shortfall(`${changed} is written to the archive of another region`);
-  if (dropped() > droppedBefore) throw new Shortfall('a log is truncated based on the archive of another region');
+  if (changed !== undefined)
+    throw new DrillFailure(`${changed} is written to the archive of another region`);
+  if (truncatedThrough() > truncatedBefore)
+    throw new DrillFailure('a log is truncated based on the archive of another region');
 };
 
 /** A new, empty region is started on the archive of the old one. */
-const foreignArchive: Drill = async (ground) => {
-  await archiveAll(ground);
-  await inSuccessor(ground, {}, keepsOffArchive);
+const foreignArchive: Drill = async (context) => {
+  await archiveAll(context);
+  await inSuccessorRegion(context, {}, expectArchiveUntouched);
 };
 
 /**
  * All data directories are restored to one earlier moment, and the archive contains later writes.
  */
-const newerArchive: Drill = async (ground) => {
-  const folders = foldersOf(ground);
-  await ground.write();
-  await archiveAll(ground);
-  await inSuccessor(ground, { folders }, keepsOffArchive);
+const newerArchive: Drill = async (context) => {
+  const folders = copyDataDirectories(context);
+  await context.writeKeys();
+  await archiveAll(context);
+  await inSuccessorRegion(context, { folders }, expectArchiveUntouched);
 };
 
 /** Checks that a read of each key either fails or returns the expected value. */
-function readsNothingElse(ground: Ground, values: readonly string[], config: RegionConfig) {
-  return ground.withClient(async ({ client }) => {
-    const gets = ground.keys.map(async (key, i) => {
+function expectNoWrongReads(
+  context: DrillContext,
+  values: readonly string[],
+  config: RegionConfig,
+) {
+  return context.withClient(async ({ client }) => {
+    const gets = context.keys.map(async (key, i) => {
       const read = await client.get(key, { timeoutMs: 5_000 }).catch((error: unknown) => {
         if (error instanceof Unavailable) return values[i];
         throw error;
       });
       if (read !== values[i]) throw new Error(`'${values[i]}' was written, and ${read} is read`);
     });
-    await ground.done(Promise.all(gets), 'a read');
+    await context.runToCompletion(Promise.all(gets), 'a read');
   }, config);
 }
 
@@ -104,13 +110,13 @@ function readsNothingElse(ground: Ground, values: readonly string[], config: Reg
  * A client is configured with the wrong number of groups. Then all nodes are started with that
  * number too.
  */
-const otherGroups: Drill = async (ground) => {
-  const { times } = ground.region;
-  const values = await ground.write();
+const otherGroups: Drill = async (context) => {
+  const { times } = context.region;
+  const values = await context.writeKeys();
   const groups = times.groups === 1 ? 2 : 1;
-  await readsNothingElse(ground, values, configOf({ ...times, groups }, ground.region.hosts));
-  await inSuccessor(ground, { folders: foldersOf(ground), groups }, (next) =>
-    readsNothingElse(next, values, next.region.config),
+  await expectNoWrongReads(context, values, configOf({ ...times, groups }, context.region.hosts));
+  await inSuccessorRegion(context, { folders: copyDataDirectories(context), groups }, (successor) =>
+    expectNoWrongReads(successor, values, successor.region.config),
   );
 };
 

@@ -3,16 +3,16 @@
  * restored.
  */
 import { expect, it, vi } from 'vitest';
-import { removeAged } from '../../../src/api/maintenance/ageing.ts';
-import { bankTable as TableName } from '../bankCalls.ts';
+import { runRetentionPass } from '../../../src/api/maintenance/retention.ts';
+import { bankTable as TableName } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 
-const idOf = ({ BackupArn }: { readonly BackupArn: string }): string =>
+const backupId = ({ BackupArn }: { readonly BackupArn: string }): string =>
   BackupArn.split('/').at(-1)!;
 
-const objectsOf = ({ region }: Calm, text: string): readonly string[] =>
+const objectsMatching = ({ region }: CalmRegion, text: string): readonly string[] =>
   [...region.objects.all.keys()].filter((name) => name.includes(text));
 
 it('refuses to enable point-in-time recovery until a restored table is filled', () =>
@@ -39,20 +39,20 @@ it('lists and expires other backups despite a damaged one, which can still be de
     const damaged = await backUp();
     await ask('DeleteTable', { TableName });
     await until('DescribeTable', { TableName }, 'ResourceNotFound');
-    const failed = vi.spyOn(calm.first.context, 'failed').mockReturnValue();
-    calm.region.objects.all.get(`table-backup-list-${idOf(damaged)}`)![40]! ^= 1;
+    const logFailure = vi.spyOn(calm.first.context, 'reportError').mockReturnValue();
+    calm.region.objects.all.get(`table-backup-list-${backupId(damaged)}`)![40]! ^= 1;
 
     const { json } = await calm.first.ask('ListBackups', { BackupType: 'ALL' });
     expect(json['BackupSummaries']).toMatchObject([{ BackupType: 'SYSTEM' }]);
-    expect(String(failed.mock.calls[0])).toContain(`${idOf(damaged)} is damaged`);
+    expect(String(logFailure.mock.calls[0])).toContain(`${backupId(damaged)} is damaged`);
 
-    const own = objectsOf(calm, idOf(damaged));
+    const damagedObjects = objectsMatching(calm, backupId(damaged));
     for (const endpoint of calm.endpoints.all) endpoint.aheadMs = 36 * 86_400_000;
-    await removeAged(calm.first.context);
-    expect(objectsOf(calm, 'table-backup')).toEqual(own);
+    await runRetentionPass(calm.first.context);
+    expect(objectsMatching(calm, 'table-backup')).toEqual(damagedObjects);
 
     expect((await calm.first.ask('DeleteBackup', damaged)).error).toBeUndefined();
-    expect(objectsOf(calm, 'table-backup')).toEqual([]);
+    expect(objectsMatching(calm, 'table-backup')).toEqual([]);
   }));
 
 it('removes the parts left by an interrupted deletion, but not those of a backup in progress', () =>
@@ -64,21 +64,21 @@ it('removes the parts left by an interrupted deletion, but not those of a backup
     const deleted = await backUp();
     await until('DescribeBackup', deleted, 'AVAILABLE');
     vi.spyOn(backups, 'removeParts').mockRejectedValueOnce(new Error('interrupted'));
-    await expect(backups.remove(idOf(deleted))).rejects.toThrow('interrupted');
-    const list = backups.list.bind(backups);
-    vi.spyOn(backups, 'list').mockImplementationOnce(async (backup) => {
+    await expect(backups.remove(backupId(deleted))).rejects.toThrow('interrupted');
+    const list = backups.publish.bind(backups);
+    vi.spyOn(backups, 'publish').mockImplementationOnce(async (backup) => {
       // Simulates an endpoint of another region that was configured with the same archive.
-      const none = vi.spyOn(context.tables, 'readAll').mockResolvedValue([]);
-      await removeAged(context);
-      none.mockRestore();
+      const noTables = vi.spyOn(context.tables, 'readAll').mockResolvedValue([]);
+      await runRetentionPass(context);
+      noTables.mockRestore();
       return list(backup);
     });
 
-    const kept = await backUp();
-    await until('DescribeBackup', kept, 'AVAILABLE');
-    expect(objectsOf(calm, idOf(deleted))).toEqual([]);
+    const inProgress = await backUp();
+    await until('DescribeBackup', inProgress, 'AVAILABLE');
+    expect(objectsMatching(calm, backupId(deleted))).toEqual([]);
 
-    await removeAged(context);
-    await ask('RestoreTableFromBackup', { ...kept, TargetTableName: 'again' });
+    await runRetentionPass(context);
+    await ask('RestoreTableFromBackup', { ...inProgress, TargetTableName: 'again' });
     expect(await scan('again')).toEqual(await scan(TableName));
   }));

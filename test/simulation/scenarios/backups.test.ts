@@ -3,16 +3,16 @@
  * first test restores to 200 points in time.
  */
 import { expect, it, vi } from 'vitest';
-import { removeAged } from '../../../src/api/maintenance/ageing.ts';
-import { placeAfter } from '../../../src/storage/placement.ts';
-import { bankTable as TableName, booking } from '../bankCalls.ts';
+import { runRetentionPass } from '../../../src/api/maintenance/retention.ts';
+import { keyHashAtFraction } from '../../../src/storage/placement.ts';
+import { bankTable as TableName, booking } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { recoverableBank } from '../recoverableBank.ts';
 import { SeededRandom } from '../seededRandom.ts';
-import { WrittenHistory } from '../writtenHistory.ts';
+import { VersionHistory } from '../versionHistory.ts';
 
-const restores = process.env['BISIM_LONG'] === '1' ? 200 : 8;
+const restoreCount = process.env['BISIM_LONG'] === '1' ? 200 : 8;
 
 it(
   'restores a table to any second during which it was written, across splits',
@@ -22,29 +22,29 @@ it(
       const { ask, scan } = await recoverableBank(calm);
       const random = new SeededRandom(1);
       const nowMs = (): number => calm.first.context.nowMs();
-      const history = new WrittenHistory(calm, await scan(TableName));
+      const history = new VersionHistory(calm, await scan(TableName));
       await calm.seconds(2);
-      const beganMs = nowMs();
+      const startMs = nowMs();
       for (let splits = 0; splits < 4; splits += 1) {
-        await calm.seconds(restores / 4);
-        const place = placeAfter(random.between(1, 996), 997);
-        expect(await calm.region.controls[0]!.split(TableName, place)).toBe(true);
+        await calm.seconds(restoreCount / 4);
+        const splitHash = keyHashAtFraction(random.between(1, 996), 997);
+        expect(await calm.region.controls[0]!.split(TableName, splitHash)).toBe(true);
       }
-      const endedMs = nowMs();
+      const endMs = nowMs();
       await calm.seconds(2);
-      await history.end();
-      for (let i = 0; i < restores; i += 1) {
-        const atMs = random.between(beganMs, endedMs);
+      await history.stop();
+      for (let i = 0; i < restoreCount; i += 1) {
+        const atMs = random.between(startMs, endMs);
         await ask('RestoreTableToPointInTime', {
           SourceTableName: TableName,
           TargetTableName: `then${i}`,
           RestoreDateTime: atMs / 1_000,
         });
         const items = await scan(`then${i}`);
-        expect(history.wrongAt(atMs, items), `at ${atMs}`).toEqual([]);
+        expect(history.mismatchesAt(atMs, items), `at ${atMs}`).toEqual([]);
         // Check that the history is precise enough to distinguish this time from nearby ones.
-        for (const offMs of [-2_000, 2_000])
-          expect(history.wrongAt(atMs + offMs, items)).not.toEqual([]);
+        for (const offsetMs of [-2_000, 2_000])
+          expect(history.mismatchesAt(atMs + offsetMs, items)).not.toEqual([]);
         await ask('DeleteTable', { TableName: `then${i}` });
       }
     }),
@@ -64,8 +64,8 @@ it('completes a backup while its table is deleted and the endpoints are killed',
     await calm.seconds(1);
     await ask('UpdateItem', booking('later', 1, 1));
     await ask('DeleteTable', { TableName });
-    const late = { TableName, BackupName: 'late' };
-    expect((await calm.first.ask('CreateBackup', late)).error).toBe('TableInUse');
+    const lateBackup = { TableName, BackupName: 'late' };
+    expect((await calm.first.ask('CreateBackup', lateBackup)).error).toBe('TableInUse');
     expect((await calm.first.ask('DeleteBackup', backup)).error).toBe('BackupInUse');
     expect((await calm.first.ask('Scan', { TableName: 'latest' })).error).toBe('ResourceNotFound');
     await calm.seconds(1);
@@ -102,19 +102,19 @@ it('keeps a system backup of a deleted table for 35 days', () =>
     await ask('RestoreTableFromBackup', { BackupArn, TargetTableName: TableName });
     expect(await scan(TableName)).toEqual(items);
 
-    const kept = () =>
+    const tableObjects = () =>
       [...calm.region.objects.all.keys()].filter((name) => name.startsWith('table-'));
-    const age = (days: number): Promise<void> => {
+    const removeExpiredAfter = (days: number): Promise<void> => {
       for (const endpoint of calm.endpoints.all) endpoint.aheadMs = days * 86_400_000;
-      return removeAged(calm.first.context);
+      return runRetentionPass(calm.first.context);
     };
-    expect(kept().join()).toContain('-stream-');
-    await age(34.9);
-    expect(kept().join()).not.toContain('-stream-');
+    expect(tableObjects().join()).toContain('-stream-');
+    await removeExpiredAfter(34.9);
+    expect(tableObjects().join()).not.toContain('-stream-');
     expect((await calm.first.ask('DescribeBackup', { BackupArn })).error).toBeUndefined();
-    await age(35.1);
+    await removeExpiredAfter(35.1);
     expect((await calm.first.ask('DescribeBackup', { BackupArn })).error).toBe('BackupNotFound');
-    expect(kept()).toEqual([]);
+    expect(tableObjects()).toEqual([]);
   }));
 
 it('finishes a deletion whose groups an earlier version has already dropped', () =>
@@ -133,25 +133,25 @@ it('finishes a deletion whose groups an earlier version has already dropped', ()
 it('serves no data from a damaged backup', () =>
   inCalmRegion(async (calm) => {
     const { ask, until, backUp } = await recoverableBank(calm);
-    const warned: unknown[] = [];
+    const warnings: unknown[] = [];
     for (const { context } of calm.endpoints.all)
-      vi.spyOn(context, 'failed').mockImplementation((error) => warned.push(error));
+      vi.spyOn(context, 'reportError').mockImplementation((error) => warnings.push(error));
     const backup = await backUp();
     await until('DescribeBackup', backup, 'AVAILABLE');
     for (const [name, bytes] of calm.region.objects.all)
       if (name.includes('-part-')) bytes[40]! ^= 1;
     await ask('RestoreTableFromBackup', { ...backup, TargetTableName: 'broken' });
     await until('DescribeTable', { TableName: 'broken' }, 'ResourceNotFound');
-    expect(String(warned[0])).toContain('table broken cannot be restored');
+    expect(String(warnings[0])).toContain('table broken cannot be restored');
   }));
 
-async function withoutArchive(
-  { region: { objects }, seconds }: Calm,
+async function failArchiveRequests(
+  { region: { objects }, seconds }: CalmRegion,
   failing: number,
 ): Promise<void> {
-  objects.times = { ...objects.calm, failing };
+  objects.times = { ...objects.baseTimes, failing };
   await seconds(20);
-  objects.times = objects.calm;
+  objects.times = objects.baseTimes;
 }
 
 it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
@@ -162,7 +162,7 @@ it.each(['n1', 'n2', 'n3', 1, 0.2, 0.3])(
       await calm.seconds(1);
       const RestoreDateTime = calm.first.context.nowMs() / 1_000;
       const items = await scan(TableName);
-      if (typeof failing === 'number') await withoutArchive(calm, failing);
+      if (typeof failing === 'number') await failArchiveRequests(calm, failing);
       else {
         calm.region.powerOff(failing);
         await calm.seconds(5);
@@ -181,7 +181,10 @@ it('refuses to restore to a time at which the archive had missed a split', () =>
   inCalmRegion(async (calm) => {
     await recoverableBank(calm);
     const RestoreDateTime = calm.first.context.nowMs() / 1_000 + 10;
-    await Promise.all([withoutArchive(calm, 1), calm.region.controls[0]!.split(TableName, 'A')]);
+    await Promise.all([
+      failArchiveRequests(calm, 1),
+      calm.region.controls[0]!.split(TableName, 'A'),
+    ]);
     await calm.seconds(30);
     const request = { SourceTableName: TableName, TargetTableName: 'then', RestoreDateTime };
     expect((await calm.first.ask('RestoreTableToPointInTime', request)).error).toBe(
@@ -212,12 +215,12 @@ it('refuses invalid restore times, an existing target name, and a backup ARN tha
   inCalmRegion(async (calm) => {
     const { ask } = await recoverableBank(calm);
     const now = calm.first.context.nowMs() / 1_000;
-    const restore = async (more: object) =>
+    const restore = async (overrides: object) =>
       (
         await calm.first.ask('RestoreTableToPointInTime', {
           SourceTableName: TableName,
           TargetTableName: 'never',
-          ...more,
+          ...overrides,
         })
       ).error;
     expect(await restore({ RestoreDateTime: now - 3_600 })).toBe('InvalidRestoreTime');

@@ -1,22 +1,22 @@
 /** Disasters under the transfer workload; `npm run storm -- --disasters` runs any number of seeds. */
 import { describe, expect, it } from 'vitest';
-import { firstMoney } from '../bankCalls.ts';
-import { combinationOf, combinations, disasterStorm } from '../disasters/disasters.ts';
+import { initialBalance } from '../bankRequests.ts';
+import { combinationOf, combinations, runDisasterSimulation } from '../disasters/disasters.ts';
 import { disasters } from '../disasters/kinds.ts';
 import { Ledger } from '../disasters/ledger.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 /** Three pairs that include every disaster. */
-const quick = ['archiveLoss,forcedRecovery', 'fullDisks,zoneLoss', 'zoneLoss,restore'].map((pair) =>
-  combinations.findIndex((each) => each.join() === pair),
+const quickSeeds = ['archiveLoss,forcedRecovery', 'fullDisks,zoneLoss', 'zoneLoss,restore'].map(
+  (pair) => combinations.findIndex((each) => each.join() === pair),
 );
-const seeds = isLong ? Array.from({ length: 1_000 }, (_, seed) => seed) : quick;
+const seeds = isLong ? Array.from({ length: 1_000 }, (_, seed) => seed) : quickSeeds;
 
 describe('a region under transfers', () => {
   it.each(seeds.map((seed) => [combinationOf(seed).join(' and '), seed] as const))(
     'loses no acknowledged write through %s (seed %i)',
     async (_, seed) => {
-      const { failure, history } = await disasterStorm(seed);
+      const { failure, history } = await runDisasterSimulation(seed);
       expect(failure).toBeUndefined();
       expect(history.filter(({ status }) => status === 'ok').length).toBeGreaterThan(10);
     },
@@ -33,7 +33,7 @@ describe('the audit', () => {
       name,
       {
         k: { S: name },
-        money: { N: String(firstMoney + change) },
+        money: { N: String(initialBalance + change) },
         booked: { L: booked.map((id) => ({ N: String(id) })) },
       },
     ] as const;
@@ -69,10 +69,13 @@ describe('the audit', () => {
     { cutMs: 1_200, mayHave: true, mayLack: false },
     { cutMs: 950, mayHave: true, mayLack: true },
     { cutMs: 800, mayHave: false, mayLack: true },
-  ])('checks a restore to $cutMs ms against the time of each transfer', ({ cutMs, mayHave, mayLack }) => {
-    const ledger = ledgerWith('ok');
-    ledger.rollBack(cutMs, cutMs + 100);
-    expect(ledger.audit(applied) === undefined).toBe(mayHave);
-    expect(ledger.audit(absent) === undefined).toBe(mayLack);
-  });
+  ])(
+    'checks a restore to $cutMs ms against the time of each transfer',
+    ({ cutMs, mayHave, mayLack }) => {
+      const ledger = ledgerWith('ok');
+      ledger.rollBack(cutMs, cutMs + 100);
+      expect(ledger.audit(applied) === undefined).toBe(mayHave);
+      expect(ledger.audit(absent) === undefined).toBe(mayLack);
+    },
+  );
 });

@@ -2,88 +2,92 @@
 import { expect, it, vi } from 'vitest';
 import { Unavailable } from '../../../src/services/requests/client.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 
 const TableName = 'sessions';
 const hourMs = 3_600_000;
 
-const plain = (name: string): object => ({
+const tableDefinition = (name: string): object => ({
   TableName: name,
   BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
 });
 
-const living = (name: string): object => ({
+const enableTtlRequest = (name: string): object => ({
   TableName: name,
   TimeToLiveSpecification: { Enabled: true, AttributeName: 'until' },
 });
 
 /** Creates the table with one item for each lifetime, measured by the second endpoint's clock. */
-async function fill({ endpoints, second }: Calm, livesMs: readonly number[]): Promise<void> {
-  await endpoints.insist('CreateTable', plain(TableName));
-  for (const [i, lifeMs] of livesMs.entries()) {
-    const until = { N: String(Math.floor((second.context.nowMs() + lifeMs) / 1_000)) };
-    await endpoints.insist('PutItem', { TableName, Item: { k: { S: `${i}` }, until } });
+async function createItems(
+  { endpoints, second }: CalmRegion,
+  lifetimesMs: readonly number[],
+): Promise<void> {
+  await endpoints.askUntilDone('CreateTable', tableDefinition(TableName));
+  for (const [i, lifetimeMs] of lifetimesMs.entries()) {
+    const until = { N: String(Math.floor((second.context.nowMs() + lifetimeMs) / 1_000)) };
+    await endpoints.askUntilDone('PutItem', { TableName, Item: { k: { S: `${i}` }, until } });
   }
 }
 
-const switchOn = ({ endpoints }: Calm): Promise<unknown> =>
-  endpoints.insist('UpdateTimeToLive', living(TableName));
+const enableTtl = ({ endpoints }: CalmRegion): Promise<unknown> =>
+  endpoints.askUntilDone('UpdateTimeToLive', enableTtlRequest(TableName));
 
-const count = async ({ endpoints }: Calm): Promise<unknown> =>
-  (await endpoints.insist('Scan', { TableName, ConsistentRead: true }))['Count'];
+const countItems = async ({ endpoints }: CalmRegion): Promise<unknown> =>
+  (await endpoints.askUntilDone('Scan', { TableName, ConsistentRead: true }))['Count'];
 
 it('keeps unexpired items when the endpoint clocks are ahead of the region', () =>
   inCalmRegion(async (calm) => {
-    await fill(calm, [-5_000, hourMs / 2]);
+    await createItems(calm, [-5_000, hourMs / 2]);
     for (const endpoint of calm.endpoints.all) {
       endpoint.kill();
       endpoint.aheadMs = hourMs;
-      endpoint.more = (life) => ({ regionMs: () => Promise.resolve(life.wallMs()) });
+      endpoint.extraOptions = (proc) => ({ regionMs: () => Promise.resolve(proc.wallMs()) });
       endpoint.start();
     }
-    await switchOn(calm);
+    await enableTtl(calm);
     await calm.seconds(5);
-    expect(await count(calm)).toBe(1);
+    expect(await countItems(calm)).toBe(1);
   }));
 
 it('scans a table once a minute when the clocks of two endpoints disagree', () =>
   inCalmRegion(async (calm) => {
     calm.first.aheadMs = 90_000;
-    await fill(calm, []);
-    await switchOn(calm);
+    await createItems(calm, []);
+    await enableTtl(calm);
     await calm.seconds(5);
-    const looks = new Set<number | undefined>();
+    const scanTimes = new Set<number | undefined>();
     for (let second = 0; second < 70; second += 1) {
       const [table] = await calm.first.context.tables.readAll();
-      looks.add(table!.timeToLive!.lookedMs);
+      scanTimes.add(table!.timeToLive!.lookedMs);
       await calm.seconds(1);
     }
-    expect(looks.size).toBe(2);
+    expect(scanTimes.size).toBe(2);
   }));
 
 it('deletes expired items in other partitions while one is unavailable', () =>
   inCalmRegion(async (calm) => {
-    const livesMs = Array.from({ length: 12 }, () => -5_000);
-    await fill(calm, livesMs);
-    const { id, parts } = (await calm.first.context.tables.findMade(TableName))!;
-    const away = parts![0]!.group;
+    const lifetimesMs = Array.from({ length: 12 }, () => -5_000);
+    await createItems(calm, lifetimesMs);
+    const { id, parts } = (await calm.first.context.tables.findWhenCreated(TableName))!;
+    const unavailableGroup = parts![0]!.group;
     const spies = calm.endpoints.all.map(({ context: { items } }) => {
       const range = items.range.bind(items);
-      return vi.spyOn(items, 'range').mockImplementation((asked) => {
-        const isAway = asked.from.includes(id) && items.groupOf(asked.from) === away;
-        return isAway ? Promise.reject(new Unavailable('away')) : range(asked);
+      return vi.spyOn(items, 'range').mockImplementation((request) => {
+        const isUnavailable =
+          request.from.includes(id) && items.groupOf(request.from) === unavailableGroup;
+        return isUnavailable ? Promise.reject(new Unavailable('away')) : range(request);
       });
     });
-    await switchOn(calm);
+    await enableTtl(calm);
     await calm.seconds(5);
     for (const spy of spies) spy.mockRestore();
-    const left = await count(calm);
-    expect(left).toBeGreaterThan(0);
-    expect(left).toBeLessThan(livesMs.length);
+    const remaining = await countItems(calm);
+    expect(remaining).toBeGreaterThan(0);
+    expect(remaining).toBeLessThan(lifetimesMs.length);
     await calm.seconds(60);
-    expect(await count(calm)).toBe(0);
+    expect(await countItems(calm)).toBe(0);
   }));
 
 it('scans every table even if no scan finishes, at no more than the rate of four scans', () =>
@@ -93,13 +97,14 @@ it('scans every table even if no scan finishes, at no more than the rate of four
     const { items } = first.context;
     const range = items.range.bind(items);
     const pages: string[] = [];
-    vi.spyOn(items, 'range').mockImplementation(async (asked) => {
-      if (!asked.isEventual) return range(asked);
-      pages.push(asked.from);
+    vi.spyOn(items, 'range').mockImplementation(async (request) => {
+      if (!request.isEventual) return range(request);
+      pages.push(request.from);
       return { items: [], isCut: true };
     });
-    for (const name of names) await endpoints.insist('CreateTable', plain(name));
-    for (const name of names) await endpoints.insist('UpdateTimeToLive', living(name));
+    for (const name of names) await endpoints.askUntilDone('CreateTable', tableDefinition(name));
+    for (const name of names)
+      await endpoints.askUntilDone('UpdateTimeToLive', enableTtlRequest(name));
     await seconds(3);
     pages.length = 0;
     await seconds(1);

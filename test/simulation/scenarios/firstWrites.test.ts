@@ -5,7 +5,7 @@ import { inCalmRegion } from '../calmRegion.ts';
 it("brings each of a new table's first writes to its index within 100 ms", () =>
   inCalmRegion(async ({ endpoints, seconds }) => {
     for (const TableName of ['one', 'two', 'three']) {
-      await endpoints.insist('CreateTable', {
+      await endpoints.askUntilDone('CreateTable', {
         TableName,
         BillingMode: 'PAY_PER_REQUEST',
         AttributeDefinitions: ['k', 'g'].map((name) => ({
@@ -24,9 +24,9 @@ it("brings each of a new table's first writes to its index within 100 ms", () =>
       await seconds(2.3);
       for (let count = 1; count <= 15; count += 1) {
         const Item = { k: { S: `key ${count}` }, g: { S: `owner ${count}` } };
-        await endpoints.insist('PutItem', { TableName, Item });
+        await endpoints.askUntilDone('PutItem', { TableName, Item });
         await seconds(0.1);
-        const page = await endpoints.insist('Scan', { TableName, IndexName: 'by-g' });
+        const page = await endpoints.askUntilDone('Scan', { TableName, IndexName: 'by-g' });
         expect(page['Count']).toBe(count);
       }
     }

@@ -1,17 +1,17 @@
 /** Forced recovery after two outages: a node that was replaced in the first one is back with its old data. */
 import { expect, it } from 'vitest';
-import { bankTable, booking, createBank } from '../bankCalls.ts';
+import { bankTable, booking, createBank } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { forceRecovery } from '../operator.ts';
 
 /** l1 replaces n1; then the disks of n3 and l1 are lost, and n2 has the only current copy. */
-async function twoOutages({ region, endpoints, seconds }: Calm): Promise<void> {
-  await endpoints.insist('CreateTable', createBank);
-  await endpoints.insist('UpdateItem', booking('before', 0, 0));
+async function causeTwoOutages({ region, endpoints, seconds }: CalmRegion): Promise<void> {
+  await endpoints.askUntilDone('CreateTable', createBank);
+  await endpoints.askUntilDone('UpdateItem', booking('before', 0, 0));
   region.kill('n1');
   await seconds(10);
-  await endpoints.insist('UpdateItem', booking('meanwhile', 1, 0));
+  await endpoints.askUntilDone('UpdateItem', booking('meanwhile', 1, 0));
   await seconds(1);
   for (const id of ['n3', 'l1']) {
     region.kill(id);
@@ -26,10 +26,10 @@ it.each([
 ])('recovers every group when the replaced node is running with $others', ({ started }) =>
   inCalmRegion(async (calm) => {
     const { region, first, seconds } = calm;
-    await twoOutages(calm);
+    await causeTwoOutages(calm);
     for (const id of started) region.start(id);
     await seconds(5);
-    expect(region.machine('n1').node!.replicas.get(1)!.lasting.epoch).toBe(1);
+    expect(region.machine('n1').node!.replicas.get(1)!.stateWithoutLeases.epoch).toBe(1);
 
     const recovered = await forceRecovery(region, ['n3', 'l1']);
     expect(recovered).toHaveLength(region.groups.length);

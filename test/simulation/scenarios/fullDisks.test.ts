@@ -1,8 +1,8 @@
 /** All storage nodes run out of disk space at the same time, as disks of equal size do. */
 import { describe, expect, it } from 'vitest';
-import { bankTable, booking, createBank, itemAt } from '../bankCalls.ts';
+import { bankTable, booking, createBank, itemAt } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { fillDisk } from '../diskFaults.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
@@ -12,13 +12,14 @@ const rejected = (reason: RegExp): object => ({
   json: { message: expect.stringMatching(reason) },
 });
 
-async function openAccounts({ endpoints, seconds }: Calm): Promise<void> {
-  await endpoints.insist('CreateTable', createBank);
-  for (const account of accounts) await endpoints.insist('UpdateItem', booking(account, 0, 0));
+async function openAccounts({ endpoints, seconds }: CalmRegion): Promise<void> {
+  await endpoints.askUntilDone('CreateTable', createBank);
+  for (const account of accounts)
+    await endpoints.askUntilDone('UpdateItem', booking(account, 0, 0));
   await seconds(2);
 }
 
-async function expectReads({ first }: Calm): Promise<void> {
+async function expectReads({ first }: CalmRegion): Promise<void> {
   for (const ConsistentRead of [true, false]) {
     const reads = accounts.map((k) => first.ask('GetItem', { ...itemAt(k), ConsistentRead }));
     const found = (await Promise.all(reads)).filter(({ json }) => json['Item'] !== undefined);
@@ -26,7 +27,7 @@ async function expectReads({ first }: Calm): Promise<void> {
   }
 }
 
-async function expectWrites({ first }: Calm): Promise<void> {
+async function expectWrites({ first }: CalmRegion): Promise<void> {
   for (const account of accounts)
     expect((await first.ask('UpdateItem', booking(account, 2, 0))).error).toBeUndefined();
 }
@@ -36,16 +37,16 @@ describe('disks with only their reserve left', () => {
     inCalmRegion(async (calm) => {
       const { region, first, seconds } = calm;
       await openAccounts(calm);
-      await calm.endpoints.insist('CreateTable', { ...createBank, TableName: 'old' });
-      const frees = storageNodes.map((node) => fillDisk(region, node, 'low'));
+      await calm.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'old' });
+      const freeSpaceCallbacks = storageNodes.map((node) => fillDisk(region, node, 'low'));
       await seconds(1);
 
       const almostFull = rejected(/the disks of n1, n2, n3 are almost full/);
       const transact = (...TransactItems: object[]) =>
         first.ask('TransactWriteItems', { TransactItems });
-      const beganUs = region.events.nowUs;
+      const startUs = region.events.nowUs;
       expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(almostFull);
-      expect(region.events.nowUs - beganUs).toBeLessThan(500_000);
+      expect(region.events.nowUs - startUs).toBeLessThan(500_000);
       const mixed = await transact({ Delete: itemAt('a') }, { Update: booking('b', 1, 0) });
       expect(mixed).toMatchObject(almostFull);
       await seconds(1);
@@ -60,7 +61,7 @@ describe('disks with only their reserve left', () => {
       const index = await first.ask('Scan', { TableName: bankTable, IndexName: 'byMoney' });
       expect(index.json['Count']).toBe(accounts.length - 3);
 
-      for (const free of frees) free();
+      for (const freeSpace of freeSpaceCallbacks) freeSpace();
       await seconds(1);
       await expectWrites(calm);
     }));
@@ -79,7 +80,7 @@ describe('disks that another program has filled', () => {
     inCalmRegion(async (calm) => {
       const { region, first, seconds } = calm;
       await openAccounts(calm);
-      const frees = storageNodes.map((node) => fillDisk(region, node, 'full'));
+      const freeSpaceCallbacks = storageNodes.map((node) => fillDisk(region, node, 'full'));
       // These writes hit the full disks before any node has measured its free space.
       await Promise.all(accounts.map((account) => first.ask('UpdateItem', booking(account, 1, 0))));
       // Long enough for the healer to offer the log replica to every group.
@@ -88,7 +89,7 @@ describe('disks that another program has filled', () => {
       const full = rejected(/the disks of n1, n2, n3 are full/);
       expect(await first.ask('UpdateItem', booking('a', 1, 0))).toMatchObject(full);
 
-      for (const free of frees) free();
+      for (const freeSpace of freeSpaceCallbacks) freeSpace();
       await seconds(15);
       await expectWrites(calm);
     }));

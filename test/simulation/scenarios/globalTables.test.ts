@@ -1,122 +1,127 @@
 /** Last-writer-wins global tables under network partitions, kills and splits. */
 import { expect, it } from 'vitest';
-import { everything, listedUnder } from '../../../src/api/global/itemSteps.ts';
-import { hear, newsOf } from '../../../src/api/global/greeting.ts';
-import { planned } from '../../../src/api/global/joining.ts';
-import { othersOf } from '../../../src/api/table/replication.ts';
+import { allKeys, readMetadataPage } from '../../../src/api/global/itemSteps.ts';
+import { applyGossip, gossipOf } from '../../../src/api/global/heartbeat.ts';
+import { newPlannedMember } from '../../../src/api/global/joining.ts';
+import { remoteMembers } from '../../../src/api/table/replication.ts';
 import type { Replica } from '../../../src/api/table/replication.ts';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
-import { severalText } from '../../../src/item/change.ts';
-import { storedText } from '../../../src/item/storedText.ts';
-import { placeAfter } from '../../../src/storage/placement.ts';
-import { index as vectorIndex } from '../../api/cases/vectorParts.ts';
+import { encodeMultiWrite } from '../../../src/item/change.ts';
+import { encodeStoredItem } from '../../../src/item/storedText.ts';
+import { keyHashAtFraction } from '../../../src/storage/placement.ts';
+import { index as vectorIndex } from '../../api/cases/vectorBuilders.ts';
 import {
   ask,
   create,
-  described,
+  describeSharedTable,
   itemOf,
   itemsOf,
   keyOf,
-  loseAfter,
-  meanwhile,
-  refusal,
+  cutOffAfterCalls,
+  repeatInBackground,
+  requestError,
   replicate,
   TableName,
   untilActive,
   untilEqual,
   updatesOf,
 } from '../globalCalls.ts';
-import { inRegions } from '../severalRegions.ts';
-import type { Site } from '../severalRegions.ts';
+import { inRegions } from '../multiRegion.ts';
+import type { Site } from '../multiRegion.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
-const two = ['east', 'west'];
-const three = [...two, 'north'];
+const twoRegions = ['east', 'west'];
+const threeRegions = [...twoRegions, 'north'];
 
 it(
   'converges within a minute after two regions were partitioned under load',
   () =>
-    inRegions(two, async (world, east, west) => {
+    inRegions(twoRegions, async (simulation, east, west) => {
       await create(east);
-      await replicate(world, east, [west]);
-      const [cutSeconds, keys, restSeconds] = isLong ? [600, 10_000, 0.05] : [30, 60, 0.2];
-      const last = new Map<string, string | undefined>();
+      await replicate(simulation, east, [west]);
+      const [partitionSeconds, keys, pauseSeconds] = isLong ? [600, 10_000, 0.05] : [30, 60, 0.2];
+      const lastValues = new Map<string, string | undefined>();
       let writes = 0;
-      world.cutOff(west);
+      simulation.cutOff(west);
       // A single client writes to both regions, so that the order of the writes is known.
-      const end = meanwhile(world, restSeconds, async (i) => {
-        const [site, k] = [world.random.pick([east, west]), `k${world.random.below(keys)}`];
+      const stop = repeatInBackground(simulation, pauseSeconds, async (i) => {
+        const [site, k] = [
+          simulation.random.pick([east, west]),
+          `k${simulation.random.below(keys)}`,
+        ];
         const v = i % 7 === 0 ? undefined : `${site.name} ${i}`;
         await (v ? ask(site, 'PutItem', itemOf(k, v)) : ask(site, 'DeleteItem', keyOf(k)));
-        last.set(k, v);
+        lastValues.set(k, v);
         writes += 1;
       });
-      await world.seconds(cutSeconds);
-      await end();
+      await simulation.seconds(partitionSeconds);
+      await stop();
       expect(await itemsOf(east)).not.toEqual(await itemsOf(west));
-      world.cuts.clear();
-      const healedMs = world.nowMs;
-      const items = await untilEqual(world, [east, west]);
-      const seconds = (world.nowMs - healedMs) / 1_000;
+      simulation.cuts.clear();
+      const healedMs = simulation.nowMs;
+      const items = await untilEqual(simulation, [east, west]);
+      const seconds = (simulation.nowMs - healedMs) / 1_000;
       if (isLong)
-        console.log(`${writes} writes of ${last.size} items: equal after ${seconds.toFixed(1)} s`);
-      expect(items).toEqual(Object.fromEntries(last));
+        console.log(
+          `${writes} writes of ${lastValues.size} items: equal after ${seconds.toFixed(1)} s`,
+        );
+      expect(items).toEqual(Object.fromEntries(lastValues));
       expect(seconds).toBeLessThan(60);
     }),
   3_600_000,
 );
 
 it('backfills new replicas of a table under writes, while endpoints are killed and groups split', () =>
-  inRegions(three, async (world, east, west, north) => {
+  inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
-    const last = new Map<string, string | undefined>();
+    const lastValues = new Map<string, string | undefined>();
     const write = async (site: Site, k: string, v: string | undefined): Promise<void> => {
       await (v ? ask(site, 'PutItem', itemOf(k, v)) : ask(site, 'DeleteItem', keyOf(k)));
-      last.set(k, v);
+      lastValues.set(k, v);
     };
     await Promise.all(
       Array.from({ length: isLong ? 1_200 : 100 }, (_, i) => write(east, `k${i}`, 'old')),
     );
-    const writer = (site: Site, of: number) =>
-      meanwhile(world, 0.2, (i) =>
-        write(site, `k${2 * (i % 40) + of}`, i % 5 ? `${i}` : undefined),
+    const startWriter = (site: Site, parity: number) =>
+      repeatInBackground(simulation, 0.2, (i) =>
+        write(site, `k${2 * (i % 40) + parity}`, i % 5 ? `${i}` : undefined),
       );
-    const ends = [writer(east, 0)];
-    await replicate(world, east, [west]);
-    ends.push(writer(west, 1));
+    const stops = [startWriter(east, 0)];
+    await replicate(simulation, east, [west]);
+    stops.push(startWriter(west, 1));
     await ask(west, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Create', north) });
     for (let i = 1; i <= (isLong ? 6 : 3); i += 1) {
-      const { region, endpoints } = world.sites[i % 3]!;
-      const endpoint = world.random.pick(endpoints.all);
+      const { region, endpoints } = simulation.sites[i % 3]!;
+      const endpoint = simulation.random.pick(endpoints.all);
       endpoint.kill();
-      while (!(await region.controls[0]!.split(TableName, placeAfter(i, 7))))
-        await world.seconds(1);
-      await world.seconds(0.5);
+      while (!(await region.controls[0]!.split(TableName, keyHashAtFraction(i, 7))))
+        await simulation.seconds(1);
+      await simulation.seconds(0.5);
       endpoint.start();
     }
-    await untilActive(world, world.sites);
-    await Promise.all(ends.map((end) => end()));
-    expect(await untilEqual(world, world.sites)).toEqual(Object.fromEntries(last));
+    await untilActive(simulation, simulation.sites);
+    await Promise.all(stops.map((stop) => stop()));
+    expect(await untilEqual(simulation, simulation.sites)).toEqual(Object.fromEntries(lastValues));
   }));
 
 it('orders a write after a write that it has seen, despite clock skew', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
+    await replicate(simulation, east, [west]);
     for (const endpoint of east.endpoints.all) endpoint.aheadMs = 200_000;
     await ask(east, 'PutItem', itemOf('a', 'first'));
-    await world.until(async () => (await itemsOf(west))['a'] === 'first');
+    await simulation.until(async () => (await itemsOf(west))['a'] === 'first');
     await ask(west, 'TransactWriteItems', { TransactItems: [{ Put: itemOf('a', 'second') }] });
-    await world.until(async () => (await itemsOf(east))['a'] === 'second');
+    await simulation.until(async () => (await itemsOf(east))['a'] === 'second');
   }));
 
 it('reports and repairs items that changed without a new timestamp', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('older', 'right'));
-    await replicate(world, east, [west]);
+    await replicate(simulation, east, [west]);
     for (const k of ['changed', 'lost']) await ask(east, 'PutItem', itemOf(k, 'right'));
-    const right = await untilEqual(world, [east, west]);
+    const expected = await untilEqual(simulation, [east, west]);
     const damage = async ({ endpoints }: Site, k: string, v?: string): Promise<void> => {
       const { items, tables } = endpoints.all[0]!.context;
       const item = new Map(
@@ -125,10 +130,10 @@ it('reports and repairs items that changed without a new timestamp', () =>
           { type: 'S', value } as const,
         ]),
       );
-      const value = v === undefined ? null : storedText(item);
+      const value = v === undefined ? null : encodeStoredItem(item);
       await items.change(
         keyOfItem(await tables.get(TableName), item),
-        severalText({ value, also: [] }),
+        encodeMultiWrite({ value, also: [] }),
       );
     };
     await Promise.all([
@@ -136,69 +141,78 @@ it('reports and repairs items that changed without a new timestamp', () =>
       damage(east, 'lost'),
       damage(west, 'older', 'wrong'),
     ]);
-    expect(await untilEqual(world, [east, west])).toEqual(right);
-    const all = world.sites.flatMap(({ endpoints }) => endpoints.all);
-    const logged = all.map(({ wrong }) => wrong).join();
-    for (const k of Object.keys(right)) expect(logged).toContain(`{"k":{"S":"${k}"}}`);
-    for (const endpoint of all) endpoint.wrong = undefined;
+    expect(await untilEqual(simulation, [east, west])).toEqual(expected);
+    const allEndpoints = simulation.sites.flatMap(({ endpoints }) => endpoints.all);
+    const logged = allEndpoints.map(({ failure }) => failure).join();
+    for (const k of Object.keys(expected)) expect(logged).toContain(`{"k":{"S":"${k}"}}`);
+    for (const endpoint of allEndpoints) endpoint.failure = undefined;
   }));
 
 it('lets only one of two regions create a replica under the same name, and leaves the other unchanged', () =>
-  inRegions(three, async (world, east, west, north) => {
+  inRegions(threeRegions, async (simulation, east, west, north) => {
     await Promise.all([create(east), create(west)]);
-    const add = (site: Site, to: Pick<Site, 'name'>): Promise<string> =>
-      refusal(site, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Create', to) });
-    expect(await add(east, west)).toMatch(/^Validation: .* exists there already/);
-    expect(await add(east, { name: 'south' })).toMatch(/^Validation: Region south is not known/);
-    world.cutOff(north);
-    expect(await add(east, north)).toMatch(/^ServiceUnavailable: region north does not answer/);
-    world.cuts.clear();
-    expect(await described(east)).not.toHaveProperty('Replicas');
-    expect(await described(north)).toBeUndefined();
-    const told = await Promise.all([add(east, north), add(west, north)]);
-    const [winner, loser] = told[0].startsWith('undefined') ? [east, west] : [west, east];
-    expect(told.filter((each) => each.includes('exists'))).toHaveLength(1);
-    await untilActive(world, world.sites);
-    expect(await described(north)).toMatchObject({ Replicas: [{ RegionName: winner.name }] });
-    expect(await described(loser)).not.toHaveProperty('Replicas');
+    const addReplica = (site: Site, to: Pick<Site, 'name'>): Promise<string> =>
+      requestError(site, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Create', to) });
+    expect(await addReplica(east, west)).toMatch(/^Validation: .* exists there already/);
+    expect(await addReplica(east, { name: 'south' })).toMatch(
+      /^Validation: Region south is not known/,
+    );
+    simulation.cutOff(north);
+    expect(await addReplica(east, north)).toMatch(
+      /^ServiceUnavailable: region north does not answer/,
+    );
+    simulation.cuts.clear();
+    expect(await describeSharedTable(east)).not.toHaveProperty('Replicas');
+    expect(await describeSharedTable(north)).toBeUndefined();
+    const errors = await Promise.all([addReplica(east, north), addReplica(west, north)]);
+    const [winner, loser] = errors[0].startsWith('undefined') ? [east, west] : [west, east];
+    expect(errors.filter((each) => each.includes('exists'))).toHaveLength(1);
+    await untilActive(simulation, simulation.sites);
+    expect(await describeSharedTable(north)).toMatchObject({
+      Replicas: [{ RegionName: winner.name }],
+    });
+    expect(await describeSharedTable(loser)).not.toHaveProperty('Replicas');
   }));
 
 it('keeps one of two replicas that delete each other, with the writes of both', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
+    await replicate(simulation, east, [west]);
     const remove = async (site: Site, other: Site): Promise<void> => {
       await ask(site, 'PutItem', itemOf(site.name, 'kept'));
       await ask(site, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', other) });
     };
     await Promise.all([remove(east, west), remove(west, east)]);
-    await world.until(async () => (await described(west)) === undefined);
-    await untilActive(world, [east]);
+    await simulation.until(async () => (await describeSharedTable(west)) === undefined);
+    await untilActive(simulation, [east]);
     expect(await itemsOf(east)).toEqual({ east: 'kept', west: 'kept' });
   }));
 
 it('forwards the writes that a deleted replica had received from an earlier deleted replica', () =>
-  inRegions(three, async (world, east, west, north) => {
+  inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
-    await replicate(world, east, [west, north]);
-    await untilEqual(world, world.sites);
-    world.cuts.add('west north').add('north west');
+    await replicate(simulation, east, [west, north]);
+    await untilEqual(simulation, simulation.sites);
+    simulation.cuts.add('west north').add('north west');
     await ask(west, 'PutItem', itemOf('west', 'kept'));
-    for (const [heir, leaver] of [
+    for (const [successor, deleted] of [
       [east, west],
       [north, east],
     ] as const) {
-      await ask(heir, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', leaver) });
-      await world.until(async () => (await described(leaver)) === undefined);
+      await ask(successor, 'UpdateTable', {
+        TableName,
+        ReplicaUpdates: updatesOf('Delete', deleted),
+      });
+      await simulation.until(async () => (await describeSharedTable(deleted)) === undefined);
     }
     expect(await itemsOf(north)).toEqual({ west: 'kept' });
   }));
 
 it('keeps the latest change to each setting when regions changed settings during a partition', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
-    world.cutOff(west);
+    await replicate(simulation, east, [west]);
+    simulation.cutOff(west);
     const TimeToLiveSpecification = { AttributeName: 't', Enabled: true };
     await ask(east, 'UpdateTimeToLive', { TableName, TimeToLiveSpecification });
     const index = {
@@ -212,7 +226,7 @@ it('keeps the latest change to each setting when regions changed settings during
       GlobalSecondaryIndexUpdates: [{ Create: index }],
     });
     await ask(east, 'UpdateTable', { TableName, OnDemandThroughput: { MaxReadRequestUnits: 5 } });
-    await world.seconds(5);
+    await simulation.seconds(5);
     const ProvisionedThroughput = { ReadCapacityUnits: 7, WriteCapacityUnits: 7 };
     await ask(west, 'UpdateTable', {
       TableName,
@@ -220,12 +234,12 @@ it('keeps the latest change to each setting when regions changed settings during
       ProvisionedThroughput,
     });
     // The earlier capacity change loses, although its region is contacted first.
-    world.cuts.delete('west east');
-    await world.seconds(15);
-    world.cuts.clear();
-    await world.seconds(20);
-    for (const site of world.sites) {
-      expect(await described(site)).toMatchObject({
+    simulation.cuts.delete('west east');
+    await simulation.seconds(15);
+    simulation.cuts.clear();
+    await simulation.seconds(20);
+    for (const site of simulation.sites) {
+      expect(await describeSharedTable(site)).toMatchObject({
         ProvisionedThroughput,
         GlobalSecondaryIndexes: [{ ...index, ProvisionedThroughput }],
       });
@@ -236,10 +250,10 @@ it('keeps the latest change to each setting when regions changed settings during
   }));
 
 it('can delete a vector index that was created while another region switched to provisioned capacity', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
-    world.cutOff(west);
+    await replicate(simulation, east, [west]);
+    simulation.cutOff(west);
     const change = (update: object) =>
       ask(east, 'UpdateTable', { TableName, VectorIndexUpdates: [update] });
     await change({ Create: vectorIndex('near') });
@@ -249,99 +263,106 @@ it('can delete a vector index that was created while another region switched to 
       BillingMode: 'PROVISIONED',
       ProvisionedThroughput,
     });
-    world.cuts.clear();
-    await world.seconds(20);
-    expect(await described(east)).toMatchObject({
+    simulation.cuts.clear();
+    await simulation.seconds(20);
+    expect(await describeSharedTable(east)).toMatchObject({
       ProvisionedThroughput,
       VectorIndexes: [{ IndexName: 'near' }],
     });
 
     await change({ Delete: { IndexName: 'near' } });
 
-    await world.seconds(20);
-    for (const site of world.sites)
-      expect(await described(site)).not.toHaveProperty('VectorIndexes');
+    await simulation.seconds(20);
+    for (const site of simulation.sites)
+      expect(await describeSharedTable(site)).not.toHaveProperty('VectorIndexes');
   }));
 
 it('waits for a planned replica of a long-established global table to be created', () =>
-  inRegions(three, async (world, east, west, north) => {
+  inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
-    await replicate(world, east, [west]);
-    await world.seconds(61);
+    await replicate(simulation, east, [west]);
+    await simulation.seconds(61);
     const { context } = east.endpoints.all[0]!;
     const table = (await context.tables.get(TableName)) as Replica;
-    const member = planned(context, north.name, 'filling');
-    await hear(context, table, { ...newsOf(table), members: [member] });
-    await world.seconds(10);
-    expect(await described(west)).toMatchObject({ Replicas: [{}, { RegionName: 'north' }] });
-    await untilActive(world, [east, west]);
-    expect(await described(west)).toMatchObject({ Replicas: [{ RegionName: 'east' }] });
+    const member = newPlannedMember(context, north.name, 'filling');
+    await applyGossip(context, table, { ...gossipOf(table), members: [member] });
+    await simulation.seconds(10);
+    expect(await describeSharedTable(west)).toMatchObject({
+      Replicas: [{}, { RegionName: 'north' }],
+    });
+    await untilActive(simulation, [east, west]);
+    expect(await describeSharedTable(west)).toMatchObject({ Replicas: [{ RegionName: 'east' }] });
   }));
 
 it('serves again from a replica that is being deleted when its successor is lost before the handover', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
+    await replicate(simulation, east, [west]);
     await ask(west, 'PutItem', itemOf('a', 'kept'));
-    loseAfter(world, east, 'leave');
-    await refusal(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });
+    cutOffAfterCalls(simulation, east, 'leave');
+    await requestError(east, 'UpdateTable', {
+      TableName,
+      ReplicaUpdates: updatesOf('Delete', west),
+    });
     const removal = { TableName, ReplicaUpdates: updatesOf('Delete', east) };
-    expect(await refusal(west, 'UpdateTable', removal)).toMatch(/^ResourceInUse/);
-    world.named = ['west'];
+    expect(await requestError(west, 'UpdateTable', removal)).toMatch(/^ResourceInUse/);
+    simulation.configuredNames = ['west'];
     expect(await west.endpoints.ask('UpdateTable', removal)).not.toHaveProperty('error');
-    await untilActive(world, [west]);
+    await untilActive(simulation, [west]);
     expect(await itemsOf(west)).toEqual({ a: 'kept' });
   }));
 
 it('keeps an item that was renewed in one region before another expired it', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
     const TimeToLiveSpecification = { AttributeName: 't', Enabled: true };
     await ask(east, 'UpdateTimeToLive', { TableName, TimeToLiveSpecification });
-    await replicate(world, east, [west]);
+    await replicate(simulation, east, [west]);
     const put = (k: string, v: string, seconds: number): Promise<unknown> => {
       const t = { N: String(Math.floor(east.endpoints.all[0]!.context.nowMs() / 1_000) + seconds) };
       return ask(east, 'PutItem', { TableName, Item: { ...itemOf(k, v).Item, t } });
     };
     for (const k of ['renewed', 'over']) await put(k, 'first', 30);
-    await world.until(async () => Object.keys(await itemsOf(west)).length === 2);
-    world.cutOff(west);
+    await simulation.until(async () => Object.keys(await itemsOf(west)).length === 2);
+    simulation.cutOff(west);
     await put('renewed', 'second', 3_600);
     for (const endpoint of west.endpoints.all) endpoint.aheadMs = 100_000;
-    await world.until(async () => Object.keys(await itemsOf(west)).length === 0);
-    world.cuts.clear();
-    expect(await untilEqual(world, [east, west])).toEqual({ renewed: 'second' });
+    await simulation.until(async () => Object.keys(await itemsOf(west)).length === 0);
+    simulation.cuts.clear();
+    expect(await untilEqual(simulation, [east, west])).toEqual({ renewed: 'second' });
   }));
 
 it('creates no replica for a failed request, even if the request could not be rolled back', () =>
-  inRegions(three, async (world, east, west, north) => {
+  inRegions(threeRegions, async (simulation, east, west, north) => {
     await create(east);
-    await replicate(world, east, [west]);
-    loseAfter(world, east, 'create');
+    await replicate(simulation, east, [west]);
+    cutOffAfterCalls(simulation, east, 'create');
     const request = { TableName, ReplicaUpdates: updatesOf('Create', north) };
-    expect(await refusal(east, 'UpdateTable', request)).toMatch(/^ServiceUnavailable/);
-    expect(await described(north)).toMatchObject({ TableStatus: 'CREATING' });
-    world.cuts.clear();
-    await world.seconds(15);
-    for (const site of [east, west]) expect((await described(site))!['Replicas']).toHaveLength(1);
+    expect(await requestError(east, 'UpdateTable', request)).toMatch(/^ServiceUnavailable/);
+    expect(await describeSharedTable(north)).toMatchObject({ TableStatus: 'CREATING' });
+    simulation.cuts.clear();
+    await simulation.seconds(15);
+    for (const site of [east, west])
+      expect((await describeSharedTable(site))!['Replicas']).toHaveLength(1);
     for (const endpoint of north.endpoints.all) endpoint.aheadMs = 60_000;
-    await world.until(async () => (await described(north)) === undefined);
+    await simulation.until(async () => (await describeSharedTable(north)) === undefined);
   }));
 
 it('deletes the replication marks that it kept for a lost region', () =>
-  inRegions(two, async (world, east, west) => {
+  inRegions(twoRegions, async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
-    world.cutOff(west);
+    await replicate(simulation, east, [west]);
+    simulation.cutOff(west);
     const items = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`k${i}`, 'kept']));
     await Promise.all(Object.keys(items).map((k) => ask(east, 'PutItem', itemOf(k, 'kept'))));
     const { context } = east.endpoints.all[0]!;
-    const { id } = othersOf(await context.tables.get(TableName))[0]!;
-    const marks = async () => (await listedUnder(context, { ...everything, id })).found.length;
-    expect(await marks()).toBe(20);
-    world.named = ['east'];
+    const { id } = remoteMembers(await context.tables.get(TableName))[0]!;
+    const countMarks = async () =>
+      (await readMetadataPage(context, { ...allKeys, id })).found.length;
+    expect(await countMarks()).toBe(20);
+    simulation.configuredNames = ['east'];
     await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });
-    await world.seconds(5);
-    expect(await marks()).toBe(0);
+    await simulation.seconds(5);
+    expect(await countMarks()).toBe(0);
     expect(await itemsOf(east)).toEqual(items);
   }));

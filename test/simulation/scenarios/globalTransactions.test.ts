@@ -4,7 +4,7 @@ import type { Step } from '../../../src/services/transactions/steps.ts';
 import {
   ask,
   create,
-  described,
+  describeSharedTable,
   itemOf,
   itemsOf,
   keyOf,
@@ -14,16 +14,16 @@ import {
   untilEqual,
   updatesOf,
 } from '../globalCalls.ts';
-import { inRegions } from '../severalRegions.ts';
-import type { SeveralRegions, Site } from '../severalRegions.ts';
+import { inRegions } from '../multiRegion.ts';
+import type { MultiRegionSimulation, Site } from '../multiRegion.ts';
 
 /**
  * Starts one transaction for each kind of step. It puts an item named after the step, and pauses
  * before that step. Returns a function for each transaction that resumes it and resolves to its
  * error, if any.
  */
-async function heldAt(
-  world: SeveralRegions,
+async function pauseTransactionsAt(
+  simulation: MultiRegionSimulation,
   { endpoints }: Site,
   kinds: readonly Step['is'][],
 ): Promise<readonly (() => Promise<string | undefined>)[]> {
@@ -32,59 +32,66 @@ async function heldAt(
   const endpoint = endpoints.all[0]!;
   const { steps } = endpoint.context.transactions;
   const send = steps.ask.bind(steps);
-  const held: (() => void)[] = [];
+  const resumeCallbacks: (() => void)[] = [];
   vi.spyOn(steps, 'ask').mockImplementation(async (step, group) => {
-    if (step.is === kinds[held.length]) await new Promise<void>((goOn) => held.push(goOn));
+    if (step.is === kinds[resumeCallbacks.length])
+      await new Promise<void>((resume) => resumeCallbacks.push(resume));
     return send(step, group);
   });
   const errors: Promise<string | undefined>[] = [];
   for (const kind of kinds) {
     const request = { TransactItems: [{ Put: itemOf(kind, 'written') }] };
     errors.push(endpoint.ask('TransactWriteItems', request).then(({ error }) => error));
-    await world.until(() => held.length === errors.length);
+    await simulation.until(() => resumeCallbacks.length === errors.length);
   }
-  return held.map((goOn, i) => () => {
-    goOn();
+  return resumeCallbacks.map((resume, i) => () => {
+    resume();
     return errors[i]!;
   });
 }
 
 it('finishes transactions before a table becomes strongly consistent, and prepares none afterwards', () =>
-  inRegions(['east', 'west', 'north'], async (world, east, west, north) => {
+  inRegions(['east', 'west', 'north'], async (simulation, east, west, north) => {
     await create(east);
-    const [release, prepare] = await heldAt(world, east, ['release', 'prepare']);
-    await replicate(world, east, [west, north], { MultiRegionConsistency: 'STRONG' });
+    const [resumeRelease, resumePrepare] = await pauseTransactionsAt(simulation, east, [
+      'release',
+      'prepare',
+    ]);
+    await replicate(simulation, east, [west, north], { MultiRegionConsistency: 'STRONG' });
     expect(await itemsOf(west)).toEqual({ release: 'written' });
-    expect(await release!()).toBeUndefined();
-    expect(await prepare!()).toBe('Validation');
+    expect(await resumeRelease!()).toBeUndefined();
+    expect(await resumePrepare!()).toBe('Validation');
     expect(await itemsOf(east)).toEqual({ release: 'written' });
   }));
 
 it('hands over the transactions of a deleted replica, and prepares none afterwards', () =>
-  inRegions(['east', 'west'], async (world, east, west) => {
+  inRegions(['east', 'west'], async (simulation, east, west) => {
     await create(east);
-    await replicate(world, east, [west]);
-    const [release, prepare] = await heldAt(world, west, ['release', 'prepare']);
+    await replicate(simulation, east, [west]);
+    const [resumeRelease, resumePrepare] = await pauseTransactionsAt(simulation, west, [
+      'release',
+      'prepare',
+    ]);
     await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west) });
     // The partition keeps the replica in the middle of its deletion.
-    world.cutOff(west);
-    await world.seconds(3);
-    expect(await prepare!()).toBe('ResourceNotFound');
-    world.cuts.clear();
-    await world.until(async () => (await described(west)) === undefined);
-    expect(await release!()).toBeUndefined();
-    await untilActive(world, [east]);
+    simulation.cutOff(west);
+    await simulation.seconds(3);
+    expect(await resumePrepare!()).toBe('ResourceNotFound');
+    simulation.cuts.clear();
+    await simulation.until(async () => (await describeSharedTable(west)) === undefined);
+    expect(await resumeRelease!()).toBeUndefined();
+    await untilActive(simulation, [east]);
     expect(await itemsOf(east)).toEqual({ release: 'written' });
   }));
 
 it('lets a transaction win even if it changes nothing in its own region, except for condition checks', () =>
-  inRegions(['east', 'west'], async (world, east, west) => {
+  inRegions(['east', 'west'], async (simulation, east, west) => {
     await create(east);
     await ask(east, 'PutItem', itemOf('same', 'east'));
-    await replicate(world, east, [west]);
-    world.cutOff(west);
+    await replicate(simulation, east, [west]);
+    simulation.cutOff(west);
     for (const k of ['same', 'absent', 'checked']) await ask(west, 'PutItem', itemOf(k, 'west'));
-    await world.seconds(5);
+    await simulation.seconds(5);
     await ask(east, 'TransactWriteItems', {
       TransactItems: [
         { Put: itemOf('same', 'east') },
@@ -92,6 +99,6 @@ it('lets a transaction win even if it changes nothing in its own region, except 
         { ConditionCheck: { ...keyOf('checked'), ConditionExpression: 'attribute_not_exists(k)' } },
       ],
     });
-    world.cuts.clear();
-    expect(await untilEqual(world, [east, west])).toEqual({ same: 'east', checked: 'west' });
+    simulation.cuts.clear();
+    expect(await untilEqual(simulation, [east, west])).toEqual({ same: 'east', checked: 'west' });
   }));

@@ -4,35 +4,35 @@ import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
 import { KinesisFailed } from '../../../src/services/kinesis/kinesis.ts';
 import type { Kinesis } from '../../../src/services/kinesis/kinesis.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
-import { placeAfter } from '../../../src/storage/placement.ts';
-import { bankTable as TableName, booking, createBank } from '../bankCalls.ts';
+import { keyHashAtFraction } from '../../../src/storage/placement.ts';
+import { bankTable as TableName, booking, createBank } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
-import type { ProcessLife } from '../processLife.ts';
+import type { CalmRegion } from '../calmRegion.ts';
+import type { SimulatedProcess } from '../simulatedProcess.ts';
 import { StreamReader } from '../streamReader.ts';
-import type { Changed } from '../streamReader.ts';
+import type { ChangeRecord } from '../streamReader.ts';
 
 const destination = { TableName, StreamArn: 'arn:aws:kinesis:local:000000000000:stream/changes' };
 
-async function forwarded(calm: Calm) {
-  const delivered: Changed<unknown>[] = [];
+async function setUpDestination(calm: CalmRegion) {
+  const delivered: ChangeRecord<unknown>[] = [];
   const warnings: unknown[] = [];
   /**
-   * The state of the fake Kinesis. When `away`, it refuses connections. When `silent`, it accepts
+   * The state of the fake Kinesis. When `unavailable`, it refuses connections. When `silent`, it accepts
    * records but its responses are lost. When `busy`, it accepts two records per request. It rejects
    * every request whose first record contains the text in `refuses`.
    */
   const service = { mode: 'well' as 'well' | 'away' | 'silent' | 'busy', refuses: '\n' };
-  const kinesisOf = (life: ProcessLife): Kinesis => ({
+  const fakeKinesis = (proc: SimulatedProcess): Kinesis => ({
     check: () => Promise.resolve(),
     async put(_, records) {
-      await life.wait(20_000);
+      await proc.wait(20_000);
       if (service.mode === 'away') throw new KinesisFailed('ECONNREFUSED');
       if (Buffer.from(records[0]!.Data).includes(service.refuses)) return records;
       const count = service.mode === 'busy' ? 2 : records.length;
       for (const { Data } of records.slice(0, count))
-        delivered.push(JSON.parse(Buffer.from(Data).toString()) as Changed<unknown>);
-      await life.wait(20_000);
+        delivered.push(JSON.parse(Buffer.from(Data).toString()) as ChangeRecord<unknown>);
+      await proc.wait(20_000);
       if (service.mode === 'silent') throw new KinesisFailed('no answer');
       return records.slice(count);
     },
@@ -43,12 +43,15 @@ async function forwarded(calm: Calm) {
   const restart = (): void => {
     for (const endpoint of calm.endpoints.all) {
       endpoint.kill();
-      endpoint.more = (life) => ({ kinesis: kinesisOf(life), regionMs: async () => regionTime.ms });
+      endpoint.extraOptions = (proc) => ({
+        kinesis: fakeKinesis(proc),
+        regionMs: async () => regionTime.ms,
+      });
       endpoint.start();
-      vi.spyOn(endpoint.context, 'failed').mockImplementation((error) => warnings.push(error));
+      vi.spyOn(endpoint.context, 'reportError').mockImplementation((error) => warnings.push(error));
     }
   };
-  const ask = calm.endpoints.insist.bind(calm.endpoints);
+  const ask = calm.endpoints.askUntilDone.bind(calm.endpoints);
   const describeDestination = async () =>
     JSON.stringify(await calm.first.ask('DescribeKinesisStreamingDestination', { TableName }));
   const waitForText = async (text: string): Promise<void> => {
@@ -57,22 +60,31 @@ async function forwarded(calm: Calm) {
   restart();
   await ask('CreateTable', { ...createBank, StreamSpecification: undefined });
   await ask('EnableKinesisStreamingDestination', destination);
-  return { ask, delivered, warnings, service, restart, describeDestination, waitForText, regionTime };
+  return {
+    ask,
+    delivered,
+    warnings,
+    service,
+    restart,
+    describeDestination,
+    waitForText,
+    regionTime,
+  };
 }
 
 it('delivers each change at least once, with first deliveries in order, until the table is deleted', () =>
   inCalmRegion(async (calm) => {
-    const { ask, delivered, service, restart, waitForText } = await forwarded(calm);
+    const { ask, delivered, service, restart, waitForText } = await setUpDestination(calm);
     let written = 0;
-    for (const [i, is] of (['well', 'away', 'silent', 'away', 'busy'] as const).entries()) {
-      service.mode = is;
+    for (const [i, mode] of (['well', 'away', 'silent', 'away', 'busy'] as const).entries()) {
+      service.mode = mode;
       for (let k = 0; k < 20; k += 1)
         await ask('UpdateItem', booking(`a${k % 15}`, (written += 1), 0));
       expect(
-        await calm.region.controls[0]!.split(TableName, placeAfter(1 + ((i * 4) % 10), 11)),
+        await calm.region.controls[0]!.split(TableName, keyHashAtFraction(1 + ((i * 4) % 10), 11)),
       ).toBe(true);
       await calm.seconds(3);
-      if (is === 'silent') restart();
+      if (mode === 'silent') restart();
     }
     await ask('TransactWriteItems', {
       TransactItems: ['a1', 'a2'].map((k) => ({ Update: booking(k, (written += 1), 0) })),
@@ -89,7 +101,8 @@ it('delivers each change at least once, with first deliveries in order, until th
 
 it('reports why Kinesis accepts no records, and can still be disabled', () =>
   inCalmRegion(async (calm) => {
-    const { ask, delivered, warnings, service, describeDestination, waitForText } = await forwarded(calm);
+    const { ask, delivered, warnings, service, describeDestination, waitForText } =
+      await setUpDestination(calm);
     service.mode = 'away';
     await ask('UpdateItem', booking('a', 1, 0));
     await waitForText('ECONNREFUSED');
@@ -106,7 +119,7 @@ it('reports why Kinesis accepts no records, and can still be disabled', () =>
 
 it('drops no records after a single failure, long after the destination was disabled', () =>
   inCalmRegion(async (calm) => {
-    const { ask, delivered, service, waitForText } = await forwarded(calm);
+    const { ask, delivered, service, waitForText } = await setUpDestination(calm);
     // Kinesis accepts so few records per request that delivery takes over a minute.
     service.mode = 'busy';
     const written = 400;
@@ -123,7 +136,8 @@ it('drops no records after a single failure, long after the destination was disa
 
 it('drops no records of other groups because one record is rejected', () =>
   inCalmRegion(async (calm) => {
-    const { ask, delivered, service, describeDestination, waitForText } = await forwarded(calm);
+    const { ask, delivered, service, describeDestination, waitForText } =
+      await setUpDestination(calm);
     const { items, tables } = calm.first.context;
     const table = await tables.get(TableName);
     const groupOf = (value: string): number =>
@@ -142,7 +156,7 @@ it('drops no records of other groups because one record is rejected', () =>
 
 it('drops no records because endpoint clocks are ahead of the region', () =>
   inCalmRegion(async (calm) => {
-    const { ask, delivered, service, waitForText, regionTime } = await forwarded(calm);
+    const { ask, delivered, service, waitForText, regionTime } = await setUpDestination(calm);
     service.mode = 'away';
     await ask('UpdateItem', booking('a', 1, 0));
     await waitForText('ECONNREFUSED');
@@ -157,9 +171,9 @@ it('drops no records because endpoint clocks are ahead of the region', () =>
 
 it('delivers the records of other groups while one group is unavailable, and the rest when it is back', () =>
   inCalmRegion(async (calm) => {
-    const { ask, delivered, service, waitForText } = await forwarded(calm);
+    const { ask, delivered, service, waitForText } = await setUpDestination(calm);
     await waitForText('"ACTIVE"');
-    const [away] = (await calm.first.context.tables.get(TableName)).parts!;
+    const [unavailable] = (await calm.first.context.tables.get(TableName)).parts!;
     service.mode = 'away';
     const accounts = [...'abcdefgh'];
     for (const account of accounts) await ask('UpdateItem', booking(account, 1, 0));
@@ -167,10 +181,10 @@ it('delivers the records of other groups while one group is unavailable, and the
       const get = items.get.bind(items);
       return vi
         .spyOn(items, 'get')
-        .mockImplementation((key, isEventual, group, toll) =>
-          group === away!.group
+        .mockImplementation((key, isEventual, group, charge) =>
+          group === unavailable!.group
             ? Promise.reject(new Unavailable('away'))
-            : get(key, isEventual, group, toll),
+            : get(key, isEventual, group, charge),
         );
     });
     await calm.seconds(0.5);

@@ -4,27 +4,31 @@
  */
 import { expect, it } from 'vitest';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 
 const TableName = 'large';
-const keys = (sort: string) => [
+const keySchema = (sort: string) => [
   { AttributeName: 'p', KeyType: 'HASH' },
   { AttributeName: sort, KeyType: 'RANGE' },
 ];
 const p = { S: 'p' };
 
-const inTable = (work: (calm: Calm) => Promise<void>) => (): Promise<void> =>
+const withTable = (work: (calm: CalmRegion) => Promise<void>) => (): Promise<void> =>
   inCalmRegion(async (calm) => {
-    await calm.endpoints.insist('CreateTable', {
+    await calm.endpoints.askUntilDone('CreateTable', {
       TableName,
       BillingMode: 'PAY_PER_REQUEST',
       AttributeDefinitions: [...'psh'].map((AttributeName) => ({
         AttributeName,
         AttributeType: 'S',
       })),
-      KeySchema: keys('s'),
+      KeySchema: keySchema('s'),
       LocalSecondaryIndexes: [
-        { IndexName: 'keys', KeySchema: keys('h'), Projection: { ProjectionType: 'KEYS_ONLY' } },
+        {
+          IndexName: 'keys',
+          KeySchema: keySchema('h'),
+          Projection: { ProjectionType: 'KEYS_ONLY' },
+        },
       ],
     });
     await work(calm);
@@ -32,7 +36,7 @@ const inTable = (work: (calm: Calm) => Promise<void>) => (): Promise<void> =>
 
 it(
   'accepts a large item of zeros with a condition on the same value, and rejects a larger request immediately',
-  inTable(async ({ first }) => {
+  withTable(async ({ first }) => {
     const v = { B: Buffer.alloc(400_000).toString('base64') };
     const put = { TableName, Item: { p, s: p, v } };
     const putIf = async (...names: string[]) => {
@@ -49,10 +53,10 @@ it(
 
 it(
   'counts the items that a local index query fetches from the table towards the page size',
-  inTable(async ({ endpoints }) => {
+  withTable(async ({ endpoints }) => {
     const v = { S: 'x'.repeat(400_000) };
     for (const S of 'abcde')
-      await endpoints.insist('PutItem', { TableName, Item: { p, s: { S }, h: p, v } });
+      await endpoints.askUntilDone('PutItem', { TableName, Item: { p, s: { S }, h: p, v } });
     const query = {
       TableName,
       IndexName: 'keys',
@@ -60,39 +64,45 @@ it(
       ExpressionAttributeValues: { ':p': p },
       ConsistentRead: true,
     };
-    const whole = await endpoints.insist('Query', { ...query, Select: 'ALL_ATTRIBUTES' });
-    expect([whole['Count'], whole['LastEvaluatedKey']]).toEqual([3, { p, s: { S: 'c' }, h: p }]);
-    expect((await endpoints.insist('Query', query))['Count']).toBe(5);
+    const fullPage = await endpoints.askUntilDone('Query', { ...query, Select: 'ALL_ATTRIBUTES' });
+    expect([fullPage['Count'], fullPage['LastEvaluatedKey']]).toEqual([
+      3,
+      { p, s: { S: 'c' }, h: p },
+    ]);
+    expect((await endpoints.askUntilDone('Query', query))['Count']).toBe(5);
   }),
 );
 
 it('deletes a global index whose entries have the longest keys', () =>
   inCalmRegion(async ({ endpoints, seconds }) => {
-    const sorts = [...'abcd'];
-    await endpoints.insist('CreateTable', {
+    const sortKeyNames = [...'abcd'];
+    await endpoints.askUntilDone('CreateTable', {
       TableName,
       BillingMode: 'PAY_PER_REQUEST',
-      AttributeDefinitions: [...'ps', ...sorts].map((AttributeName) => ({
+      AttributeDefinitions: [...'ps', ...sortKeyNames].map((AttributeName) => ({
         AttributeName,
         AttributeType: 'S',
       })),
-      KeySchema: keys('s'),
+      KeySchema: keySchema('s'),
       GlobalSecondaryIndexes: [
         {
           IndexName: 'long',
-          KeySchema: [keys('')[0], ...sorts.map((name) => keys(name)[1])],
+          KeySchema: [keySchema('')[0], ...sortKeyNames.map((name) => keySchema(name)[1])],
           Projection: { ProjectionType: 'KEYS_ONLY' },
         },
       ],
     });
     const zeros = (end = '') => ({ S: end.padStart(1_024, '\0') });
-    const long = Object.fromEntries(sorts.map((name) => [name, zeros()]));
+    const longKeys = Object.fromEntries(sortKeyNames.map((name) => [name, zeros()]));
     for (let i = 0; i < 100; i += 1)
-      await endpoints.insist('PutItem', { TableName, Item: { p, s: zeros(`${i}`), ...long } });
+      await endpoints.askUntilDone('PutItem', {
+        TableName,
+        Item: { p, s: zeros(`${i}`), ...longKeys },
+      });
     await seconds(3);
     const GlobalSecondaryIndexUpdates = [{ Delete: { IndexName: 'long' } }];
-    await endpoints.insist('UpdateTable', { TableName, GlobalSecondaryIndexUpdates });
+    await endpoints.askUntilDone('UpdateTable', { TableName, GlobalSecondaryIndexUpdates });
     await seconds(15);
-    const { Table } = await endpoints.insist('DescribeTable', { TableName });
+    const { Table } = await endpoints.askUntilDone('DescribeTable', { TableName });
     expect(Table).not.toHaveProperty('GlobalSecondaryIndexes');
   }));

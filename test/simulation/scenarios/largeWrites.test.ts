@@ -18,8 +18,8 @@ it('brings a follower that missed a few large writes into the next ballot', () =
     await client.put('key', 'last');
     region.start(follower);
     await seconds(4);
-    const { commit } = replicaOn(region.leader).lasting;
-    expect(replicaOn(follower).lasting).toMatchObject({ epoch: 1, commit });
+    const { commit } = replicaOn(region.leader).stateWithoutLeases;
+    expect(replicaOn(follower).stateWithoutLeases).toMatchObject({ epoch: 1, commit });
   }));
 
 it('resumes writes when such a follower is needed for the quorum', () =>

@@ -5,27 +5,27 @@ import type { Request } from '../../../src/services/requests/requestCodec.ts';
 import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
 import { ItemSnapshot } from '../../../src/storage/items/itemSnapshot.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 
 afterEach(() => void vi.restoreAllMocks());
 
 /**
  * Blocks the next batched read. Returns a function that makes the read fail with a damage error.
  */
-function holdRead(): () => void {
+function blockNextRead(): () => void {
   let fail = (_: Error): void => undefined;
-  const held = new Promise<never>((_, failed) => (fail = failed));
+  const blocked = new Promise<never>((_, reject) => (fail = reject));
   vi.spyOn(ItemSnapshot.prototype, 'batches').mockImplementationOnce(async function* () {
-    yield await held;
+    yield await blocked;
   });
   return () => fail(new ItemsDamaged('a bit of it has flipped'));
 }
 
-function askerOf({ region }: Calm): (op: Request['op']) => Promise<unknown> {
-  const life = region.lifeOn('control');
+function createSender({ region }: CalmRegion): (op: Request['op']) => Promise<unknown> {
+  const proc = region.spawnProcess('control');
   const { id, address } = region.config.nodes[0]!;
-  const to = { id, address, region: region.config.region, wire: region.network.wireOf(life) };
-  const link = new NodeLink({ ...to, clock: life.clock, role: 'control' });
+  const target = { id, address, region: region.config.region, wire: region.network.wireOf(proc) };
+  const link = new NodeLink({ ...target, clock: proc.clock, role: 'control' });
   return (op) => link.ask({ group: 1, key: '', op }, 60_000);
 }
 
@@ -39,18 +39,18 @@ describe.each<[string, (slot: number) => Request['op']]>([
   it.each([
     ['is attributed to the replica that was read', false, [1]],
     ['is not attributed to a replica that has replaced it in the meantime', true, []],
-  ])('%s', (_, isBuiltAnew, damaged) =>
+  ])('%s', (_, isRebuilt, damaged) =>
     inCalmRegion(async (calm) => {
       await calm.region.clientOn('c0', 10_000).client.put('k', 'v');
       await calm.seconds(1);
       const node = calm.region.machine('n1').node!;
       const { commit, group } = node.replicas.get(1)!.state;
-      const [ask, meetDamage] = [askerOf(calm), holdRead()];
-      const read = ask(opAt(commit));
-      if (isBuiltAnew) await ask({ kind: 'wrong', replica: group.id });
-      await calm.seconds(isBuiltAnew ? 10 : 0.1);
-      expect(node.replicas.get(1)!.state.group.id !== group.id).toBe(isBuiltAnew);
-      meetDamage();
+      const [send, failRead] = [createSender(calm), blockNextRead()];
+      const read = send(opAt(commit));
+      if (isRebuilt) await send({ kind: 'wrong', replica: group.id });
+      await calm.seconds(isRebuilt ? 10 : 0.1);
+      expect(node.replicas.get(1)!.state.group.id !== group.id).toBe(isRebuilt);
+      failRead();
       await read;
       expect(node.damagedGroups).toEqual(damaged);
     }),

@@ -1,28 +1,33 @@
 /** The control plane spreads leaders again after restarts have concentrated them. */
 import { expect, it } from 'vitest';
 import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
 /** The table metadata adds an eighth group. */
 const groups = 7;
 
-const replicasOn = ({ region }: Calm, node: string) => [
+const replicasOn = ({ region }: CalmRegion, node: string) => [
   ...region.machine(node).node!.replicas.values(),
 ];
-const leads = (calm: Calm): number[] =>
+const leaderCounts = (calm: CalmRegion): number[] =>
   storageNodes.map((node) => replicasOn(calm, node).filter(({ serving }) => serving).length);
-const ballots = (calm: Calm) => replicasOn(calm, 'n1').map(({ lasting }) => lasting.promised);
+const ballots = (calm: CalmRegion) =>
+  replicasOn(calm, 'n1').map(({ stateWithoutLeases }) => stateWithoutLeases.promised);
 
 /** Writes to all groups for a while. Returns the longest write in milliseconds. */
-async function write({ region, seconds }: Calm, forSeconds: number, keys: number): Promise<number> {
+async function write(
+  { region, seconds }: CalmRegion,
+  forSeconds: number,
+  keys: number,
+): Promise<number> {
   const { client } = region.clientOn('writer', 20_000);
   const untilUs = region.events.nowUs + forSeconds * 1_000_000;
   let longestUs = 0;
   for (let round = 0; region.events.nowUs < untilUs; round += 1) {
-    const beganUs = region.events.nowUs;
+    const startUs = region.events.nowUs;
     await Promise.all(Array.from({ length: keys }, (_, i) => client.put(`k${i}`, `${round}`)));
-    longestUs = Math.max(longestUs, region.events.nowUs - beganUs);
+    longestUs = Math.max(longestUs, region.events.nowUs - startUs);
     await seconds(0.1);
   }
   client.close();
@@ -30,7 +35,7 @@ async function write({ region, seconds }: Calm, forSeconds: number, keys: number
 }
 
 it('leaders spread after a rolling restart, even with two control planes', () => {
-  const work = async (calm: Calm): Promise<void> => {
+  const work = async (calm: CalmRegion): Promise<void> => {
     const { region, seconds } = calm;
     await seconds(5);
     for (const node of storageNodes) {
@@ -40,10 +45,10 @@ it('leaders spread after a rolling restart, even with two control planes', () =>
       await seconds(4);
     }
     await seconds(22);
-    expect(leads(calm)[2], 'a node that has just returned').toBe(0);
+    expect(leaderCounts(calm)[2], 'a node that has just returned').toBe(0);
     // A successor that campaigned second, or waited for a lease to expire, would take longer.
     expect(await write(calm, 20, 12)).toBeLessThan(250);
-    expect(leads(calm).sort()).toEqual([2, 3, 3]);
+    expect(leaderCounts(calm).sort()).toEqual([2, 3, 3]);
     const settled = ballots(calm);
     await seconds(40);
     expect(ballots(calm)).toEqual(settled);
@@ -58,7 +63,7 @@ it('a leader does not hand over to a follower that is behind', () =>
       const { region, seconds } = calm;
       await seconds(5);
       const [leader] = replicasOn(calm, region.leader);
-      const { id, storage } = leader!.lasting.group;
+      const { id, storage } = leader!.stateWithoutLeases.group;
       const [current, behind] = storage.filter((member) => member !== id) as [string, string];
       region.kill(behind.split('-')[0]!);
       await write(calm, 0.9, 20);

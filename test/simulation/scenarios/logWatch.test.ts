@@ -1,23 +1,28 @@
 /** Tests the check that a position which a log record declares durable is really on the disk. */
 import { expect, it } from 'vitest';
 import { inCalmRegion } from '../calmRegion.ts';
-import { falseRecord } from '../logWatch.ts';
+import { checkDurabilityClaims } from '../logWatch.ts';
 
 it.each([
   { ignoresSyncs: false, violation: undefined },
-  { ignoresSyncs: true, violation: expect.stringMatching(/n1 calls position \d+ durable, and it is not/) },
-])('checks a log with a write in flight (the disk ignores fsync: $ignoresSyncs)', ({ ignoresSyncs, violation }) =>
-  inCalmRegion(async ({ region, seconds }) => {
-    const { client } = region.clientOn('c0', 10_000);
-    const machine = region.machine('n1');
-    await client.put('key', 'first');
-    machine.disk.forgets = ignoresSyncs;
-    await client.put('key', 'second');
-    await seconds(0.1);
-    machine.state.isStalled = true;
-    void client.put('key', 'third');
-    await seconds(0.1);
-    expect(machine.disk.uncertain).toBeGreaterThan(0);
-    expect(falseRecord(machine)).toEqual(violation);
-  }),
+  {
+    ignoresSyncs: true,
+    violation: expect.stringMatching(/n1 calls position \d+ durable, and it is not/),
+  },
+])(
+  'checks a log with a write in flight (the disk ignores fsync: $ignoresSyncs)',
+  ({ ignoresSyncs, violation }) =>
+    inCalmRegion(async ({ region, seconds }) => {
+      const { client } = region.clientOn('c0', 10_000);
+      const machine = region.machine('n1');
+      await client.put('key', 'first');
+      machine.disk.ignoresSyncs = ignoresSyncs;
+      await client.put('key', 'second');
+      await seconds(0.1);
+      machine.state.isStalled = true;
+      void client.put('key', 'third');
+      await seconds(0.1);
+      expect(machine.disk.pendingChangeCount).toBeGreaterThan(0);
+      expect(checkDurabilityClaims(machine)).toEqual(violation);
+    }),
 );

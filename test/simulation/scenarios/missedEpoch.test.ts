@@ -1,33 +1,37 @@
 /** The only surviving storage member has missed a membership change, which only a log replica knows of. */
 import { expect, it } from 'vitest';
-import { NodeAsks } from '../../../src/services/control/nodeAsks.ts';
+import { NodeControlClient } from '../../../src/services/control/nodeControlClient.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { clientHosts } from '../faults.ts';
 import { forceRecovery } from '../operator.ts';
 
-const replicaOn = ({ region }: Calm, node: string): Replica =>
+const replicaOn = ({ region }: CalmRegion, node: string): Replica =>
   region.machine(node).node!.replicas.get(1)!;
 
 /** Partitions a node from the other nodes. Returns a function that reconnects it. */
-function isolate({ region }: Calm, node: string): () => void {
-  const cuts = region.hosts.flatMap((other) => [
+function isolate({ region }: CalmRegion, node: string): () => void {
+  const heals = region.hosts.flatMap((other) => [
     region.network.cut(node, other),
     region.network.cut(other, node),
   ]);
-  return () => cuts.forEach((end) => end());
+  return () => heals.forEach((heal) => heal());
 }
 
 /**
  * Builds a replica on the node `to`. Returns a function that makes it a member in place of the
- * replica on `out`.
+ * replica on `from`.
  */
-async function prepare(calm: Calm, out: string, to: string): Promise<() => Promise<void>> {
+async function prepareReplacement(
+  calm: CalmRegion,
+  from: string,
+  to: string,
+): Promise<() => Promise<void>> {
   const { region, seconds } = calm;
-  const life = region.lifeOn('control');
-  const wire = region.network.wireOf(life);
-  const nodes = new NodeAsks({ region: region.config, wire, clock: life.clock });
+  const proc = region.spawnProcess('control');
+  const wire = region.network.wireOf(proc);
+  const nodes = new NodeControlClient({ region: region.config, wire, clock: proc.clock });
   await nodes.ask(to, 1, { kind: 'build', source: region.leader });
   nodes.close();
   await seconds(1);
@@ -35,7 +39,7 @@ async function prepare(calm: Calm, out: string, to: string): Promise<() => Promi
   return async () => {
     const leader = replicaOn(calm, region.leader);
     const { epoch, group } = leader.state;
-    const members = group.members.map((member) => (member.startsWith(out) ? id : member));
+    const members = group.members.map((member) => (member.startsWith(from) ? id : member));
     const storage = members.filter((member) => !member.startsWith('l1'));
     expect(leader.reconfigure({ epoch, members, storage })).toBe(true);
     await seconds(4);
@@ -47,23 +51,23 @@ it.each([
   { survivor: 'n3', epoch: 1, state: 'meets a restarted log replica', restarts: true },
   { survivor: 'n4', epoch: 0, state: 'does not know that it is a member', restarts: false },
 ])('serves again, without loss, if the survivor $state', ({ survivor, epoch, restarts }) => {
-  const work = async (calm: Calm): Promise<void> => {
+  const work = async (calm: CalmRegion): Promise<void> => {
     const { region, seconds } = calm;
-    for (const { life } of region.controls) life.stop();
+    for (const { proc } of region.controls) proc.pause();
     await seconds(4);
-    let change = await prepare(calm, 'n2', 'l1');
+    let changeMembers = await prepareReplacement(calm, 'n2', 'l1');
     if (survivor === 'n4') {
-      await change();
-      change = await prepare(calm, 'n3', 'n4');
+      await changeMembers();
+      changeMembers = await prepareReplacement(calm, 'n3', 'n4');
     }
     const reconnect = isolate(calm, survivor);
-    await change();
+    await changeMembers();
     const { client } = region.clientOn(clientHosts[0]!, 10_000);
     await client.put('key', 'acknowledged');
 
     const lost = region.hosts.filter((node) => node !== survivor && node !== 'l1');
     for (const node of lost) {
-      region.machine(node).isAway = true;
+      region.machine(node).isKeptDown = true;
       region.powerOff(node);
     }
     // Otherwise the survivor would still receive the messages that the lost nodes had sent.

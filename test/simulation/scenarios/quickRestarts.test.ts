@@ -3,17 +3,17 @@
  * granted a lease, but that must not delay the election.
  */
 import { expect, it } from 'vitest';
-import { badDays } from '../badDay.ts';
+import { repeatFault } from '../faultTrial.ts';
 
 const leaseMs = 2_000;
 const downMs = [900, 800];
 
 it('pauses writes for no longer than a leader that stays down', { timeout: 180_000 }, async () => {
-  const times = await badDays(
+  const times = await repeatFault(
     downMs.length,
-    (day, round) => {
-      day.ground.befall('kill', day.region.leader, downMs[round]! * 1_000);
-      return day.pauseMs();
+    (trial, round) => {
+      trial.context.injectFault('kill', trial.region.leader, downMs[round]! * 1_000);
+      return trial.measureWriteOutageMs();
     },
     { leaseMs },
   );

@@ -4,7 +4,7 @@ import { arnOf } from '../../../src/api/table/tableArn.ts';
 import { tablesId } from '../../../src/services/metadata/metadata.ts';
 import { Client, Unavailable } from '../../../src/services/requests/client.ts';
 import { calmTimes, inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
 
 afterEach(() => vi.restoreAllMocks());
@@ -16,25 +16,29 @@ const denyReads = JSON.stringify({
 });
 
 /** Creates a table with one partition and one item, through the first endpoint only. */
-async function create({ endpoints, first }: Calm, TableName: string, more = {}): Promise<void> {
+async function create(
+  { endpoints, first }: CalmRegion,
+  TableName: string,
+  overrides = {},
+): Promise<void> {
   const definition = {
     TableName,
     ProvisionedThroughput: { ReadCapacityUnits: 100, WriteCapacityUnits: 100 },
     AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
     KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
-    ...more,
+    ...overrides,
   };
-  await endpoints.insist('CreateTable', definition, { at: first });
-  await endpoints.insist('PutItem', { TableName, Item: Key }, { at: first });
+  await endpoints.askUntilDone('CreateTable', definition, { at: first });
+  await endpoints.askUntilDone('PutItem', { TableName, Item: Key }, { at: first });
 }
 
-const recordsGroup = ({ first }: Calm): number => first.context.items.groupsOf(tablesId)[0]!;
+const recordsGroup = ({ first }: CalmRegion): number => first.context.items.groupsOf(tablesId)[0]!;
 
-const nodesOf = ({ region }: Calm, group: number): readonly string[] =>
+const nodesOf = ({ region }: CalmRegion, group: number): readonly string[] =>
   region.hosts.filter((id) => region.machine(id).node?.replicas.has(group));
 
 /** Makes only the table records unreadable, until the returned function is called. */
-function cutOffRecords(calm: Calm): () => void {
+function cutOffRecords(calm: CalmRegion): () => void {
   const [{ ask }, records] = [Client.prototype, recordsGroup(calm)];
   const spy = vi.spyOn(Client.prototype, 'ask');
   spy.mockImplementation(async function (this: Client, group, ...rest) {
@@ -45,8 +49,8 @@ function cutOffRecords(calm: Calm): () => void {
   return () => spy.mockRestore();
 }
 
-const read = async (at: SimulatedEndpoint, TableName: string): Promise<string> =>
-  (await at.ask('GetItem', { TableName, Key })).error ?? 'ok';
+const read = async (endpoint: SimulatedEndpoint, TableName: string): Promise<string> =>
+  (await endpoint.ask('GetItem', { TableName, Key })).error ?? 'ok';
 
 it('serves a table whose own group has a quorum after two members of the records group die', () =>
   inCalmRegion(
@@ -56,29 +60,29 @@ it('serves a table whose own group has a quorum after two members of the records
       for (const name of names) await create(calm, name);
       await seconds(2);
       const members = nodesOf(calm, recordsGroup(calm));
-      const lacking = await Promise.all(
+      const nonMembers = await Promise.all(
         names.map(async (name) => {
-          const own = nodesOf(calm, (await first.context.tables.get(name)).parts![0]!.group);
-          return members.find((id) => !own.includes(id));
+          const tableNodes = nodesOf(calm, (await first.context.tables.get(name)).parts![0]!.group);
+          return members.find((id) => !tableNodes.includes(id));
         }),
       );
-      const index = lacking.findIndex((id) => id !== undefined);
+      const index = nonMembers.findIndex((id) => id !== undefined);
       expect(index).not.toBe(-1);
       const TableName = names[index]!;
-      const dead = [lacking[index]!, members.find((id) => id !== lacking[index])!];
+      const dead = [nonMembers[index]!, members.find((id) => id !== nonMembers[index])!];
       for (const id of dead) region.kill(id);
       await seconds(10);
 
       // The second endpoint has never had a request for the table.
       for (const endpoint of [first, second]) {
-        const answers = [
+        const responses = [
           await endpoint.ask('PutItem', { TableName, Item: Key }),
           await endpoint.ask('GetItem', { TableName, Key }),
           await endpoint.ask('GetItem', { TableName, Key, ConsistentRead: true }),
           await endpoint.ask('Scan', { TableName }),
         ];
-        expect(answers).toMatchObject([{}, { json: { Item: Key } }, { json: { Item: Key } }, {}]);
-        expect(answers.flatMap(({ error }) => error ?? [])).toEqual([]);
+        expect(responses).toMatchObject([{}, { json: { Item: Key } }, { json: { Item: Key } }, {}]);
+        expect(responses.flatMap(({ error }) => error ?? [])).toEqual([]);
         expect(endpoint.context.tables.staleCount).toBe(1);
       }
       expect((await first.ask('DescribeTable', { TableName })).error).toBe('ServiceUnavailable');
@@ -99,15 +103,15 @@ it('waits one second once, and then serves items, transactions and streams witho
     const StreamSpecification = { StreamEnabled: true, StreamViewType: 'KEYS_ONLY' };
     await create(calm, TableName, { StreamSpecification });
     const TransactItems = [{ Put: { TableName, Item: Key } }];
-    await endpoints.insist('TransactWriteItems', { TransactItems }, { at: first });
-    const { Table } = await endpoints.insist('DescribeTable', { TableName }, { at: first });
+    await endpoints.askUntilDone('TransactWriteItems', { TransactItems }, { at: first });
+    const { Table } = await endpoints.askUntilDone('DescribeTable', { TableName }, { at: first });
     const StreamArn = (Table as { LatestStreamArn: string }).LatestStreamArn;
     await seconds(3);
     cutOffRecords(calm);
     await seconds(20);
 
     const { clock } = second.context;
-    const beganMs = clock.nowMs();
+    const startMs = clock.nowMs();
     expect(await read(second, TableName)).toBe('ok');
     const requests = {
       UpdateItem: { TableName, Key },
@@ -121,7 +125,7 @@ it('waits one second once, and then serves items, transactions and streams witho
         operation,
         undefined,
       ]);
-    expect(Math.round((clock.nowMs() - beganMs) / 1_000)).toBe(1);
+    expect(Math.round((clock.nowMs() - startMs) / 1_000)).toBe(1);
     expect(await read(second, 'unknown')).toBe('ServiceUnavailable');
   }));
 
@@ -130,21 +134,22 @@ it('enforces the policies and deletions that it has read, and later ones after t
     const { endpoints, first, second, seconds } = calm;
     const deny = (name: string): Promise<unknown> => {
       const request = { ResourceArn: arnOf(name), Policy: denyReads };
-      return endpoints.insist('PutResourcePolicy', request, { at: first });
+      return endpoints.askUntilDone('PutResourcePolicy', request, { at: first });
     };
     const names = ['denied', 'deleted', 'late'];
     for (const name of names) await create(calm, name);
     for (const name of names) expect(await read(second, name)).toBe('ok');
     await deny('denied');
-    await endpoints.insist('DeleteTable', { TableName: 'deleted' }, { at: first });
+    await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' }, { at: first });
     await seconds(2);
-    const resume = second.stop();
+    const resume = second.pause();
     await deny('late');
     const restore = cutOffRecords(calm);
     resume();
     await seconds(2);
 
-    const readAll = (at: SimulatedEndpoint) => Promise.all(names.map((name) => read(at, name)));
+    const readAll = (endpoint: SimulatedEndpoint) =>
+      Promise.all(names.map((name) => read(endpoint, name)));
     expect(await readAll(first)).toEqual(['AccessDenied', 'ServiceUnavailable', 'AccessDenied']);
     expect(await readAll(second)).toEqual(['AccessDenied', 'ServiceUnavailable', 'ok']);
     restore();
@@ -158,9 +163,9 @@ it('does not mistake its own pause for an outage', () =>
     await create(calm, 'paused');
     await seconds(2);
     const before = read(second, 'paused');
-    const resume = second.stop();
+    const resume = second.pause();
     const request = { ResourceArn: arnOf('paused'), Policy: denyReads };
-    await endpoints.insist('PutResourcePolicy', request, { at: first });
+    await endpoints.askUntilDone('PutResourcePolicy', request, { at: first });
     await seconds(3);
     resume();
     await before;

@@ -2,29 +2,29 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import { ImageReader } from '../../../src/services/replica/imageReader.ts';
 import { recordKinds } from '../../../src/services/replica/groupRecords.ts';
-import { usualLimits } from '../../../src/services/replica/limits.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
 import { StorageNode } from '../../../src/services/node/storageNode.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { Overlay } from '../../../src/storage/items/overlay.ts';
 import { calmTimes, inCalmRegion } from '../calmRegion.ts';
 import { StorageWatch } from '../storage/storageWatch.ts';
 
-const limits = { ...usualLimits, cutSlots: 1, floorMs: 100, commitMs: 200 };
+const limits = { ...defaultLimits, cutSlots: 1, floorMs: 100, commitMs: 200 };
 
 function firstViolation(): Promise<string | undefined> {
   return inCalmRegion(
     async ({ region, seconds }) => {
       const watch = new StorageWatch(region, 1);
-      region.events.after = () => void watch.look();
+      region.events.afterEach = () => void watch.check();
       try {
         const { client } = region.clientOn('c0', 10_000);
-        for (let index = 0; index < 60 && watch.look() === undefined; index += 1) {
+        for (let index = 0; index < 60 && watch.check() === undefined; index += 1) {
           await client.put(`key${index}`, 'value');
           await seconds(0.03);
         }
-        return watch.look();
+        return watch.check();
       } finally {
-        watch.end();
+        watch.stop();
       }
     },
     undefined,
@@ -41,14 +41,21 @@ it('finds nothing in a correct region', async () => {
 
 it('finds a write that is missing from a commit', async () => {
   const { apply } = ItemStore.prototype;
-  vi.spyOn(ItemStore.prototype, 'apply').mockImplementation(function (this: ItemStore, group, all) {
-    apply.call(this, group, { ...all, writes: all.writes.filter(({ key }) => key !== 'key0') });
+  vi.spyOn(ItemStore.prototype, 'apply').mockImplementation(function (
+    this: ItemStore,
+    group,
+    applied,
+  ) {
+    apply.call(this, group, {
+      ...applied,
+      writes: applied.writes.filter(({ key }) => key !== 'key0'),
+    });
   });
   expect(await firstViolation()).toMatch(/"key0" (is not|wrongly)/);
 });
 
 it('finds a scan that omits uncommitted items', async () => {
-  vi.spyOn(Overlay.prototype, 'rest').mockImplementation(function* () {});
+  vi.spyOn(Overlay.prototype, 'remaining').mockImplementation(function* () {});
   expect(await firstViolation()).toMatch(/a scan of group 1/);
 });
 

@@ -1,11 +1,11 @@
 /** Streams over days, and over many splits. With BISIM_LONG=1 a node and an endpoint are killed at each split. */
 import { expect, it, vi } from 'vitest';
-import { answer } from '../../../src/api/answer.ts';
+import { dispatchRequest } from '../../../src/api/dispatch.ts';
 import { Unavailable } from '../../../src/services/requests/client.ts';
-import { placeAfter } from '../../../src/storage/placement.ts';
-import { bankTable as TableName, booking, createBank, streamIn } from '../bankCalls.ts';
+import { keyHashAtFraction } from '../../../src/storage/placement.ts';
+import { bankTable as TableName, booking, createBank, streamArnOf } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { StreamReader } from '../streamReader.ts';
 import { isLong } from '../../tier.ts';
 
@@ -13,70 +13,67 @@ const minuteMs = 60_000;
 const hourMs = 60 * minuteMs;
 const [splits, killsEvery] = isLong ? [20, 1] : [6, 3];
 
-async function streamed({ endpoints }: Calm) {
-  const ask = endpoints.insist.bind(endpoints);
+async function createStreamedTable({ endpoints }: CalmRegion) {
+  const ask = endpoints.askUntilDone.bind(endpoints);
   await ask('CreateTable', createBank);
-  const StreamArn = streamIn(await ask('DescribeTable', { TableName }));
+  const StreamArn = streamArnOf(await ask('DescribeTable', { TableName }));
   const setClocks = (aheadMs: number): void =>
     endpoints.all.forEach((each) => (each.aheadMs = aheadMs));
   const readAll = async () => {
     const reader = new StreamReader(ask, StreamArn);
-    while (await reader.round(100));
+    while (await reader.poll(100));
     return reader.records;
   };
   return { ask, StreamArn, setClocks, readAll };
 }
 
-it(
-  'delivers every record once and in order, across splits and kills',
-  { timeout: 1_800_000 },
-  () =>
-    inCalmRegion(async (calm) => {
-      const { region, seconds } = calm;
-      const { ask, StreamArn } = await streamed(calm);
-      const reader = new StreamReader(ask, StreamArn);
-      let isOver = false;
-      const repeat = async (
-        work: (i: number) => Promise<unknown>,
-        restSeconds: number,
-      ): Promise<void> => {
-        for (let i = 0; !isOver; i += 1) await work(i).then(() => seconds(restSeconds));
-      };
-      const clients = [
-        repeat((i) => ask('UpdateItem', booking(`a${i % 30}`, i, 0)), 0.01),
-        repeat(() => reader.round(5), 0.3),
-      ];
-      for (let i = 1; i <= splits; i += 1) {
-        while (!(await region.controls[0]!.split(TableName, placeAfter((i * 7) % 23, 23))))
-          await seconds(1);
-        const node = `n${1 + (i % 3)}`;
-        const endpoint = calm.endpoints.all[i % 2]!;
-        const isKilled = i % killsEvery === 0;
-        if (isKilled) {
-          region.powerOff(node);
-          endpoint.kill();
-        }
-        await seconds(0.3);
-        region.start(node);
-        if (isKilled) endpoint.start();
+it('delivers every record once and in order, across splits and kills', { timeout: 1_800_000 }, () =>
+  inCalmRegion(async (calm) => {
+    const { region, seconds } = calm;
+    const { ask, StreamArn } = await createStreamedTable(calm);
+    const reader = new StreamReader(ask, StreamArn);
+    let isOver = false;
+    const repeat = async (
+      work: (i: number) => Promise<unknown>,
+      pauseSeconds: number,
+    ): Promise<void> => {
+      for (let i = 0; !isOver; i += 1) await work(i).then(() => seconds(pauseSeconds));
+    };
+    const clients = [
+      repeat((i) => ask('UpdateItem', booking(`a${i % 30}`, i, 0)), 0.01),
+      repeat(() => reader.poll(5), 0.3),
+    ];
+    for (let i = 1; i <= splits; i += 1) {
+      while (!(await region.controls[0]!.split(TableName, keyHashAtFraction((i * 7) % 23, 23))))
+        await seconds(1);
+      const node = `n${1 + (i % 3)}`;
+      const endpoint = calm.endpoints.all[i % 2]!;
+      const isKilled = i % killsEvery === 0;
+      if (isKilled) {
+        region.powerOff(node);
+        endpoint.kill();
       }
-      while (reader.records.length <= 200) await seconds(0.3);
-      isOver = true;
-      await Promise.all(clients);
-      while (await reader.round(100));
-      const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
-      expect(reader.judge(Items as unknown[])).toBeUndefined();
-      expect(reader.records.length).toBeGreaterThan(200);
-      expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
-        'StreamDescription.Shards.length',
-        2 + 2 * splits,
-      );
-    }),
+      await seconds(0.3);
+      region.start(node);
+      if (isKilled) endpoint.start();
+    }
+    while (reader.records.length <= 200) await seconds(0.3);
+    isOver = true;
+    await Promise.all(clients);
+    while (await reader.poll(100));
+    const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
+    expect(reader.judge(Items as unknown[])).toBeUndefined();
+    expect(reader.records.length).toBeGreaterThan(200);
+    expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
+      'StreamDescription.Shards.length',
+      2 + 2 * splits,
+    );
+  }),
 );
 
 it('retains records for a day and iterators for 15 minutes, and returns an error after that', () =>
   inCalmRegion(async (calm) => {
-    const { ask, StreamArn, setClocks, readAll } = await streamed(calm);
+    const { ask, StreamArn, setClocks, readAll } = await createStreamedTable(calm);
     for (const account of 'abcdefgh') await ask('UpdateItem', booking(account, 1, 0));
     setClocks(23.9 * hourMs);
     await ask('UpdateItem', booking('a', 2, 0));
@@ -111,7 +108,7 @@ it('retains records for a day and iterators for 15 minutes, and returns an error
 
 it('attributes the removal of an expired item to the service', () =>
   inCalmRegion(async (calm) => {
-    const { ask, readAll } = await streamed(calm);
+    const { ask, readAll } = await createStreamedTable(calm);
     const ends = { N: String(Math.floor(calm.first.context.nowMs() / 1_000) - 10) };
     await ask('PutItem', { TableName, Item: { k: { S: 'a' }, ends } });
     await ask('UpdateTimeToLive', {
@@ -127,21 +124,21 @@ it('attributes the removal of an expired item to the service', () =>
 
 it('stays readable to its end for a day after its table is deleted', () =>
   inCalmRegion(async (calm) => {
-    const { ask, StreamArn, setClocks, readAll } = await streamed(calm);
+    const { ask, StreamArn, setClocks, readAll } = await createStreamedTable(calm);
     const reader = new StreamReader(ask, StreamArn);
     for (let i = 0; i < 30; i += 1) {
       await ask('UpdateItem', booking(`a${i % 10}`, i, 0));
-      if (i === 10) await reader.round(2);
+      if (i === 10) await reader.poll(2);
       if (i === 15) await calm.region.controls[0]!.split(TableName, 'A');
     }
     const { Items } = await ask('Scan', { TableName, ConsistentRead: true });
     await ask('DeleteTable', { TableName });
-    await reader.round(2);
+    await reader.poll(2);
     while ((await calm.first.ask('DescribeTable', { TableName })).error === undefined)
       await calm.seconds(0.5);
     expect(await ask('ListStreams', { TableName })).toMatchObject({ Streams: [{ StreamArn }] });
     await ask('CreateTable', createBank);
-    while (await reader.round(2));
+    while (await reader.poll(2));
     expect(reader.records).toHaveLength(30);
     expect(reader.judge(Items as unknown[])).toBeUndefined();
     expect(await ask('DescribeStream', { StreamArn })).toHaveProperty(
@@ -158,7 +155,7 @@ it('stays readable to its end for a day after its table is deleted', () =>
 
 it('keeps its policy after its table is deleted', () =>
   inCalmRegion(async (calm) => {
-    const { ask, StreamArn } = await streamed(calm);
+    const { ask, StreamArn } = await createStreamedTable(calm);
     const denied = {
       Effect: 'Deny',
       Principal: '*',
@@ -171,7 +168,7 @@ it('keeps its policy after its table is deleted', () =>
     });
     await ask('DeleteTable', { TableName });
     const describe = () =>
-      answer('DescribeStream', { StreamArn }, calm.first.context, {
+      dispatchRequest('DescribeStream', { StreamArn }, calm.first.context, {
         keyId: 'ANY',
         isSecure: false,
       });
@@ -183,14 +180,14 @@ it('keeps its policy after its table is deleted', () =>
     await expect(describe()).rejects.toThrow('explicit deny');
   }));
 
-interface Timed {
+interface TimedRecord {
   readonly eventID: string;
   readonly dynamodb: { readonly ApproximateCreationDateTime: number };
 }
 
 it('starts at the first record at or after a timestamp, even if timestamps are out of order', () =>
   inCalmRegion(async (calm) => {
-    const { ask, StreamArn } = await streamed(calm);
+    const { ask, StreamArn } = await createStreamedTable(calm);
     for (let i = 0; i < 40; i += 1) {
       // Backdate most writes, as if they had waited for a leader.
       calm.first.aheadMs = i % 4 === 1 ? 0 : -5_000;
@@ -200,18 +197,18 @@ it('starts at the first record at or after a timestamp, even if timestamps are o
     calm.first.aheadMs = 0;
     const { StreamDescription } = await ask('DescribeStream', { StreamArn });
     const { Shards } = StreamDescription as { Shards: { ShardId: string }[] };
-    const from = async (where: object): Promise<readonly Timed[]> => {
+    const readFrom = async (position: object): Promise<readonly TimedRecord[]> => {
       const pages = Shards.map(async ({ ShardId }) =>
-        ask('GetRecords', await ask('GetShardIterator', { StreamArn, ShardId, ...where })),
+        ask('GetRecords', await ask('GetShardIterator', { StreamArn, ShardId, ...position })),
       );
-      return (await Promise.all(pages)).flatMap(({ Records }) => Records as Timed[]);
+      return (await Promise.all(pages)).flatMap(({ Records }) => Records as TimedRecord[]);
     };
-    const all = await from({ ShardIteratorType: 'TRIM_HORIZON' });
+    const all = await readFrom({ ShardIteratorType: 'TRIM_HORIZON' });
     const times = all.map(({ dynamodb }) => dynamodb.ApproximateCreationDateTime);
     expect(all).toHaveLength(40);
     for (const Timestamp of new Set(times)) {
       const first = times.findIndex((time) => time >= Timestamp);
-      expect(await from({ ShardIteratorType: 'AT_TIMESTAMP', Timestamp })).toEqual(
+      expect(await readFrom({ ShardIteratorType: 'AT_TIMESTAMP', Timestamp })).toEqual(
         all.slice(first),
       );
     }
@@ -220,16 +217,19 @@ it('starts at the first record at or after a timestamp, even if timestamps are o
 /**
  * Makes all groups of a table unreachable for the endpoints, until the returned function is called.
  */
-async function keepFrom({ endpoints, first }: Calm, name: string): Promise<() => void> {
-  const { parts = [] } = (await first.context.tables.findMade(name))!;
+async function makeTableUnavailable(
+  { endpoints, first }: CalmRegion,
+  name: string,
+): Promise<() => void> {
+  const { parts = [] } = (await first.context.tables.findWhenCreated(name))!;
   const spies = endpoints.all.map(({ context: { items } }) => {
     const get = items.get.bind(items);
     return vi
       .spyOn(items, 'get')
-      .mockImplementation((key, isEventual, group, toll) =>
+      .mockImplementation((key, isEventual, group, charge) =>
         parts.some((part) => part.group === group)
           ? Promise.reject(new Unavailable('away'))
-          : get(key, isEventual, group, toll),
+          : get(key, isEventual, group, charge),
       );
   });
   return () => spies.forEach((spy) => spy.mockRestore());
@@ -237,23 +237,23 @@ async function keepFrom({ endpoints, first }: Calm, name: string): Promise<() =>
 
 it('keeps the table UPDATING until all its groups know of the stream change', () =>
   inCalmRegion(async (calm) => {
-    const { ask } = await streamed(calm);
-    const bringBack = await keepFrom(calm, TableName);
+    const { ask } = await createStreamedTable(calm);
+    const restoreTable = await makeTableUnavailable(calm, TableName);
     await ask('UpdateTable', { TableName, StreamSpecification: { StreamEnabled: false } });
     const status = (): Promise<unknown> => ask('DescribeTable', { TableName });
     await calm.seconds(3);
     expect(await status()).toHaveProperty('Table.TableStatus', 'UPDATING');
-    bringBack();
+    restoreTable();
     await calm.seconds(3);
     expect(await status()).toHaveProperty('Table.TableStatus', 'ACTIVE');
   }));
 
 it('is trimmed while the groups of another table are unavailable', () =>
   inCalmRegion(async (calm) => {
-    const { ask, setClocks, readAll } = await streamed(calm);
+    const { ask, setClocks, readAll } = await createStreamedTable(calm);
     await ask('CreateTable', { ...createBank, TableName: 'aaa' });
     await ask('UpdateItem', booking('a0', 1, 0));
-    await keepFrom(calm, 'aaa');
+    await makeTableUnavailable(calm, 'aaa');
     expect(await readAll()).toHaveLength(1);
     setClocks(25 * hourMs);
     await calm.seconds(61);

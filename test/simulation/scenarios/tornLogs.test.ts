@@ -5,26 +5,30 @@
 import { expect, it } from 'vitest';
 import { readIdentity } from '../../../src/storage/identity.ts';
 import { tear as tearRecord } from '../../services/node/tear.ts';
-import { badDays } from '../badDay.ts';
-import type { BadDay } from '../badDay.ts';
-import { bankTable, booking, createBank } from '../bankCalls.ts';
+import { repeatFault } from '../faultTrial.ts';
+import type { FaultTrial } from '../faultTrial.ts';
+import { bankTable, booking, createBank } from '../bankRequests.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import type { Machine } from '../machine.ts';
 import { storageNodes } from '../simulatedRegion.ts';
 
-const tornIn = ({ region }: Calm): number =>
+const countQuarantined = ({ region }: CalmRegion): number =>
   [...region.machines.values()].filter(({ node }) => node?.mode === 'quarantined').length;
 
 /**
  * Cuts the power of `hosts` in the middle of writes, repeatedly, until the given number of logs are
  * torn.
  */
-async function tear(calm: Calm, hosts: readonly string[], logs: number): Promise<void> {
+async function tearLogs(
+  calm: CalmRegion,
+  hosts: readonly string[],
+  logCount: number,
+): Promise<void> {
   const { region, endpoints, seconds } = calm;
-  await endpoints.insist('CreateTable', createBank);
-  await endpoints.insist('UpdateItem', booking('a', 0, 0));
-  for (let round = 0; tornIn(calm) < logs; round += 1) {
+  await endpoints.askUntilDone('CreateTable', createBank);
+  await endpoints.askUntilDone('UpdateItem', booking('a', 0, 0));
+  for (let round = 0; countQuarantined(calm) < logCount; round += 1) {
     expect(round).toBeLessThan(100);
     const writes = Array.from({ length: 40 }, (_, i) =>
       endpoints.ask('UpdateItem', booking(`a${i}`, round, 0)),
@@ -39,12 +43,12 @@ async function tear(calm: Calm, hosts: readonly string[], logs: number): Promise
 it('creates tables and splits groups again soon after all machines lost power', () =>
   inCalmRegion(async (calm) => {
     const { region, endpoints } = calm;
-    await tear(calm, region.hosts, 2);
+    await tearLogs(calm, region.hosts, 2);
     await calm.seconds(60);
-    expect(tornIn(calm)).toBe(0);
+    expect(countQuarantined(calm)).toBe(0);
     expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
-    await endpoints.insist('CreateTable', { ...createBank, TableName: 'later' });
-    await endpoints.insist('Scan', { TableName: 'later' });
+    await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'later' });
+    await endpoints.askUntilDone('Scan', { TableName: 'later' });
   }));
 
 it('does not wait for a member that was down when its group was created', () =>
@@ -52,7 +56,7 @@ it('does not wait for a member that was down when its group was created', () =>
     const away = ['n2', 'l1'];
     await calm.seconds(5);
     for (const host of away) calm.region.kill(host);
-    await tear(calm, ['n1', 'n3'], 1);
+    await tearLogs(calm, ['n1', 'n3'], 1);
     for (const host of away) calm.region.start(host);
     await calm.seconds(20);
     const { error } = await calm.first.ask('Scan', { TableName: bankTable, ConsistentRead: true });
@@ -60,20 +64,21 @@ it('does not wait for a member that was down when its group was created', () =>
   }));
 
 /** Creates and deletes one table, writes to another, and then kills n1. */
-async function stoppedAfterDeletion({ region, endpoints, seconds }: Calm): Promise<Machine> {
-  await endpoints.insist('CreateTable', createBank);
-  await endpoints.insist('CreateTable', { ...createBank, TableName: 'deleted' });
-  await endpoints.insist('Scan', { TableName: 'deleted' });
-  await endpoints.insist('DeleteTable', { TableName: 'deleted' });
+async function killAfterDeletion({ region, endpoints, seconds }: CalmRegion): Promise<Machine> {
+  await endpoints.askUntilDone('CreateTable', createBank);
+  await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'deleted' });
+  await endpoints.askUntilDone('Scan', { TableName: 'deleted' });
+  await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
   await seconds(10);
-  for (let id = 0; id < 30; id += 1) await endpoints.insist('UpdateItem', booking('a', id, 0));
+  for (let id = 0; id < 30; id += 1)
+    await endpoints.askUntilDone('UpdateItem', booking('a', id, 0));
   region.kill('n1');
   return region.machine('n1');
 }
 
 it('recovers a torn log that contains records of dropped groups', () =>
   inCalmRegion(async (calm) => {
-    const machine = await stoppedAfterDeletion(calm);
+    const machine = await killAfterDeletion(calm);
     await tearRecord(machine.disk);
     calm.region.start('n1');
     await calm.seconds(1);
@@ -84,17 +89,17 @@ it('recovers a torn log that contains records of dropped groups', () =>
 
 it('recovers after losing durable records whose group cannot be identified', () =>
   inCalmRegion(async (calm) => {
-    const machine = await stoppedAfterDeletion(calm);
-    const name = machine.node!.hosting!.disk;
-    machine.harmed = true;
-    for (const back of [10, 11, 12])
-      await tearRecord(machine.disk, (one, last) => one.position === last.position - back);
+    const machine = await killAfterDeletion(calm);
+    const diskId = machine.node!.hosting!.disk;
+    machine.isDiskDamaged = true;
+    for (const offset of [10, 11, 12])
+      await tearRecord(machine.disk, (record, last) => record.position === last.position - offset);
     calm.region.start('n1');
     await calm.seconds(1);
     expect(machine.log!.damage[0]).toEqual({ position: expect.any(Number), reason: 'corrupt' });
     // The disk needs a new id, because a member assigned to the old id may already have started and
     // voted.
-    expect(machine.node!.hosting!.disk).not.toBe(name);
+    expect(machine.node!.hosting!.disk).not.toBe(diskId);
     expect(await readIdentity(machine.disk)).toMatchObject({ hasForgotten: true });
     await calm.seconds(60);
     expect([machine.node!.mode, machine.ready]).toEqual(['up', true]);
@@ -104,34 +109,37 @@ it('recovers after losing durable records whose group cannot be identified', () 
  * Restarts a follower immediately with a torn log. Returns a function that reports whether it is
  * still in doubt.
  */
-async function tornFollower({ region, ground }: BadDay, node: string): Promise<() => boolean> {
+async function restartWithTornLog(
+  { region, context }: FaultTrial,
+  node: string,
+): Promise<() => boolean> {
   const machine = region.machine(node);
-  machine.harmed = true;
+  machine.isDiskDamaged = true;
   region.kill(node);
   await tearRecord(machine.disk);
   region.start(node);
   const isInDoubt = (): boolean => machine.node?.hosting?.doubts.replicaOf(1) !== undefined;
-  await ground.reach(isInDoubt, 'the follower is not in doubt');
+  await context.waitFor(isInDoubt, 'the follower is not in doubt');
   return isInDoubt;
 }
 
-const followersOf = ({ region }: BadDay): readonly string[] =>
+const followersOf = ({ region }: FaultTrial): readonly string[] =>
   storageNodes.filter((node) => node !== region.leader);
 
 it.each([1_000, 2_000])(
   'readmits a torn follower under the same leader, pausing for only one election, with a lease of %i ms',
   async (leaseMs) => {
-    const rounds = await badDays(
+    const rounds = await repeatFault(
       4,
-      async (day, round) => {
-        const follower = followersOf(day)[round % 2]!;
-        const beganMs = day.nowMs;
-        const isInDoubt = await tornFollower(day, follower);
+      async (trial, round) => {
+        const follower = followersOf(trial)[round % 2]!;
+        const startMs = trial.nowMs;
+        const isInDoubt = await restartWithTornLog(trial, follower);
         let pauseMs = 0;
-        while (isInDoubt()) pauseMs = Math.max(pauseMs, await day.pauseMs());
-        const doubtMs = day.nowMs - beganMs;
-        pauseMs = Math.max(pauseMs, await day.pauseMs());
-        const { epoch } = day.region.machine(follower).node!.replicas.get(1)!.lasting;
+        while (isInDoubt()) pauseMs = Math.max(pauseMs, await trial.measureWriteOutageMs());
+        const doubtMs = trial.nowMs - startMs;
+        pauseMs = Math.max(pauseMs, await trial.measureWriteOutageMs());
+        const { epoch } = trial.region.machine(follower).node!.replicas.get(1)!.stateWithoutLeases;
         return { doubtMs, pauseMs, epoch };
       },
       { leaseMs },
@@ -145,18 +153,18 @@ it.each([1_000, 2_000])(
 );
 
 it('keeps the leader and serves reads when one follower is torn and the disk of the other is full', async () => {
-  await badDays(1, async (day) => {
-    const { ground, region } = day;
-    const [full, torn] = followersOf(day) as [string, string];
-    const values = await ground.write();
+  await repeatFault(1, async (trial) => {
+    const { context, region } = trial;
+    const [full, torn] = followersOf(trial) as [string, string];
+    const values = await context.writeKeys();
     // Pause the control planes, which would replace the node with the full disk.
-    for (const { life } of region.controls) life.stop();
-    const end = ground.befall('fullDisk', full, 60_000_000);
-    await ground.reach(() => region.machine(full).node?.mode === 'readOnly', 'no disk is full');
-    await tornFollower(day, torn);
-    await ground.pass(3 * ground.leaseUs);
-    await ground.holds(values);
-    end();
-    for (const { life } of region.controls) life.goOn();
+    for (const { proc } of region.controls) proc.pause();
+    const endFault = context.injectFault('fullDisk', full, 60_000_000);
+    await context.waitFor(() => region.machine(full).node?.mode === 'readOnly', 'no disk is full');
+    await restartWithTornLog(trial, torn);
+    await context.advance(3 * context.leaseUs);
+    await context.expectValues(values);
+    endFault();
+    for (const { proc } of region.controls) proc.resume();
   });
 });

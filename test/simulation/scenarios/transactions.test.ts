@@ -1,9 +1,9 @@
 /** Transactions under faults. Most tests pause the coordinator at a chosen step. */
 import { describe, expect, it, vi } from 'vitest';
 import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
-import { changeText } from '../../../src/item/change.ts';
+import { encodeChange } from '../../../src/item/change.ts';
 import { stamp } from '../../../src/protocol/transaction.ts';
-import { readSteps } from '../../../src/services/transactions/readSteps.ts';
+import { parseSteps } from '../../../src/services/transactions/parseSteps.ts';
 import { stepsKey } from '../../../src/services/transactions/steps.ts';
 import type { Step } from '../../../src/services/transactions/steps.ts';
 import {
@@ -11,19 +11,19 @@ import {
   booking,
   claim,
   createBank,
-  giveUp,
+  releaseClaim,
   itemAt,
-} from '../bankCalls.ts';
-import type { Calm } from '../calmRegion.ts';
+} from '../bankRequests.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import {
   audit,
-  booked,
-  bookedIn,
-  heldAt,
+  readBookings,
+  bookingsIn,
+  pauseAtStep,
   inBank,
   inBankBeyondSpec,
   transfer,
-} from '../heldTransactions.ts';
+} from '../pausedTransactions.ts';
 
 const hourMs = 3_600_000;
 const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing for the item' };
@@ -32,7 +32,7 @@ const conflict = { Code: 'TransactionConflict', Message: 'Transaction is ongoing
  * Splits both groups just after the start of their ranges, so that nearly all items move to the
  * children.
  */
-async function splitBoth({ region }: Calm): Promise<void> {
+async function splitBothGroups({ region }: CalmRegion): Promise<void> {
   for (const at of ['--0', 'V-0'])
     expect(await region.controls[0]!.split(TableName, at)).toBe(true);
 }
@@ -42,7 +42,7 @@ describe('while a transaction is prepared', () => {
     'conflicting requests are rejected immediately, and plain reads see the old state',
     inBank(async (calm) => {
       const { second } = calm;
-      const goOn = await heldAt('decide', calm);
+      const resume = await pauseAtStep('decide', calm);
       expect((await second.ask('UpdateItem', booking('a', 2, 0))).error).toBe(
         'TransactionConflict',
       );
@@ -64,29 +64,29 @@ describe('while a transaction is prepared', () => {
       expect((await second.ask('Scan', { TableName, ConsistentRead: true })).json['Items']).toEqual(
         [],
       );
-      expect(await goOn()).toEqual({ json: {} });
-      expect(await booked(second)).toEqual([[1], [1]]);
+      expect(await resume()).toEqual({ json: {} });
+      expect(await readBookings(second)).toEqual([[1], [1]]);
     }),
   );
 
   it(
     'groups can split, and its locks move with their items',
     inBank(async (calm) => {
-      const goOn = await heldAt('decide', calm);
-      await splitBoth(calm);
-      expect(await booked(calm.second)).toBe('TransactionCanceled');
+      const resume = await pauseAtStep('decide', calm);
+      await splitBothGroups(calm);
+      expect(await readBookings(calm.second)).toBe('TransactionCanceled');
       const put = await calm.second.ask('PutItem', { TableName, Item: { k: { S: 'a' } } });
       const deleted = await calm.second.ask('DeleteItem', itemAt('b'));
       expect([put.error, deleted.error]).toEqual(['TransactionConflict', 'TransactionConflict']);
-      expect(await goOn()).toEqual({ json: {} });
-      expect(await booked(calm.second)).toEqual([[1], [1]]);
+      expect(await resume()).toEqual({ json: {} });
+      expect(await readBookings(calm.second)).toEqual([[1], [1]]);
     }),
   );
 
   it(
     'an index can be created, and includes the committed writes',
     inBank(async (calm) => {
-      const goOn = await heldAt('decide', calm);
+      const resume = await pauseAtStep('decide', calm);
       const Create = { ...createBank.GlobalSecondaryIndexes[0], IndexName: 'later' };
       const { AttributeDefinitions } = createBank;
       await calm.second.ask('UpdateTable', {
@@ -95,7 +95,7 @@ describe('while a transaction is prepared', () => {
         GlobalSecondaryIndexUpdates: [{ Create }],
       });
       await calm.seconds(1);
-      expect(await goOn()).toEqual({ json: {} });
+      expect(await resume()).toEqual({ json: {} });
       await calm.seconds(3);
       expect((await calm.second.ask('Scan', { TableName, IndexName: 'later' })).json['Count']).toBe(
         2,
@@ -106,15 +106,15 @@ describe('while a transaction is prepared', () => {
   it(
     'one of its tables can be deleted, and the other table still gets its writes',
     inBankBeyondSpec(async (calm) => {
-      await calm.endpoints.insist('CreateTable', { ...createBank, TableName: 'other' });
+      await calm.endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'other' });
       const Put = { TableName: 'other', Item: { k: { S: 'a' } } };
-      const goOn = await heldAt('release', calm, {
+      const resume = await pauseAtStep('release', calm, {
         TransactItems: [{ Put }, ...transfer.TransactItems],
       });
       await calm.second.ask('DeleteTable', { TableName: 'other' });
       await calm.seconds(2);
-      expect(await goOn()).toEqual({ json: {} });
-      expect(await booked(calm.second)).toEqual([[1], [1]]);
+      expect(await resume()).toEqual({ json: {} });
+      expect(await readBookings(calm.second)).toEqual([[1], [1]]);
     }),
   );
 });
@@ -128,29 +128,31 @@ it(
       await second.ask('TransactWriteItems', transfer);
       return ask(step, group);
     });
-    expect(await booked(first)).toEqual([[1], [1]]);
+    expect(await readBookings(first)).toEqual([[1], [1]]);
   }),
 );
 
-it.each(['before', 'after'])('retries a transactional read of items that are written %s a split between its two rounds', (when) =>
-  inBank(async (calm) => {
-    const goOn = await heldAt('confirm', calm, audit);
-    if (when === 'after') await splitBoth(calm);
-    await calm.second.ask('TransactWriteItems', transfer);
-    if (when === 'before') await splitBoth(calm);
-    expect(bookedIn(await goOn())).toEqual([[1], [1]]);
-  })(),
+it.each(['before', 'after'])(
+  'retries a transactional read of items that are written %s a split between its two rounds',
+  (when) =>
+    inBank(async (calm) => {
+      const resume = await pauseAtStep('confirm', calm, audit);
+      if (when === 'after') await splitBothGroups(calm);
+      await calm.second.ask('TransactWriteItems', transfer);
+      if (when === 'before') await splitBothGroups(calm);
+      expect(bookingsIn(await resume())).toEqual([[1], [1]]);
+    })(),
 );
 
 it(
   'starts over if its prepares arrive after a sweep and a split',
   inBank(async (calm) => {
-    const goOn = await heldAt('prepare', calm);
+    const resume = await pauseAtStep('prepare', calm);
     await calm.seconds(10);
-    await splitBoth(calm);
-    expect(await goOn()).toEqual({ json: {} });
+    await splitBothGroups(calm);
+    expect(await resume()).toEqual({ json: {} });
     expect(calm.first.context.transactions.coordinator.counts.late).toBe(1);
-    expect(await booked(calm.second)).toEqual([[1], [1]]);
+    expect(await readBookings(calm.second)).toEqual([[1], [1]]);
   }),
 );
 
@@ -166,10 +168,10 @@ it(
     }
     await seconds(299);
     expect(await second.ask('TransactWriteItems', transfer)).toEqual({ json: {} });
-    expect(await booked(first)).toEqual([[1], [1]]);
+    expect(await readBookings(first)).toEqual([[1], [1]]);
     await seconds(16);
     await first.ask('TransactWriteItems', transfer);
-    expect(await booked(first)).toEqual([
+    expect(await readBookings(first)).toEqual([
       [1, 1],
       [1, 1],
     ]);
@@ -179,10 +181,10 @@ it(
 it(
   'consumes no write capacity for a request that is repeated with the same idempotency token',
   inBank(async ({ endpoints, first }) => {
-    first.more = () => ({ admission: { isHeld: true } });
+    first.extraOptions = () => ({ admission: { isHeld: true } });
     first.kill();
     first.start();
-    await endpoints.insist('CreateTable', {
+    await endpoints.askUntilDone('CreateTable', {
       TableName: 'small',
       AttributeDefinitions: createBank.AttributeDefinitions.slice(0, 1),
       KeySchema: createBank.KeySchema,
@@ -205,7 +207,7 @@ it(
 it(
   'admits a transaction that exceeds one second of partition capacity, and charges the debt afterwards',
   inBank(async ({ first, seconds }) => {
-    first.more = () => ({ admission: { isHeld: true } });
+    first.extraOptions = () => ({ admission: { isHeld: true } });
     first.kill();
     first.start();
     const text = { S: 'x'.repeat(390_000) };
@@ -225,11 +227,11 @@ it(
 it(
   'consumes no capacity of one table for transactions that another table throttles',
   inBank(async ({ endpoints, first }) => {
-    first.more = () => ({ admission: { isHeld: true } });
+    first.extraOptions = () => ({ admission: { isHeld: true } });
     first.kill();
     first.start();
     for (const TableName of ['rich', 'poor'])
-      await endpoints.insist('CreateTable', {
+      await endpoints.askUntilDone('CreateTable', {
         TableName,
         AttributeDefinitions: createBank.AttributeDefinitions.slice(0, 1),
         KeySchema: createBank.KeySchema,
@@ -255,21 +257,21 @@ it(
     await seconds(1);
     vi.spyOn(transactions.sweep, 'pass').mockResolvedValue();
     const sent = vi.spyOn(items, 'change');
-    const finishes = (): readonly (readonly Step[])[] =>
+    const finishBatches = (): readonly (readonly Step[])[] =>
       sent.mock.calls
         .filter(([key]) => key === stepsKey)
-        .map(([, text]) => readSteps(text))
+        .map(([, text]) => parseSteps(text))
         .filter((steps) => steps.some(({ is }) => is === 'finish'));
     await first.ask('TransactWriteItems', transfer);
     await seconds(0.01);
-    expect(finishes()).toEqual([]);
+    expect(finishBatches()).toEqual([]);
     // The same idempotency token maps to the same ledger group.
     await first.ask('TransactWriteItems', transfer);
-    expect(finishes()).toMatchObject([[{ is: 'finish' }, { is: 'begin' }]]);
-    await first.ask('TransactWriteItems', { TransactItems: [giveUp('c', 'd')] });
+    expect(finishBatches()).toMatchObject([[{ is: 'finish' }, { is: 'begin' }]]);
+    await first.ask('TransactWriteItems', { TransactItems: [releaseClaim('c', 'd')] });
     await seconds(1);
-    expect(finishes().at(-1)).toHaveLength(1);
-    expect(finishes()).toHaveLength(2);
+    expect(finishBatches().at(-1)).toHaveLength(1);
+    expect(finishBatches()).toHaveLength(2);
   }),
 );
 
@@ -278,20 +280,20 @@ it.each([100, hourMs])('commits on the first attempt with a clock skew of ± %i 
     [first.aheadMs, second.aheadMs] = [skewMs, -skewMs];
     // The worst case for timestamps: items are created and deleted, so all items of a group share
     // one timestamp floor.
-    const client = async (name: string): Promise<void> => {
+    const runClient = async (name: string): Promise<void> => {
       for (let i = 0; i < 50; i += 1) {
-        const action = i % 2 === 0 ? claim : giveUp;
+        const action = i % 2 === 0 ? claim : releaseClaim;
         const TransactItems = [action(name, `${name}'`), action(`${name}'`, name)];
         expect(await endpoints.ask('TransactWriteItems', { TransactItems })).toEqual({ json: {} });
       }
     };
-    await Promise.all([...'abcdefgh'].map(client));
-    const late = endpoints.all.reduce(
+    await Promise.all([...'abcdefgh'].map(runClient));
+    const retries = endpoints.all.reduce(
       (sum, { context }) => sum + context.transactions.coordinator.counts.late,
       0,
     );
-    console.log(`± ${skewMs} ms: ${late} extra attempts for 400 transactions`);
-    expect(late).toBeLessThanOrEqual(40);
+    console.log(`± ${skewMs} ms: ${retries} extra attempts for 400 transactions`);
+    expect(retries).toBeLessThanOrEqual(40);
   })(),
 );
 
@@ -300,7 +302,7 @@ it(
   inBankBeyondSpec(async ({ first, seconds }) => {
     const { tables, transactions } = first.context;
     const key = keyOfItem(await tables.get(TableName), new Map([['k', { type: 'S', value: 'a' }]]));
-    const change = changeText({ kind: 'delete', values: new Map() });
+    const change = encodeChange({ kind: 'delete', values: new Map() });
     const holder = { token: 'lost', stamp: stamp(1, 'gone') };
     await transactions.steps.ofItem({
       is: 'prepare',

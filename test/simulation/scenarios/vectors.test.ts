@@ -3,29 +3,30 @@
  * Search results are compared with a brute-force search.
  */
 import { expect, it } from 'vitest';
-import { placeAfter } from '../../../src/storage/placement.ts';
+import { keyHashAtFraction } from '../../../src/storage/placement.ts';
 import { inCalmRegion } from '../calmRegion.ts';
-import type { Calm } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
 import { SeededRandom } from '../seededRandom.ts';
 
 const TableName = 'points';
 const dimensions = 3;
 
-const index = (IndexName: string, Dimensions = dimensions): object => ({
+const indexDefinition = (IndexName: string, Dimensions = dimensions): object => ({
   IndexName,
   VectorAttribute: { AttributeName: 'v' },
   Projection: { ProjectionType: 'ALL' },
   Dimensions,
   DistanceFunction: 'DOT_PRODUCT',
 });
-const table = (...VectorIndexes: object[]): object => ({
+const tableDefinition = (...VectorIndexes: object[]): object => ({
   TableName,
   BillingMode: 'PAY_PER_REQUEST',
   AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
   KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
   VectorIndexes,
 });
-const numbers = (vector: readonly number[]): object[] => vector.map((each) => ({ N: `${each}` }));
+const toNumberAttributes = (vector: readonly number[]): object[] =>
+  vector.map((each) => ({ N: `${each}` }));
 
 interface Result {
   readonly Item: { readonly k: { readonly S: string } };
@@ -37,31 +38,31 @@ interface Result {
  * is exact.
  */
 class Points {
-  readonly #calm: Calm;
+  readonly #calm: CalmRegion;
   readonly #random = new SeededRandom(1);
   readonly #vectors = new Map<string, readonly number[]>();
 
-  constructor(calm: Calm) {
+  constructor(calm: CalmRegion) {
     this.#calm = calm;
   }
 
-  #vector(): readonly number[] {
+  #randomVector(): readonly number[] {
     return Array.from({ length: dimensions }, () => this.#random.between(-1_000, 1_000));
   }
 
-  async change(count: number): Promise<void> {
+  async writeRandomItems(count: number): Promise<void> {
     const { endpoints } = this.#calm;
     for (let i = 0; i < count; i += 1) {
-      const [k, vector] = [`p${this.#random.below(40)}`, this.#vector()];
+      const [k, vector] = [`p${this.#random.below(40)}`, this.#randomVector()];
       const Key = { k: { S: k } };
       const kind = this.#random.below(6);
       this.#vectors.delete(k);
-      if (kind === 0) await endpoints.insist('DeleteItem', { TableName, Key });
-      else if (kind === 1) await endpoints.insist('PutItem', { TableName, Item: Key });
+      if (kind === 0) await endpoints.askUntilDone('DeleteItem', { TableName, Key });
+      else if (kind === 1) await endpoints.askUntilDone('PutItem', { TableName, Item: Key });
       else {
-        await endpoints.insist('PutItem', {
+        await endpoints.askUntilDone('PutItem', {
           TableName,
-          Item: { ...Key, v: { L: numbers(vector) } },
+          Item: { ...Key, v: { L: toNumberAttributes(vector) } },
         });
         this.#vectors.set(k, vector);
       }
@@ -72,13 +73,18 @@ class Points {
    * Retries a search until the index has caught up, and compares the result with the reference
    * copy.
    */
-  async expectFound(name: string, IndexName: string, TopK: number): Promise<void> {
-    const sought = this.#vector();
+  async expectSearchResults(name: string, IndexName: string, TopK: number): Promise<void> {
+    const queryVector = this.#randomVector();
     const score = (vector: readonly number[]): number =>
-      vector.reduce((sum, each, i) => sum + each * sought[i]!, 0);
-    const all = [...this.#vectors].map(([k, vector]) => [k, score(vector)] as const);
-    const expected = all.sort((a, b) => b[1] - a[1]).slice(0, TopK);
-    const request = { TableName: name, IndexName, TopK, SearchVector: numbers(sought) };
+      vector.reduce((sum, each, i) => sum + each * queryVector[i]!, 0);
+    const scored = [...this.#vectors].map(([k, vector]) => [k, score(vector)] as const);
+    const expected = scored.sort((a, b) => b[1] - a[1]).slice(0, TopK);
+    const request = {
+      TableName: name,
+      IndexName,
+      TopK,
+      SearchVector: toNumberAttributes(queryVector),
+    };
     let found: unknown;
     for (let tries = 0; tries < 120 && String(found) !== String(expected); tries += 1) {
       await this.#calm.seconds(0.25);
@@ -90,50 +96,65 @@ class Points {
   }
 }
 
-it('finds the nearest items after splits, kills, a backfill and a restore', { timeout: 300_000 }, () =>
-  inCalmRegion(async (calm) => {
-    const ask = calm.endpoints.insist.bind(calm.endpoints);
-    const points = new Points(calm);
-    await ask('CreateTable', table(index('first')));
-    for (let round = 1; round <= 3; round += 1) {
-      await points.change(25);
-      if (round === 2)
-        await ask('UpdateTable', { TableName, VectorIndexUpdates: [{ Create: index('later') }] });
-      for (const endpoint of calm.endpoints.all) {
-        endpoint.kill();
-        endpoint.start();
+it(
+  'finds the nearest items after splits, kills, a backfill and a restore',
+  { timeout: 300_000 },
+  () =>
+    inCalmRegion(async (calm) => {
+      const ask = calm.endpoints.askUntilDone.bind(calm.endpoints);
+      const points = new Points(calm);
+      await ask('CreateTable', tableDefinition(indexDefinition('first')));
+      for (let round = 1; round <= 3; round += 1) {
+        await points.writeRandomItems(25);
+        if (round === 2)
+          await ask('UpdateTable', {
+            TableName,
+            VectorIndexUpdates: [{ Create: indexDefinition('later') }],
+          });
+        for (const endpoint of calm.endpoints.all) {
+          endpoint.kill();
+          endpoint.start();
+        }
+        expect(await calm.region.controls[0]!.split(TableName, keyHashAtFraction(round, 7))).toBe(
+          true,
+        );
+        await points.expectSearchResults(TableName, 'first', 100);
       }
-      expect(await calm.region.controls[0]!.split(TableName, placeAfter(round, 7))).toBe(true);
-      await points.expectFound(TableName, 'first', 100);
-    }
-    await points.expectFound(TableName, 'later', 100);
-    await points.expectFound(TableName, 'later', 5);
+      await points.expectSearchResults(TableName, 'later', 100);
+      await points.expectSearchResults(TableName, 'later', 5);
 
-    const { BackupDetails } = await ask('CreateBackup', { TableName, BackupName: 'kept' });
-    const backup = { BackupArn: (BackupDetails as { BackupArn: string }).BackupArn };
-    await calm.seconds(10);
-    expect(await ask('DescribeBackup', backup)).toMatchObject({
-      BackupDescription: {
-        SourceTableFeatureDetails: { VectorIndexes: [index('first'), index('later')] },
-      },
-    });
-    const restore = (kept: object): object => {
-      return { ...backup, TargetTableName: 'restored', VectorIndexOverride: [kept] };
-    };
-    const other = await calm.first.ask('RestoreTableFromBackup', restore(index('later', 4)));
-    expect(other.error).toBe('Validation');
-    expect(await ask('RestoreTableFromBackup', restore(index('later')))).toMatchObject({
-      TableDescription: { VectorIndexes: [index('later')] },
-    });
-    await points.expectFound('restored', 'later', 100);
+      const { BackupDetails } = await ask('CreateBackup', { TableName, BackupName: 'kept' });
+      const backup = { BackupArn: (BackupDetails as { BackupArn: string }).BackupArn };
+      await calm.seconds(10);
+      expect(await ask('DescribeBackup', backup)).toMatchObject({
+        BackupDescription: {
+          SourceTableFeatureDetails: {
+            VectorIndexes: [indexDefinition('first'), indexDefinition('later')],
+          },
+        },
+      });
+      const restoreRequest = (indexOverride: object): object => {
+        return { ...backup, TargetTableName: 'restored', VectorIndexOverride: [indexOverride] };
+      };
+      const mismatched = await calm.first.ask(
+        'RestoreTableFromBackup',
+        restoreRequest(indexDefinition('later', 4)),
+      );
+      expect(mismatched.error).toBe('Validation');
+      expect(
+        await ask('RestoreTableFromBackup', restoreRequest(indexDefinition('later'))),
+      ).toMatchObject({
+        TableDescription: { VectorIndexes: [indexDefinition('later')] },
+      });
+      await points.expectSearchResults('restored', 'later', 100);
 
-    await ask('UpdateTable', {
-      TableName,
-      VectorIndexUpdates: [{ Delete: { IndexName: 'first' } }],
-    });
-    await calm.seconds(10);
-    expect(await ask('DescribeTable', { TableName })).toMatchObject({
-      Table: { VectorIndexes: [{ IndexName: 'later', IndexStatus: 'ACTIVE' }] },
-    });
-  }),
+      await ask('UpdateTable', {
+        TableName,
+        VectorIndexUpdates: [{ Delete: { IndexName: 'first' } }],
+      });
+      await calm.seconds(10);
+      expect(await ask('DescribeTable', { TableName })).toMatchObject({
+        Table: { VectorIndexes: [{ IndexName: 'later', IndexStatus: 'ACTIVE' }] },
+      });
+    }),
 );

@@ -2,7 +2,7 @@
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { born, owns } from '../../../src/protocol/split.ts';
-import { hasPlace, placeOfKey, rangeKey } from '../../../src/storage/placement.ts';
+import { hasKeyHash, keyHashOfKey, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
 
 interface Version {
@@ -58,11 +58,11 @@ export class ChosenLog {
     const range = born(readRange(oldRange.toString()), readRange(value), this.length);
     if (range === undefined) return undefined;
     const child = new ChosenLog(this.length);
-    for (const each of this.keys) {
-      if (!hasPlace(each) || !owns(range, placeOfKey(each))) continue;
-      child.#set(each, this.valueAt(each, this.length));
-      this.#set(each, undefined);
-      this.#moved.set(each, this.length);
+    for (const itemKey of this.keys) {
+      if (!hasKeyHash(itemKey) || !owns(range, keyHashOfKey(itemKey))) continue;
+      child.#set(itemKey, this.valueAt(itemKey, this.length));
+      this.#set(itemKey, undefined);
+      this.#moved.set(itemKey, this.length);
     }
     child.#write([{ key, value: rangeText(range) }, ...also]);
     return { group: range.group, log: child };

@@ -3,21 +3,21 @@
  * reports. It checks each read and each synced batch, and scans a whole group after the store
  * opens, forks or installs a copy.
  */
-import { sparesAfter } from '../../../src/storage/items/extent.ts';
+import { groupNumberMax } from '../../../src/storage/items/extent.ts';
 import { bytesOf, ItemsDamaged, latin1Of } from '../../../src/storage/items/itemCodec.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import type { SeededRandom } from '../seededRandom.ts';
-import { Tables } from '../tables.ts';
+import { SimulatedItemEngine } from '../itemEngine.ts';
 import type { ChosenLogs } from './chosenLogs.ts';
 import type { Spies } from './spies.ts';
 import { StoredItems, unlessDamaged } from './storedItems.ts';
 import type { Entry } from './storedItems.ts';
 
 /** The fraction of applied batches after which a range of the group is scanned. */
-const scannedShare = 0.05;
+const scanProbability = 0.05;
 
-interface Watched {
+interface WatchedStore {
   readonly host: string;
   readonly stored: StoredItems;
   isClosed: boolean;
@@ -25,7 +25,7 @@ interface Watched {
 
 interface Scan {
   readonly store: ItemStore;
-  readonly watched: Watched;
+  readonly watched: WatchedStore;
   readonly group: number;
   readonly isWhole: boolean;
 }
@@ -36,7 +36,7 @@ export class ItemWatch {
   readonly #spies: Spies;
   readonly #chosen: ChosenLogs;
   readonly #random: SeededRandom;
-  readonly #engines = new WeakMap<Engine, Watched>();
+  readonly #engines = new WeakMap<Engine, WatchedStore>();
   readonly #hosts = new Map<string, StoredItems>();
   /** Scans are deferred to the end of the event, because a split is applied before its fork. */
   readonly #scans: Scan[] = [];
@@ -46,9 +46,9 @@ export class ItemWatch {
     this.#chosen = chosen;
     this.#random = random;
     const watchEngine = this.#watchEngine.bind(this);
-    spies.wrap(Tables.prototype, 'open', (open) => {
-      return async function (this: Tables, life, ...rest) {
-        return watchEngine(life.host, await open.call(this, life, ...rest));
+    spies.wrap(SimulatedItemEngine.prototype, 'open', (open) => {
+      return async function (this: SimulatedItemEngine, proc, ...rest) {
+        return watchEngine(proc.host, await open.call(this, proc, ...rest));
       };
     });
     spies.wrap(ItemStore, 'open', (open) => async (engine, options) => {
@@ -65,49 +65,52 @@ export class ItemWatch {
   }
 
   /** Runs the deferred scans. Call this after each event. */
-  look(): void {
+  check(): void {
     for (let scan; (scan = this.#scans.pop()) !== undefined;) void this.#scan(scan);
   }
 
-  #report(check: string, { host }: Watched, violation: string | undefined): void {
+  #report(check: string, { host }: WatchedStore, violation: string | undefined): void {
     this.#spies.report(check, violation && `the item store of ${host}: ${violation}`);
   }
 
   async #watchEngine(host: string, engine: Engine): Promise<Engine> {
     const watched = { host, stored: new StoredItems(), isClosed: false };
     const { stored } = watched;
-    const synced = (entries: readonly Entry[]): void => {
+    const onSynced = (entries: readonly Entry[]): void => {
       stored.write(entries);
-      const difference = unlessDamaged(() => stored.difference(this.#chosen));
+      const difference = unlessDamaged(() => stored.findDifference(this.#chosen));
       this.#report('item commits checked', watched, difference);
     };
-    synced((await engine.iterator().all()).map(([key, value]) => ({ key, value })));
+    onSynced((await engine.iterator().all()).map(([key, value]) => ({ key, value })));
     this.#engines.set(engine, watched);
     this.#hosts.set(host, stored);
-    const [begin, close] = [engine.batch.bind(engine), engine.close.bind(engine)];
+    const [createBatch, close] = [engine.batch.bind(engine), engine.close.bind(engine)];
     const unsynced: Entry[] = [];
     const batch = (): unknown => {
-      const real = begin();
+      const realBatch = createBatch();
       const entries: Entry[] = [];
       return {
-        put: (key: Buffer, value: Buffer) => (entries.push({ key, value }), real.put(key, value)),
-        del: (key: Buffer) => (entries.push({ key, value: undefined }), real.del(key)),
+        put: (key: Buffer, value: Buffer) => (
+          entries.push({ key, value }),
+          realBatch.put(key, value)
+        ),
+        del: (key: Buffer) => (entries.push({ key, value: undefined }), realBatch.del(key)),
         write: async (options: { readonly sync?: boolean } = {}) => {
-          await real.write(options);
+          await realBatch.write(options);
           for (const entry of entries) unsynced.push(entry);
-          if (options.sync === true) synced(unsynced.splice(0));
+          if (options.sync === true) onSynced(unsynced.splice(0));
         },
         get length() {
-          return real.length;
+          return realBatch.length;
         },
       };
     };
     return Object.assign(engine, { batch, close: () => ((watched.isClosed = true), close()) });
   }
 
-  #watchStore(store: ItemStore, watched: Watched): void {
+  #watchStore(store: ItemStore, watched: WatchedStore): void {
     const scan = (group: number | undefined, isWhole = true): void => {
-      if (group !== undefined && group <= sparesAfter)
+      if (group !== undefined && group <= groupNumberMax)
         this.#scans.push({ store, watched, group, isWhole });
     };
     const { value, durable, apply, fork, install } = ItemStore.prototype;
@@ -115,9 +118,9 @@ export class ItemWatch {
       const found = value.call(store, group, key);
       const [text, slot] = [latin1Of(key), store.applied(group)];
       const expected = this.#chosen.of(group).valueAt(text, slot);
-      const isRight = found === undefined ? !expected : expected?.equals(bytesOf(found));
+      const isCorrect = found === undefined ? !expected : expected?.equals(bytesOf(found));
       // At slot 0 the store guarantees nothing, because a copy may be half installed.
-      if (isRight !== true && slot > 0)
+      if (isCorrect !== true && slot > 0)
         this.#spies.failure ??= `the item store of ${watched.host}: group ${group} reads ${JSON.stringify(text)} wrongly at slot ${slot}`;
       return found;
     };
@@ -129,12 +132,12 @@ export class ItemWatch {
     };
     store.apply = (group, applied) => {
       apply.call(store, group, applied);
-      if (this.#random.chance(scannedShare)) scan(group, false);
+      if (this.#random.chance(scanProbability)) scan(group, false);
     };
-    store.fork = (group, how) => {
-      fork.call(store, group, how);
+    store.fork = (group, forkOptions) => {
+      fork.call(store, group, forkOptions);
       this.#report('item forks checked', watched, undefined);
-      for (const each of [group, how.child]) scan(each);
+      for (const each of [group, forkOptions.child]) scan(each);
     };
     store.install = async (group, slot, items) => {
       await install.call(store, group, slot, items);
@@ -147,16 +150,16 @@ export class ItemWatch {
   async #scan({ store, watched, group, isWhole }: Scan): Promise<void> {
     if (watched.isClosed || store.applied(group) === 0) return;
     const [log, random] = [this.#chosen.of(group), this.#random];
-    const all = [...log.keys].sort();
-    const start = isWhole ? 0 : random.below(all.length + 1);
-    const end = isWhole ? all.length : start + random.between(1, 12);
-    const [from, until] = [start > 0 ? all[start] : undefined, all[end]];
-    const keys = all.slice(from === undefined ? 0 : start, end);
+    const allKeys = [...log.keys].sort();
+    const start = isWhole ? 0 : random.below(allKeys.length + 1);
+    const end = isWhole ? allKeys.length : start + random.between(1, 12);
+    const [from, until] = [start > 0 ? allKeys[start] : undefined, allKeys[end]];
+    const keys = allKeys.slice(from === undefined ? 0 : start, end);
     const range = {
       ...(from !== undefined && { from: bytesOfKey(from) }),
       ...(until !== undefined && { until: bytesOfKey(until) }),
       reverse: random.chance(0.5),
-      atOnce: random.pick([1, 3, 1_000]),
+      expectedItems: random.pick([1, 3, 1_000]),
     };
     const snapshot = store.snapshot(group);
     const { slot } = snapshot;
@@ -171,9 +174,13 @@ export class ItemWatch {
         const text = latin1Of(key);
         found.push(log.valueAt(text, slot)?.equals(value) === true ? text : `a wrong ${text}`);
       }
-      const [is, should] = [JSON.stringify(found), JSON.stringify(expected)];
-      const violation = `a scan of group ${group} at slot ${slot} returns ${is} instead of ${should}`;
-      this.#report('item scans checked', watched, is === should ? undefined : violation);
+      const [actualText, expectedText] = [JSON.stringify(found), JSON.stringify(expected)];
+      const violation = `a scan of group ${group} at slot ${slot} returns ${actualText} instead of ${expectedText}`;
+      this.#report(
+        'item scans checked',
+        watched,
+        actualText === expectedText ? undefined : violation,
+      );
     } catch (error) {
       if (!(error instanceof ItemsDamaged) && !watched.isClosed) throw error;
     } finally {

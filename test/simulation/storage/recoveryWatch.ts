@@ -7,14 +7,14 @@ import type { State } from '../../../src/protocol/membership/state.ts';
 import { restart } from '../../../src/protocol/membership/recovery.ts';
 import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
-import { inFirstEpoch, recordKinds } from '../../../src/services/replica/groupRecords.ts';
+import { upgradeToFirstEpoch, recordKinds } from '../../../src/services/replica/groupRecords.ts';
 import { ImageReader } from '../../../src/services/replica/imageReader.ts';
 import type { GroupImage } from '../../../src/services/replica/imageReader.ts';
-import { applies } from '../../../src/services/replica/items.ts';
+import { isStorageReplica } from '../../../src/services/replica/items.ts';
 import type { Replica } from '../../../src/services/replica/replica.ts';
 import {
   groupName,
-  rangeOfName,
+  parseSegmentName,
   segmentsPrefix,
 } from '../../../src/storage/archive/archiveManifest.ts';
 import type { Log, LogEntry } from '../../../src/storage/log/log.ts';
@@ -45,7 +45,7 @@ class GroupRecords {
   appends = 0;
   #records: LoggedRecord[] = [];
   #reader = new ImageReader();
-  #read = 0;
+  #readCount = 0;
 
   add(record: LoggedRecord): void {
     this.#records.push(record);
@@ -54,18 +54,18 @@ class GroupRecords {
   dropBefore(first: number): void {
     this.#records = this.#records.filter(({ position }) => position >= first);
     this.#reader = new ImageReader();
-    this.#read = 0;
+    this.#readCount = 0;
   }
 
   get unreadBytes(): number {
-    return this.#records.slice(this.#read).reduce((bytes, { body }) => bytes + body.length, 0);
+    return this.#records.slice(this.#readCount).reduce((bytes, { body }) => bytes + body.length, 0);
   }
 
   /** Throws if the records are inconsistent. */
   read(): ImageReader {
-    for (const record of this.#records.slice(this.#read))
+    for (const record of this.#records.slice(this.#readCount))
       if (!record.isRefused) this.#reader.add(record);
-    this.#read = this.#records.length;
+    this.#readCount = this.#records.length;
     return this.#reader;
   }
 }
@@ -73,54 +73,61 @@ class GroupRecords {
 /** The records of one open log. */
 class Journal {
   readonly groups = new Map<number, GroupRecords>();
-  readonly due = new Set<number>();
+  readonly groupsToCheck = new Set<number>();
 
-  note({ group, kind, body }: LogEntry, position = Infinity): LoggedRecord {
+  addRecord({ group, kind, body }: LogEntry, position = Infinity): LoggedRecord {
     const records = this.groups.get(group) ?? new GroupRecords();
     this.groups.set(group, records);
     // Copy the body, because a fault may flip a bit in the caller's buffer.
     const record = { kind, body: Buffer.from(body), position, isRefused: false };
     records.add(record);
     if (kind !== recordKinds.append || (records.appends += 1) % appendsMax === 0)
-      this.due.add(group);
+      this.groupsToCheck.add(group);
     return record;
   }
 
-  follow(log: LogFile): void {
+  intercept(log: LogFile): void {
     const { append, begin, truncate } = LogFile.prototype;
-    const noted = (entry: LogEntry, written: Promise<number>): Promise<number> => {
-      const record = this.note(entry);
+    const track = (entry: LogEntry, written: Promise<number>): Promise<number> => {
+      const record = this.addRecord(entry);
       written.then(
         (position) => (record.position = position),
         () => (record.isRefused = true),
       );
       return written;
     };
-    log.append = (entry) => noted(entry, append.call(log, entry));
+    log.append = (entry) => track(entry, append.call(log, entry));
     log.begin = (entry) => {
       if (log.modeOf(entry.group) !== 'quarantined') return begin.call(log, entry);
       this.groups.delete(entry.group);
-      return noted(entry, begin.call(log, entry));
+      return track(entry, begin.call(log, entry));
     };
-    log.truncate = async (keptOf) => {
-      const count = await truncate.call(log, keptOf);
+    log.truncate = async (retention) => {
+      const count = await truncate.call(log, retention);
       for (const [group, records] of count > 0 ? this.groups : []) {
         records.dropBefore(log.segments[0]!);
-        this.due.add(group);
+        this.groupsToCheck.add(group);
       }
       return count;
     };
   }
 }
 
-function notChosen({ log }: GroupImage, through: number, chosen: ChosenLog): string | undefined {
+function findUnchosenSlot(
+  { log }: GroupImage,
+  through: number,
+  chosen: ChosenLog,
+): string | undefined {
   for (let slot = log.base + 1; slot <= through; slot += 1)
     if (slot > log.length || !chosen.has(slot, log.at(slot)))
       return `slot ${slot} wrongly treated as chosen`;
   return undefined;
 }
 
-function wrongLog({ promised, logBallot, log }: GroupImage, state: State): string | undefined {
+function findLogMismatch(
+  { promised, logBallot, log }: GroupImage,
+  state: State,
+): string | undefined {
   if (!sameBallot(promised, state.promised)) return 'another promise';
   if (!sameBallot(logBallot, state.logBallot)) return "another ballot's log";
   if (log.length !== state.log.length) return `${log.length} of ${state.log.length} slots`;
@@ -133,18 +140,25 @@ function wrongLog({ promised, logBallot, log }: GroupImage, state: State): strin
  * An image without a configuration belongs to the group's initial members, so there is nothing to
  * compare.
  */
-function wrongMembers(image: GroupImage, state: State): string | undefined {
+function findMembershipMismatch(image: GroupImage, state: State): string | undefined {
   const first = image.configuration;
   if (first === undefined) return undefined;
-  const again = restart({ identity: state.group, first, image, kept: image.log.base, nowMs: 0 });
-  const [is, should] = [again.state, state].map(({ epoch, opened, group: { members, storage } }) =>
-    JSON.stringify({ epoch, opened, members, storage }),
+  const restarted = restart({
+    identity: state.group,
+    first,
+    image,
+    kept: image.log.base,
+    nowMs: 0,
+  });
+  const [actual, expected] = [restarted.state, state].map(
+    ({ epoch, opened, group: { members, storage } }) =>
+      JSON.stringify({ epoch, opened, members, storage }),
   );
-  return is === should ? undefined : `the members ${is} instead of ${should}`;
+  return actual === expected ? undefined : `the members ${actual} instead of ${expected}`;
 }
 
 /** A retry of a write whose slot was truncated can be recognized only by its idempotency token. */
-function lostToken({ log, tokens }: GroupImage, { calls }: Replica): string | undefined {
+function findLostToken({ log, tokens }: GroupImage, { calls }: Replica): string | undefined {
   const slots = new Map(tokens.map(({ token, slot }) => [token, slot]));
   const lost = calls.tokens.through(log.base).find(({ token, slot }) => slots.get(token) !== slot);
   return lost && `no token of slot ${lost.slot}`;
@@ -152,7 +166,7 @@ function lostToken({ log, tokens }: GroupImage, { calls }: Replica): string | un
 
 /** The last slot of a group that an archive object covers. A child's archive begins with a snapshot. */
 function lastSlotIn(name: string, group: number): number {
-  if (name.startsWith(segmentsPrefix(group))) return rangeOfName(name)?.last ?? 0;
+  if (name.startsWith(segmentsPrefix(group))) return parseSegmentName(name)?.last ?? 0;
   const snapshots = `${groupName(group)}.snapshot-`;
   return name.startsWith(snapshots) ? Number(name.slice(snapshots.length)) : 0;
 }
@@ -176,62 +190,63 @@ export class RecoveryWatch {
     spies.wrap(LogFile, 'open', (open) => async (disk, options) => {
       const journal = new Journal();
       const onRecord = (entry: LogEntry, position: number): void => {
-        journal.note(entry, position);
+        journal.addRecord(entry, position);
         options.onRecord?.(entry, position);
       };
       const log = await open(disk, { ...options, onRecord });
-      journal.follow(log);
+      journal.intercept(log);
       this.#journals.set(log, journal);
       return log;
     });
   }
 
   /** Checks the groups whose records have changed. Call this after each event. */
-  look(): void {
+  check(): void {
     for (const machine of this.#machines) {
-      const { log, node, runs, id } = machine;
+      const { log, node, isRunning, id } = machine;
       const journal = log && this.#journals.get(log);
-      if (!journal?.due.size || node === undefined || !runs) continue;
-      for (const group of journal.due) {
+      if (!journal?.groupsToCheck.size || node === undefined || !isRunning) continue;
+      for (const group of journal.groupsToCheck) {
         const replica = node.replicas.get(group);
         if (replica === undefined || log!.modeOf(group) !== 'up') continue;
         const records = journal.groups.get(group)!;
         if (records.unreadBytes > unreadBytesMax) continue;
-        const wrong = this.#compare(machine, replica, records);
-        const violation = wrong && `${id} would restart group ${group} with ${wrong}`;
+        const mismatch = this.#compare(machine, replica, records);
+        const violation = mismatch && `${id} would restart group ${group} with ${mismatch}`;
         this.#spies.report('log recoveries checked', violation);
       }
-      journal.due.clear();
+      journal.groupsToCheck.clear();
     }
   }
 
   #compare(machine: Machine, replica: Replica, records: GroupRecords): string | undefined {
-    const { group, lasting } = replica;
-    const state = lasting as State;
-    let read: Pick<ImageReader, 'image' | 'replica'>;
+    const { group, stateWithoutLeases } = replica;
+    const state = stateWithoutLeases as State;
+    let recovered: Pick<ImageReader, 'image' | 'replica'>;
     try {
       const reader = records.read();
-      read = { image: reader.image, replica: reader.replica };
+      recovered = { image: reader.image, replica: reader.replica };
     } catch (error) {
       return `an unreadable log: ${String(error)}`;
     }
-    if (read.replica !== state.group.id) return `the replica ${read.replica}`;
+    if (recovered.replica !== state.group.id) return `the replica ${recovered.replica}`;
     const chosen = this.#chosen.of(group);
     // A replica that waits to become a member copies only chosen slots.
-    if (state.epoch === 0) return notChosen(read.image, read.image.log.length, chosen);
-    const image = inFirstEpoch(read.image);
+    if (state.epoch === 0)
+      return findUnchosenSlot(recovered.image, recovered.image.log.length, chosen);
+    const image = upgradeToFirstEpoch(recovered.image);
     return (
-      wrongLog(image, state) ??
-      notChosen(image, image.kept, chosen) ??
-      wrongMembers(image, state) ??
-      lostToken(image, replica) ??
-      this.#gap(machine, replica, image) ??
-      this.#unarchived(group, image)
+      findLogMismatch(image, state) ??
+      findUnchosenSlot(image, image.kept, chosen) ??
+      findMembershipMismatch(image, state) ??
+      findLostToken(image, replica) ??
+      this.#findItemGap(machine, replica, image) ??
+      this.#findUnarchivedSlots(group, image)
     );
   }
 
   /** A slot may leave the log only after it has reached the archive. */
-  #unarchived(group: number, { log: { base } }: GroupImage): string | undefined {
+  #findUnarchivedSlots(group: number, { log: { base } }: GroupImage): string | undefined {
     let last = this.#archived.get(group) ?? this.#chosen.of(group).base;
     if (base <= last) return undefined;
     for (const name of this.#objects.keys()) last = Math.max(last, lastSlotIn(name, group));
@@ -243,10 +258,15 @@ export class RecoveryWatch {
    * The stored items must reach the log's first slot, unless they can be forked again from the
    * parent's log.
    */
-  #gap({ id }: Machine, { group, lasting }: Replica, { log }: GroupImage): string | undefined {
+  #findItemGap(
+    { id }: Machine,
+    { group, stateWithoutLeases }: Replica,
+    { log }: GroupImage,
+  ): string | undefined {
     const isNewChild = log.base === this.#chosen.of(group).base;
     const slot = this.#items.storedSlot(id, group) ?? log.base;
-    if (slot >= log.base || isNewChild || !applies(lasting as State)) return undefined;
+    if (slot >= log.base || isNewChild || !isStorageReplica(stateWithoutLeases as State))
+      return undefined;
     return `items of slot ${slot} and a log that begins after slot ${log.base}`;
   }
 }

@@ -2,7 +2,7 @@
  * Continuously checks what the nodes of a simulated region store against the chosen log. A client
  * would notice most of these faults only after a crash or a failover at the right moment.
  */
-import { commandOf } from '../../../src/services/node/archiving/archivedCommand.ts';
+import { decodeArchivedCommand } from '../../../src/services/node/archiving/archivedCommand.ts';
 import { Items } from '../../../src/services/replica/items.ts';
 import { Replica } from '../../../src/services/replica/replica.ts';
 import { Archive } from '../../../src/storage/archive/archive.ts';
@@ -25,7 +25,7 @@ function watchChosen(spies: Spies, chosen: ChosenLogs): void {
   spies.wrap(Replica.prototype, 'settle', (settle) => {
     return function (this: Replica) {
       settle.call(this);
-      const { log, commit } = this.lasting;
+      const { log, commit } = this.stateWithoutLeases;
       const first = Math.max(chosen.of(this.group).length, log.base) + 1;
       if (first <= commit)
         spies.failure ??= chosen.apply(this.group, first, log.slice(first, commit));
@@ -36,9 +36,12 @@ function watchChosen(spies: Spies, chosen: ChosenLogs): void {
 function watchArchived(spies: Spies, chosen: ChosenLogs): void {
   spies.wrap(Archive.prototype, 'add', (add) => {
     return function (this: Archive, group, entries, options) {
-      const wrong = entries.find((entry) => !chosen.of(group).has(entry.slot, commandOf(entry)));
+      const unchosen = entries.find(
+        (entry) => !chosen.of(group).has(entry.slot, decodeArchivedCommand(entry)),
+      );
       const violation =
-        wrong && `group ${group} archives a command that was not chosen in slot ${wrong.slot}`;
+        unchosen &&
+        `group ${group} archives a command that was not chosen in slot ${unchosen.slot}`;
       spies.report('archive segments checked', violation);
       return add.call(this, group, entries, options);
     };
@@ -65,13 +68,13 @@ export class StorageWatch {
   }
 
   /** Call this after each event. Returns the first violation. */
-  look(): string | undefined {
-    this.#items.look();
-    this.#recovery.look();
+  check(): string | undefined {
+    this.#items.check();
+    this.#recovery.check();
     return this.#spies.failure;
   }
 
-  end(): void {
+  stop(): void {
     this.#spies.restore();
   }
 }

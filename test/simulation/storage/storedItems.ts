@@ -2,9 +2,9 @@
  * The contents that an item store would have if it were reopened now: the batches that its engine
  * has synced.
  */
-import { isWithin, sparesAfter, storedKey } from '../../../src/storage/items/extent.ts';
+import { isWithin, groupNumberMax, storedKey } from '../../../src/storage/items/extent.ts';
 import {
-  decodeFacts,
+  decodeGroupMetadata,
   groupKey,
   groupOf,
   groupsUntil,
@@ -15,7 +15,7 @@ import {
 } from '../../../src/storage/items/itemCodec.ts';
 import type { ChosenLogs } from './chosenLogs.ts';
 
-type Facts = ReturnType<typeof decodeFacts>;
+type GroupMetadata = ReturnType<typeof decodeGroupMetadata>;
 
 export interface Entry {
   readonly key: Buffer;
@@ -23,11 +23,11 @@ export interface Entry {
   readonly value: Buffer | undefined;
 }
 
-interface Stored {
+interface StoredEntry {
   readonly key: Buffer;
   readonly value: Buffer;
   /** The reference value that this entry last matched, which saves decoding it again. */
-  equals?: Buffer;
+  lastMatch?: Buffer;
 }
 
 const textOf = (key: Buffer): string => key.toString('latin1');
@@ -45,23 +45,23 @@ export function unlessDamaged<T>(read: () => T): T | undefined {
   }
 }
 
-function holds(stored: Stored | undefined, expected: Buffer | undefined): boolean {
+function matches(stored: StoredEntry | undefined, expected: Buffer | undefined): boolean {
   if (stored === undefined || expected === undefined) return stored === expected;
-  if (stored.equals === expected) return true;
+  if (stored.lastMatch === expected) return true;
   if (unlessDamaged(() => openItem(stored.key, stored.value))?.equals(expected) === false)
     return false;
-  stored.equals = expected;
+  stored.lastMatch = expected;
   return true;
 }
 
 export class StoredItems {
-  readonly #facts = new Map<string, Stored>();
-  readonly #items = new Map<string, Stored>();
+  readonly #metadata = new Map<string, StoredEntry>();
+  readonly #items = new Map<string, StoredEntry>();
 
   write(entries: readonly Entry[]): void {
     for (const { key, value } of entries) {
       if (key.compare(receiptRange.gte) >= 0) continue;
-      const table = key.compare(groupsUntil) < 0 ? this.#facts : this.#items;
+      const table = key.compare(groupsUntil) < 0 ? this.#metadata : this.#items;
       if (value === undefined) table.delete(textOf(key));
       else table.set(textOf(key), { key, value });
     }
@@ -69,24 +69,24 @@ export class StoredItems {
 
   /** The slot at which the group's items would be after a crash. */
   slotOf(group: number): number {
-    const stored = this.#facts.get(textOf(groupKey(group)));
-    const facts = stored && decodeFacts(stored.key, stored.value);
-    return facts?.state === 'live' ? facts.applied : 0;
+    const stored = this.#metadata.get(textOf(groupKey(group)));
+    const metadata = stored && decodeGroupMetadata(stored.key, stored.value);
+    return metadata?.state === 'live' ? metadata.applied : 0;
   }
 
   /**
    * Checks that each group has exactly the items of the slot that is stored with them. Returns the
    * first difference.
    */
-  difference(chosen: ChosenLogs): string | undefined {
+  findDifference(chosen: ChosenLogs): string | undefined {
     const unclaimed = new Map(this.#items);
-    for (const { key, value } of this.#facts.values()) {
-      const [group, facts] = [groupOf(key), decodeFacts(key, value)];
-      const isLive = facts.state === 'live' && group <= sparesAfter;
-      const wrong = isLive
-        ? this.#compare(group, facts, chosen, unclaimed)
-        : discard(group, facts, unclaimed);
-      if (wrong !== undefined) return wrong;
+    for (const { key, value } of this.#metadata.values()) {
+      const [group, metadata] = [groupOf(key), decodeGroupMetadata(key, value)];
+      const isLive = metadata.state === 'live' && group <= groupNumberMax;
+      const mismatch = isLive
+        ? this.#compare(group, metadata, chosen, unclaimed)
+        : discardItems(group, metadata, unclaimed);
+      if (mismatch !== undefined) return mismatch;
     }
     const [extra] = unclaimed.keys();
     return extra && `the stored item ${JSON.stringify(extra)} belongs to no group's chosen log`;
@@ -94,16 +94,16 @@ export class StoredItems {
 
   #compare(
     group: number,
-    { applied, extent }: Facts,
+    { applied, extent }: GroupMetadata,
     chosen: ChosenLogs,
-    unclaimed: Map<string, Stored>,
+    unclaimed: Map<string, StoredEntry>,
   ): string | undefined {
     const log = chosen.of(group);
     if (applied > log.length) return `group ${group} is stored at slot ${applied}, not chosen yet`;
     for (const key of log.keys) {
       const isOwn = extent === undefined || isWithin(extent, key);
       const text = isOwn ? textOf(storedKey(group, extent, key)) : '';
-      if (!holds(this.#items.get(text), log.valueAt(key, applied)))
+      if (!matches(this.#items.get(text), log.valueAt(key, applied)))
         return `group ${group} is stored at slot ${applied}, but its item ${JSON.stringify(key)} is not`;
       unclaimed.delete(text);
     }
@@ -112,7 +112,11 @@ export class StoredItems {
 }
 
 /** The items of a group that is being installed or removed are deleted at the next start. */
-function discard(group: number, { extent }: Facts, unclaimed: Map<string, Stored>): undefined {
+function discardItems(
+  group: number,
+  { extent }: GroupMetadata,
+  unclaimed: Map<string, StoredEntry>,
+): undefined {
   for (const [text, stored] of unclaimed) {
     const key = textOf(keyOf(stored.key));
     const isOwn = extent === undefined || isWithin(extent, key);

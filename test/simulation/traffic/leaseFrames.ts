@@ -5,19 +5,19 @@
  * Invariant: such a frame contains only messages that each replica would send itself.
  */
 import { sameBallot } from '../../../src/protocol/replication/ballot.ts';
-import { LeaseReader } from '../../../src/services/node/links/leaseRounds.ts';
-import type { LeaseMessage } from '../../../src/services/replica/leaseShares.ts';
-import type { ByteReader } from '../../../src/world/bytes.ts';
+import { LeaseReader } from '../../../src/services/node/links/leaseRoundCodec.ts';
+import type { LeaseMessage } from '../../../src/services/replica/deferredLeases.ts';
+import type { ByteReader } from '../../../src/platform/bytes.ts';
 import type { Machine } from '../machine.ts';
 
-function wouldSay(machine: Machine, group: number, message: LeaseMessage): boolean {
-  const state = machine.replica(group)?.lasting;
+function wouldSend(machine: Machine, group: number, message: LeaseMessage): boolean {
+  const state = machine.replica(group)?.stateWithoutLeases;
   if (state === undefined || !sameBallot(state.promised, message.ballot)) return false;
   return message.type === 'grant' ? state.group.id === message.from : state.phase === 'leader';
 }
 
 /** The lease frames of one connection, as its receiver would read them. */
-export class LeaseFrames {
+export class LeaseFrameChecker {
   readonly #sender: Machine;
   readonly #reader = new LeaseReader();
   /**
@@ -30,13 +30,13 @@ export class LeaseFrames {
     this.#sender = sender;
   }
 
-  sent(frame: ByteReader): string | undefined {
+  checkSent(frame: ByteReader): string | undefined {
     const sender = this.#sender;
     const outdated = new Set<string>();
     // A node that is starting sends before the simulator can see its replicas.
     const isVisible = sender.node !== undefined;
     this.#reader.read(frame).each((group, message) => {
-      if (!isVisible || wouldSay(sender, group, message)) return;
+      if (!isVisible || wouldSend(sender, group, message)) return;
       outdated.add(
         `${message.type}s the lease of ${JSON.stringify(message.ballot)} in group ${group}`,
       );

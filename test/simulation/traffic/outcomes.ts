@@ -32,9 +32,9 @@ interface Call {
 
 export type Outcome = { readonly isApplied: boolean } | { readonly error: unknown };
 
-const startOf = (payload: string | null): string | null => payload?.slice(0, 2_000) ?? null;
+const prefixOf = (payload: string | null): string | null => payload?.slice(0, 2_000) ?? null;
 
-function wrongOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
+function checkOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
   const live = tokens.filter((attempts) => attempts.live > 0);
   if (live.length > 1) return 'took a new token while an earlier attempt could still take effect';
   if ('error' in outcome && outcome.error instanceof OutcomeUnknown) return undefined;
@@ -43,17 +43,19 @@ function wrongOutcome({ tokens }: Call, outcome: Outcome): string | undefined {
     return 'is reported as applied, but no attempt was acknowledged';
   }
   if (live.length === 0) return undefined;
-  const how = 'error' in outcome ? ` (${String(outcome.error)})` : '';
-  return `is reported to have had no effect${how}, but an attempt was not rejected`;
+  const errorText = 'error' in outcome ? ` (${String(outcome.error)})` : '';
+  return `is reported to have had no effect${errorText}, but an attempt was not rejected`;
 }
 
 /** Tracks and checks the writes of one client. */
-export class Outcomes {
-  readonly #open = new Set<Call>();
+export class OutcomeChecker {
+  readonly #openCalls = new Set<Call>();
   readonly #tokens = new Map<string, Attempts>();
 
   #callsOf(key: string, payload: string | null): readonly Call[] {
-    return [...this.#open].filter((call) => call.key === key && call.payload === startOf(payload));
+    return [...this.#openCalls].filter(
+      (call) => call.key === key && call.payload === prefixOf(payload),
+    );
   }
 
   mayTakeEffect(text: string): boolean {
@@ -63,27 +65,27 @@ export class Outcomes {
   }
 
   /** Registers a new call. Returns a function that checks its outcome. */
-  began(key: string, payload: string | null): (outcome: Outcome) => string | undefined {
-    const equal = this.#callsOf(key, payload);
-    for (const other of equal) other.isAmbiguous = true;
+  onCallStarted(key: string, payload: string | null): (outcome: Outcome) => string | undefined {
+    const identical = this.#callsOf(key, payload);
+    for (const other of identical) other.isAmbiguous = true;
     const call: Call = {
       key,
-      payload: startOf(payload),
+      payload: prefixOf(payload),
       tokens: [],
-      isAmbiguous: equal.length > 0,
+      isAmbiguous: identical.length > 0,
     };
-    this.#open.add(call);
+    this.#openCalls.add(call);
     return (outcome) => {
-      this.#open.delete(call);
-      const wrong = call.isAmbiguous ? undefined : wrongOutcome(call, outcome);
-      return wrong && `a write of ${excerpt(key)} ${wrong}`;
+      this.#openCalls.delete(call);
+      const violation = call.isAmbiguous ? undefined : checkOutcome(call, outcome);
+      return violation && `a write of ${excerpt(key)} ${violation}`;
     };
   }
 
   /** Registers an attempt. Returns a function to call when the client reads the response. */
-  sent({ key, op }: Request): ((response: Response) => void) | undefined {
+  onRequestSent({ key, op }: Request): ((response: Response) => void) | undefined {
     if (!('token' in op)) return undefined;
-    const payload = startOf(op.kind === 'change' ? op.change : op.value);
+    const payload = prefixOf(op.kind === 'change' ? op.change : op.value);
     const attempts = this.#tokens.get(op.token) ?? { payload, live: 0, isAcknowledged: false };
     if (!this.#tokens.has(op.token)) {
       this.#tokens.set(op.token, attempts);

@@ -13,13 +13,18 @@
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import { owns } from '../../../src/protocol/split.ts';
-import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';
+import type { StepTaken } from '../../../src/services/node/serving/stepsPlan.ts';
 import { readPage } from '../../../src/services/requests/itemRequests.ts';
 import type { RangeOp } from '../../../src/services/requests/itemRequests.ts';
 import { timeGroup } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
-import { areSteps } from '../../../src/services/transactions/steps.ts';
-import { hasPlace, itemMark, placeOfKey, tablePrefixOf } from '../../../src/storage/placement.ts';
+import { isStepBatch } from '../../../src/services/transactions/steps.ts';
+import {
+  hasKeyHash,
+  itemMark,
+  keyHashOfKey,
+  tablePrefixOf,
+} from '../../../src/storage/placement.ts';
 import { ChosenItems } from '../transactionStep/chosenItems.ts';
 
 /** Checks the response to one request, and returns the violation, if any. */
@@ -41,7 +46,7 @@ export const isRejection = ({ status }: Response): boolean =>
 
 export const excerpt = (text: string | null): string => JSON.stringify(text?.slice(0, 200) ?? null);
 
-export class Responses {
+export class ResponseChecker {
   readonly #items = new ChosenItems();
   /** The chosen log of each group. A child's log has a hole for each slot of its parent. */
   readonly #logs = new Map<number, Command[]>();
@@ -60,7 +65,7 @@ export class Responses {
   }
 
   /** Every storage replica applies each slot. The first one to do so defines the chosen log. */
-  applied(group: number, slot: number, command: Command): string | undefined {
+  onApplied(group: number, slot: number, command: Command): string | undefined {
     const log = this.#logOf(group);
     if (slot > log.length + 1) return `group ${group} applies slot ${slot} after ${log.length}`;
     if (slot <= log.length) {
@@ -73,21 +78,21 @@ export class Responses {
     const foreign = writes.find(({ key }) => !this.#owns(group, key));
     this.#items.write({ group, slot, writes });
     this.#chosenTokens.add(command.call);
-    if (foreign === undefined) return this.#chosenThoughRejected(command.call);
+    if (foreign === undefined) return this.#checkNotRejected(command.call);
     return `slot ${slot} of group ${group} writes ${excerpt(foreign.key)}, which is outside its range`;
   }
 
-  stepTaken({ replica, call, draft, answer }: StepTaken): void {
-    const all = this.#evaluations.get(call) ?? [];
-    this.#evaluations.set(call, all);
-    const { log, commit } = replica.lasting;
-    if (all.at(-1)?.draft !== draft)
-      all.push({ draft, group: replica.group, log, commit, answers: [] });
-    all.at(-1)!.answers.push(JSON.stringify(answer));
+  onStepTaken({ replica, call, draft, answer }: StepTaken): void {
+    const evaluations = this.#evaluations.get(call) ?? [];
+    this.#evaluations.set(call, evaluations);
+    const { log, commit } = replica.stateWithoutLeases;
+    if (evaluations.at(-1)?.draft !== draft)
+      evaluations.push({ draft, group: replica.group, log, commit, answers: [] });
+    evaluations.at(-1)!.answers.push(JSON.stringify(answer));
   }
 
   /** Call this just before a node reads the request. Returns the check for its response. */
-  arrived({ group, key, op }: Request): ResponseCheck | undefined {
+  onRequestArrived({ group, key, op }: Request): ResponseCheck | undefined {
     if (group === timeGroup) return undefined;
     if ('token' in op) return this.#writeCheck(group, op);
     if (op.kind === 'get' || (op.kind === 'item' && !op.isEventual))
@@ -96,11 +101,11 @@ export class Responses {
   }
 
   #owns(group: number, key: string): boolean {
-    const range = hasPlace(key) ? this.#items.rangeOf(group) : undefined;
-    return range === undefined || owns(range, placeOfKey(key));
+    const range = hasKeyHash(key) ? this.#items.rangeOf(group) : undefined;
+    return range === undefined || owns(range, keyHashOfKey(key));
   }
 
-  #chosenThoughRejected(token: string): string | undefined {
+  #checkNotRejected(token: string): string | undefined {
     if (!this.#chosenTokens.has(token) || this.#liveAttempts.get(token) !== 0) return undefined;
     return `write ${token} is chosen, although every attempt of it was rejected`;
   }
@@ -112,8 +117,8 @@ export class Responses {
     count(1);
     return (response) => {
       if (isRejection(response)) count(-1);
-      if (response.status !== 'ok') return this.#chosenThoughRejected(token);
-      if (op.kind === 'change' && areSteps(op.change)) {
+      if (response.status !== 'ok') return this.#checkNotRejected(token);
+      if (op.kind === 'change' && isStepBatch(op.change)) {
         const evaluations = this.#evaluations.get(token) ?? [];
         if (evaluations.some((each) => this.#explains(each, token, response))) return undefined;
         return `group ${group} answers transaction steps with ${excerpt(response.value)}, which its chosen log does not support`;
@@ -145,29 +150,29 @@ export class Responses {
   }
 
   #ownsAll(group: number, from: string, until: string): boolean {
-    const end = hasPlace(from) ? (this.#items.rangeOf(group)?.until ?? null) : null;
+    const end = hasKeyHash(from) ? (this.#items.rangeOf(group)?.until ?? null) : null;
     return this.#owns(group, from) && (end === null || until <= tablePrefixOf(from) + end);
   }
 
   #rangeCheck(group: number, from: string, op: RangeOp): ResponseCheck {
     const isOwner = this.#ownsAll(group, from, op.until);
-    const look = this.#items.lookup(group);
+    const lookup = this.#items.lookup(group);
     // An entry of a local index holds the key of its item.
     const chosen = this.#items
       .valuesIn(group, from, op.until)
-      .flatMap((value) => (value.startsWith(itemMark) ? look(value) : value) ?? []);
+      .flatMap((value) => (value.startsWith(itemMark) ? lookup(value) : value) ?? []);
     if (op.isReverse) chosen.reverse();
     return ({ status, value }) => {
       if (status !== 'ok') return undefined;
       const read = `a range read of group ${group} from ${excerpt(from)}`;
       if (!isOwner) return `${read} is answered, although it exceeds the group's range`;
       const { items, isCut } = readPage(value ?? '');
-      const wrong = (isCut || items.length > chosen.length ? items : chosen).findIndex(
+      const mismatch = (isCut || items.length > chosen.length ? items : chosen).findIndex(
         (_, i) => items[i] !== chosen[i],
       );
-      if (wrong < 0) return undefined;
-      const [returned, expected] = [items, chosen].map((all) => excerpt(all[wrong] ?? null));
-      return `${read} returns ${returned} as item ${wrong}, but ${expected} is chosen`;
+      if (mismatch < 0) return undefined;
+      const [returned, expected] = [items, chosen].map((all) => excerpt(all[mismatch] ?? null));
+      return `${read} returns ${returned} as item ${mismatch}, but ${expected} is chosen`;
     };
   }
 }

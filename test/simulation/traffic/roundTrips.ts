@@ -3,18 +3,18 @@
  * replica's steps in isolation, so they would accept a message that changed in transit.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { LeaseReader, LeaseWriter } from '../../../src/services/node/links/leaseRounds.ts';
+import { LeaseReader, LeaseWriter } from '../../../src/services/node/links/leaseRoundCodec.ts';
 import { Peers } from '../../../src/services/node/links/peers.ts';
-import type { LeaseMessage } from '../../../src/services/replica/leaseShares.ts';
+import type { LeaseMessage } from '../../../src/services/replica/deferredLeases.ts';
 import {
-  contentOf,
+  readFrameKind,
   readMessage,
   writeMessage,
 } from '../../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../../src/services/replica/messageCodec.ts';
-import { ByteReader, ByteWriter } from '../../../src/world/bytes.ts';
+import { ByteReader, ByteWriter } from '../../../src/platform/bytes.ts';
 
-type Report = (wrong: string) => void;
+type Report = (violation: string) => void;
 
 /** Frequent messages are much alike, so only this many of each type are decoded. */
 const roundTripsMax = 40;
@@ -26,9 +26,9 @@ function watchMessages(report: Report): () => void {
     const count = counts.get(message.type) ?? 0;
     if (count < roundTripsMax) {
       counts.set(message.type, count + 1);
-      const to = new ByteWriter();
-      writeMessage(to, group, message);
-      if (!isDeepStrictEqual(readMessage(new ByteReader(to.take())), { group, message }))
+      const writer = new ByteWriter();
+      writeMessage(writer, group, message);
+      if (!isDeepStrictEqual(readMessage(new ByteReader(writer.take())), { group, message }))
         report(`a '${message.type}' message of group ${group} is not read as it was written`);
     }
     send.call(this, node, group, message);
@@ -57,10 +57,11 @@ const textOf = (leases: readonly Lease[]): string =>
     .join(', ');
 
 function watchLeaseRounds(report: Report): () => void {
-  const all = new WeakMap<LeaseWriter, Rounds>();
+  const roundsByWriter = new WeakMap<LeaseWriter, Rounds>();
   const roundsOf = (writer: LeaseWriter): Rounds => {
-    if (!all.has(writer)) all.set(writer, { reader: new LeaseReader(), next: [], last: [] });
-    return all.get(writer)!;
+    if (!roundsByWriter.has(writer))
+      roundsByWriter.set(writer, { reader: new LeaseReader(), next: [], last: [] });
+    return roundsByWriter.get(writer)!;
   };
   const { add, repeat, take } = LeaseWriter.prototype;
   LeaseWriter.prototype.add = function (this: LeaseWriter, group, message) {
@@ -78,12 +79,12 @@ function watchLeaseRounds(report: Report): () => void {
   };
   LeaseWriter.prototype.take = function (this: LeaseWriter) {
     const [rounds, frame] = [roundsOf(this), take.call(this)];
-    const from = new ByteReader(frame);
+    const frameReader = new ByteReader(frame);
     const leases: Lease[] = [];
-    contentOf(from);
-    rounds.reader.read(from).each((group, message) => leases.push({ group, message }));
-    const [given, read] = [textOf(rounds.next), textOf(leases)];
-    if (read !== given) report(`the lease round [${given}] is read as [${read}]`);
+    readFrameKind(frameReader);
+    rounds.reader.read(frameReader).each((group, message) => leases.push({ group, message }));
+    const [encoded, decoded] = [textOf(rounds.next), textOf(leases)];
+    if (decoded !== encoded) report(`the lease round [${encoded}] is read as [${decoded}]`);
     [rounds.last, rounds.next] = [rounds.next, []];
     return frame;
   };
@@ -92,6 +93,6 @@ function watchLeaseRounds(report: Report): () => void {
 
 /** Returns a function that removes the hooks. */
 export function watchRoundTrips(report: Report): () => void {
-  const ends = [watchMessages(report), watchLeaseRounds(report)];
-  return () => ends.forEach((end) => end());
+  const removers = [watchMessages(report), watchLeaseRounds(report)];
+  return () => removers.forEach((remove) => remove());
 }

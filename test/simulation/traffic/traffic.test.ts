@@ -1,17 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
 import { OutcomeUnknown, Unavailable } from '../../../src/services/requests/client.ts';
-import { pageText } from '../../../src/services/requests/itemRequests.ts';
+import { encodePage } from '../../../src/services/requests/itemRequests.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
 import { itemMark, rangeKey } from '../../../src/storage/placement.ts';
 import { rangeText } from '../../../src/storage/rangeText.ts';
-import { Outcomes } from './outcomes.ts';
-import { Responses } from './responses.ts';
+import { OutcomeChecker } from './outcomes.ts';
+import { ResponseChecker } from './responses.ts';
 
 const table = '0123456789abcdef';
-const keyAt = (place: string): string => itemMark + table + place;
+const keyAt = (keyHash: string): string => itemMark + table + keyHash;
 const key = keyAt('A');
-const request = (op: Request['op'], own = key): Request => ({ id: 1, group: 1, key: own, op });
+const request = (op: Request['op'], itemKey = key): Request => ({
+  id: 1,
+  group: 1,
+  key: itemKey,
+  op,
+});
 const put = (token: string): Request => request({ kind: 'put', token, value: 'v' });
 const response = (status: Response['status'], value: string | null = null): Response => ({
   id: 1,
@@ -19,50 +24,52 @@ const response = (status: Response['status'], value: string | null = null): Resp
   value,
   leader: '',
 });
-const write = (call: string, own = key, value = 'v'): Command => ({
+const write = (call: string, itemKey = key, value = 'v'): Command => ({
   kind: 'write',
   call,
-  key: own,
+  key: itemKey,
   value,
 });
 
 /** Returns a checker for which group 1 owns the key hashes before M. */
-function withRange(): Responses {
-  const responses = new Responses();
+function checkerWithRange(): ResponseChecker {
+  const responses = new ResponseChecker();
   const range = { table, group: 1, from: '', until: 'M', generation: 1, child: null };
-  responses.applied(1, 1, write('range', rangeKey, rangeText(range)));
+  responses.onApplied(1, 1, write('range', rangeKey, rangeText(range)));
   return responses;
 }
 
 describe('the response checker', () => {
   it('accepts an acknowledgement only once the write is chosen', () => {
-    const responses = withRange();
-    expect(responses.arrived(put('t'))!(response('ok'))).toMatch(/not chosen/);
-    expect(responses.applied(1, 2, write('t'))).toBeUndefined();
-    expect(responses.arrived(put('t'))!(response('ok'))).toBeUndefined();
+    const responses = checkerWithRange();
+    expect(responses.onRequestArrived(put('t'))!(response('ok'))).toMatch(/not chosen/);
+    expect(responses.onApplied(1, 2, write('t'))).toBeUndefined();
+    expect(responses.onRequestArrived(put('t'))!(response('ok'))).toBeUndefined();
   });
 
   it('lets a write be chosen only if some attempt was not rejected', () => {
-    const responses = withRange();
-    responses.arrived(put('rejected'))!(response('notLeader'));
+    const responses = checkerWithRange();
+    responses.onRequestArrived(put('rejected'))!(response('notLeader'));
     for (const status of ['unknown', 'failed'] as const)
-      responses.arrived(put('open'))!(response(status));
-    expect(responses.applied(1, 2, write('open'))).toBeUndefined();
-    expect(responses.applied(1, 3, write('rejected'))).toMatch(/every attempt/);
+      responses.onRequestArrived(put('open'))!(response(status));
+    expect(responses.onApplied(1, 2, write('open'))).toBeUndefined();
+    expect(responses.onApplied(1, 3, write('rejected'))).toMatch(/every attempt/);
   });
 
   it('rejects writes and reads outside the range', () => {
-    const responses = withRange();
-    expect(responses.applied(1, 2, write('t', keyAt('Z')))).toMatch(/outside its range/);
-    const read = responses.arrived(request({ kind: 'item', isEventual: false }, keyAt('Z')))!;
+    const responses = checkerWithRange();
+    expect(responses.onApplied(1, 2, write('t', keyAt('Z')))).toMatch(/outside its range/);
+    const read = responses.onRequestArrived(
+      request({ kind: 'item', isEventual: false }, keyAt('Z')),
+    )!;
     expect(read(response('ok', 'v'))).toMatch(/outside its range/);
   });
 
   it('compares strong reads and pages with the chosen items', () => {
-    const responses = withRange();
-    responses.applied(1, 2, write('a', keyAt('A'), 'a'));
-    responses.applied(1, 3, write('b', keyAt('B'), 'b'));
-    const read = responses.arrived(request({ kind: 'get' }))!;
+    const responses = checkerWithRange();
+    responses.onApplied(1, 2, write('a', keyAt('A'), 'a'));
+    responses.onApplied(1, 3, write('b', keyAt('B'), 'b'));
+    const read = responses.onRequestArrived(request({ kind: 'get' }))!;
     expect(read(response('ok', 'a'))).toBeUndefined();
     expect(read(response('ok'))).toMatch(/"a" is chosen/);
 
@@ -73,9 +80,11 @@ describe('the response checker', () => {
       isReverse: false,
       itemsMax: 1,
     } as const;
-    const page = responses.arrived(request(op))!;
-    expect(page(response('ok', pageText({ items: ['a'], isCut: true })))).toBeUndefined();
-    expect(page(response('ok', pageText({ items: ['a'], isCut: false })))).toMatch(/"b" is chosen/);
+    const page = responses.onRequestArrived(request(op))!;
+    expect(page(response('ok', encodePage({ items: ['a'], isCut: true })))).toBeUndefined();
+    expect(page(response('ok', encodePage({ items: ['a'], isCut: false })))).toMatch(
+      /"b" is chosen/,
+    );
   });
 });
 
@@ -101,13 +110,13 @@ describe('the outcome checker', () => {
       true,
     ],
     ['a new token after a lost response', [['t'], ['u', 'ok']], { isApplied: true }, false],
-  ] as const)('checks %s', (_, attempts, outcome, isRight) => {
-    const outcomes = new Outcomes();
-    const check = outcomes.began(key, 'v');
+  ] as const)('checks %s', (_, attempts, outcome, isAllowed) => {
+    const outcomes = new OutcomeChecker();
+    const check = outcomes.onCallStarted(key, 'v');
     for (const [token, status] of attempts) {
-      const read = outcomes.sent(put(token))!;
+      const read = outcomes.onRequestSent(put(token))!;
       if (status !== undefined) read(response(status));
     }
-    expect(check(outcome) === undefined).toBe(isRight);
+    expect(check(outcome) === undefined).toBe(isAllowed);
   });
 });

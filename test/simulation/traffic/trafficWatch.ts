@@ -4,28 +4,28 @@
  * without it.
  */
 import type { Command } from '../../../src/protocol/replication/commandLog.ts';
-import { stepsTaken } from '../../../src/services/node/serving/stepsOrder.ts';
-import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';
+import { stepsTaken } from '../../../src/services/node/serving/stepsPlan.ts';
+import type { StepTaken } from '../../../src/services/node/serving/stepsPlan.ts';
 import { Items } from '../../../src/services/replica/items.ts';
-import { otherFrame } from '../../../src/services/replica/messageCodec.ts';
+import { startSpecialFrame } from '../../../src/services/replica/messageCodec.ts';
 import type { Client } from '../../../src/services/requests/client.ts';
 import { readHello } from '../../../src/services/requests/hello.ts';
 import type { Hello } from '../../../src/services/requests/hello.ts';
 import { readRequest, readResponse } from '../../../src/services/requests/requestCodec.ts';
 import type { Request, Response } from '../../../src/services/requests/requestCodec.ts';
-import { keptAs } from '../../../src/services/requests/values.ts';
-import { ByteReader } from '../../../src/world/bytes.ts';
-import { Events } from '../events.ts';
+import { encodeValue } from '../../../src/services/requests/values.ts';
+import { ByteReader } from '../../../src/platform/bytes.ts';
+import { EventQueue } from '../events.ts';
 import type { Tap } from '../network.ts';
-import type { ProcessLife } from '../processLife.ts';
+import type { SimulatedProcess } from '../simulatedProcess.ts';
 import type { SimulatedRegion } from '../simulatedRegion.ts';
-import { LeaseFrames } from './leaseFrames.ts';
-import { Outcomes } from './outcomes.ts';
+import { LeaseFrameChecker } from './leaseFrames.ts';
+import { OutcomeChecker } from './outcomes.ts';
 import type { Outcome } from './outcomes.ts';
-import { Responses } from './responses.ts';
+import { ResponseChecker } from './responses.ts';
 import { watchRoundTrips } from './roundTrips.ts';
 
-const leasesPrefix = otherFrame('leases').take();
+const leasesPrefix = startSpecialFrame('leases').take();
 
 /**
  * Decodes only the start of a large value, since no check needs all of it. Keys are shorter than
@@ -38,9 +38,9 @@ class SkimmingReader extends ByteReader {
 }
 
 function decode<T>(frame: Buffer, read: (from: ByteReader) => T): readonly T[] {
-  const all: T[] = [];
-  for (const from = new SkimmingReader(frame); from.left > 0;) all.push(read(from));
-  return all;
+  const values: T[] = [];
+  for (const from = new SkimmingReader(frame); from.remaining > 0;) values.push(read(from));
+  return values;
 }
 
 /** Both ends of a connection see the same buffer, which is decoded once. */
@@ -64,13 +64,13 @@ class Exchanges {
     this.#onRequest = onRequest;
   }
 
-  readonly requests = (frame: Buffer): void => {
+  readonly onRequestFrame = (frame: Buffer): void => {
     if (this.hello === undefined) this.hello = readHello(frame);
     else if (this.hello.role === 'client')
       for (const each of requestsIn(frame)) this.#open.set(each.id, this.#onRequest(each));
   };
 
-  readonly responses = (frame: Buffer): void => {
+  readonly onResponseFrame = (frame: Buffer): void => {
     if (this.hello?.role !== 'client') return;
     for (const response of responsesIn(frame)) {
       this.#open.get(response.id)?.(response);
@@ -85,12 +85,12 @@ export class TrafficWatch {
     'write outcomes checked': 0,
     'lease frames checked': 0,
   };
-  wrong: string | undefined;
+  failure: string | undefined;
   /** Removes the hooks on class prototypes, which would outlive the region. */
-  readonly end: () => void;
+  readonly stop: () => void;
   readonly #region: SimulatedRegion;
-  readonly #responses = new Responses();
-  readonly #outcomes = new Map<ProcessLife, Outcomes>();
+  readonly #responses = new ResponseChecker();
+  readonly #outcomes = new Map<SimulatedProcess, OutcomeChecker>();
 
   /** The region must have no clients or running nodes yet. */
   constructor(region: SimulatedRegion) {
@@ -99,11 +99,11 @@ export class TrafficWatch {
       region.machines.has(host) ? [this.#diallerTap(dialler), this.#nodeTap()] : undefined;
     const clientOn = region.clientOn.bind(region);
     region.clientOn = (...args) => {
-      const made = clientOn(...args);
-      this.#watchClient(made.client, made.life);
-      return made;
+      const simulatedClient = clientOn(...args);
+      this.#watchClient(simulatedClient.client, simulatedClient.proc);
+      return simulatedClient;
     };
-    this.end = this.#watchReplicas();
+    this.stop = this.#watchReplicas();
   }
 
   /**
@@ -114,53 +114,53 @@ export class TrafficWatch {
     return [...this.#outcomes.values()].some((outcomes) => outcomes.mayTakeEffect(text));
   }
 
-  #report(wrong: string | undefined): void {
-    this.wrong ??= wrong;
+  #report(failure: string | undefined): void {
+    this.failure ??= failure;
   }
 
-  #diallerTap(life: ProcessLife): Tap {
-    const exchanges = new Exchanges((request) => this.#outcomes.get(life)?.sent(request));
-    const machine = this.#region.machines.get(life.host);
-    const leases = machine && new LeaseFrames(machine);
-    const sent = (frame: Buffer): void => {
-      if (exchanges.hello?.role !== 'peer') return exchanges.requests(frame);
+  #diallerTap(proc: SimulatedProcess): Tap {
+    const exchanges = new Exchanges((request) => this.#outcomes.get(proc)?.onRequestSent(request));
+    const machine = this.#region.machines.get(proc.host);
+    const leases = machine && new LeaseFrameChecker(machine);
+    const onSent = (frame: Buffer): void => {
+      if (exchanges.hello?.role !== 'peer') return exchanges.onRequestFrame(frame);
       if (!frame.subarray(0, leasesPrefix.length).equals(leasesPrefix)) return;
       this.counts['lease frames checked'] += 1;
-      this.#report(leases?.sent(new ByteReader(frame.subarray(leasesPrefix.length))));
+      this.#report(leases?.checkSent(new ByteReader(frame.subarray(leasesPrefix.length))));
     };
-    return { sent, read: exchanges.responses };
+    return { sent: onSent, read: exchanges.onResponseFrame };
   }
 
   #nodeTap(): Tap {
     const exchanges = new Exchanges((request) => {
-      const check = this.#responses.arrived(request);
+      const check = this.#responses.onRequestArrived(request);
       if (check === undefined) return undefined;
       return (response) => {
         this.counts['responses checked'] += 1;
         this.#report(check(response));
       };
     });
-    return { sent: exchanges.responses, read: exchanges.requests };
+    return { sent: exchanges.onResponseFrame, read: exchanges.onRequestFrame };
   }
 
-  #watchClient(client: Client, life: ProcessLife): void {
-    const outcomes = new Outcomes();
-    this.#outcomes.set(life, outcomes);
+  #watchClient(client: Client, proc: SimulatedProcess): void {
+    const outcomes = new OutcomeChecker();
+    this.#outcomes.set(proc, outcomes);
     const watch = <T>(
       key: string,
       payload: string | null,
       call: () => Promise<T>,
       isApplied: (result: T) => boolean,
     ): Promise<T> => {
-      const check = outcomes.began(key, payload);
-      const ended = (outcome: Outcome): void => {
+      const check = outcomes.onCallStarted(key, payload);
+      const onOutcome = (outcome: Outcome): void => {
         this.counts['write outcomes checked'] += 1;
         this.#report(check(outcome));
       };
       const result = call();
       result.then(
-        (value) => ended({ isApplied: isApplied(value) }),
-        (error: unknown) => ended({ error }),
+        (value) => onOutcome({ isApplied: isApplied(value) }),
+        (error: unknown) => onOutcome({ error }),
       );
       return result;
     };
@@ -168,14 +168,14 @@ export class TrafficWatch {
     client.put = (...args) =>
       watch(
         args[0],
-        keptAs(args[1]),
+        encodeValue(args[1]),
         () => put.apply(client, args),
         () => true,
       );
     client.putIf = (...args) =>
       watch(
         args[0],
-        keptAs(args[1]),
+        encodeValue(args[1]),
         () => putIf.apply(client, args),
         (isApplied) => isApplied,
       );
@@ -198,13 +198,13 @@ export class TrafficWatch {
   #watchReplicas(): () => void {
     const { copy } = Items.prototype;
     const applied = (group: number, slot: number, command: Command): void =>
-      this.#report(this.#responses.applied(group, slot, command));
-    const endRoundTrips = watchRoundTrips((wrong) => this.#report(wrong));
-    const stepTaken = (step: unknown): void => this.#responses.stepTaken(step as StepTaken);
+      this.#report(this.#responses.onApplied(group, slot, command));
+    const endRoundTrips = watchRoundTrips((failure) => this.#report(failure));
+    const stepTaken = (step: unknown): void => this.#responses.onStepTaken(step as StepTaken);
     const { events } = this.#region;
     Items.prototype.copy = function (this: Items, first, commands) {
       // Some drills start another region, whose groups have the same numbers.
-      if ((Events.running ?? events) === events)
+      if ((EventQueue.running ?? events) === events)
         commands.forEach((command, i) => applied(this.group, first + i, command));
       copy.call(this, first, commands);
     };

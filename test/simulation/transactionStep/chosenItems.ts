@@ -7,23 +7,23 @@
 import type { KeyValue } from '../../../src/protocol/replication/commandLog.ts';
 import { born, owns } from '../../../src/protocol/split.ts';
 import type { Range } from '../../../src/protocol/split.ts';
-import type { Look } from '../../../src/services/transactions/draft.ts';
+import type { Lookup } from '../../../src/services/transactions/draft.ts';
 import { latin1Of } from '../../../src/storage/items/itemCodec.ts';
 import {
-  hasPlace,
+  hasKeyHash,
   isFence,
-  placeOfKey,
+  keyHashOfKey,
   rangeKey,
   tableOfKey,
 } from '../../../src/storage/placement.ts';
 import { rangeText, readRange } from '../../../src/storage/rangeText.ts';
-import type { Counted } from './chosenSteps.ts';
+import type { EffectiveStep } from './chosenSteps.ts';
 
 interface Group {
   readonly values: Map<string, string | null>;
   /** The parent's slot after which this group's log starts. */
   readonly base: number;
-  isNewborn: boolean;
+  isNewChild: boolean;
 }
 
 export class ChosenItems {
@@ -35,7 +35,7 @@ export class ChosenItems {
   readonly #changedAt = new Map<string, number>();
 
   #group(number: number): Group {
-    const group = this.#groups.get(number) ?? { values: new Map(), base: 0, isNewborn: false };
+    const group = this.#groups.get(number) ?? { values: new Map(), base: 0, isNewChild: false };
     this.#groups.set(number, group);
     return group;
   }
@@ -50,7 +50,7 @@ export class ChosenItems {
   }
 
   /** Returns a function that reads the group's items as if `writes` had been applied. */
-  lookup(group: number, writes: readonly KeyValue[] = []): Look {
+  lookup(group: number, writes: readonly KeyValue[] = []): Lookup {
     const { values } = this.#group(group);
     return (key) => {
       const write = writes.findLast((each) => each.key === key);
@@ -75,25 +75,25 @@ export class ChosenItems {
   /** The current owner of a key that this group owns or once owned. */
   ownerOf(group: number, key: string): number {
     const range = this.rangeOf(group);
-    if (range === undefined || owns(range, placeOfKey(key))) return group;
+    if (range === undefined || owns(range, keyHashOfKey(key))) return group;
     if (range.child === null) throw new Error('the step concerns a key that its group never owned');
     return this.ownerOf(range.child.group, key);
   }
 
   /** Whether the group is a child that owns the key and has not yet chosen an entry of its own. */
-  isBornWith(group: number, key: string): boolean {
-    const range = this.#group(group).isNewborn ? this.rangeOf(group) : undefined;
-    return range?.table === tableOfKey(key) && owns(range, placeOfKey(key));
+  isInheritedByNewChild(group: number, key: string): boolean {
+    const range = this.#group(group).isNewChild ? this.rangeOf(group) : undefined;
+    return range?.table === tableOfKey(key) && owns(range, keyHashOfKey(key));
   }
 
   isChangedAfter(slot: number, key: string): boolean {
     return (this.#changedAt.get(key) ?? 0) > slot;
   }
 
-  write({ group, slot, writes }: Counted): void {
-    const own = this.#group(group);
-    const { values } = own;
-    own.isNewborn = false;
+  write({ group, slot, writes }: EffectiveStep): void {
+    const state = this.#group(group);
+    const { values } = state;
+    state.isNewChild = false;
     const before = writes.some(({ key }) => key === rangeKey) ? this.rangeOf(group) : undefined;
     for (const { key, value } of writes) {
       if (value !== (values.get(key) ?? null)) this.#changedAt.set(key, slot);
@@ -103,8 +103,8 @@ export class ChosenItems {
     if (!child || child.group === before.child?.group) return;
     const range = rangeText(born(before, this.rangeOf(group)!, slot)!);
     // Other keys, such as index marks, stay with the parent.
-    const inherited = new Map([...values].filter(([key]) => hasPlace(key) || isFence(key)));
+    const inherited = new Map([...values].filter(([key]) => hasKeyHash(key) || isFence(key)));
     inherited.set(rangeKey, range);
-    this.#groups.set(child.group, { values: inherited, base: slot, isNewborn: true });
+    this.#groups.set(child.group, { values: inherited, base: slot, isNewChild: true });
   }
 }

@@ -9,12 +9,12 @@
 import { sameCommand } from '../../../src/protocol/replication/commandLog.ts';
 import type { Command, CommandLog } from '../../../src/protocol/replication/commandLog.ts';
 import type { KeyValue, Write } from '../../../src/protocol/replication/commandLog.ts';
-import type { StepTaken } from '../../../src/services/node/serving/stepsOrder.ts';
+import type { StepTaken } from '../../../src/services/node/serving/stepsPlan.ts';
 import { stepsKey } from '../../../src/services/transactions/steps.ts';
 import type { Answer, Step } from '../../../src/services/transactions/steps.ts';
 
 /** A transaction step that has taken effect or, without `taken`, any other log entry. */
-export interface Counted {
+export interface EffectiveStep {
   readonly group: number;
   readonly slot: number;
   readonly writes: readonly KeyValue[];
@@ -22,77 +22,84 @@ export interface Counted {
 }
 
 /** A leader's evaluation of one request. */
-interface Drafted {
+interface Evaluation {
   readonly draft: StepTaken['draft'];
   readonly call: string;
   /** The leader's log and commit index before the evaluation. */
   readonly log: CommandLog;
   readonly commit: number;
-  readonly steps: Counted[];
+  readonly steps: EffectiveStep[];
   writes: readonly KeyValue[];
 }
 
 export class ChosenSteps {
   readonly #group: number;
-  readonly #count: (counted: Counted) => void;
+  readonly #emit: (step: EffectiveStep) => void;
   readonly #chosen = new Map<number, Command>();
-  #last: number;
-  #drafts: Drafted[] = [];
+  #lastSlot: number;
+  #evaluations: Evaluation[] = [];
 
   /** `base` is the parent's slot after which the group's log starts. */
-  constructor(group: number, base: number, count: (counted: Counted) => void) {
+  constructor(group: number, base: number, emit: (step: EffectiveStep) => void) {
     this.#group = group;
-    this.#last = base;
-    this.#count = count;
+    this.#lastSlot = base;
+    this.#emit = emit;
   }
 
-  take({ replica, call, draft, step, answer, isLast }: StepTaken): void {
-    const { log, commit } = replica.lasting;
-    if (this.#drafts.at(-1)?.draft !== draft)
-      this.#drafts.push({ draft, call, log, commit, steps: [], writes: [] });
-    const own = this.#drafts.at(-1)!;
-    const before = new Map(own.writes.map(({ key, value }) => [key, value]));
-    own.writes = draft.writes;
-    const writes = own.writes.filter(({ key, value }) => before.get(key) !== value);
-    own.steps.push({ group: this.#group, slot: log.length + 1, writes, taken: { step, answer } });
-    if (isLast) this.#settle();
+  onStepTaken({ replica, call, draft, step, answer, isLast }: StepTaken): void {
+    const { log, commit } = replica.stateWithoutLeases;
+    if (this.#evaluations.at(-1)?.draft !== draft)
+      this.#evaluations.push({ draft, call, log, commit, steps: [], writes: [] });
+    const evaluation = this.#evaluations.at(-1)!;
+    const before = new Map(evaluation.writes.map(({ key, value }) => [key, value]));
+    evaluation.writes = draft.writes;
+    const writes = evaluation.writes.filter(({ key, value }) => before.get(key) !== value);
+    evaluation.steps.push({
+      group: this.#group,
+      slot: log.length + 1,
+      writes,
+      taken: { step, answer },
+    });
+    if (isLast) this.#emitReadOnlySteps();
   }
 
   /** Emits the steps that write nothing, once all the slots that they saw are chosen. */
-  #settle(): void {
-    const isDue = ({ log, writes }: Drafted): boolean =>
-      writes.length === 0 && log.length <= this.#last;
-    const due = this.#drafts.filter(isDue);
-    this.#drafts = this.#drafts.filter((each) => !isDue(each));
-    for (const each of due) if (this.#isOnChosen(each)) each.steps.forEach(this.#count);
+  #emitReadOnlySteps(): void {
+    const isDue = ({ log, writes }: Evaluation): boolean =>
+      writes.length === 0 && log.length <= this.#lastSlot;
+    const due = this.#evaluations.filter(isDue);
+    this.#evaluations = this.#evaluations.filter((each) => !isDue(each));
+    for (const each of due) if (this.#isOnChosenLog(each)) each.steps.forEach(this.#emit);
   }
 
   /** Records a chosen slot. Every replica reports each slot, and only the first report is used. */
-  choose(slot: number, command: Command): void {
-    if (slot <= this.#last) return;
-    if (slot > this.#last + 1) throw new Error(`no replica has applied the slot before ${slot}`);
-    if (command.kind === 'write') this.#stepsOf(slot, command).forEach(this.#count);
+  onChosen(slot: number, command: Command): void {
+    if (slot <= this.#lastSlot) return;
+    if (slot > this.#lastSlot + 1)
+      throw new Error(`no replica has applied the slot before ${slot}`);
+    if (command.kind === 'write') this.#stepsOf(slot, command).forEach(this.#emit);
     this.#chosen.set(slot, command);
-    this.#last = slot;
-    this.#drafts = this.#drafts.filter(({ log }) => log.length >= slot);
-    this.#settle();
+    this.#lastSlot = slot;
+    this.#evaluations = this.#evaluations.filter(({ log }) => log.length >= slot);
+    this.#emitReadOnlySteps();
   }
 
-  #stepsOf(slot: number, command: Write): readonly Counted[] {
+  #stepsOf(slot: number, command: Write): readonly EffectiveStep[] {
     if (command.key !== stepsKey)
       return [{ group: this.#group, slot, writes: [command, ...(command.also ?? [])] }];
-    const own = this.#drafts.find(
+    const evaluation = this.#evaluations.find(
       (each) =>
-        this.#isOnChosen(each) &&
+        this.#isOnChosenLog(each) &&
         sameCommand(command, { ...command, call: each.call, also: each.writes }),
     );
-    if (own === undefined) throw new Error(`slot ${slot} contains writes that no steps produced on this log`);
-    return own.steps;
+    if (evaluation === undefined)
+      throw new Error(`slot ${slot} contains writes that no steps produced on this log`);
+    return evaluation.steps;
   }
 
-  #isOnChosen({ log, commit }: Drafted): boolean {
+  #isOnChosenLog({ log, commit }: Evaluation): boolean {
     const isChosen = (command: Command, i: number): boolean =>
       sameCommand(command, this.#chosen.get(commit + 1 + i));
-    return log.length === this.#last && log.slice(commit + 1).every(isChosen);
+    return log.length === this.#lastSlot && log.slice(commit + 1).every(isChosen);
   }
 }

@@ -19,7 +19,7 @@ export interface Progress {
   readonly isFinished: boolean;
 }
 
-export const unknown: Progress = {
+export const initialProgress: Progress = {
   phase: 'new',
   keys: [],
   hasToken: false,
@@ -41,18 +41,18 @@ export function isDecide({ phase, keys, votes }: Progress, step: Step): boolean 
   return step.isAgreed || (votes.size === keys.length && [...votes.values()].includes('no'));
 }
 
-function voted(tx: Progress, key: string, { is }: Answer): Progress {
+function recordVote(tx: Progress, key: string, { is }: Answer): Progress {
   if (tx.phase !== 'preparing' || (is !== 'yes' && !refusals.includes(is))) return tx;
   return { ...tx, votes: new Map(tx.votes).set(key, is === 'yes' ? is : 'no') };
 }
 
-function ruled(tx: Progress, step: Step, { is }: Answer): Progress {
+function recordDecision(tx: Progress, step: Step, { is }: Answer): Progress {
   if (is !== 'commit' && is !== 'cancel') return tx;
-  const told = { ...tx, sent: new Set(tx.sent).add(is) };
-  return isDecide(tx, step) ? { ...told, phase: 'decided', votes: new Map() } : told;
+  const updated = { ...tx, sent: new Set(tx.sent).add(is) };
+  return isDecide(tx, step) ? { ...updated, phase: 'decided', votes: new Map() } : updated;
 }
 
-export function heard(tx: Progress, step: Step, answer: Answer): Progress {
+export function recordAnswer(tx: Progress, step: Step, answer: Answer): Progress {
   switch (step.is) {
     case 'begin': {
       if (answer.is !== 'begun') return tx;
@@ -60,10 +60,10 @@ export function heard(tx: Progress, step: Step, answer: Answer): Progress {
       return { ...tx, phase: 'preparing', keys, hasToken: step.digest !== undefined };
     }
     case 'prepare':
-      return voted(tx, step.key, answer);
+      return recordVote(tx, step.key, answer);
     case 'decide':
     case 'recover':
-      return ruled(tx, step, answer);
+      return recordDecision(tx, step, answer);
     case 'release':
       return answer.is === 'done' ? { ...tx, released: new Set(tx.released).add(step.key) } : tx;
     case 'finish':

@@ -20,19 +20,19 @@ export interface Op {
   readonly value?: string;
 }
 
-export interface Reading {
+export interface ReadState {
   readonly round: 0 | 1 | 2;
   readonly value: string | null;
   readonly isWritten: boolean;
 }
 
 /** All the state that one step concerns, either before or after the step. */
-export interface Side {
+export interface StepState {
   readonly item: State;
   readonly entry: Entry | undefined;
   readonly nowMs: number;
   readonly tx: Progress;
-  readonly read: Reading;
+  readonly read: ReadState;
   readonly writes: 0 | 1;
   /** Set once a split has moved the item to a child: the timestamp floor that the parent keeps. */
   readonly parentFloor?: Stamp;
@@ -49,14 +49,14 @@ export interface Claim {
   readonly isElsewhere?: boolean;
 }
 
-export interface Judged {
+export interface ClaimedStep {
   readonly claim: Claim;
-  readonly before: Side;
-  readonly after: Side;
+  readonly before: StepState;
+  readonly after: StepState;
 }
 
 /** Maps the timestamps, keys and values of one step to the small integers that the spec uses. */
-class Names {
+class Numbering {
   readonly t: number;
   /** The step's own key comes first. */
   readonly keys: readonly string[];
@@ -64,7 +64,7 @@ class Names {
   readonly #stamps: readonly Stamp[];
   readonly #values = new Map<string, number>();
 
-  constructor({ claim, before, after }: Judged) {
+  constructor({ claim, before, after }: ClaimedStep) {
     const stamps = [before, after].flatMap(({ item, entry }) => [
       item.stamp,
       item.floor,
@@ -79,8 +79,8 @@ class Names {
   }
 
   stamp(stamp: Stamp = ''): number {
-    const { stamp: own, op } = this.#claim;
-    const kind = stamp === own && op !== undefined ? kinds.indexOf(op.kind) : 0;
+    const { stamp: ownStamp, op } = this.#claim;
+    const kind = stamp === ownStamp && op !== undefined ? kinds.indexOf(op.kind) : 0;
     return 10 * this.#stamps.indexOf(stamp) + kind;
   }
 
@@ -95,51 +95,51 @@ class Names {
   }
 }
 
-function viewOf(side: Side, names: Names): View {
-  const { item, entry, nowMs, tx, read, writes, parentFloor } = side;
-  const isGiven = parentFloor !== undefined;
-  const { t } = names;
-  const ofTx = (value: TlaValue): TlaValue => new Map([[t, value]]);
+function viewOf(state: StepState, numbering: Numbering): View {
+  const { item, entry, nowMs, tx, read, writes, parentFloor } = state;
+  const hasMoved = parentFloor !== undefined;
+  const { t } = numbering;
+  const forTransaction = (value: TlaValue): TlaValue => new Map([[t, value]]);
   return {
     items: [
       {
-        value: names.value(item.value),
-        stamp: names.stamp(item.stamp),
-        lock: names.stamp(item.lock?.stamp),
-        staged: names.value(item.lock?.staged),
+        value: numbering.value(item.value),
+        stamp: numbering.stamp(item.stamp),
+        lock: numbering.stamp(item.lock?.stamp),
+        staged: numbering.value(item.lock?.staged),
       },
     ],
-    owner: [isGiven ? 2 : 1],
-    floors: (isGiven ? [parentFloor, item.floor] : [item.floor, '']).map((each) =>
-      names.stamp(each),
+    owner: [hasMoved ? 2 : 1],
+    floors: (hasMoved ? [parentFloor, item.floor] : [item.floor, '']).map((each) =>
+      numbering.stamp(each),
     ),
     ledger: [
-      { stamp: names.stamp(entry?.stamp), state: entry?.state ?? 'none', at: entry?.atMs ?? 0 },
+      { stamp: numbering.stamp(entry?.stamp), state: entry?.state ?? 'none', at: entry?.atMs ?? 0 },
     ],
     now: nowMs,
-    phase: ofTx(tx.phase),
-    votes: ofTx(names.keys.map((key) => tx.votes.get(key) ?? 'none')),
-    sent: ofTx(tx.sent),
-    released: ofTx(names.numbersOf(tx.released)),
+    phase: forTransaction(tx.phase),
+    votes: forTransaction(numbering.keys.map((key) => tx.votes.get(key) ?? 'none')),
+    sent: forTransaction(tx.sent),
+    released: forTransaction(numbering.numbersOf(tx.released)),
     writes,
-    reads: [{ ...read, value: names.value(read.value) }],
+    reads: [{ ...read, value: numbering.value(read.value) }],
     // No guard depends on the time of the commit.
     commits: new Set(tx.sent.has('commit') ? [{ tx: t, at: nowMs }] : []),
     moments: new Set([0]),
   };
 }
 
-export function statesOf(judged: Judged): readonly [View, View] {
-  const names = new Names(judged);
-  const [before, after] = [viewOf(judged.before, names), viewOf(judged.after, names)];
-  const { action, decision = 'none', isElsewhere = false } = judged.claim;
+export function statesOf(claimed: ClaimedStep): readonly [View, View] {
+  const numbering = new Numbering(claimed);
+  const [before, after] = [viewOf(claimed.before, numbering), viewOf(claimed.after, numbering)];
+  const { action, decision = 'none', isElsewhere = false } = claimed.claim;
   const claim = {
     action,
-    t: names.t,
-    keys: names.numbersOf(judged.after.tx.keys),
+    t: numbering.t,
+    keys: numbering.numbersOf(claimed.after.tx.keys),
     d: decision,
     g: isElsewhere ? 2 : 1,
-    v: names.value(judged.after.item.value),
+    v: numbering.value(claimed.after.item.value),
   };
   return [
     { ...before, claim },

@@ -4,7 +4,7 @@
  */
 import { describe, expect, it } from 'vitest';
 import { Archive } from '../../../src/storage/archive/archive.ts';
-import { archivedName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
+import { archiveSegmentName, manifestName } from '../../../src/storage/archive/archiveManifest.ts';
 import { encodeSegment } from '../../../src/storage/archive/archiveSegment.ts';
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
@@ -17,7 +17,7 @@ import { entriesOf, writesOf } from './entries.ts';
 
 const group = 3;
 
-async function filled(
+async function createArchive(
   disk = new SimulatedDisk(),
 ): Promise<{ disk: SimulatedDisk; archive: Archive }> {
   const archive = new Archive(diskStore(disk));
@@ -31,7 +31,7 @@ async function filled(
   return { disk, archive };
 }
 
-async function slotsOf(archive: Archive, from: number, to: number): Promise<string[]> {
+async function readSlots(archive: Archive, from: number, to: number): Promise<string[]> {
   const found: string[] = [];
   for await (const { slot, body } of archive.entries(group, from, to)) {
     found.push(`${slot}:${Buffer.from(body).toString()}`);
@@ -45,12 +45,12 @@ const expected = entriesOf(1, 12).map(
 
 describe('the archive', () => {
   it('returns any range of slots, and reports its last slot', async () => {
-    const { archive } = await filled();
-    expect(await archive.through(group)).toBe(12);
-    expect(await archive.through(4)).toBe(0);
-    expect(await slotsOf(archive, 1, 12)).toEqual(expected);
-    expect(await slotsOf(archive, 4, 7)).toEqual(expected.slice(3, 7));
-    await expect(slotsOf(archive, 4, 13)).rejects.toThrow(/holds no slot 13/);
+    const { archive } = await createArchive();
+    expect(await archive.lastSegmentSlot(group)).toBe(12);
+    expect(await archive.lastSegmentSlot(4)).toBe(0);
+    expect(await readSlots(archive, 1, 12)).toEqual(expected);
+    expect(await readSlots(archive, 4, 7)).toEqual(expected.slice(3, 7));
+    await expect(readSlots(archive, 4, 13)).rejects.toThrow(/holds no slot 13/);
     expect(await archive.verify(group)).toEqual([]);
   });
 
@@ -60,7 +60,7 @@ describe('the archive', () => {
       for (let at = 0, wasEmptied = true; wasEmptied; at += 1) {
         const store = diskStore(new SimulatedDisk());
         const archive = new Archive(store);
-        await archive.own({ region: 'local', history: 'h' });
+        await archive.setOwner({ region: 'local', history: 'h' });
         if (first > 1) await archive.add(group, entriesOf(1, first - 1));
         let calls = 0;
         const emptying = async <T>(call: () => Promise<T>): Promise<T> => {
@@ -80,7 +80,7 @@ describe('the archive', () => {
   );
 
   it('rejects entries that leave a gap, are duplicates, or were corrupted in memory', async () => {
-    const { archive, disk } = await filled();
+    const { archive, disk } = await createArchive();
     const before = await disk.list();
     expect(await archive.add(group, entriesOf(14, 15))).toBe(12);
     expect(await archive.add(group, entriesOf(10, 13))).toBe(12);
@@ -102,22 +102,22 @@ describe('the archive', () => {
       },
     };
     await expect(new Archive(flipping).add(group, entriesOf(1, 3))).rejects.toThrow(/read-back/);
-    expect(await new Archive(store).through(group)).toBe(0);
+    expect(await new Archive(store).lastSegmentSlot(group)).toBe(0);
     expect(await new Archive(store).add(group, entriesOf(1, 3))).toBe(3);
   });
 
   it('detects every flipped bit, and never returns anything but the chosen entries', async () => {
-    const { disk } = await filled();
+    const { disk } = await createArchive();
     let flips = 0;
     for (const [name, { cached }] of disk.files) {
       for (let at = 0; at < cached.length; at += 1) {
-        const copy = disk.crashed(() => true);
+        const copy = disk.afterCrash(() => true);
         const content = copy.files.get(name)?.cached;
         if (content === undefined) throw new Error('the object is there');
         content[at] = (content[at] ?? 0) ^ (1 << (at % 8));
         const archive = new Archive(diskStore(copy));
         expect((await archive.verify(group)).length).toBeGreaterThan(0);
-        const found = await slotsOf(archive, 1, 12).catch(() => expected);
+        const found = await readSlots(archive, 1, 12).catch(() => expected);
         expect(found).toEqual(expected);
         flips += 1;
       }
@@ -131,16 +131,16 @@ describe('the archive', () => {
       [5, 5],
       [6, 12],
     ] as const) {
-      const { disk, archive } = await filled();
-      await disk.remove(archivedName(group, first, last));
+      const { disk, archive } = await createArchive();
+      await disk.remove(archiveSegmentName(group, first, last));
       expect(await archive.verify(group)).toEqual([{ kind: 'missing', first, last }]);
-      await expect(slotsOf(archive, 1, 12)).rejects.toThrow(/missing or damaged/);
+      await expect(readSlots(archive, 1, 12)).rejects.toThrow(/missing or damaged/);
       const other = entriesOf(first, last).map((entry) => {
         const body = Buffer.from('another command');
         return { ...entry, body, sum: checksum(body) };
       });
-      expect(await archive.mend(group, other)).toBe(false);
-      expect(await archive.mend(group, entriesOf(first, last))).toBe(true);
+      expect(await archive.repairSegment(group, other)).toBe(false);
+      expect(await archive.repairSegment(group, entriesOf(first, last))).toBe(true);
       expect(await archive.verify(group)).toEqual([]);
     }
   });
@@ -151,21 +151,21 @@ describe('the archive', () => {
       let hasPut = false;
       const put: ObjectStore['put'] = async (name, bytes) => {
         if (hasPut) throw new Error('it has ended');
-        hasPut = name === archivedName(group, last, last);
+        hasPut = name === archiveSegmentName(group, last, last);
         await store.put(name, bytes);
       };
       const adding = new Archive({ ...store, put }).add(group, entriesOf(last, last));
       await expect(adding).rejects.toThrow('it has ended');
       expect(await new Archive(store).verify(group)).toEqual([]);
     }
-    expect(await new Archive(store).through(group)).toBe(2);
+    expect(await new Archive(store).lastSegmentSlot(group)).toBe(2);
   });
 
   it('reports no gap when an unlisted segment continues from one that overlaps the listed ones', async () => {
-    const { disk, archive } = await filled();
+    const { disk, archive } = await createArchive();
     const put = (first: number, last: number): Promise<void> =>
       diskStore(disk).put(
-        archivedName(group, first, last),
+        archiveSegmentName(group, first, last),
         encodeSegment(group, entriesOf(first, last)),
       );
     await put(14, 16);
@@ -175,45 +175,45 @@ describe('the archive', () => {
   });
 
   it('detects the gap left by a lost manifest and a lost segment', async () => {
-    const { disk, archive } = await filled();
+    const { disk, archive } = await createArchive();
     await disk.remove(manifestName(group));
-    expect(await archive.through(group)).toBe(12);
+    expect(await archive.lastSegmentSlot(group)).toBe(12);
     expect(await archive.verify(group)).toEqual([{ kind: 'manifest', first: 1, last: 1 }]);
-    await disk.remove(archivedName(group, 5, 5));
-    expect(await archive.through(group)).toBe(4);
+    await disk.remove(archiveSegmentName(group, 5, 5));
+    expect(await archive.lastSegmentSlot(group)).toBe(4);
     expect(await archive.verify(group)).toContainEqual({ kind: 'hole', first: 5, last: 5 });
   });
 
   it('reports no problem when the first segment was written but its manifest was not', async () => {
     const disk = new SimulatedDisk();
     const store = diskStore(disk);
-    await store.put(archivedName(group, 1, 4), encodeSegment(group, entriesOf(1, 4)));
+    await store.put(archiveSegmentName(group, 1, 4), encodeSegment(group, entriesOf(1, 4)));
     const archive = new Archive(store);
-    expect([await archive.through(group), await archive.verify(group)]).toEqual([4, []]);
+    expect([await archive.lastSegmentSlot(group), await archive.verify(group)]).toEqual([4, []]);
   });
 
   it('finds segments listed by another writer that overlap those in the manifest', async () => {
-    const { disk, archive } = await filled();
+    const { disk, archive } = await createArchive();
     const older = await diskStore(disk).get(manifestName(group));
     await archive.add(group, entriesOf(13, 30));
     await archive.add(group, entriesOf(31, 40));
     await diskStore(disk).put(manifestName(group), older ?? Buffer.alloc(0));
     const segment = encodeSegment(group, entriesOf(13, 20));
-    await diskStore(disk).put(archivedName(group, 13, 20), segment);
-    expect(await archive.through(group)).toBe(40);
+    await diskStore(disk).put(archiveSegmentName(group, 13, 20), segment);
+    expect(await archive.lastSegmentSlot(group)).toBe(40);
     expect(await archive.add(group, entriesOf(41, 44))).toBe(44);
     expect(await archive.verify(group)).toEqual([]);
-    const slots = (await slotsOf(archive, 11, 44)).map((entry) => Number.parseInt(entry));
+    const slots = (await readSlots(archive, 11, 44)).map((entry) => Number.parseInt(entry));
     expect(slots).toEqual(Array.from({ length: 34 }, (_, i) => 11 + i));
-    await disk.remove(archivedName(group, 13, 30));
+    await disk.remove(archiveSegmentName(group, 13, 30));
     expect(await archive.verify(group)).toEqual([{ kind: 'missing', first: 13, last: 30 }]);
   });
 
   it('keeps the listed segments through any crash', async () => {
-    const whole = new SimulatedDisk();
+    const crashFreeDisk = new SimulatedDisk();
     let operations = 0;
-    whole.hook = () => (operations += 1);
-    await filled(whole);
+    crashFreeDisk.hook = () => (operations += 1);
+    await createArchive(crashFreeDisk);
     for (let stop = 0; stop < operations; stop += 1) {
       const disk = new SimulatedDisk();
       let at = 0;
@@ -235,22 +235,22 @@ describe('the archive', () => {
       }
       for (const bits of [0, 0b0101, 0b1010, -1]) {
         let bit = 0;
-        const after = new Archive(
-          diskStore(disk.crashed(() => ((bits >> (bit++ % 30)) & 1) === 1)),
+        const recovered = new Archive(
+          diskStore(disk.afterCrash(() => ((bits >> (bit++ % 30)) & 1) === 1)),
         );
-        const through = await after.through(group);
+        const through = await recovered.lastSegmentSlot(group);
         expect(through).toBeGreaterThanOrEqual(listed);
-        expect(await slotsOf(after, 1, through)).toEqual(expected.slice(0, through));
-        if (through < 12) expect(await after.add(group, entriesOf(through + 1, 12))).toBe(12);
+        expect(await readSlots(recovered, 1, through)).toEqual(expected.slice(0, through));
+        if (through < 12) expect(await recovered.add(group, entriesOf(through + 1, 12))).toBe(12);
       }
     }
   });
 
   it('keeps its manifest bounded in size, and reads only the pages that a request needs', async () => {
     const disk = new SimulatedDisk();
-    const asked: string[] = [];
+    const fetched: string[] = [];
     const store = diskStore(disk);
-    const archive = new Archive({ ...store, get: (name) => (asked.push(name), store.get(name)) });
+    const archive = new Archive({ ...store, get: (name) => (fetched.push(name), store.get(name)) });
     const segments = 1_500;
     let largest = 0;
     for (let slot = 1; slot <= segments; slot += 1) {
@@ -263,24 +263,24 @@ describe('the archive', () => {
     expect(await archive.verify(group)).toEqual([]);
     for (const slot of [1, 127, 128, 129, 700, 1_499]) {
       expect(await archive.slotAt(group, 10 * slot + 9)).toBe(slot);
-      asked.length = 0;
-      expect(await slotsOf(archive, slot, slot)).toEqual([
+      fetched.length = 0;
+      expect(await readSlots(archive, slot, slot)).toEqual([
         `${slot}:key-${slot % 7}=value of ${slot}`,
       ]);
-      expect(asked.length).toBeLessThanOrEqual(4);
+      expect(fetched.length).toBeLessThanOrEqual(4);
     }
     expect(await archive.slotAt(group, 9)).toBe(0);
     const [page = ''] = (await disk.list()).filter((name) => name.endsWith('.page1'));
     await disk.remove(page);
     expect(await archive.verify(group)).toEqual([{ kind: 'manifest', first: 1, last: 128 }]);
-    expect([await archive.relist(group), await archive.verify(group)]).toEqual([true, []]);
-    await disk.remove(archivedName(group, 3, 3));
+    expect([await archive.rebuildManifest(group), await archive.verify(group)]).toEqual([true, []]);
+    await disk.remove(archiveSegmentName(group, 3, 3));
     await disk.remove((await disk.list()).find((name) => name.endsWith('.page1'))!);
-    expect(await archive.relist(group)).toBe(false);
+    expect(await archive.rebuildManifest(group)).toBe(false);
   });
 
   it('does not know the times of slots that were archived before times were recorded', async () => {
-    const { archive } = await filled();
+    const { archive } = await createArchive();
     expect(await archive.slotAt(group, 1_000)).toBeUndefined();
     await archive.add(group, entriesOf(13, 14), { marks: [{ slot: 14, atMs: 500 }] });
     expect([await archive.slotAt(group, 499), await archive.slotAt(group, 500)]).toEqual([
@@ -290,7 +290,7 @@ describe('the archive', () => {
   });
 
   it('suffices to rebuild a replica that equals the live one', async () => {
-    const { archive } = await filled();
+    const { archive } = await createArchive();
     const options = { pendingBytesMax: 64 };
     const live = await ItemStore.open(await memoryEngine(), options);
     for (const entry of entriesOf(1, 10)) {

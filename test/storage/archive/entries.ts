@@ -20,10 +20,16 @@ export const writesOf = ({ body }: ArchivedEntry): ItemWrite[] => {
 };
 
 /** Starts the archive of a group that split off from another, with a snapshot of one item. */
-export async function addBirth(archive: Archive, group: number, birth: Mark): Promise<void> {
+export async function addInitialSnapshot(
+  archive: Archive,
+  group: number,
+  splitMark: Mark,
+): Promise<void> {
   const items = async function* (): AsyncGenerator<Item> {
     yield { key: Buffer.from('k'), value: Buffer.from('v') };
   };
-  await archive.snapshots(group).add({ slot: birth.slot, sum: '', items: 1, bytes: 2 }, items());
-  await archive.snapshots(group).addBirth(birth);
+  await archive
+    .snapshots(group)
+    .add({ slot: splitMark.slot, sum: '', items: 1, bytes: 2 }, items());
+  await archive.snapshots(group).addBirth(splitMark);
 }

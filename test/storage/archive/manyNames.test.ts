@@ -6,7 +6,7 @@ import { expect, it, onTestFinished, vi } from 'vitest';
 import { groupName, groupsPrefix } from '../../../src/storage/archive/archiveManifest.ts';
 import { directoryStore } from '../../../src/storage/archive/directoryStore.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 it('lists more names in a directory than a function call can take as arguments', async () => {
   const root = mkdtempSync(join(tmpdir(), 'triad-many-names-'));

@@ -7,18 +7,18 @@ import { directoryStore } from '../../../src/storage/archive/directoryStore.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
 import { s3Store } from '../../../src/storage/archive/s3Store.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
-import { Events } from '../../simulation/events.ts';
-import { Objects } from '../../simulation/objects.ts';
-import { ProcessLife } from '../../simulation/processLife.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
+import { EventQueue } from '../../simulation/events.ts';
+import { SimulatedObjectStore } from '../../simulation/objectStore.ts';
+import { SimulatedProcess } from '../../simulation/simulatedProcess.ts';
 import { SeededRandom } from '../../simulation/seededRandom.ts';
-import { s3Server } from './s3Server.ts';
+import { startS3Server } from './s3Server.ts';
 import type { S3Server } from './s3Server.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'triad-objects-'));
-const ends: (() => Promise<unknown>)[] = [];
+const cleanups: (() => Promise<unknown>)[] = [];
 afterAll(async () => {
-  for (const end of ends) await end();
+  for (const cleanup of cleanups) await cleanup();
   rmSync(root, { recursive: true });
 });
 
@@ -26,8 +26,8 @@ let server: S3Server | undefined;
 /** Starts the S3 server once, and puts its credentials into the environment. */
 async function s3(): Promise<S3Server> {
   if (server !== undefined) return server;
-  server = await s3Server();
-  ends.push(() => server!.close());
+  server = await startS3Server();
+  cleanups.push(() => server!.close());
   Object.assign(process.env, server.environment);
   return server;
 }
@@ -41,36 +41,36 @@ const stores: Record<string, () => Promise<ObjectStore>> = {
 
 /** The simulated store responds in simulated time, so every call also advances the simulation. */
 function simulatedObjects(): ObjectStore {
-  const events = new Events();
+  const events = new EventQueue();
   const random = new SeededRandom(1);
-  const life = new ProcessLife('n1', events, random, { rate: 1, stoodStillUs: 0, setUs: 0 });
-  const store = new Objects(random, { answerUs: 1_000, failing: 0 }).storeOf(life);
-  const done = async <T>(work: Promise<T>): Promise<T> => {
+  const proc = new SimulatedProcess('n1', events, random, { rate: 1, stoodStillUs: 0, setUs: 0 });
+  const store = new SimulatedObjectStore(random, { answerUs: 1_000, failing: 0 }).storeOf(proc);
+  const runToCompletion = async <T>(work: Promise<T>): Promise<T> => {
     await events.until(events.nowUs + 1_000_000);
     return work;
   };
   return {
-    put: (name, bytes) => done(store.put(name, bytes)),
-    get: (name) => done(store.get(name)),
-    list: (prefix, max, after) => done(store.list(prefix, max, after)),
-    delete: (name) => done(store.delete(name)),
+    put: (name, bytes) => runToCompletion(store.put(name, bytes)),
+    get: (name) => runToCompletion(store.get(name)),
+    list: (prefix, max, after) => runToCompletion(store.list(prefix, max, after)),
+    delete: (name) => runToCompletion(store.delete(name)),
   };
 }
 
 const nameOf = (group: number, rest = ''): string =>
   `group-${String(group).padStart(10, '0')}${rest}`;
 
-for (const [kind, make] of Object.entries(stores)) {
+for (const [kind, createStore] of Object.entries(stores)) {
   describe(kind, () => {
     let store: ObjectStore;
     beforeAll(async () => {
-      store = await make();
+      store = await createStore();
     });
 
     it('returns the latest bytes that were put, unchanged', async () => {
-      const every = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
-      const large = Buffer.alloc(3_000_000, every);
-      for (const bytes of [every, Buffer.alloc(0), large]) {
+      const allBytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte));
+      const large = Buffer.alloc(3_000_000, allBytes);
+      for (const bytes of [allBytes, Buffer.alloc(0), large]) {
         await store.put(nameOf(1, '-x'), bytes);
         expect((await store.get(nameOf(1, '-x')))?.equals(bytes)).toBe(true);
       }
@@ -85,8 +85,8 @@ for (const [kind, make] of Object.entries(stores)) {
     it('lists all names with a prefix, in order', async () => {
       const names = Array.from({ length: 120 }, (_, i) => nameOf(3, `-${100 + i}.segment`));
       for (let at = 0; at < names.length; at += 40) {
-        const some = names.slice(at, at + 40).reverse();
-        await Promise.all(some.map((name) => store.put(name, Buffer.from(name))));
+        const batch = names.slice(at, at + 40).reverse();
+        await Promise.all(batch.map((name) => store.put(name, Buffer.from(name))));
       }
       await store.put(nameOf(3, '.manifest'), Buffer.from('m'));
       await store.put(nameOf(33, '-1'), Buffer.from('other'));
@@ -157,13 +157,13 @@ describe('an S3 bucket', () => {
 
   it('reports a missing bucket together with the failed operation', async () => {
     const { archive } = await s3();
-    const elsewhere = s3Store({ ...archive, bucket: 'no-such-bucket' });
+    const missingBucket = s3Store({ ...archive, bucket: 'no-such-bucket' });
     const name = nameOf(1, '-a');
-    await expect(elsewhere.put(name, Buffer.from('x'))).rejects.toThrow(
+    await expect(missingBucket.put(name, Buffer.from('x'))).rejects.toThrow(
       /putting group-0000000001-a in the bucket no-such-bucket at http.* failed: NoSuchBucket/,
     );
-    await expect(elsewhere.get(name)).rejects.toThrow(/getting .* NoSuchBucket/);
-    await expect(elsewhere.list(name)).rejects.toThrow(
+    await expect(missingBucket.get(name)).rejects.toThrow(/getting .* NoSuchBucket/);
+    await expect(missingBucket.list(name)).rejects.toThrow(
       /listing .* NoSuchBucket.*Check the archive/,
     );
   });

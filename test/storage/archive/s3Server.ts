@@ -20,23 +20,31 @@ const environment = {
   AWS_EC2_METADATA_DISABLED: 'true',
 };
 
-export async function s3Server(): Promise<S3Server> {
+export async function startS3Server(): Promise<S3Server> {
   const folder = mkdtempSync(join(tmpdir(), 'triad-s3-'));
   const program = join(import.meta.dirname, '../../../node_modules/s3rver/bin/s3rver.js');
-  const at = ['--directory', folder, '--address', '127.0.0.1', '--port', '0'];
+  const locationArgs = ['--directory', folder, '--address', '127.0.0.1', '--port', '0'];
   // s3rver encrypts its continuation tokens with a cipher that OpenSSL now considers legacy.
   const legacy = '--openssl-legacy-provider';
   const wholePuts = join(import.meta.dirname, 'wholePuts.mjs');
-  const args = [legacy, '--import', wholePuts, program, ...at, '--configure-bucket', bucket];
+  const args = [
+    legacy,
+    '--import',
+    wholePuts,
+    program,
+    ...locationArgs,
+    '--configure-bucket',
+    bucket,
+  ];
   const server = execa(process.execPath, args, { reject: false, all: true, buffer: false });
-  let said = '';
-  const port = await new Promise<string>((done, failed) => {
+  let output = '';
+  const port = await new Promise<string>((resolve, reject) => {
     server.all.on('data', (text: Buffer) => {
-      said += text.toString();
-      const [, found] = /listening on 127\.0\.0\.1:(\d+)/.exec(said) ?? [];
-      if (found !== undefined) done(found);
+      output += text.toString();
+      const [, found] = /listening on 127\.0\.0\.1:(\d+)/.exec(output) ?? [];
+      if (found !== undefined) resolve(found);
     });
-    void server.then(() => failed(new Error(`the S3 server ended: ${said}`)));
+    void server.then(() => reject(new Error(`the S3 server ended: ${output}`)));
   });
   const endpoint = `http://127.0.0.1:${port}`;
   return {

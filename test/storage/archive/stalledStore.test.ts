@@ -5,11 +5,11 @@ import type { AddressInfo } from 'node:net';
 import { expect, it } from 'vitest';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../src/storage/archive/objectStore.ts';
-import { limited, s3Store } from '../../../src/storage/archive/s3Store.ts';
+import { createRequestRunner, s3Store } from '../../../src/storage/archive/s3Store.ts';
 import { stalledMs, watchedStore } from '../../../src/storage/archive/watchedStore.ts';
 import { s3Buckets } from '../../../src/storage/buckets/s3Buckets.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 it('a request whose response stops halfway times out, with the reason', async () => {
   const server = createServer((_, response) => {
@@ -31,7 +31,11 @@ it('a request whose response stops halfway times out, with the reason', async ()
 });
 
 it('closing aborts running and later requests, but not finished ones', async () => {
-  const { runRequest, close } = limited({ bucket: 'some', prefix: '', forcePathStyle: true });
+  const { runRequest, close } = createRequestRunner({
+    bucket: 'some',
+    prefix: '',
+    forcePathStyle: true,
+  });
   const signalOf = (): Promise<AbortSignal> =>
     runRequest('getting a', ({ abortSignal }) => Promise.resolve(abortSignal));
   const finished = await signalOf();
@@ -61,17 +65,17 @@ it('a put carries the checksum that buckets with Object Lock require', async () 
 
 it('a store that hangs counts as failing after a while, and as working once it responds', async () => {
   let nowMs = 0;
-  let answer = (): void => undefined;
-  const silent: ObjectStore = {
+  let respond = (): void => undefined;
+  const hanging: ObjectStore = {
     ...diskStore(memoryDisk()),
-    put: () => new Promise((done) => (answer = done)),
+    put: () => new Promise((resolve) => (respond = resolve)),
   };
-  const store = watchedStore(silent, { ...realClock, nowMs: () => nowMs });
+  const store = watchedStore(hanging, { ...realClock, nowMs: () => nowMs });
   const put = store.put('a', Buffer.of(1));
   const seen = [store.stalled];
   nowMs = stalledMs + 1_500;
   seen.push(store.stalled);
-  answer();
+  respond();
   await put;
   seen.push(store.stalled);
   expect(seen.map((error) => error?.message)).toEqual([

@@ -12,7 +12,7 @@ import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import { segmentName } from '../../../src/storage/log/segment.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 import { entryOf, imageKind, options } from '../log/logModel.ts';
 import { archived, itemWrites, logEntries } from './content.ts';
 
@@ -28,11 +28,11 @@ async function makeLog(folder: string): Promise<void> {
     bytes.writeUInt8(0xee, bytes.indexOf(marker.body) + 9);
   }
   writeFileSync(path, bytes);
-  const again = await LogFile.open(disk, options);
-  await again.repair(2, entryOf(1, 1, 24));
-  await again.begin(entryOf(2, 7, 16, imageKind));
-  await again.append(entryOf(2, 8, 40));
-  await again.close();
+  const reopened = await LogFile.open(disk, options);
+  await reopened.repair(2, entryOf(1, 1, 24));
+  await reopened.begin(entryOf(2, 7, 16, imageKind));
+  await reopened.append(entryOf(2, 8, 40));
+  await reopened.close();
 }
 
 async function makeItems(folder: string): Promise<void> {

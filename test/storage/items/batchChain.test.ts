@@ -8,9 +8,9 @@ import { diskEngine, memoryEngine } from '../../../src/storage/items/itemEngine.
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
-import { asides, openItems } from '../../../src/storage/items/setAside.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { listAsideStores, openItems } from '../../../src/storage/items/setAside.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 import { isLong } from '../../tier.ts';
 
 const options = { pendingBytesMax: 32 << 20 };
@@ -81,30 +81,36 @@ async function start(folder: string): Promise<[number, number[]]> {
   const engine = await openItems(disk, join(folder, 'items'), realClock);
   const store = await ItemStore.open(engine, options);
   await store.close();
-  return [(await asides(disk)).length, store.groups];
+  return [(await listAsideStores(disk)).length, store.groups];
 }
 
 describe('a store with a gap in its journal', () => {
-  const changes: Record<string, [(store: ItemStore) => Promise<unknown>, (j: Buffer) => number]> = {
-    'an overwrite': [(store) => put(store, 1, 'key', 'new'), (j) => j.indexOf('new')],
-    'a delete': [(store) => put(store, 1, 'key'), (j) => j.indexOf('key')],
-    'the only write of a group': [(store) => put(store, 2, 'only', ''), (j) => j.indexOf('only')],
-    'a removal': [(store) => store.remove(1), (j) => j.indexOf('key')],
+  const changes: Record<
+    string,
+    [(store: ItemStore) => Promise<unknown>, (journal: Buffer) => number]
+  > = {
+    'an overwrite': [(store) => put(store, 1, 'key', 'new'), (journal) => journal.indexOf('new')],
+    'a delete': [(store) => put(store, 1, 'key'), (journal) => journal.indexOf('key')],
+    'the only write of a group': [
+      (store) => put(store, 2, 'only', ''),
+      (journal) => journal.indexOf('only'),
+    ],
+    'a removal': [(store) => store.remove(1), (journal) => journal.indexOf('key')],
     'the start of a removal': [(store) => store.remove(1), () => 10],
     'part of a copy': [
       (store) => store.install(2, 7, itemsOf(40, padding)),
-      (j) => j.indexOf('copied-3'),
+      (journal) => journal.indexOf('copied-3'),
     ],
   };
 
   async function withGap(change: string): Promise<string> {
-    const [make, offsetIn] = changes[change]!;
+    const [applyChange, offsetIn] = changes[change]!;
     const folder = newFolder();
     const earlier = await storeIn(folder);
     await put(earlier, 1, 'key', 'old');
     await earlier.close();
     const store = await storeIn(folder);
-    await make(store);
+    await applyChange(store);
     await put(store, 3, 'padding', padding);
     await put(store, 3, 'later', 'survives');
     await store.close();
@@ -172,8 +178,8 @@ describe('an intact store', () => {
       store.install(2, 4, itemsOf(10_001, '')).then(() => store.remove(2)),
       store.install(3, 4, itemsOf(1, '')),
     ]);
-    const again = await ItemStore.open(engine, options);
-    expect([again.groups, (await again.checksum(2)).items]).toEqual([[1, 3], 0]);
+    const reopened = await ItemStore.open(engine, options);
+    expect([reopened.groups, (await reopened.checksum(2)).items]).toEqual([[1, 3], 0]);
   });
 
   it('opens after a version without receipts has written to it', async () => {

@@ -7,12 +7,16 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
-import { diskEngine, memoryEngine, widen } from '../../../src/storage/items/itemEngine.ts';
+import {
+  diskEngine,
+  memoryEngine,
+  upgradeItemFormat,
+} from '../../../src/storage/items/itemEngine.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
 import { fenceOf } from '../../../src/storage/placement.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'triad-forks-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -20,7 +24,7 @@ afterAll(() => rmSync(root, { recursive: true }));
 const options = { pendingBytesMax: 1 << 20 };
 const table = '0123456789abcdef';
 const index = 'fedcba9876543210';
-const keyOf = (place: string, id = table): string => `\0${id}${place.padEnd(22, '-')}`;
+const keyOf = (keyHash: string, id = table): string => `\0${id}${keyHash.padEnd(22, '-')}`;
 const fence = fenceOf(keyOf('a'));
 const writesOf = (values: Readonly<Record<string, string | undefined>>) =>
   Object.entries(values).map(([key, value]) => ({ key: Buffer.from(key), value }));
@@ -43,12 +47,12 @@ const itemsOf = async function* (all: Readonly<Record<string, string>>): AsyncGe
  * Fills group 7 with items of a table and its index, and splits it at the key hash `m` into groups
  * 7 and 8.
  */
-async function split(store: ItemStore, isStored: boolean): Promise<void> {
+async function split(store: ItemStore, isCommitted: boolean): Promise<void> {
   const writes = { [fence]: '1', [keyOf('a')]: 'a', [keyOf('m')]: 'm', [keyOf('z', index)]: 'z' };
   store.apply(7, { first: 1, last: 4, writes: writesOf(writes) });
-  if (isStored) await store.commit();
+  if (isCommitted) await store.commit();
   store.apply(7, { first: 5, last: 5, writes: writesOf({ [keyOf('q')]: 'q' }) });
-  store.fork(7, { child: 8, at: 'm', own: writesOf({ [fence]: '1' }) });
+  store.fork(7, { child: 8, splitKeyHash: 'm', childWrites: writesOf({ [fence]: '1' }) });
 }
 const lower = { [keyOf('a')]: 'a', [fence]: '1' };
 const upper = { [keyOf('m')]: 'm', [keyOf('q')]: 'q', [keyOf('z', index)]: 'z', [fence]: '1' };
@@ -56,10 +60,10 @@ const upper = { [keyOf('m')]: 'm', [keyOf('q')]: 'q', [keyOf('z', index)]: 'z', 
 describe('a group that splits', () => {
   it.each([true, false])(
     'gives its upper key hashes to the child (committed before the split: %s)',
-    async (isStored) => {
+    async (isCommitted) => {
       const engine = await memoryEngine();
       const store = await ItemStore.open(engine, options);
-      await split(store, isStored);
+      await split(store, isCommitted);
       for (let i = 0; i < 2; i += 1) {
         expect(await contentOf(store, 7)).toEqual(lower);
         expect(await contentOf(store, 8)).toEqual(upper);
@@ -78,15 +82,15 @@ describe('a group that splits', () => {
     const open = async (): Promise<ItemStore> =>
       ItemStore.open(await diskEngine(disk, join(folder, 'items')), {
         ...options,
-        widen: () => widen(disk),
+        upgradeFormat: () => upgradeItemFormat(disk),
       });
     const store = await open();
     await split(store, true);
     await store.close();
-    const again = await open();
-    expect([again.groups, again.applied(7), again.applied(8)]).toEqual([[7, 8], 5, 5]);
-    expect([await contentOf(again, 7), await contentOf(again, 8)]).toEqual([lower, upper]);
-    await again.close();
+    const reopened = await open();
+    expect([reopened.groups, reopened.applied(7), reopened.applied(8)]).toEqual([[7, 8], 5, 5]);
+    expect([await contentOf(reopened, 7), await contentOf(reopened, 8)]).toEqual([lower, upper]);
+    await reopened.close();
   });
 
   it('can be removed and reinstalled from a copy without affecting the child', async () => {
@@ -104,20 +108,20 @@ describe('a group that splits', () => {
   });
 
   it('discards the upper half if there is no child, and waits for no log of that half', async () => {
-    const told = new Set<number>();
-    const logged = (slots: ReadonlyMap<number, number>): Promise<void> => {
-      for (const group of slots.keys()) told.add(group);
+    const loggedGroups = new Set<number>();
+    const waitForLog = (slots: ReadonlyMap<number, number>): Promise<void> => {
+      for (const group of slots.keys()) loggedGroups.add(group);
       return Promise.resolve();
     };
-    const store = await ItemStore.open(await memoryEngine(), { ...options, logged });
+    const store = await ItemStore.open(await memoryEngine(), { ...options, waitForLog });
     store.apply(7, {
       first: 1,
       last: 1,
       writes: writesOf({ [keyOf('a')]: 'a', [keyOf('m')]: 'm' }),
     });
-    store.fork(7, { child: undefined, at: 'm', own: [] });
+    store.fork(7, { child: undefined, splitKeyHash: 'm', childWrites: [] });
     await store.commit();
-    expect([await contentOf(store, 7), [...told]]).toEqual([{ [keyOf('a')]: 'a' }, [7]]);
+    expect([await contentOf(store, 7), [...loggedGroups]]).toEqual([{ [keyOf('a')]: 'a' }, [7]]);
     await store.close();
   });
 
@@ -144,15 +148,15 @@ describe('a group that splits', () => {
   });
 
   it('matches a map for each group, over any writes, splits, commits and restarts', async () => {
-    const place = fc.constantFrom(...'bdfhjlnprtvx');
+    const keyHash = fc.constantFrom(...'bdfhjlnprtvx');
     const step = fc.oneof(
-      fc.record({ put: place, id: fc.constantFrom(table, index), value: fc.option(fc.string()) }),
+      fc.record({ put: keyHash, id: fc.constantFrom(table, index), value: fc.option(fc.string()) }),
       fc.record({ at: fc.constantFrom(...'cegikmoqsuw') }),
       fc.constantFrom('commit' as const, 'reopen' as const, 'fence' as const),
     );
     await fc.assert(
       fc.asyncProperty(fc.array(step, { maxLength: 40 }), async (steps) => {
-        const engine = await keptEngine();
+        const engine = await reusableEngine();
         let store = await ItemStore.open(engine, options);
         const groups = [{ number: 1, from: '', all: new Map<string, string>() }];
         store.apply(1, { first: 1, last: 1, writes: [] });
@@ -177,7 +181,7 @@ describe('a group that splits', () => {
             if (groups[at]!.from === each.at) continue;
             const { number, all } = groups[at]!;
             const child = groups.length + 1;
-            store.fork(number, { child, at: each.at, own: [] });
+            store.fork(number, { child, splitKeyHash: each.at, childWrites: [] });
             const moved = [...all].filter(([key]) => key !== fence && key[17]! >= each.at);
             for (const [key] of moved) all.delete(key);
             groups.splice(at + 1, 0, { number: child, from: each.at, all: new Map(moved) });
@@ -193,7 +197,7 @@ describe('a group that splits', () => {
 });
 
 /** An engine that stays open when its store is closed. */
-async function keptEngine(): Promise<Engine> {
+async function reusableEngine(): Promise<Engine> {
   const engine = await memoryEngine();
   return Object.assign(engine, { close: () => Promise.resolve() });
 }

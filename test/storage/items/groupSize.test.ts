@@ -12,8 +12,8 @@ import type { GroupSize } from '../../../src/storage/items/groupSize.ts';
 import { diskEngine, memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
-import { partitionPrefix, placeOfKey } from '../../../src/storage/placement.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { partitionPrefix, keyHashOfKey } from '../../../src/storage/placement.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'triad-sizes-'));
 afterAll(() => rmSync(root, { recursive: true }));
@@ -27,10 +27,16 @@ const onDisk = async (): Promise<Engine> => {
 /**
  * Creates a store with `count` items, each under its own partition key or all under the same one.
  */
-async function filled(engine: Engine, count: number, isOne: boolean): Promise<ItemStore> {
+async function createStore(
+  engine: Engine,
+  count: number,
+  isSinglePartition: boolean,
+): Promise<ItemStore> {
   const store = await ItemStore.open(engine, { pendingBytesMax: 1 << 30 });
   const writes = Array.from({ length: count }, (_, i) => {
-    const key = partitionPrefix(table, isOne ? 'one' : `${i}`) + (isOne ? `${i}` : '');
+    const key =
+      partitionPrefix(table, isSinglePartition ? 'one' : `${i}`) +
+      (isSinglePartition ? `${i}` : '');
     // Values must vary, because LevelDB compresses its tables.
     const value = Buffer.from(
       Array.from({ length: 250 }, (_, at) => (i * 7919 + at * at * 31) % 251),
@@ -46,21 +52,21 @@ async function filled(engine: Engine, count: number, isOne: boolean): Promise<It
 describe.each([
   ['counted from its items', memoryEngine, 64 << 20],
   ['estimated from its tables', onDisk, 0],
-])('the size of a group, %s', (_, make, readMax) => {
+])('the size of a group, %s', (_, createEngine, readMax) => {
   const sizeOf = (engine: Engine, extent?: Extent): Promise<GroupSize> =>
-    groupSize(engine, 7, { extent, enough: 1, readMax });
+    groupSize(engine, 7, { extent, splittableBytesMin: 1, readMax });
 
   it('is known, and the middle divides it in half', async () => {
     const count = 8_000;
-    const engine = await make();
-    const store = await filled(engine, count, false);
+    const engine = await createEngine();
+    const store = await createStore(engine, count, false);
     const { bytes, middle = '' } = await sizeOf(engine);
     expect(bytes).toBeGreaterThan(count * 100);
-    const places = Array.from({ length: count }, (_, i) =>
-      placeOfKey(partitionPrefix(table, `${i}`)),
+    const keyHashes = Array.from({ length: count }, (_, i) =>
+      keyHashOfKey(partitionPrefix(table, `${i}`)),
     );
-    const share = places.filter((place) => place < middle).length / count;
-    expect(Math.abs(share - 1 / 2)).toBeLessThan(0.05);
+    const lowerFraction = keyHashes.filter((keyHash) => keyHash < middle).length / count;
+    expect(Math.abs(lowerFraction - 1 / 2)).toBeLessThan(0.05);
     const halves = [
       await sizeOf(engine, { space: 7, from: '', until: middle }),
       await sizeOf(engine, { space: 7, from: middle, until: null }),
@@ -71,8 +77,8 @@ describe.each([
   });
 
   it('has no middle if one partition key holds nearly all data', async () => {
-    const engine = await make();
-    const store = await filled(engine, 8_000, true);
+    const engine = await createEngine();
+    const store = await createStore(engine, 8_000, true);
     expect((await sizeOf(engine)).middle).toBeUndefined();
     await store.close();
   });

@@ -18,7 +18,7 @@ describe('a large commit', () => {
       const value = store.get(1, Buffer.from(key));
       return value && Buffer.from(value).toString();
     };
-    const turn = (): Promise<void> => {
+    const yieldControl = (): Promise<void> => {
       turns += 1;
       seen.push(text('k0'), text('k499'));
       if (turns === 1) {
@@ -26,7 +26,7 @@ describe('a large commit', () => {
       }
       return Promise.resolve();
     };
-    const store = await ItemStore.open(engine, { pendingBytesMax: 1 << 20, turn });
+    const store = await ItemStore.open(engine, { pendingBytesMax: 1 << 20, yieldControl });
     const writes = Array.from({ length: 500 }, (_, i) => item(`k${i}`, `v${i}`));
     store.apply(1, { first: 1, last: 500, writes });
 

@@ -18,7 +18,7 @@ import { writePrefix } from '../../../src/storage/fileFormat.ts';
 import { groupKey, itemKey } from '../../../src/storage/items/itemCodec.ts';
 import {
   diskEngine,
-  formatName,
+  formatFileName,
   itemFormat,
   memoryEngine,
 } from '../../../src/storage/items/itemEngine.ts';
@@ -26,7 +26,7 @@ import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { StoreFull } from '../../../src/storage/items/storeFailure.ts';
 import type { Engine, ItemWrite } from '../../../src/storage/items/itemStore.ts';
 import type { Item } from '../../../src/storage/items/itemSnapshot.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'triad-items-'));
@@ -48,7 +48,7 @@ const write = (key: string, value?: string): ItemWrite => ({
   value: value === undefined ? undefined : Buffer.from(value),
 });
 
-async function allOf(items: AsyncIterable<Item>): Promise<string[]> {
+async function collect(items: AsyncIterable<Item>): Promise<string[]> {
   const found: string[] = [];
   for await (const { key, value } of items) {
     found.push(`${Buffer.from(key).toString()}=${Buffer.from(value).toString()}`);
@@ -58,7 +58,7 @@ async function allOf(items: AsyncIterable<Item>): Promise<string[]> {
 
 async function contentOf(store: ItemStore, group: number): Promise<string[]> {
   const snapshot = store.snapshot(group);
-  const found = await allOf(snapshot.items());
+  const found = await collect(snapshot.items());
   await snapshot.close();
   return found;
 }
@@ -66,10 +66,10 @@ async function contentOf(store: ItemStore, group: number): Promise<string[]> {
 const textOf = (value: Uint8Array | undefined): string | undefined =>
   value === undefined ? undefined : Buffer.from(value).toString();
 
-for (const [name, make] of Object.entries(engines)) {
+for (const [name, createEngine] of Object.entries(engines)) {
   describe(name, () => {
     it('makes applied writes visible immediately, and only in their own group', async () => {
-      const store = await ItemStore.open(await make(), options);
+      const store = await ItemStore.open(await createEngine(), options);
       store.apply(1, { first: 1, last: 2, writes: [write('a', '1'), write('b', '2')] });
       store.apply(2, { first: 1, last: 1, writes: [write('a', 'other')] });
       expect(textOf(store.get(1, Buffer.from('a')))).toBe('1');
@@ -83,7 +83,7 @@ for (const [name, make] of Object.entries(engines)) {
     });
 
     it('keeps an empty value that was read before its commit, and reads one with the legacy checksum', async () => {
-      const engine = await make();
+      const engine = await createEngine();
       const store = await ItemStore.open(engine, options);
       store.apply(1, { first: 1, last: 1, writes: [write('note', ''), write('other', '')] });
       // Accessing the `buffer` of an empty array leaves the array without a memory address.
@@ -96,23 +96,23 @@ for (const [name, make] of Object.entries(engines)) {
     });
 
     it('reads a string value as the same bytes before and after its commit', async () => {
-      const store = await ItemStore.open(await make(), options);
+      const store = await ItemStore.open(await createEngine(), options);
       const values = ['', 'plain', 'Ä€😀', '\u{d800} alone'];
       const writes = values.map((value, i) => ({ key: Buffer.of(i), value }));
       store.apply(1, { first: 1, last: 1, writes });
       const bytes = values.map((value) => Buffer.from(value).toString('hex'));
       const read = (): string[] =>
         values.map((_, i) => Buffer.from(store.get(1, Buffer.of(i))!).toString('hex'));
-      const waiting = await contentOf(store, 1);
+      const beforeCommit = await contentOf(store, 1);
       expect(read()).toEqual(bytes);
       await store.commit();
       expect(read()).toEqual(bytes);
-      expect(await contentOf(store, 1)).toEqual(waiting);
+      expect(await contentOf(store, 1)).toEqual(beforeCommit);
       await store.close();
     });
 
     it('accepts slots only in order, and each only once', async () => {
-      const store = await ItemStore.open(await make(), options);
+      const store = await ItemStore.open(await createEngine(), options);
       store.apply(1, { first: 1, last: 1, writes: [] });
       expect(() => store.apply(1, { first: 1, last: 1, writes: [] })).toThrow(/do not follow/);
       expect(() => store.apply(1, { first: 3, last: 3, writes: [] })).toThrow(/do not follow/);
@@ -125,55 +125,61 @@ for (const [name, make] of Object.entries(engines)) {
         maxLength: 6,
       });
       const steps = fc.array(fc.oneof(writes, fc.constant('commit' as const)), { maxLength: 12 });
-      const store = await ItemStore.open(await make(), options);
+      const store = await ItemStore.open(await createEngine(), options);
       let group = 0;
       await fc.assert(
-        fc.asyncProperty(steps, key, key, fc.boolean(), async (taken, from, until, reverse) => {
-          group += 1;
-          const expected = new Map<string, string>();
-          for (const step of taken) {
-            if (step === 'commit') void store.commit();
-            else {
-              const slot = store.applied(group) + 1;
-              const list = step.map(([k, v]) => ({ key: k, value: v ?? undefined }));
-              store.apply(group, { first: slot, last: slot, writes: list });
-              for (const { key: k, value } of list) {
-                const hex = Buffer.from(k).toString('hex');
-                if (value === undefined) expected.delete(hex);
-                else expected.set(hex, Buffer.from(value).toString('hex'));
+        fc.asyncProperty(
+          steps,
+          key,
+          key,
+          fc.boolean(),
+          async (sampledSteps, from, until, reverse) => {
+            group += 1;
+            const expected = new Map<string, string>();
+            for (const step of sampledSteps) {
+              if (step === 'commit') void store.commit();
+              else {
+                const slot = store.applied(group) + 1;
+                const list = step.map(([k, v]) => ({ key: k, value: v ?? undefined }));
+                store.apply(group, { first: slot, last: slot, writes: list });
+                for (const { key: k, value } of list) {
+                  const hex = Buffer.from(k).toString('hex');
+                  if (value === undefined) expected.delete(hex);
+                  else expected.set(hex, Buffer.from(value).toString('hex'));
+                }
               }
             }
-          }
-          const snapshot = store.snapshot(group);
-          store.apply(group, {
-            first: snapshot.slot + 1,
-            last: snapshot.slot + 1,
-            writes: [write('late', 'x')],
-          });
-          await store.commit();
-          const found: [string, string][] = [];
-          for await (const item of snapshot.items({ from, until, reverse })) {
-            found.push([
-              Buffer.from(item.key).toString('hex'),
-              Buffer.from(item.value).toString('hex'),
-            ]);
-          }
-          await snapshot.close();
-          const within = [...expected].filter(
-            ([k]) =>
-              Buffer.compare(Buffer.from(k, 'hex'), from) >= 0 &&
-              Buffer.compare(Buffer.from(k, 'hex'), until) < 0,
-          );
-          within.sort(([a], [b]) => (a < b ? -1 : 1) * (reverse ? -1 : 1));
-          expect(found).toEqual(within);
-        }),
+            const snapshot = store.snapshot(group);
+            store.apply(group, {
+              first: snapshot.slot + 1,
+              last: snapshot.slot + 1,
+              writes: [write('late', 'x')],
+            });
+            await store.commit();
+            const found: [string, string][] = [];
+            for await (const item of snapshot.items({ from, until, reverse })) {
+              found.push([
+                Buffer.from(item.key).toString('hex'),
+                Buffer.from(item.value).toString('hex'),
+              ]);
+            }
+            await snapshot.close();
+            const within = [...expected].filter(
+              ([k]) =>
+                Buffer.compare(Buffer.from(k, 'hex'), from) >= 0 &&
+                Buffer.compare(Buffer.from(k, 'hex'), until) < 0,
+            );
+            within.sort(([a], [b]) => (a < b ? -1 : 1) * (reverse ? -1 : 1));
+            expect(found).toEqual(within);
+          },
+        ),
         { numRuns: 60 },
       );
       await store.close();
     });
 
     it('gives two groups the same checksum exactly if they have the same items at the same slot', async () => {
-      const store = await ItemStore.open(await make(), options);
+      const store = await ItemStore.open(await createEngine(), options);
       store.apply(1, { first: 1, last: 2, writes: [write('a', '1'), write('b', '2')] });
       store.apply(2, { first: 1, last: 1, writes: [write('b', '2')] });
       await store.commit();
@@ -189,13 +195,13 @@ for (const [name, make] of Object.entries(engines)) {
     });
 
     it('copies a group to another store while it changes, and removes a group completely', async () => {
-      const source = await ItemStore.open(await make(), options);
+      const source = await ItemStore.open(await createEngine(), options);
       const writes = Array.from({ length: 3_000 }, (_, i) => write(`k${i}`, `v${i}`));
       source.apply(7, { first: 1, last: 9, writes });
       await source.commit();
       const snapshot = source.snapshot(7);
       source.apply(7, { first: 10, last: 10, writes: [write('k0'), write('late', 'x')] });
-      const target = await ItemStore.open(await make(), options);
+      const target = await ItemStore.open(await createEngine(), options);
       target.apply(7, { first: 1, last: 1, writes: [write('stale', 'x')] });
       await target.install(7, snapshot.slot, snapshot.items());
       await snapshot.close();
@@ -207,16 +213,16 @@ for (const [name, make] of Object.entries(engines)) {
     });
 
     it('removes a half-installed group at the next start', async () => {
-      const engine = await make();
+      const engine = await createEngine();
       const store = await ItemStore.open(engine, options);
       async function* broken(): AsyncGenerator<Item> {
         for (let i = 0; i < 2_500; i += 1) yield { key: Buffer.from(`k${i}`), value: Buffer.of(1) };
         throw new Error('the source is gone');
       }
       await expect(store.install(3, 5, broken())).rejects.toThrow('the source is gone');
-      const again = await ItemStore.open(engine, options);
-      expect([again.groups, await contentOf(again, 3)]).toEqual([[], []]);
-      await again.close();
+      const reopened = await ItemStore.open(engine, options);
+      expect([reopened.groups, await contentOf(reopened, 3)]).toEqual([[], []]);
+      await reopened.close();
     });
   });
 }
@@ -286,7 +292,7 @@ describe('the item store on a disk', () => {
         flipped[at] = (flipped[at] ?? 0) ^ 0x10;
         writeFileSync(join(copy, 'items', file), flipped);
         flips += 1;
-        const outcome = await scrubbed(copy, keys);
+        const outcome = await readAndChecksum(copy, keys);
         expect(outcome.wrongReads).toBe(0);
         if (outcome.sum !== sum) detected += 1;
         rmSync(copy, { recursive: true });
@@ -296,7 +302,10 @@ describe('the item store on a disk', () => {
     expect(detected / flips).toBeGreaterThan(0.8);
   });
 
-  async function scrubbed(folder: string, keys: string[]): Promise<{ wrongReads: number; sum: string }> {
+  async function readAndChecksum(
+    folder: string,
+    keys: string[],
+  ): Promise<{ wrongReads: number; sum: string }> {
     let wrongReads = 0;
     try {
       const store = await ItemStore.open(await onDisk(folder), options);
@@ -325,7 +334,7 @@ describe('the item store on a disk', () => {
     await store.close();
     const newer = Buffer.alloc(16);
     writePrefix(newer, { ...itemFormat, format: 3 });
-    writeFileSync(join(folder, formatName), newer);
+    writeFileSync(join(folder, formatFileName), newer);
     const before = readdirSync(join(folder, 'items'));
     await expect(onDisk(folder)).rejects.toThrow(/has format 3/);
     expect(readdirSync(join(folder, 'items'))).toEqual(before);
@@ -381,6 +390,6 @@ describe('the item store on a disk', () => {
     const folder = newFolder();
     mkdirSync(folder);
     await (await diskEngine(disk, join(folder, 'items'))).close();
-    expect(await disk.list()).toEqual([formatName]);
+    expect(await disk.list()).toEqual([formatFileName]);
   });
 });

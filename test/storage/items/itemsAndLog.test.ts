@@ -16,13 +16,13 @@ const write = (key: string, value: string): ItemWrite => ({
 });
 
 /** Returns whether items become durable before the log has synced their slot. */
-async function overtakesLog(waits: boolean): Promise<boolean> {
+async function overtakesLog(waitsForLog: boolean): Promise<boolean> {
   const disk = new SimulatedDisk();
   const log = await LogFile.open(disk, { segmentBytesMax: 1 << 20, pendingMax: 9 });
   const engine = await memoryEngine();
   let appended: Promise<unknown> = Promise.resolve();
-  const logged = waits ? { logged: () => appended } : {};
-  const store = await ItemStore.open(engine, { ...options, ...logged });
+  const logOptions = waitsForLog ? { waitForLog: () => appended } : {};
+  const store = await ItemStore.open(engine, { ...options, ...logOptions });
   const body = Buffer.from('a');
   appended = log.append({ group: 1, kind: 1, slot: 1, body, sum: checksum(body) });
   store.apply(1, { first: 1, last: 1, writes: [write('a', '1')] });
@@ -46,7 +46,7 @@ describe('the item store and the log', () => {
   });
 
   it('keep uncommitted items readable in memory when the log accepts no more writes', async () => {
-    const failing = { logged: () => Promise.reject(new Error('the log is full')) };
+    const failing = { waitForLog: () => Promise.reject(new Error('the log is full')) };
     const store = await ItemStore.open(await memoryEngine(), { ...options, ...failing });
     store.apply(1, { first: 1, last: 1, writes: [write('a', '1'), write('b', '1')] });
     const commit = store.commit();

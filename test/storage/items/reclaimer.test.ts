@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, it } from 'vitest';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import { partitionPrefix } from '../../../src/storage/placement.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 
 const itemBytes = 100_000;
 const keys = Array.from({ length: 50 }, (_, i) => partitionPrefix('0123456789abcdef', `k${i}`));
@@ -29,7 +29,7 @@ async function write(group: number, written: readonly string[], bytes?: number):
 }
 
 /** The disk space in use, as a multiple of the bytes written to one group. */
-function usedShare(): number {
+function usedSpace(): number {
   const folder = join(root, 'items');
   const sizes = readdirSync(folder).map((name) => statSync(join(folder, name)).size);
   return sizes.reduce((sum, size) => sum + size, 0) / groupBytes;
@@ -47,12 +47,12 @@ afterEach(async () => {
 
 it('frees a removed group, and keeps the others', async () => {
   await write(2, keys, itemBytes);
-  const kept = await store.checksum(2);
+  const checksumBefore = await store.checksum(2);
   await store.remove(1);
-  expect(usedShare()).toBeGreaterThan(2);
+  expect(usedSpace()).toBeGreaterThan(2);
   await store.reclaimer.pass(false);
-  expect(usedShare()).toBeCloseTo(1, 1);
-  expect(await store.checksum(2)).toEqual(kept);
+  expect(usedSpace()).toBeCloseTo(1, 1);
+  expect(await store.checksum(2)).toEqual(checksumBefore);
   expect(await store.reclaimer.pass(false)).toBe(false);
 });
 
@@ -61,25 +61,25 @@ it('frees a group that was removed before the last start', async () => {
   await store.close();
   store = await open();
   await store.reclaimer.pass(false);
-  expect(usedShare()).toBeCloseTo(0, 1);
+  expect(usedSpace()).toBeCloseTo(0, 1);
 });
 
 it('frees individual items once many are deleted or disk space is low', async () => {
   await write(1, keys.slice(0, 5));
   expect(await store.reclaimer.pass(false)).toBe(false);
   await store.reclaimer.pass(true);
-  expect(usedShare()).toBeCloseTo(0.9, 1);
+  expect(usedSpace()).toBeCloseTo(0.9, 1);
   await write(1, keys.slice(5));
   await store.reclaimer.pass(false);
-  expect(usedShare()).toBeCloseTo(0, 1);
+  expect(usedSpace()).toBeCloseTo(0, 1);
 });
 
 it('waits for a snapshot that would keep the deleted items alive', async () => {
   const snapshot = store.snapshot(1);
   await store.remove(1);
-  const passed = store.reclaimer.pass(false);
+  const reclaiming = store.reclaimer.pass(false);
   expect((await snapshot.checksum()).items).toBe(keys.length);
   await snapshot.close();
-  await passed;
-  expect(usedShare()).toBeCloseTo(0, 1);
+  await reclaiming;
+  expect(usedSpace()).toBeCloseTo(0, 1);
 });

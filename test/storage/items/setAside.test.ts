@@ -9,12 +9,12 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
-import { dropAsides, markDamaged, openItems } from '../../../src/storage/items/setAside.ts';
-import { countStart, isUnusable } from '../../../src/storage/items/suddenEnds.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import type { Disk } from '../../../src/world/disk.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { removeAsideStores, markDamaged, openItems } from '../../../src/storage/items/setAside.ts';
+import { countStart, isUnusable } from '../../../src/storage/items/crashLoop.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import type { Disk } from '../../../src/platform/disk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 const clock = { ...realClock, after: () => ({ cancel: () => undefined }) };
 
@@ -36,7 +36,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true }));
 
-async function spoil(): Promise<void> {
+async function corruptTables(): Promise<void> {
   for (const name of await readdir(folder)) {
     if (!name.endsWith('.ldb')) continue;
     const bytes = await readFile(join(folder, name));
@@ -45,7 +45,7 @@ async function spoil(): Promise<void> {
   }
 }
 
-const kept = async (): Promise<string[]> =>
+const itemFiles = async (): Promise<string[]> =>
   (await readdir(root)).filter((name) => name.startsWith('items'));
 
 describe('an item store', () => {
@@ -53,17 +53,17 @@ describe('an item store', () => {
     for (let start = 0; start < 5; start += 1) await countStart(disk, clock);
     const engine = await openItems(disk, folder, clock);
     const items = await ItemStore.open(engine, { pendingBytesMax: 1 });
-    expect([items.applied(1), await kept()]).toEqual([
+    expect([items.applied(1), await itemFiles()]).toEqual([
       1,
       ['items', 'items-format', 'items-opened'],
     ]);
     await items.close();
-    expect(await kept()).toEqual(['items', 'items-format']);
+    expect(await itemFiles()).toEqual(['items', 'items-format']);
     expect(await isUnusable(folder)).toBe(false);
   });
 
   it('that crashes the process that opens it is detected after a few starts, and set aside', async () => {
-    await spoil();
+    await corruptTables();
     expect(await isUnusable(folder)).toBe(true);
     // Exempt the tables from the checksum check, to simulate damage that a compaction has given
     // valid checksums.
@@ -75,9 +75,9 @@ describe('an item store', () => {
     const engine = await openItems(disk, folder, clock);
     expect(await engine.keys().all()).toEqual([]);
     await engine.close();
-    expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
-    await dropAsides(disk, folder);
-    expect(await kept()).toEqual(['items', 'items-format']);
+    expect(await itemFiles()).toEqual(['items', 'items-format', 'items.aside-1']);
+    await removeAsideStores(disk, folder);
+    expect(await itemFiles()).toEqual(['items', 'items-format']);
   });
 
   it('is set aside under a new name if an earlier one was only partly removed', async () => {
@@ -85,7 +85,7 @@ describe('an item store', () => {
     await writeFile(join(root, 'items.aside-2', 'left'), '');
     await markDamaged(disk);
     await (await openItems(disk, folder, clock)).close();
-    expect(await kept()).toContain('items.aside-3');
+    expect(await itemFiles()).toContain('items.aside-3');
   });
 
   it.each([
@@ -95,7 +95,7 @@ describe('an item store', () => {
   ])('is set aside if %s', async (_, damage) => {
     await damage();
     await (await openItems(disk, folder, clock)).close();
-    expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
+    expect(await itemFiles()).toEqual(['items', 'items-format', 'items.aside-1']);
   });
 });
 
@@ -128,9 +128,9 @@ describe('an item store with a file that cannot be read', () => {
     type Read = (this: FileHandle, ...args: unknown[]) => Promise<unknown>;
     const prototype = Object.getPrototypeOf(handle) as { read: Read };
     const { read } = prototype;
-    let left = count;
+    let remaining = count;
     vi.spyOn(prototype, 'read').mockImplementation(async function (this: FileHandle, ...args) {
-      if ((await this.stat()).ino === ino && left-- > 0)
+      if ((await this.stat()).ino === ino && remaining-- > 0)
         throw Object.assign(new Error(code), { code });
       return read.apply(this, args);
     });
@@ -140,7 +140,7 @@ describe('an item store with a file that cannot be read', () => {
   it('is opened if an I/O error is transient', async () => {
     await failReads('EIO', 2);
     await (await openItems(disk, folder, clock)).close();
-    expect(await kept()).toEqual(['items', 'items-format']);
+    expect(await itemFiles()).toEqual(['items', 'items-format']);
   });
 
   it.each([/\.ldb$/, /^MANIFEST/, /^CURRENT/])(
@@ -158,10 +158,10 @@ describe('an item store with a file that cannot be read', () => {
     const name = await failReads(code, Infinity);
     const message = `cannot read ${name} in the item store: ${code}`;
     await expect(openItems(disk, folder, clock)).rejects.toMatchObject({ code, message });
-    expect(await kept()).toEqual(['items', 'items-format']);
+    expect(await itemFiles()).toEqual(['items', 'items-format']);
     await markDamaged(disk);
     await (await openItems(disk, folder, clock)).close();
-    expect(await kept()).toEqual(['items', 'items-format', 'items.aside-1']);
+    expect(await itemFiles()).toEqual(['items', 'items-format', 'items.aside-1']);
   });
 
   it('does not start the crash-loop timer while its tables are being checked', async () => {
@@ -174,14 +174,14 @@ describe('an item store with a file that cannot be read', () => {
 
 it('a start that survives long enough does not count as a crash', async () => {
   const memory = memoryDisk();
-  let pass = (): void => undefined;
+  let fireTimer = (): void => undefined;
   const after = (_: number, run: () => void) => {
-    pass = run;
+    fireTimer = run;
     return { cancel: () => undefined };
   };
   for (let start = 0; start < 6; start += 1) {
     expect((await countStart(memory, { ...realClock, after })).isSuspect).toBe(false);
-    pass();
-    await new Promise((done) => setImmediate(done));
+    fireTimer();
+    await new Promise((resolve) => setImmediate(resolve));
   }
 });

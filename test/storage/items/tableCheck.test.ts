@@ -8,11 +8,11 @@ import { crc32c } from '../../../src/storage/items/crc32c.ts';
 import { diskEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine } from '../../../src/storage/items/itemStore.ts';
-import { asides, openItems } from '../../../src/storage/items/setAside.ts';
+import { listAsideStores, openItems } from '../../../src/storage/items/setAside.ts';
 import { damagedTables } from '../../../src/storage/items/tableCheck.ts';
-import { realClock } from '../../../src/world/clock.ts';
-import { realDisk } from '../../../src/world/disk.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { realClock } from '../../../src/platform/clock.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 import { replaceFile } from '../../../src/storage/wholeFile.ts';
 
 const options = { pendingBytesMax: 32 << 20 };
@@ -25,9 +25,10 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true }));
 
-const unchecked = async (): Promise<Engine> => diskEngine(await realDisk(root), folder);
-const damaged = async (): Promise<readonly string[]> => damagedTables(await realDisk(folder));
-const tables = async (): Promise<string[]> =>
+const openUnchecked = async (): Promise<Engine> => diskEngine(await realDisk(root), folder);
+const findDamagedTables = async (): Promise<readonly string[]> =>
+  damagedTables(await realDisk(folder));
+const listTables = async (): Promise<string[]> =>
   (await readdir(folder)).filter((name) => name.endsWith('.ldb')).sort();
 
 /** Incompressible, so that it can be found in a table's bytes. */
@@ -35,12 +36,12 @@ const noise = (seed: unknown): string => createHash('sha512').update(String(seed
 
 /** Applies one slot, and reopens the store so that its journal becomes a table. */
 async function writeTable(items: Readonly<Record<string, string | undefined>>): Promise<void> {
-  const store = await ItemStore.open(await unchecked(), options);
+  const store = await ItemStore.open(await openUnchecked(), options);
   const slot = store.applied(1) + 1;
   const writes = Object.entries(items).map(([key, value]) => ({ key, value }));
   store.apply(1, { first: slot, last: slot, writes });
   await store.close();
-  await (await unchecked()).close();
+  await (await openUnchecked()).close();
 }
 
 const filler = (count: number): Record<string, string> =>
@@ -48,7 +49,7 @@ const filler = (count: number): Record<string, string> =>
 
 /** Flips the lowest bit of one byte in the newest table. */
 async function flip(offsetIn: (table: Buffer) => number): Promise<void> {
-  const path = join(folder, (await tables()).at(-1)!);
+  const path = join(folder, (await listTables()).at(-1)!);
   const table = await readFile(path);
   const offset = offsetIn(table);
   table.writeUInt8(table.readUInt8(offset) ^ 1, offset);
@@ -67,7 +68,7 @@ async function start(): Promise<[number, number]> {
   const disk = await realDisk(root);
   const store = await ItemStore.open(await openItems(disk, folder, realClock), options);
   await store.close();
-  return [(await asides(disk)).length, store.applied(1)];
+  return [(await listAsideStores(disk)).length, store.applied(1)];
 }
 
 it('computes the check value of CRC-32C', () => {
@@ -88,9 +89,9 @@ describe('a store with a damaged table', () => {
   ])('is set aside after a bit flip in %s', async (_, before, after, offsetIn, misread) => {
     await writeTable({ [key]: before });
     await writeTable({ ...filler(20), [key]: after });
-    expect(await read(await unchecked(), key)).toBe(after);
+    expect(await read(await openUnchecked(), key)).toBe(after);
     await flip(offsetIn);
-    expect(await read(await unchecked(), key)).toBe(misread);
+    expect(await read(await openUnchecked(), key)).toBe(misread);
     expect(await start()).toEqual([1, 0]);
   });
 
@@ -99,7 +100,7 @@ describe('a store with a damaged table', () => {
     const disk = memoryDisk();
     for (const name of await readdir(folder))
       await replaceFile(disk, name, await readFile(join(folder, name)));
-    const [name] = await tables();
+    const [name] = await listTables();
     const table = await readFile(join(folder, name!));
     const isDetected = async (bytes: Buffer): Promise<boolean> => {
       await replaceFile(disk, name!, bytes);
@@ -134,7 +135,7 @@ describe('a store with a damaged table', () => {
 
 describe('an intact store', () => {
   it('passes after compactions, with compressed indexes and a manifest of several blocks', async () => {
-    const engine = await unchecked();
+    const engine = await openUnchecked();
     // Every edit of the manifest repeats the first and last key of its table.
     const keyOf = (i: number): Buffer => Buffer.from(`${'long '.repeat(400)}${noise(i)}`);
     for (let round = 0; round < 12; round += 1) {
@@ -146,14 +147,14 @@ describe('an intact store', () => {
     await engine.close();
     const manifest = (await readdir(folder)).find((name) => name.startsWith('MANIFEST'))!;
     expect((await stat(join(folder, manifest))).size).toBeGreaterThan(64 << 10);
-    expect(await damaged()).toEqual([]);
+    expect(await findDamagedTables()).toEqual([]);
     await flip((table) => table.length >> 1);
-    expect(await damaged()).toEqual((await tables()).slice(-1));
+    expect(await findDamagedTables()).toEqual((await listTables()).slice(-1));
   });
 
   it('passes with the unfinished tables and the torn manifest that a crash leaves', async () => {
     await writeTable(filler(200));
-    const table = await readFile(join(folder, (await tables())[0]!));
+    const table = await readFile(join(folder, (await listTables())[0]!));
     await writeFile(join(folder, '000098.ldb'), table.subarray(0, 5_000));
     await writeFile(join(folder, '000099.ldb'), Buffer.from(table).fill(0, 4_096, 8_192));
     const manifest = (await readdir(folder)).find((name) => name.startsWith('MANIFEST'))!;
@@ -164,7 +165,7 @@ describe('an intact store', () => {
   it('passes if a released version wrote it', async () => {
     await cp(join(import.meta.dirname, '../../released/region/n1'), root, { recursive: true });
     const [, slot] = await start();
-    expect(await tables()).not.toEqual([]);
+    expect(await listTables()).not.toEqual([]);
     expect([slot > 0, await start()]).toEqual([true, [0, slot]]);
   });
 });

@@ -7,25 +7,25 @@
 import fc from 'fast-check';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
-import { groups, options, Recovered, runWorkload } from './logModel.ts';
-import type { Outcome, Workload } from './logModel.ts';
+import { groups, options, RecoveredEntries, runWorkload } from './logModel.ts';
+import type { WorkloadOutcome, Workload } from './logModel.ts';
 
 const exhaustiveBits = 8;
 /** The number of samples taken when there are more than 2 ** `exhaustiveBits` combinations. */
-const drawn = 60;
+const sampleCount = 60;
 
 const bitsOf = (mask: number, bits: number): boolean[] =>
   Array.from({ length: bits }, (_, bit) => ((mask >> bit) & 1) === 1);
 
 /** Returns patterns that say which unsynced changes survive: all of them if few, else a sample. */
-function fatesOf(bits: number): boolean[][] {
+function survivalPatterns(bits: number): boolean[][] {
   if (bits <= exhaustiveBits) {
     return Array.from({ length: 2 ** bits }, (_, mask) => bitsOf(mask, bits));
   }
-  return fc.sample(fc.array(fc.boolean(), { minLength: bits, maxLength: bits }), drawn);
+  return fc.sample(fc.array(fc.boolean(), { minLength: bits, maxLength: bits }), sampleCount);
 }
 
-export interface Judged {
+export interface RecoveryVerdict {
   readonly isQuarantined: boolean;
   /** Describes the violated invariant, if any. */
   readonly fault?: string;
@@ -39,23 +39,23 @@ export interface Judged {
  */
 export async function checkRecovery(
   disk: SimulatedDisk,
-  { acknowledged, submitted }: Pick<Outcome, 'acknowledged' | 'submitted'>,
-): Promise<Judged> {
+  { acknowledged, submitted }: Pick<WorkloadOutcome, 'acknowledged' | 'submitted'>,
+): Promise<RecoveryVerdict> {
   let isQuarantined = false;
   const modes: string[] = [];
-  for (const time of ['first', 'second']) {
-    const recovered = new Recovered();
+  for (const attempt of ['first', 'second']) {
+    const recovered = new RecoveredEntries();
     const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-    const fault = (what: string): Judged => ({
+    const fault = (problem: string): RecoveryVerdict => ({
       isQuarantined,
-      fault: `opened a ${time} time: ${what}`,
+      fault: `opened a ${attempt} time: ${problem}`,
     });
     isQuarantined ||= log.mode !== 'up';
-    if (recovered.wrong > 0) return fault(`${recovered.wrong} entries are wrong`);
+    if (recovered.invalidCount > 0) return fault(`${recovered.invalidCount} entries are wrong`);
     if (log.reason === 'corrupt') return fault('a crash is called corruption');
     for (const group of groups) {
       if (log.modeOf(group) !== 'up') continue;
-      const upTo = recovered.of(group);
+      const upTo = recovered.lastSlotOf(group);
       const [least = 0, most = 0] = [acknowledged.get(group), submitted.get(group)];
       if (upTo === undefined || upTo < least || upTo > most) {
         return fault(`group ${group} holds ${upTo} of ${least} acknowledged and ${most} submitted`);
@@ -68,7 +68,7 @@ export async function checkRecovery(
   return { isQuarantined };
 }
 
-export interface Enumerated {
+export interface EnumerationResult {
   readonly up: number;
   readonly quarantined: number;
   readonly faults: readonly string[];
@@ -77,25 +77,25 @@ export interface Enumerated {
 /** Checks at least `statesMin` crash states, stopping at the first fault. */
 export async function enumerateStates(
   statesMin: number,
-  o: { readonly make?: () => SimulatedDisk; readonly workloads: fc.Arbitrary<Workload> },
-): Promise<Enumerated> {
-  const make = o.make ?? (() => new SimulatedDisk());
-  const seen = { up: 0, quarantined: 0 };
-  while (seen.up + seen.quarantined < statesMin) {
-    const [workload = []] = fc.sample(o.workloads, 1);
+  setup: { readonly make?: () => SimulatedDisk; readonly workloads: fc.Arbitrary<Workload> },
+): Promise<EnumerationResult> {
+  const make = setup.make ?? (() => new SimulatedDisk());
+  const counts = { up: 0, quarantined: 0 };
+  while (counts.up + counts.quarantined < statesMin) {
+    const [workload = []] = fc.sample(setup.workloads, 1);
     const { operations } = await runWorkload(make(), workload, -1);
-    for (let stop = 0; stop <= operations; stop += 1) {
-      const outcome = await runWorkload(make(), workload, stop);
-      for (const fate of fatesOf(outcome.disk.uncertain)) {
-        let at = 0;
-        const disk = outcome.disk.crashed(() => fate[at++] === true);
+    for (let stopBefore = 0; stopBefore <= operations; stopBefore += 1) {
+      const outcome = await runWorkload(make(), workload, stopBefore);
+      for (const survives of survivalPatterns(outcome.disk.pendingChangeCount)) {
+        let index = 0;
+        const disk = outcome.disk.afterCrash(() => survives[index++] === true);
         const { isQuarantined, fault } = await checkRecovery(disk, outcome);
-        seen[isQuarantined ? 'quarantined' : 'up'] += 1;
+        counts[isQuarantined ? 'quarantined' : 'up'] += 1;
         if (fault === undefined) continue;
-        const where = `${JSON.stringify(workload)} stopped before operation ${stop}, fates ${fate.map(Number).join('')}`;
-        return { ...seen, faults: [`${fault}: ${where}`] };
+        const where = `${JSON.stringify(workload)} stopped before operation ${stopBefore}, fates ${survives.map(Number).join('')}`;
+        return { ...counts, faults: [`${fault}: ${where}`] };
       }
     }
   }
-  return { ...seen, faults: [] };
+  return { ...counts, faults: [] };
 }

@@ -3,14 +3,14 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { checksum } from '../../../src/storage/log/record.ts';
-import { memoryDisk } from '../../../src/world/memoryDisk.ts';
+import { memoryDisk } from '../../../src/platform/memoryDisk.ts';
 
 it('writes all entries appended during the gather callback as one batch', async () => {
-  const gathering: (() => void)[] = [];
+  const pendingGathers: (() => void)[] = [];
   const log = await LogFile.open(memoryDisk(), {
     segmentBytesMax: 1 << 20,
     pendingMax: 10,
-    gather: () => new Promise((resolve) => gathering.push(resolve)),
+    gather: () => new Promise((resolve) => pendingGathers.push(resolve)),
   });
   const body = Buffer.from('entry');
   const durableWhenAcknowledged: Promise<number>[] = [];
@@ -22,9 +22,9 @@ it('writes all entries appended during the gather callback as one batch', async 
   const closed = log.close();
   expect(log.durable).toBe(0);
 
-  gathering[0]!();
+  pendingGathers[0]!();
 
   expect(await Promise.all(durableWhenAcknowledged)).toEqual([3, 3, 3]);
   await closed;
-  expect(gathering).toHaveLength(1);
+  expect(pendingGathers).toHaveLength(1);
 });

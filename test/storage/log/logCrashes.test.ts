@@ -7,7 +7,14 @@ import { describe, expect, it } from 'vitest';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
 import { enumerateStates, checkRecovery } from './crashStates.ts';
-import { fixedWorkload, groups, options, Recovered, runWorkload, workloads } from './logModel.ts';
+import {
+  fixedWorkload,
+  groups,
+  options,
+  RecoveredEntries,
+  runWorkload,
+  workloads,
+} from './logModel.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 const statesMin = isLong ? 1_000_000 : 10_000;
@@ -46,51 +53,58 @@ describe('a machine crash', () => {
   it('during recovery from an earlier crash preserves the same invariants', async () => {
     let states = 0;
     const { operations } = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
-    for (let stop = 0; stop <= operations; stop += 5) {
-      const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stop);
-      const fate = fc.sample(fc.boolean(), outcome.disk.uncertain);
-      for (let second = 0; ; second += 1) {
-        let at = 0;
-        const disk = outcome.disk.crashed(() => fate[at++] === true);
-        const opening = await runWorkload(disk, ['reopen'], second);
-        if (opening.operations < second) break;
-        const again = disk.crashed(() => (states += 1) % 3 === 0);
-        expect((await checkRecovery(again, outcome)).fault).toBeUndefined();
+    for (let stopBefore = 0; stopBefore <= operations; stopBefore += 5) {
+      const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stopBefore);
+      const survives = fc.sample(fc.boolean(), outcome.disk.pendingChangeCount);
+      for (let secondStop = 0; ; secondStop += 1) {
+        let index = 0;
+        const disk = outcome.disk.afterCrash(() => survives[index++] === true);
+        const opening = await runWorkload(disk, ['reopen'], secondStop);
+        if (opening.operations < secondStop) break;
+        const crashedAgain = disk.afterCrash(() => (states += 1) % 3 === 0);
+        expect((await checkRecovery(crashedAgain, outcome)).fault).toBeUndefined();
       }
     }
     expect(states).toBeGreaterThan(10);
   });
 
   it.each([
-    ['an fsync of the segments', (what: string) => /^sync \d+\.wal$/.test(what)],
-    ['an fsync of files before they are renamed', (what: string) => /^sync .*\.new$/.test(what)],
-    ['an fsync of the folder', (what: string) => what === 'syncFolder'],
+    ['an fsync of the segments', (operation: string) => /^sync \d+\.wal$/.test(operation)],
+    [
+      'an fsync of files before they are renamed',
+      (operation: string) => /^sync .*\.new$/.test(operation),
+    ],
+    ['an fsync of the folder', (operation: string) => operation === 'syncFolder'],
   ])('is found to lose entries if %s is skipped', async (_, skips) => {
-    const o = { make: () => new LyingDisk(skips), workloads: fc.constant(fixedWorkload) };
-    const found = enumerateStates(5_000, o).then(
+    const setup = { make: () => new LyingDisk(skips), workloads: fc.constant(fixedWorkload) };
+    const foundFaults = enumerateStates(5_000, setup).then(
       ({ faults }) => faults,
       (error: unknown) => [String(error)],
     );
-    expect(await found).toHaveLength(1);
+    expect(await foundFaults).toHaveLength(1);
   });
 });
 
 describe('a killed process', () => {
   it('leaves entries that the next process recovers, and that survive a later machine crash', async () => {
     const { operations } = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
-    let read = 0;
-    for (let stop = 0; stop <= operations; stop += 1) {
-      const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stop);
-      const disk = outcome.disk.killed();
-      const recovered = new Recovered();
+    let recoveredSlots = 0;
+    for (let stopBefore = 0; stopBefore <= operations; stopBefore += 1) {
+      const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, stopBefore);
+      const disk = outcome.disk.killProcesses();
+      const recovered = new RecoveredEntries();
       const log = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
       expect(log.mode).toBe('up');
       await log.close();
-      const acknowledged = new Map(groups.map((group) => [group, recovered.of(group) ?? -1]));
-      const after = disk.crashed(() => false);
-      expect(await checkRecovery(after, { ...outcome, acknowledged })).toEqual({ isQuarantined: false });
-      read += Math.max(...acknowledged.values());
+      const acknowledged = new Map(
+        groups.map((group) => [group, recovered.lastSlotOf(group) ?? -1]),
+      );
+      const crashedDisk = disk.afterCrash(() => false);
+      expect(await checkRecovery(crashedDisk, { ...outcome, acknowledged })).toEqual({
+        isQuarantined: false,
+      });
+      recoveredSlots += Math.max(...acknowledged.values());
     }
-    expect(read).toBeGreaterThan(0);
+    expect(recoveredSlots).toBeGreaterThan(0);
   });
 });

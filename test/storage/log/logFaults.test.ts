@@ -10,27 +10,35 @@ import { LogFull, LogInUse, LogStopped } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { manifestNames } from '../../../src/storage/log/logManifest.ts';
 import { segmentName } from '../../../src/storage/log/segment.ts';
-import { realDisk } from '../../../src/world/disk.ts';
+import { realDisk } from '../../../src/platform/disk.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
-import { entryOf, options, Recovered } from './logModel.ts';
+import { entryOf, options, RecoveredEntries } from './logModel.ts';
 
 const root = mkdtempSync(join(tmpdir(), 'triad-log-'));
 afterAll(() => rmSync(root, { recursive: true }));
 
 /** Makes the operations that match `kind` fail with a system error code, from the nth one on. */
-function failing(disk: SimulatedDisk, kind: RegExp, code: string, from = 1): { count: number } {
-  const seen = { count: 0 };
+function injectFailures(
+  disk: SimulatedDisk,
+  kind: RegExp,
+  code: string,
+  from = 1,
+): { count: number } {
+  const attempts = { count: 0 };
   disk.hook = (operation) => {
     if (!kind.test(operation)) return;
-    seen.count += 1;
-    if (seen.count >= from) throw Object.assign(new Error(code), { code });
+    attempts.count += 1;
+    if (attempts.count >= from) throw Object.assign(new Error(code), { code });
   };
-  return seen;
+  return attempts;
 }
 
-async function recoveredOf(disk: SimulatedDisk): Promise<Recovered> {
-  const recovered = new Recovered();
-  const log = await LogFile.open(disk.killed(), { ...options, onRecord: recovered.onRecord });
+async function recoverAfterKill(disk: SimulatedDisk): Promise<RecoveredEntries> {
+  const recovered = new RecoveredEntries();
+  const log = await LogFile.open(disk.killProcesses(), {
+    ...options,
+    onRecord: recovered.onRecord,
+  });
   expect(log.mode).toBe('up');
   await log.close();
   return recovered;
@@ -39,19 +47,19 @@ async function recoveredOf(disk: SimulatedDisk): Promise<Recovered> {
 describe('a short write', () => {
   it('is followed by writes of the remaining bytes', async () => {
     const disk = new SimulatedDisk();
-    disk.taken = (length) => Math.max(1, Math.floor(length / 3));
+    disk.bytesAccepted = (length) => Math.max(1, Math.floor(length / 3));
     const log = await LogFile.open(disk, options);
     for (let slot = 1; slot <= 9; slot += 1) await log.append(entryOf(0, slot, 700));
     await log.close();
-    const recovered = await recoveredOf(disk);
-    expect([recovered.of(0), recovered.wrong]).toEqual([9, 0]);
+    const recovered = await recoverAfterKill(disk);
+    expect([recovered.lastSlotOf(0), recovered.invalidCount]).toEqual([9, 0]);
   });
 
   it('that makes no progress stops the log', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
-    disk.taken = () => 0;
+    disk.bytesAccepted = () => 0;
     await expect(log.append(entryOf(0, 2, 100))).rejects.toThrow(/made no progress/);
     expect(log.mode).toBe('down');
   });
@@ -65,36 +73,36 @@ describe('a full disk', () => {
   ])('%s makes the log read-only and preserves durable entries', async (_, kind, from) => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
-    const seen = failing(disk, kind, 'ENOSPC', from);
-    let kept = 0;
+    const attempts = injectFailures(disk, kind, 'ENOSPC', from);
+    let lastAcknowledged = 0;
     let outcome: unknown;
     for (let slot = 1; slot <= 20 && outcome === undefined; slot += 1) {
       await log.append(entryOf(0, slot, 600)).then(
-        () => (kept = slot),
+        () => (lastAcknowledged = slot),
         (error: unknown) => (outcome = error),
       );
     }
     expect(outcome).toBeInstanceOf(LogFull);
     expect([log.mode, log.modeOf(0)]).toEqual(['readOnly', 'readOnly']);
-    const before = seen.count;
-    await expect(log.append(entryOf(0, kept + 1, 8))).rejects.toBeInstanceOf(LogFull);
-    expect(seen.count).toBe(before);
+    const before = attempts.count;
+    await expect(log.append(entryOf(0, lastAcknowledged + 1, 8))).rejects.toBeInstanceOf(LogFull);
+    expect(attempts.count).toBe(before);
     await log.close();
-    const recovered = await recoveredOf(disk);
-    expect(recovered.wrong).toBe(0);
-    expect(recovered.of(0)).toBeGreaterThanOrEqual(kept);
+    const recovered = await recoverAfterKill(disk);
+    expect(recovered.invalidCount).toBe(0);
+    expect(recovered.lastSlotOf(0)).toBeGreaterThanOrEqual(lastAcknowledged);
   });
 
   it('can leave half an entry, which is dropped when the log is reopened', async () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
-    disk.taken = (length) => Math.floor(length / 2);
-    failing(disk, /^write/, 'ENOSPC', 2);
+    disk.bytesAccepted = (length) => Math.floor(length / 2);
+    injectFailures(disk, /^write/, 'ENOSPC', 2);
     await expect(log.append(entryOf(0, 2, 500))).rejects.toBeInstanceOf(LogFull);
     await log.close();
-    disk.taken = (length) => length;
-    expect((await recoveredOf(disk)).of(0)).toBe(1);
+    disk.bytesAccepted = (length) => length;
+    expect((await recoverAfterKill(disk)).lastSlotOf(0)).toBe(1);
   });
 });
 
@@ -103,14 +111,15 @@ describe('an fsync that fails', () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, options);
     await log.append(entryOf(0, 1, 100));
-    const seen = failing(disk, /^sync \d+\.wal$/, code);
-    const waiting = [2, 3, 4].map((slot) => log.append(entryOf(0, slot, 100)));
-    for (const one of waiting) await expect(one).rejects.toThrow(/stopped after a disk failure/);
+    const attempts = injectFailures(disk, /^sync \d+\.wal$/, code);
+    const pending = [2, 3, 4].map((slot) => log.append(entryOf(0, slot, 100)));
+    for (const append of pending)
+      await expect(append).rejects.toThrow(/stopped after a disk failure/);
     expect([log.mode, log.durable]).toEqual(['down', 1]);
     disk.hook = () => undefined;
     await expect(log.append(entryOf(0, 5, 8))).rejects.toBeInstanceOf(LogStopped);
     await expect(log.begin(entryOf(0, 5, 8))).rejects.toBeInstanceOf(LogStopped);
-    expect(seen.count).toBe(1);
+    expect(attempts.count).toBe(1);
   });
 
   // After a failed fsync the pages are marked clean, so another fsync would not write them.
@@ -118,35 +127,36 @@ describe('an fsync that fails', () => {
     const disk = new SimulatedDisk();
     const first = await LogFile.open(disk, options);
     await first.append(entryOf(0, 1, 100));
-    disk.lies = true;
+    disk.dropsWritesOnSync = true;
     await expect(first.append(entryOf(0, 2, 700))).rejects.toBeInstanceOf(LogStopped);
-    disk.lies = false;
+    disk.dropsWritesOnSync = false;
     // The next process reads an entry that never reached the disk, and may report it to peers as
     // durable.
-    expect((await recoveredOf(disk)).of(0)).toBe(2);
-    expect((await recoveredOf(disk.crashed(() => false))).of(0)).toBe(2);
+    expect((await recoverAfterKill(disk)).lastSlotOf(0)).toBe(2);
+    expect((await recoverAfterKill(disk.afterCrash(() => false))).lastSlotOf(0)).toBe(2);
   });
 
   it('at any point loses no acknowledged entry', async () => {
-    let isReached = true;
-    for (let nth = 1; isReached; nth += 1) {
+    let wasInjected = true;
+    for (let nth = 1; wasInjected; nth += 1) {
       const disk = new SimulatedDisk();
-      const seen = failing(disk, /^sync/, 'EIO', nth);
-      let kept = 0;
+      const attempts = injectFailures(disk, /^sync/, 'EIO', nth);
+      let lastAcknowledged = 0;
       try {
         const log = await LogFile.open(disk, options);
         for (let slot = 1; slot <= 8; slot += 1) {
           await log.append(entryOf(0, slot, 600));
-          kept = slot;
+          lastAcknowledged = slot;
         }
       } catch (error) {
         expect(String(error)).toMatch(/EIO/);
       }
-      isReached = seen.count >= nth;
-      const recovered = new Recovered();
-      const after = disk.crashed(() => false);
-      const log = await LogFile.open(after, { ...options, onRecord: recovered.onRecord });
-      if (log.mode === 'up') expect(recovered.of(0)).toBeGreaterThanOrEqual(kept);
+      wasInjected = attempts.count >= nth;
+      const recovered = new RecoveredEntries();
+      const crashedDisk = disk.afterCrash(() => false);
+      const log = await LogFile.open(crashedDisk, { ...options, onRecord: recovered.onRecord });
+      if (log.mode === 'up')
+        expect(recovered.lastSlotOf(0)).toBeGreaterThanOrEqual(lastAcknowledged);
     }
   });
 });

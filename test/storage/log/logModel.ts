@@ -3,7 +3,7 @@
  * that write them. An image covers its group up to a slot, and replaces all earlier entries.
  */
 import fc from 'fast-check';
-import type { Kept, LogEntry } from '../../../src/storage/log/log.ts';
+import type { GroupRetention, LogEntry } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { checksum } from '../../../src/storage/log/record.ts';
 import type { SimulatedDisk } from '../../simulation/disk.ts';
@@ -14,8 +14,8 @@ export const entryKind = 1;
 export const imageKind = 2;
 
 /** One workload step: the sizes of entries to append as a batch, or another log operation. */
-export type Action = readonly number[] | 'reopen' | 'truncate' | 'crash';
-export type Workload = readonly Action[];
+export type WorkloadStep = readonly number[] | 'reopen' | 'truncate' | 'crash';
+export type Workload = readonly WorkloadStep[];
 
 /** Builds a group's entry for a slot. The body is determined by group, slot and size. */
 export function entryOf(group: number, slot: number, size: number, kind = entryKind): LogEntry {
@@ -26,43 +26,43 @@ export function entryOf(group: number, slot: number, size: number, kind = entryK
 }
 
 /** Collects and checks the entries that a log delivers while it is opened. */
-export class Recovered {
-  wrong = 0;
+export class RecoveredEntries {
+  invalidCount = 0;
   readonly upTo = new Map<number, number>();
   /** The groups whose first entry, or an image, was recovered. */
-  readonly #based = new Set<number>();
+  readonly #groupsWithStart = new Set<number>();
 
   readonly onRecord = ({ group, kind, slot = -1, body, sum }: LogEntry): void => {
     const expected = entryOf(group, slot, body.length, kind);
-    if (sum !== expected.sum || Buffer.compare(body, expected.body) !== 0) this.wrong += 1;
-    const before = this.upTo.get(group);
+    if (sum !== expected.sum || Buffer.compare(body, expected.body) !== 0) this.invalidCount += 1;
+    const previousSlot = this.upTo.get(group);
     if (kind === imageKind) {
-      if (slot < (before ?? 0)) this.wrong += 1;
-      this.#based.add(group);
-    } else if (before === undefined && slot === 1) this.#based.add(group);
-    else if (before !== undefined && slot !== before + 1) this.wrong += 1;
+      if (slot < (previousSlot ?? 0)) this.invalidCount += 1;
+      this.#groupsWithStart.add(group);
+    } else if (previousSlot === undefined && slot === 1) this.#groupsWithStart.add(group);
+    else if (previousSlot !== undefined && slot !== previousSlot + 1) this.invalidCount += 1;
     this.upTo.set(group, slot);
   };
 
   /** Returns a group's last recovered slot, or undefined if the start of its log is missing. */
-  of(group: number): number | undefined {
-    const upTo = this.upTo.get(group);
-    if (upTo === undefined) return 0;
-    return this.#based.has(group) ? upTo : undefined;
+  lastSlotOf(group: number): number | undefined {
+    const lastSlot = this.upTo.get(group);
+    if (lastSlot === undefined) return 0;
+    return this.#groupsWithStart.has(group) ? lastSlot : undefined;
   }
 }
 
 /** The state at the power loss, with each group's last acknowledged and last submitted slot. */
-export interface Outcome {
+export interface WorkloadOutcome {
   readonly disk: SimulatedDisk;
   readonly acknowledged: ReadonlyMap<number, number>;
   readonly submitted: ReadonlyMap<number, number>;
   readonly operations: number;
 }
 
-export const powerIsGone = 'power is gone';
+export const powerLossMessage = 'power is gone';
 
-class Writer {
+class WorkloadRunner {
   readonly acknowledged = new Map(groups.map((group) => [group, 0]));
   readonly submitted = new Map(groups.map((group) => [group, 0]));
   disk: SimulatedDisk;
@@ -78,18 +78,18 @@ class Writer {
     return this.#log;
   }
 
-  async perform(action: Action): Promise<void> {
-    if (action === 'crash') {
+  async perform(step: WorkloadStep): Promise<void> {
+    if (step === 'crash') {
       await this.#crash();
       return;
     }
-    if (action === 'reopen') {
+    if (step === 'reopen') {
       await this.#log?.close();
       this.#log = undefined;
     }
     const log = await this.open();
-    if (action === 'truncate') await log.truncate((group) => this.#keptOf(group));
-    else if (action !== 'reopen') await Promise.all(action.map((size) => this.#append(log, size)));
+    if (step === 'truncate') await log.truncate((group) => this.#retentionOf(group));
+    else if (step !== 'reopen') await Promise.all(step.map((size) => this.#append(log, size)));
   }
 
   /**
@@ -105,21 +105,23 @@ class Writer {
     };
     const appended = [600, 20, 700].map((size) => this.#append(log, size));
     const outcomes = await Promise.allSettled(appended);
-    const cut = outcomes.find(({ status }) => status === 'rejected');
-    if (cut?.status === 'rejected' && !String(cut.reason).includes('for a while')) throw cut.reason;
-    let fate = this.#turn * 7 + 3;
-    this.disk = this.disk.crashed(() => (fate = (fate * 29 + 17) % 257) % 2 === 0);
+    const failure = outcomes.find(({ status }) => status === 'rejected');
+    if (failure?.status === 'rejected' && !String(failure.reason).includes('for a while'))
+      throw failure.reason;
+    let randomState = this.#turn * 7 + 3;
+    this.disk = this.disk.afterCrash(() => (randomState = (randomState * 29 + 17) % 257) % 2 === 0);
     this.disk.hook = hook;
-    const recovered = new Recovered();
+    const recovered = new RecoveredEntries();
     this.#log = await LogFile.open(this.disk, { ...options, onRecord: recovered.onRecord });
-    for (const group of groups) await this.#goOn(this.#log, group, recovered.of(group));
+    for (const group of groups)
+      await this.#resumeGroup(this.#log, group, recovered.lastSlotOf(group));
   }
 
-  async #goOn(log: LogFile, group: number, upTo: number | undefined): Promise<void> {
+  async #resumeGroup(log: LogFile, group: number, lastSlot: number | undefined): Promise<void> {
     if (log.modeOf(group) === 'up') {
-      if (upTo === undefined) throw new Error(`group ${group} is up and lacks its beginning`);
-      this.submitted.set(group, upTo);
-      if (upTo < (this.acknowledged.get(group) ?? 0))
+      if (lastSlot === undefined) throw new Error(`group ${group} is up and lacks its beginning`);
+      this.submitted.set(group, lastSlot);
+      if (lastSlot < (this.acknowledged.get(group) ?? 0))
         throw new Error(`group ${group} lost entries`);
     } else {
       await log.begin(entryOf(group, this.submitted.get(group) ?? 0, 16, imageKind));
@@ -137,7 +139,7 @@ class Writer {
     this.acknowledged.set(group, slot);
   }
 
-  #keptOf(group: number): Kept {
+  #retentionOf(group: number): GroupRetention {
     const slot = this.submitted.get(group) ?? 0;
     const image = entryOf(group, slot, 16, imageKind);
     return { archived: slot, snapshot: slot, needed: slot + 1, image };
@@ -151,22 +153,22 @@ export async function runWorkload(
   disk: SimulatedDisk,
   workload: Workload,
   stopBefore: number,
-): Promise<Outcome> {
+): Promise<WorkloadOutcome> {
   let operations = 0;
-  const writer = new Writer(disk);
+  const runner = new WorkloadRunner(disk);
   disk.hook = () => {
-    if (operations === stopBefore) throw new Error(powerIsGone);
+    if (operations === stopBefore) throw new Error(powerLossMessage);
     operations += 1;
   };
   try {
-    for (const action of workload) await writer.perform(action);
-    await (await writer.open()).close();
+    for (const step of workload) await runner.perform(step);
+    await (await runner.open()).close();
   } catch (error) {
-    if (!String(error).includes(powerIsGone)) throw error;
+    if (!String(error).includes(powerLossMessage)) throw error;
   }
-  const { acknowledged, submitted } = writer;
-  writer.disk.hook = () => undefined;
-  return { disk: writer.disk, acknowledged, submitted, operations };
+  const { acknowledged, submitted } = runner;
+  runner.disk.hook = () => undefined;
+  return { disk: runner.disk, acknowledged, submitted, operations };
 }
 
 export const fixedWorkload: Workload = [

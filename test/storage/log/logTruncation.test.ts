@@ -1,13 +1,13 @@
 /** Tests which segments truncation may drop, and the conditions that must hold first. */
 import { describe, expect, it } from 'vitest';
-import type { Kept, LogEntry } from '../../../src/storage/log/log.ts';
+import type { GroupRetention, LogEntry } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { segmentName } from '../../../src/storage/log/segment.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
-import { entryOf, imageKind, options, Recovered } from './logModel.ts';
+import { entryOf, imageKind, options, RecoveredEntries } from './logModel.ts';
 
 /** Appends slots 1 to 9 alternately to groups 0 and 1, in segments of about three records. */
-async function filled(disk = new SimulatedDisk()): Promise<LogFile> {
+async function openFilledLog(disk = new SimulatedDisk()): Promise<LogFile> {
   const log = await LogFile.open(disk, options);
   for (let slot = 1; slot <= 9; slot += 1) {
     for (const group of [0, 1]) await log.append(entryOf(group, slot, 600));
@@ -16,32 +16,32 @@ async function filled(disk = new SimulatedDisk()): Promise<LogFile> {
   return log;
 }
 
-const kept = (group: number, upTo: Partial<Kept> = {}): Kept => ({
+const retentionOf = (group: number, overrides: Partial<GroupRetention> = {}): GroupRetention => ({
   archived: 9,
   snapshot: 9,
   needed: 10,
   image: entryOf(group, 9, 16, imageKind),
-  ...upTo,
+  ...overrides,
 });
 
 describe('truncation', () => {
   it('drops all segments but the last, and replaces them with an image of each group', async () => {
     const disk = new SimulatedDisk();
-    const log = await filled(disk);
+    const log = await openFilledLog(disk);
     const before = log.segments.length;
-    expect(await log.truncate((group) => kept(group))).toBeGreaterThanOrEqual(before - 1);
+    expect(await log.truncate((group) => retentionOf(group))).toBeGreaterThanOrEqual(before - 1);
     await log.append(entryOf(0, 10, 16));
     await log.close();
-    const recovered = new Recovered();
-    const again = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-    expect([again.mode, recovered.of(0), recovered.of(1), recovered.wrong]).toEqual([
-      'up',
-      10,
-      9,
-      0,
-    ]);
+    const recovered = new RecoveredEntries();
+    const reopened = await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
+    expect([
+      reopened.mode,
+      recovered.lastSlotOf(0),
+      recovered.lastSlotOf(1),
+      recovered.invalidCount,
+    ]).toEqual(['up', 10, 9, 0]);
     expect([...disk.files.keys()].filter((name) => name.endsWith('.wal'))).toEqual(
-      again.segments.map(segmentName),
+      reopened.segments.map(segmentName),
     );
   });
 
@@ -49,43 +49,43 @@ describe('truncation', () => {
     ['is not in the archive', { archived: 2 }],
     ['is in no durable snapshot', { snapshot: 2 }],
     ['is needed by a member', { needed: 3 }],
-  ])('keeps a segment with a slot that %s', async (_, upTo) => {
-    const log = await filled();
+  ])('keeps a segment with a slot that %s', async (_, overrides) => {
+    const log = await openFilledLog();
     const [, second = 0] = log.segments;
-    expect(await log.truncate((group) => kept(group, group === 1 ? upTo : {}))).toBe(1);
+    expect(await log.truncate((group) => retentionOf(group, group === 1 ? overrides : {}))).toBe(1);
     expect(log.segments[0]).toBe(second);
-    expect(await log.truncate((group) => kept(group, group === 1 ? upTo : {}))).toBe(0);
+    expect(await log.truncate((group) => retentionOf(group, group === 1 ? overrides : {}))).toBe(0);
   });
 
   it('is not held back by a deleted group', async () => {
     const disk = new SimulatedDisk();
-    const log = await filled(disk);
-    await log.truncate((group) => (group === 1 ? undefined : kept(group)));
+    const log = await openFilledLog(disk);
+    await log.truncate((group) => (group === 1 ? undefined : retentionOf(group)));
     await log.close();
-    const recovered = new Recovered();
+    const recovered = new RecoveredEntries();
     await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-    expect(recovered.of(0)).toBe(9);
+    expect(recovered.lastSlotOf(0)).toBe(9);
   });
 
   it('keeps a damaged segment until the damage is repaired', async () => {
     const disk = new SimulatedDisk();
-    await (await filled(disk)).close();
+    await (await openFilledLog(disk)).close();
     const bytes = disk.files.get(segmentName(1))?.cached;
     if (bytes !== undefined) bytes[200] = 99;
     const log = await LogFile.open(disk, options);
     expect(log.damage).toMatchObject([{ position: 1, group: 0, slot: 1 }]);
-    expect(await log.truncate((group) => kept(group))).toBe(0);
+    expect(await log.truncate((group) => retentionOf(group))).toBe(0);
     await log.repair(1, entryOf(0, 1, 600));
-    expect(await log.truncate((group) => kept(group))).toBeGreaterThan(3);
+    expect(await log.truncate((group) => retentionOf(group))).toBeGreaterThan(3);
     expect(log.mode).toBe('up');
   });
 
   it('never drops an entry that was appended without a slot', async () => {
     const log = await LogFile.open(new SimulatedDisk(), options);
-    const { slot: _, ...untold } = entryOf(0, 1, 2_000);
-    await log.append(untold);
+    const { slot: _, ...withoutSlot } = entryOf(0, 1, 2_000);
+    await log.append(withoutSlot);
     await log.append(entryOf(0, 2, 2_000));
-    expect(await log.truncate((group) => kept(group))).toBe(0);
+    expect(await log.truncate((group) => retentionOf(group))).toBe(0);
   });
 
   it('leaves the log unchanged if the disk is full, and stops it if the disk fails', async () => {
@@ -94,7 +94,7 @@ describe('truncation', () => {
       ['EIO', 'down'],
     ] as const) {
       const disk = new SimulatedDisk();
-      const log = await filled(disk);
+      const log = await openFilledLog(disk);
       // This append starts a new segment, which has room for the images that truncation writes.
       await log.append(entryOf(0, 10, 16));
       const image = (group: number): LogEntry => entryOf(group, 10 - group, 16, imageKind);
@@ -102,19 +102,21 @@ describe('truncation', () => {
       disk.hook = (operation) => {
         if (/^sync manifest/.test(operation)) throw Object.assign(new Error(code), { code });
       };
-      await expect(log.truncate((group) => kept(group, { image: image(group) }))).rejects.toThrow(
-        /full|stopped after a disk failure/,
-      );
+      await expect(
+        log.truncate((group) => retentionOf(group, { image: image(group) })),
+      ).rejects.toThrow(/full|stopped after a disk failure/);
       disk.hook = () => undefined;
       expect([log.mode, log.segments.slice(0, before.length)]).toEqual([mode, before]);
       if (mode === 'up')
-        expect(await log.truncate((group) => kept(group, { image: image(group) }))).toBeGreaterThan(
-          0,
-        );
+        expect(
+          await log.truncate((group) => retentionOf(group, { image: image(group) })),
+        ).toBeGreaterThan(0);
       await log.close();
-      const recovered = new Recovered();
+      const recovered = new RecoveredEntries();
       await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-      expect([recovered.of(0), recovered.of(1), recovered.wrong]).toEqual([10, 9, 0]);
+      expect([recovered.lastSlotOf(0), recovered.lastSlotOf(1), recovered.invalidCount]).toEqual([
+        10, 9, 0,
+      ]);
     }
   });
 
@@ -122,11 +124,11 @@ describe('truncation', () => {
     const disk = new SimulatedDisk();
     const log = await LogFile.open(disk, { ...options, segmentBytesMax: 20_000, pendingMax: 64 });
     for (let group = 0; group < 500; group += 1) await log.append(entryOf(group, 1, 8));
-    await log.truncate((group) => kept(group, { image: entryOf(group, 1, 16, imageKind) }));
+    await log.truncate((group) => retentionOf(group, { image: entryOf(group, 1, 16, imageKind) }));
     await log.close();
-    const recovered = new Recovered();
+    const recovered = new RecoveredEntries();
     await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-    for (let group = 0; group < 500; group += 1) expect(recovered.of(group)).toBe(1);
+    for (let group = 0; group < 500; group += 1) expect(recovered.lastSlotOf(group)).toBe(1);
   });
 
   it('appends large images a few at a time, to limit the delay of other entries', async () => {
@@ -135,24 +137,24 @@ describe('truncation', () => {
     for (let slot = 1; slot <= 9; slot += 1) {
       for (let group = 0; group < 6; group += 1) await log.append(entryOf(group, slot, 600));
     }
-    let largest = 0;
-    disk.taken = (length) => {
-      largest = Math.max(largest, length);
+    let largestWrite = 0;
+    disk.bytesAccepted = (length) => {
+      largestWrite = Math.max(largestWrite, length);
       return length;
     };
     const image = (group: number): LogEntry => entryOf(group, 9, 100_000, imageKind);
-    const truncated = log.truncate((group) => kept(group, { image: image(group) }));
+    const truncated = log.truncate((group) => retentionOf(group, { image: image(group) }));
     // A concurrent append is written with the current batch of images, not after all of them.
-    let isOver = false;
-    void truncated.then(() => (isOver = true));
+    let isDone = false;
+    void truncated.then(() => (isDone = true));
     await log.append(entryOf(0, 10, 16));
-    expect(isOver).toBe(false);
+    expect(isDone).toBe(false);
     expect(await truncated).toBeGreaterThan(10);
-    expect(largest).toBeGreaterThan(200_000);
-    expect(largest).toBeLessThan(400_000);
+    expect(largestWrite).toBeGreaterThan(200_000);
+    expect(largestWrite).toBeLessThan(400_000);
     await log.close();
-    const recovered = new Recovered();
+    const recovered = new RecoveredEntries();
     await LogFile.open(disk, { ...options, onRecord: recovered.onRecord });
-    expect([recovered.of(0), recovered.of(5)]).toEqual([10, 9]);
+    expect([recovered.lastSlotOf(0), recovered.lastSlotOf(5)]).toEqual([10, 9]);
   });
 });

@@ -3,13 +3,13 @@
  */
 import fc from 'fast-check';
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import type { Chain, Scanned } from '../../../src/storage/log/segment.ts';
+import type { Chain, ScannedRecord } from '../../../src/storage/log/segment.ts';
 import { SimulatedDisk } from '../../simulation/disk.ts';
 import { fixedWorkload } from './logModel.ts';
 
 afterEach(() => {
   vi.doUnmock('../../../src/storage/log/record.ts');
-  vi.doUnmock('../../../src/storage/log/ownRecords.ts');
+  vi.doUnmock('../../../src/storage/log/internalRecords.ts');
   vi.doUnmock('../../../src/storage/log/damageMap.ts');
   vi.doUnmock('../../../src/storage/log/segment.ts');
   vi.doUnmock('../../../src/storage/log/logManifest.ts');
@@ -27,17 +27,17 @@ function plant(file: string, bug: (original: Exports) => Exports): void {
   });
 }
 
-async function faultsOfCrashes(): Promise<string[]> {
+async function findCrashFaults(): Promise<string[]> {
   const { enumerateStates } = await import('./crashStates.ts');
-  const found = enumerateStates(600, { workloads: fc.constant(fixedWorkload) });
-  return found.then(
+  const enumeration = enumerateStates(600, { workloads: fc.constant(fixedWorkload) });
+  return enumeration.then(
     ({ faults }) => [...faults],
     (error: unknown) => [String(error)],
   );
 }
 
 /** Flips one bit in every 23rd byte of the log's segments, and returns the faults found. */
-async function faultsOfFlips(): Promise<string[]> {
+async function findBitFlipFaults(): Promise<string[]> {
   const { runWorkload } = await import('./logModel.ts');
   const { checkRecovery } = await import('./crashStates.ts');
   const outcome = await runWorkload(new SimulatedDisk(), fixedWorkload, -1);
@@ -45,10 +45,10 @@ async function faultsOfFlips(): Promise<string[]> {
   const faults: string[] = [];
   for (const name of names) {
     const length = outcome.disk.files.get(name)?.durable.length ?? 0;
-    for (let at = 0; at < length; at += 23) {
-      const disk = outcome.disk.crashed(() => true);
+    for (let offset = 0; offset < length; offset += 23) {
+      const disk = outcome.disk.afterCrash(() => true);
       const bytes = disk.files.get(name)?.cached;
-      if (bytes !== undefined) bytes[at] = (bytes[at] ?? 0) ^ 1;
+      if (bytes !== undefined) bytes[offset] = (bytes[offset] ?? 0) ^ 1;
       const { fault } = await checkRecovery(disk, outcome).catch((error: unknown) => ({
         fault: String(error),
       }));
@@ -60,15 +60,15 @@ async function faultsOfFlips(): Promise<string[]> {
 
 describe('without a planted bug', () => {
   it('no fault is found', async () => {
-    expect(await faultsOfCrashes()).toEqual([]);
-    expect(await faultsOfFlips()).toEqual([]);
+    expect(await findCrashFaults()).toEqual([]);
+    expect(await findBitFlipFaults()).toEqual([]);
   });
 });
 
 describe('a planted bug is found when', () => {
   it('bodies are not compared with their checksums', async () => {
     plant('record.ts', () => ({ checksum: () => 0 }));
-    expect((await faultsOfFlips()).join()).toMatch(/entries are wrong/);
+    expect((await findBitFlipFaults()).join()).toMatch(/entries are wrong/);
   });
 
   it('damage does not quarantine any group', async () => {
@@ -79,26 +79,29 @@ describe('a planted bug is found when', () => {
         }
       },
     }));
-    expect((await faultsOfFlips()).join()).toMatch(/acknowledged/);
+    expect((await findBitFlipFaults()).join()).toMatch(/acknowledged/);
   });
 
   it('recovery does not record which entries were torn', async () => {
-    plant('ownRecords.ts', () => ({ encodeVerdict: () => Buffer.alloc(0) }));
-    expect((await faultsOfCrashes()).join()).toMatch(/called corruption/);
+    plant('internalRecords.ts', () => ({ encodeVerdict: () => Buffer.alloc(0) }));
+    expect((await findCrashFaults()).join()).toMatch(/called corruption/);
   });
 
   it('reading stops silently at the first invalid record', async () => {
     plant('segment.ts', ({ scanSegment }) => ({
-      *scanSegment(source: object, start: Chain): Generator<Scanned, Chain> {
-        const scan = scanSegment as (source: object, start: Chain) => Generator<Scanned, Chain>;
-        for (const one of scan(source, start)) {
-          if (!one.valid) return { position: one.position, previous: undefined };
-          yield one;
+      *scanSegment(source: object, start: Chain): Generator<ScannedRecord, Chain> {
+        const scan = scanSegment as (
+          source: object,
+          start: Chain,
+        ) => Generator<ScannedRecord, Chain>;
+        for (const record of scan(source, start)) {
+          if (!record.valid) return { position: record.position, previous: undefined };
+          yield record;
         }
         return start;
       },
     }));
-    expect((await faultsOfFlips()).join()).toMatch(/acknowledged|entries are wrong/);
+    expect((await findBitFlipFaults()).join()).toMatch(/acknowledged|entries are wrong/);
   });
 
   it('the manifest is not written before a segment is used', async () => {
@@ -108,6 +111,6 @@ describe('a planted bug is found when', () => {
         if (manifest.generation % 2 === 1) await write(disk, manifest, names);
       },
     }));
-    expect((await faultsOfCrashes()).length).toBe(1);
+    expect((await findCrashFaults()).length).toBe(1);
   });
 });

@@ -10,7 +10,7 @@ import type { ArchivedEntry } from '../../../src/storage/archive/archiveSegment.
 import { memoryEngine } from '../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../src/storage/items/itemStore.ts';
 import type { Engine, ItemWrite } from '../../../src/storage/items/itemStore.ts';
-import type { Kept, LogEntry } from '../../../src/storage/log/log.ts';
+import type { GroupRetention, LogEntry } from '../../../src/storage/log/log.ts';
 import { LogFile } from '../../../src/storage/log/logFile.ts';
 import { diskStore } from '../../../src/storage/archive/objectStore.ts';
 import { rebuiltChecksum } from '../../../src/storage/log/rebuild.ts';
@@ -52,16 +52,16 @@ class Node {
     const onRecord = (entry: LogEntry): void => {
       const { group, kind, slot = 0 } = entry;
       if (kind !== entryKind) return;
-      this.#note({ ...entry, body: Buffer.from(entry.body) });
+      this.#remember({ ...entry, body: Buffer.from(entry.body) });
       if (slot > this.items.applied(group)) this.#apply(group, slot);
     };
     this.#log = await LogFile.open(this.#disk, { ...options, onRecord });
     expect(this.#log.mode).toBe('up');
   }
 
-  #note(entry: LogEntry): void {
-    const ofGroup = this.#entries.get(entry.group) ?? new Map<number, LogEntry>();
-    this.#entries.set(entry.group, ofGroup.set(entry.slot ?? 0, entry));
+  #remember(entry: LogEntry): void {
+    const groupEntries = this.#entries.get(entry.group) ?? new Map<number, LogEntry>();
+    this.#entries.set(entry.group, groupEntries.set(entry.slot ?? 0, entry));
   }
 
   #apply(group: number, slot: number): void {
@@ -74,15 +74,15 @@ class Node {
     const slot = (this.acknowledged.get(group) ?? 0) + 1;
     const entry = entryOf(group, slot, size);
     await this.#log?.append(entry);
-    this.#note(entry);
+    this.#remember(entry);
     this.acknowledged.set(group, slot);
     this.#apply(group, slot);
   }
 
   async archiveAndTruncate(): Promise<void> {
-    const through = new Map<number, number>();
+    const archivedThrough = new Map<number, number>();
     for (const group of groups) {
-      const from = (await this.archive.through(group)) + 1;
+      const from = (await this.archive.lastSegmentSlot(group)) + 1;
       const entries: ArchivedEntry[] = [];
       for (let slot = from; slot <= this.items.durable(group); slot += 1) {
         const entry = this.#entries.get(group)?.get(slot);
@@ -90,18 +90,18 @@ class Node {
         entries.push({ slot, kind: entry.kind, body: entry.body, sum: entry.sum });
       }
       if (entries.length > 0) await this.archive.add(group, entries);
-      through.set(group, await this.archive.through(group));
+      archivedThrough.set(group, await this.archive.lastSegmentSlot(group));
     }
-    await this.#log?.truncate((group): Kept => {
+    await this.#log?.truncate((group): GroupRetention => {
       const snapshot = this.items.durable(group);
       const image = entryOf(group, this.acknowledged.get(group) ?? 0, 16, imageKind);
-      return { archived: through.get(group) ?? 0, snapshot, needed: Infinity, image };
+      return { archived: archivedThrough.get(group) ?? 0, snapshot, needed: Infinity, image };
     });
   }
 
   /** Discards all unsynced data and in-memory state, then restarts. */
   crash(): Promise<void> {
-    this.#disk = this.#disk.crashed(() => false);
+    this.#disk = this.#disk.afterCrash(() => false);
     return this.start();
   }
 }
@@ -118,13 +118,13 @@ const steps = fc.array(
 
 describe('a node that crashes', () => {
   it('keeps every acknowledged write in its items and log, and the archive rebuilds the same items', async () => {
-    let truncated = 0;
+    let archivedSlots = 0;
     await fc.assert(
-      fc.asyncProperty(steps, async (taken) => {
+      fc.asyncProperty(steps, async (sampledSteps) => {
         const node = new Node(await memoryEngine());
         await node.start();
         const expected = await ItemStore.open(await memoryEngine(), storeOptions);
-        for (const step of taken) {
+        for (const step of sampledSteps) {
           if (step === 'commit') await node.items.commit();
           else if (step === 'truncate') await node.archiveAndTruncate();
           else if (step === 'crash') await node.crash();
@@ -141,16 +141,16 @@ describe('a node that crashes', () => {
         }
         await node.archiveAndTruncate();
         for (const groupId of groups) {
-          const upTo = await node.archive.through(groupId);
+          const upTo = await node.archive.lastSegmentSlot(groupId);
           expect(upTo).toBe(node.acknowledged.get(groupId) ?? 0);
-          const wanted = { group: groupId, upTo, writesOf };
-          const rebuilt = await rebuiltChecksum(node.archive, await memoryEngine(), wanted);
+          const target = { group: groupId, upTo, writesOf };
+          const rebuilt = await rebuiltChecksum(node.archive, await memoryEngine(), target);
           expect(rebuilt).toEqual(await expected.checksum(groupId));
-          truncated += upTo;
+          archivedSlots += upTo;
         }
       }),
       { numRuns: process.env['BISIM_LONG'] === '1' ? 3_000 : 40 },
     );
-    expect(truncated).toBeGreaterThan(100);
+    expect(archivedSlots).toBeGreaterThan(100);
   });
 });

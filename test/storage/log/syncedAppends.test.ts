@@ -9,7 +9,7 @@ import { execa } from 'execa';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import { canTrace } from '../../process/badDisk.ts';
 
-const built = (path: string): string =>
+const builtModuleUrl = (path: string): string =>
   JSON.stringify(new URL(`../../../dist/src/${path}.js`, import.meta.url).href);
 
 const appendCount = 24;
@@ -17,9 +17,9 @@ const appendCount = 24;
 /** Appends in batches of three, across several segments and a restart. */
 const appender = `
   import { writeSync } from 'node:fs';
-  import { LogFile } from ${built('storage/log/logFile')};
-  import { checksum } from ${built('storage/log/record')};
-  import { realDisk } from ${built('world/disk')};
+  import { LogFile } from ${builtModuleUrl('storage/log/logFile')};
+  import { checksum } from ${builtModuleUrl('storage/log/record')};
+  import { realDisk } from ${builtModuleUrl('platform/disk')};
   const [, folder, mode] = process.argv;
   const real = await realDisk(folder);
   const disk = mode === 'default' ? real : { ...real, open: (name, how) => real.open(name, how) };

@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { checkModel, type CheckOptions } from '../../../conformance/check/checkModel.ts';
 import { inferTypes } from '../../../conformance/types/typesOf.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
-const { folder, specIn } = writtenSpecs();
-const isStable = hasJava && !(await presentJar()).rolling;
+const { folder, writeModule } = createSpecFolder();
+const isStable = hasJava && !(await testJar()).rolling;
 const files = { module: join(folder, 'Dial.tla'), cfg: join(folder, 'Dial.cfg'), libraryPaths: [] };
 
 const dial = String.raw`EXTENDS Integers, Sequences, TLC
@@ -54,8 +54,8 @@ const traces = { output: 'traces', mode: { simulate: { num: 2, depth: 4, seed: 1
 
 describe.skipIf(!isStable)('checkModel', { timeout: 120_000 }, () => {
   beforeAll(async () => {
-    await specIn('Inner', 'EXTENDS Naturals\nValues == Nat');
-    await specIn('Dial', dial);
+    await writeModule('Inner', 'EXTENDS Naturals\nValues == Nat');
+    await writeModule('Dial', dial);
   });
 
   it.each(['POSTCONDITION True', 'INVARIANT NewKey'])(

@@ -11,9 +11,9 @@ import { loadProject } from '../../../conformance/model/project.ts';
 import type { RunContext } from '../../../conformance/model/runContext.ts';
 import type { CombinationsReport } from '../../../conformance/report/schemas/combinationsReport.ts';
 import { verifyReportSchema } from '../../../conformance/report/schemas/verifyReport.ts';
-import { commandHere } from '../commandHere.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { ended, refuseOldBuild, ToyProject } from '../toyProject.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { waitForExit, assertBuildIsFresh, ToyProject } from '../toyProject.ts';
 
 const spec = String.raw`---- MODULE Payment ----
 EXTENDS Naturals, FiniteSets
@@ -50,19 +50,19 @@ CHECK_DEADLOCK FALSE
 `;
 }
 
-const listed = (name: string, row: object = {}): object => ({
+const listedModel = (name: string, row: object = {}): object => ({
   model: `Payment-${name}`,
   cfg: `Payment-${name}.cfg`,
   mode: 'check',
   tier: 'long',
   ...row,
 });
-const pairwise = [listed('OneServer'), listed('Reliable'), listed('NoRetry')];
+const pairwise = [listedModel('OneServer'), listedModel('Reliable'), listedModel('NoRetry')];
 const vary = { Retries: [0, 1], Servers: ['{s1}', '{s1, s2}'], Lossy: [false, true] };
 
 let toy: ToyProject;
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   toy = new ToyProject({
     'bisim.config.ts': `export default { rooms: [{ specs: 'specs' }] };`,
     'specs/Payment.tla': spec,
@@ -83,7 +83,7 @@ beforeAll(async () => {
     'specs/Deadlock.cfg': cfg('= 0', '{s1}', 'FALSE').replace('CHECK_DEADLOCK FALSE', ''),
     'specs/Nothing.cfg': cfg('= 0', '{s1}', 'FALSE', ''),
   });
-  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
 afterAll(() => {
@@ -117,7 +117,7 @@ const statuses = ({ generated }: CombinationsReport): Record<string, string> =>
 describe.skipIf(!hasJava)('generated models', () => {
   it('find a bug that needs three constants, and print a cfg in which TLC finds it too', async () => {
     declare({}, pairwise);
-    const run = await commandHere(toy, ['verify', '--json', '--reporter', 'html=report.html']);
+    const run = await runInProcess(toy, ['verify', '--json', '--reporter', 'html=report.html']);
     const report = verifyReportSchema.parse(JSON.parse(run.stdout));
     expect([run.exitCode, report.verdict]).toEqual([1, 'violation']);
     const { pairs, triples, generated } = report.combinations![0]!;
@@ -137,19 +137,24 @@ describe.skipIf(!hasJava)('generated models', () => {
     expect(html).toContain('id="counterexamples"');
 
     toy.write({ 'specs/Found.cfg': generated.at(-1)!.cfg! });
-    const again = await commandHere(toy, [
+    const recheck = await runInProcess(toy, [
       'check',
       'specs/Payment.tla',
       '--config',
       'specs/Found.cfg',
     ]);
-    expect(again.exitCode).toBe(1);
-    expect(again.stdout).toContain('ChargedOnce');
+    expect(recheck.exitCode).toBe(1);
+    expect(recheck.stdout).toContain('ChargedOnce');
   });
 
   it('summarize the searches in one line, and list them with --verbose', async () => {
     declare({ exclude: [{ Retries: 1, Servers: '{s1,s2}', Lossy: [true] }] }, pairwise);
-    const { exitCode, stdout } = await commandHere(toy, ['verify', '--only', 'Mixed', '--verbose']);
+    const { exitCode, stdout } = await runInProcess(toy, [
+      'verify',
+      '--only',
+      'Mixed',
+      '--verbose',
+    ]);
     expect(exitCode).toBe(0);
     expect(stdout).toMatch(
       /^Combinations +3 pairs and 4 triples in no listed model; 4 generated: 4 complete$/m,
@@ -158,8 +163,13 @@ describe.skipIf(!hasJava)('generated models', () => {
   });
 
   it('do not count a listed model that omits a property, adds a constraint or is expected to fail', async () => {
-    const failing = listed('All', { expect: { verdict: 'violation' } });
-    const report = await check({}, [...pairwise, listed('Unchecked'), listed('Bounded'), failing]);
+    const failing = listedModel('All', { expect: { verdict: 'violation' } });
+    const report = await check({}, [
+      ...pairwise,
+      listedModel('Unchecked'),
+      listedModel('Bounded'),
+      failing,
+    ]);
     expect(report.listed).toEqual(['Payment-OneServer', 'Payment-Reliable', 'Payment-NoRetry']);
     expect(report.verdict).toBe('violation');
   });
@@ -220,7 +230,7 @@ describe.skipIf(!hasJava)('generated models', () => {
 
   it('exit with 2 if a generated model cannot be evaluated', async () => {
     declare({ vary: { Ticks: [0, '<- Undefined'] } });
-    const { exitCode, stdout } = await commandHere(toy, ['verify']);
+    const { exitCode, stdout } = await runInProcess(toy, ['verify']);
     expect(exitCode).toBe(2);
     expect(stdout).toContain('Mixed: in the model with Ticks <- Undefined');
   });
@@ -230,7 +240,7 @@ describe.skipIf(!hasJava)('generated models', () => {
     const child = toy.start(['verify', '--json']);
     // The negative controls run concurrently with the endless search, and report first.
     child.stderr!.once('data', () => child.kill('SIGINT'));
-    const { exitCode, stdout } = await ended(child);
+    const { exitCode, stdout } = await waitForExit(child);
     expect([exitCode, JSON.parse(stdout).verdict]).toEqual([130, 'interrupted']);
     expect(readdirSync(toy.temporary)).toEqual([]);
   });

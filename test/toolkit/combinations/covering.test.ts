@@ -17,8 +17,11 @@ const spaces = fc
   .chain((sizes) => {
     const choice = fc
       .nat(sizes.length - 1)
-      .chain((at) =>
-        fc.tuple(fc.constant(at), fc.uniqueArray(fc.nat(sizes[at]! - 1), { minLength: 1 })),
+      .chain((dimension) =>
+        fc.tuple(
+          fc.constant(dimension),
+          fc.uniqueArray(fc.nat(sizes[dimension]! - 1), { minLength: 1 }),
+        ),
       );
     const exclusion = fc.array(choice, { minLength: 1, maxLength: 3 }).map((all) => new Map(all));
     return fc.record({
@@ -32,7 +35,9 @@ function allowedByBruteForce({ sizes, exclusions }: Space): Assignment[] {
     .map((tuple) => tuple.map(([, alternative]) => alternative))
     .filter(
       (model) =>
-        !exclusions.some((exclusion) => [...exclusion].every(([at, list]) => list.includes(model[at]!))),
+        !exclusions.some((exclusion) =>
+          [...exclusion].every(([dimension, list]) => list.includes(model[dimension]!)),
+        ),
     );
 }
 
@@ -42,7 +47,9 @@ describe('covering models', () => {
       fc.property(spaces, (space) => {
         const allowed = allowedByBruteForce(space);
         const triples = [...tuplesOf(space.sizes, 3)];
-        const possible = triples.filter((triple) => allowed.some((each) => hasTuple(each, triple)));
+        const possible = triples.filter((triple) =>
+          allowed.some((candidate) => hasTuple(candidate, triple)),
+        );
         const listed = allowed.slice(-1);
         const matches = listed.map((model) => model.map((alternative) => [alternative]));
         const { total, uncovered } = coverageOf(space, matches, 3);
@@ -51,9 +58,9 @@ describe('covering models', () => {
         expect(tupleCount(space.sizes, 3)).toBe(triples.length);
         expect(total).toBe(possible.length);
         expect(allowed).toEqual(expect.arrayContaining(models));
-        expect(possible.filter((triple) => !all.some((each) => hasTuple(each, triple)))).toEqual(
-          [],
-        );
+        expect(
+          possible.filter((triple) => !all.some((candidate) => hasTuple(candidate, triple))),
+        ).toEqual([]);
       }),
       { seed: 1, numRuns: 100 },
     );
@@ -85,12 +92,12 @@ describe('rounds of searches', () => {
     { size: 10_000, depth: 9 },
   ];
 
-  async function searches(budget: number, failing?: number): Promise<string[]> {
-    const made: string[] = [];
+  async function searches(budget: number, failingModel?: number): Promise<string[]> {
+    const calls: string[] = [];
     await searchInRounds(models.length, budget, (model, limit) => {
       const { size, depth } = models[model]!;
-      made.push(`${model}:${limit}`);
-      const isFailure = model === failing;
+      calls.push(`${model}:${limit}`);
+      const isFailure = model === failingModel;
       return Promise.resolve({
         distinct: Math.min(size, limit),
         depth,
@@ -98,7 +105,7 @@ describe('rounds of searches', () => {
         isFailure,
       });
     });
-    return made;
+    return calls;
   }
 
   it('repeat the unfinished models with growing limits, the deepest first, within the budget', async () => {

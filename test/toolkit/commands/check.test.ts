@@ -26,15 +26,15 @@ import { fetchReportSchema } from '../../../conformance/report/schemas/fetchRepo
 import { graphReportSchema } from '../../../conformance/report/schemas/graphReport.ts';
 import { simulateReportSchema } from '../../../conformance/report/schemas/simulateReport.ts';
 import { UsageError } from '../../../conformance/sources/usageError.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
-import { ended, refuseOldBuild, ToyProject, type CliResult } from '../toyProject.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
+import { waitForExit, assertBuildIsFresh, ToyProject, type CliResult } from '../toyProject.ts';
 
 const endless = readFileSync(join(specs, 'Endless.tla'), 'utf8');
 
 let toy: ToyProject;
 const jar: NodeJS.ProcessEnv = {};
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   toy = new ToyProject({
     'specs/Bad.cfg':
       'SPECIFICATION Spec\nCONSTANTS Clients = {"c1", "c2"}\nINVARIANT NeverInv\nCHECK_DEADLOCK TRUE\n',
@@ -46,19 +46,19 @@ beforeAll(async () => {
     'specs/Endless.cfg': 'INIT Init\nNEXT Next\n',
     '-x.cfg': 'INIT Init\nNEXT Next\n',
   });
-  if (hasJava) jar['TLA2TOOLS_JAR'] = (await presentJar()).path;
+  if (hasJava) jar['TLA2TOOLS_JAR'] = (await testJar()).path;
 });
 afterAll(() => toy.remove());
 
 const run = (...args: string[]): Promise<CliResult> => toy.run(args, jar);
 const model = 'specs/MCBad.tla';
-const good = 'specs/MCRegister.cfg';
+const passingCfg = 'specs/MCRegister.cfg';
 
 /** Lists this project's TLC processes and their watchdog shells. */
 async function processesLeft(): Promise<readonly string[]> {
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'args']);
-  const mine = stdout.split('\n').filter((line) => line.includes(toy.root));
-  return mine.filter((line) => /tlc2|bisim-watchdog/.test(line));
+  const projectLines = stdout.split('\n').filter((line) => line.includes(toy.root));
+  return projectLines.filter((line) => /tlc2|bisim-watchdog/.test(line));
 }
 
 /** Checks that a run has left no temporary files or processes. */
@@ -71,7 +71,7 @@ async function expectNothingLeft(): Promise<void> {
 describe.skipIf(!hasJava)('bisim check', () => {
   it('prints one JSON object for several cfgs, with the worst result on top and every run listed', async () => {
     const { exitCode, stdout } = await run(
-      ...['check', model, '--config', good, '--config', 'specs/Bad.cfg', '--json'],
+      ...['check', model, '--config', passingCfg, '--config', 'specs/Bad.cfg', '--json'],
       ...['--save', 'kept'],
     );
     const report = checkReportSchema.parse(JSON.parse(stdout));
@@ -79,7 +79,7 @@ describe.skipIf(!hasJava)('bisim check', () => {
     expect(report).toMatchObject({ verdict: 'violation', kind: 'invariant', property: 'NeverInv' });
     expect(report.trace.map(({ action }) => action)).toEqual(['Init', 'Invoke', 'Apply']);
     expect(report.trace[2]).toMatchObject({ args: ['"c1"'], state: { value: '"c1"' } });
-    expect(report.runs?.map((each) => [each.verdict, each.distinct])).toEqual([
+    expect(report.runs?.map((entry) => [entry.verdict, entry.distinct])).toEqual([
       ['ok', 22],
       ['violation', expect.any(Number)],
     ]);
@@ -103,8 +103,8 @@ describe.skipIf(!hasJava)('bisim check', () => {
   });
 
   it('takes a verdict from the cache, unless --no-cache is given', async () => {
-    const cached = async (...more: string[]): Promise<boolean> => {
-      const { stdout } = await run('check', model, '--config', good, '--json', ...more);
+    const cached = async (...extraFlags: string[]): Promise<boolean> => {
+      const { stdout } = await run('check', model, '--config', passingCfg, '--json', ...extraFlags);
       return (JSON.parse(stdout) as CheckReport).cached;
     };
     expect([await cached(), await cached(), await cached('--no-cache')]).toEqual([
@@ -116,11 +116,11 @@ describe.skipIf(!hasJava)('bisim check', () => {
 
   it('leaves no JVM running after a SIGKILL', async () => {
     const child = toy.start(['check', 'specs/Endless.tla', '--no-cache'], jar);
-    const end = ended(child);
+    const exited = waitForExit(child);
     // The first progress report comes seconds into the search, so the JVM is running by then.
     await once(child.stderr!, 'data');
     child.kill('SIGKILL');
-    await end;
+    await exited;
     await expect.poll(() => readdirSync(toy.temporary), { timeout: 20_000 }).toEqual([]);
     await expectNothingLeft();
   });
@@ -134,21 +134,21 @@ describe.skipIf(!hasJava)('bisim check', () => {
 
 describe.skipIf(!hasJava)('bisim graph', () => {
   it('writes all states and edges in every format', async () => {
-    const flags = ['--config', good, '--out', 'graph.bisim', '--json'];
+    const flags = ['--config', passingCfg, '--out', 'graph.bisim', '--json'];
     const { exitCode, stdout } = await run('graph', model, ...flags);
     const { summary } = graphReportSchema.parse(JSON.parse(stdout));
     expect([exitCode, summary?.states, summary?.edges]).toEqual([0, 22, 44]);
     const graph = decodeGraph(readFileSync(join(toy.root, 'graph.bisim')));
-    const written = async (form: string): Promise<string> => {
-      const path = join(toy.root, `graph.${form}`);
+    const exportAs = async (format: string): Promise<string> => {
+      const path = join(toy.root, `graph.${format}`);
       await writeGraphFile(path, graph, '');
       return readFileSync(path, 'utf8');
     };
-    const dot = await written('dot');
+    const dot = await exportAs('dot');
     expect([dot.match(/^ {2}\d+ \[/gm)?.length, dot.match(/ -> /g)?.length]).toEqual([22, 44]);
-    const json = JSON.parse(await written('json')) as { states: unknown[]; edges: unknown[] };
+    const json = JSON.parse(await exportAs('json')) as { states: unknown[]; edges: unknown[] };
     expect([json.states.length, json.edges.length]).toEqual([22, 44]);
-    const lines = (await written('ndjson')).trim().split('\n');
+    const lines = (await exportAs('ndjson')).trim().split('\n');
     const edges = lines.filter((line) => 'from' in (JSON.parse(line) as object));
     expect([lines.length - edges.length, edges.length]).toEqual([22, 44]);
   });
@@ -157,7 +157,9 @@ describe.skipIf(!hasJava)('bisim graph', () => {
     const { exitCode, stdout } = await run('graph', model, '--config', 'specs/Symmetric.cfg');
     expect([exitCode, stdout]).toEqual([
       0,
-      expect.stringMatching(/\d+ states, \d+ edges[^]*code cannot be checked against it: .*quotient/),
+      expect.stringMatching(
+        /\d+ states, \d+ edges[^]*code cannot be checked against it: .*quotient/,
+      ),
     ]);
   });
 });
@@ -166,16 +168,18 @@ describe.skipIf(!hasJava)('bisim simulate', () => {
   it('gives the same behaviours for the same seed, as files and as lines', async () => {
     const flags = ['--num', '3', '--depth', '5', '--seed', '7'];
     const files = await run(
-      ...['simulate', model, '--config', good, ...flags, '--out', 'one', '--json'],
+      ...['simulate', model, '--config', passingCfg, ...flags, '--out', 'one', '--json'],
     );
     const report = simulateReportSchema.parse(JSON.parse(files.stdout));
     expect([files.exitCode, report.behaviours, report.files.length]).toEqual([0, 3, 3]);
-    const kept = report.files.map((path) => readItf(readFileSync(join(toy.root, path), 'utf8')));
-    const { stdout } = await run('simulate', model, '--config', good, ...flags);
-    expect(readNdjsonTraces(stdout).map((trace) => writeItf(trace))).toEqual(
-      kept.map((trace) => writeItf(trace)),
+    const savedTraces = report.files.map((path) =>
+      readItf(readFileSync(join(toy.root, path), 'utf8')),
     );
-    for (const { length, named } of kept) {
+    const { stdout } = await run('simulate', model, '--config', passingCfg, ...flags);
+    expect(readNdjsonTraces(stdout).map((trace) => writeItf(trace))).toEqual(
+      savedTraces.map((trace) => writeItf(trace)),
+    );
+    for (const { length, named } of savedTraces) {
       expect([length, named.every((step) => step !== undefined)]).toEqual([5, true]);
     }
   });
@@ -201,7 +205,7 @@ describe('incompatible flags', () => {
   const check = (flags: Partial<CheckFlags>): Promise<unknown> =>
     runCheck(
       model,
-      { config: [good], continue: false, allowOverrides: false, cache: false, ...flags },
+      { config: [passingCfg], continue: false, allowOverrides: false, cache: false, ...flags },
       {
         signal: new AbortController().signal,
         cwd: toy.root,
@@ -216,10 +220,10 @@ describe('incompatible flags', () => {
     { dfid: 3, workers: 2 },
     { checkpoint: 3 },
     { recover: 'made', simulate },
-    { recover: 'made', config: [good, good] },
+    { recover: 'made', config: [passingCfg, passingCfg] },
     { distributed: 0 },
     { distributed: 2, workers: 2 },
-    { distributed: 2, config: [good, good] },
+    { distributed: 2, config: [passingCfg, passingCfg] },
     { distributed: 2, host: '-Dx=y' },
   ])('are refused: %j', async (flags) => {
     await expect(check(flags)).rejects.toBeInstanceOf(UsageError);
@@ -242,7 +246,7 @@ describe('incompatible flags', () => {
 
   it('refuses a checkpoint folder that is a file', async () => {
     writeFileSync(join(toy.root, 'file'), '');
-    const refused = check({ checkpoint: 1, recover: 'file' });
-    await expect(refused).rejects.toMatchObject({ code: 'no-folder' });
+    const result = check({ checkpoint: 1, recover: 'file' });
+    await expect(result).rejects.toMatchObject({ code: 'no-folder' });
   });
 });

@@ -3,12 +3,12 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, it } from 'vitest';
-import { readModelInput, checkKey, searchKey } from '../../../conformance/check/modelInput.ts';
+import { readModelInput, checkKey, checkpointKey } from '../../../conformance/check/modelInput.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-key-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const before = {
+const originalFiles = {
   'Top.tla': '---- MODULE Top ----\nEXTENDS Low\n====\n',
   'Low.tla': '---- MODULE Low ----\nA == Top\n====\n',
   'Top.cfg': 'INIT Init\nNEXT Next\nPROPERTY Live\n',
@@ -23,8 +23,13 @@ const jar = {
   notes: [],
 } as const;
 
-function keys(change: Partial<typeof before>, o = options, j = jar, root = 'Top'): string[] {
-  for (const [name, text] of Object.entries({ ...before, ...change })) {
+function computeKeys(
+  change: Partial<typeof originalFiles>,
+  checkOptions = options,
+  tlcJar = jar,
+  root = 'Top',
+): string[] {
+  for (const [name, text] of Object.entries({ ...originalFiles, ...change })) {
     writeFileSync(join(folder, name), text);
   }
   const module = join(folder, `${root}.tla`);
@@ -36,21 +41,23 @@ function keys(change: Partial<typeof before>, o = options, j = jar, root = 'Top'
     root: folder,
   };
   const model = readModelInput(files);
-  return [checkKey(model, j, o), searchKey(model, j)];
+  return [checkKey(model, tlcJar, checkOptions), checkpointKey(model, tlcJar)];
 }
 
 it('includes every input that affects the verdict in the cache key', () => {
-  const first = keys({});
-  expect(keys({})).toEqual(first);
-  const other = [
-    keys({ 'Top.tla': `${before['Top.tla']}\\* changed` }),
-    keys({ 'Low.tla': `${before['Low.tla']}\\* changed` }),
-    keys({ 'Top.cfg': `${before['Top.cfg']}INVARIANT B\n` }),
-    keys({}, options, { ...jar, sha256: 'b' } as unknown as typeof jar),
-    keys({}, options, jar, 'Low'),
+  const originalKeys = computeKeys({});
+  expect(computeKeys({})).toEqual(originalKeys);
+  const changedKeys = [
+    computeKeys({ 'Top.tla': `${originalFiles['Top.tla']}\\* changed` }),
+    computeKeys({ 'Low.tla': `${originalFiles['Low.tla']}\\* changed` }),
+    computeKeys({ 'Top.cfg': `${originalFiles['Top.cfg']}INVARIANT B\n` }),
+    computeKeys({}, options, { ...jar, sha256: 'b' } as unknown as typeof jar),
+    computeKeys({}, options, jar, 'Low'),
   ];
-  for (const at of [0, 1]) {
-    expect(new Set([first, ...other].map((each) => each[at])).size).toBe(other.length + 1);
+  for (const index of [0, 1]) {
+    expect(new Set([originalKeys, ...changedKeys].map((keyPair) => keyPair[index])).size).toBe(
+      changedKeys.length + 1,
+    );
   }
-  expect(keys({}, { workers: 2 })[0]).not.toBe(first[0]);
+  expect(computeKeys({}, { workers: 2 })[0]).not.toBe(originalKeys[0]);
 });

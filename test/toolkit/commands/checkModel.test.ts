@@ -5,12 +5,12 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { checkModel, type ModelCheck } from '../../../conformance/check/checkModel.ts';
-import { checkRun } from '../../../conformance/commands/check/checkRun.ts';
+import { toCheckRun } from '../../../conformance/commands/check/checkRun.ts';
 import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
 import { openCheckpoints } from '../../../conformance/check/checkpoints.ts';
 import type { SpecFiles } from '../../../conformance/model/specFiles.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 let folder: string;
 let count = 0;
@@ -25,17 +25,19 @@ function filesOf(module: string, cfgText: string): SpecFiles {
   return { module, cfg, name: `${count}`, libraryPaths: [], root: folder };
 }
 
-function written(name: string, text: string, cfg: string): SpecFiles {
+function writeSpec(name: string, text: string, cfg: string): SpecFiles {
   const module = join(folder, `${name}.tla`);
   writeFileSync(module, `---- MODULE ${name} ----\n${text}\n====\n`);
   return filesOf(module, cfg);
 }
 
 const limits = { timeoutMs: 60_000, memoryMb: 256 };
-const kinds = (cfg: string): SpecFiles =>
+const kindsModel = (cfg: string): SpecFiles =>
   filesOf(join(specs, 'Kinds.tla'), `CONSTANT Limit = 3\n${cfg}\n`);
-const check = (files: SpecFiles, o: Partial<ModelCheck> = {}): ReturnType<typeof checkModel> =>
-  checkModel(files, { ...limits, ...o });
+const check = (
+  files: SpecFiles,
+  overrides: Partial<ModelCheck> = {},
+): ReturnType<typeof checkModel> => checkModel(files, { ...limits, ...overrides });
 
 const grid = `EXTENDS Naturals, TLC
 CONSTANTS Sites, N
@@ -52,7 +54,7 @@ Bound == \\A s \\in Sites : at[s] < 3`;
 const gridCfg = 'CONSTANTS Sites = {"a", "b"}\nN = 3\nINIT Init\nNEXT Next\nCHECK_DEADLOCK FALSE\n';
 
 describe.skipIf(!hasJava)('checkModel', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   it.each([
     ['SPECIFICATION Spec\nCHECK_DEADLOCK FALSE', 'ok', null, null, 0],
@@ -61,17 +63,17 @@ describe.skipIf(!hasJava)('checkModel', () => {
     ['INIT Init\nNEXT Evaluate', 'error', 'evaluation', null, 2],
     ['ZORK', 'error', 'config', null, 2],
   ] as const)('%j is %s, %s', async (cfg, verdict, kind, property, exitCode) => {
-    const options = { files: kinds(cfg), ...limits };
+    const options = { files: kindsModel(cfg), ...limits };
     const result = await checkModel(options.files, options);
     expect(result).toMatchObject({ verdict, kind, property });
-    const run = checkRun(result, options, { cwd: folder, mode: 'check', expressions: true });
+    const run = toCheckRun(result, options, { cwd: folder, mode: 'check', expressions: true });
     expect(run.exitCode).toBe(exitCode);
     expect(checkReportSchema.safeParse({ schema: 'bisim.check.1', ...run }).error).toBeUndefined();
   });
 
   it('reports the location of a parse error', async () => {
     const parse = await check(
-      written('Broken', 'VARIABLE x\nInit == x = (', 'INIT Init\nNEXT Init\n'),
+      writeSpec('Broken', 'VARIABLE x\nInit == x = (', 'INIT Init\nNEXT Init\n'),
     );
     expect([parse.verdict, parse.kind]).toEqual(['error', 'parse']);
     expect(parse.tlc.location?.file).toBe('Broken.tla');
@@ -79,46 +81,48 @@ describe.skipIf(!hasJava)('checkModel', () => {
 
   it('never passes a model without an initial state', async () => {
     const nothing = 'VARIABLE x\nInit == x \\in {}\nNext == UNCHANGED x';
-    const result = await check(written('Nothing', nothing, 'INIT Init\nNEXT Next\n'));
+    const result = await check(writeSpec('Nothing', nothing, 'INIT Init\nNEXT Next\n'));
     expect([result.verdict, result.kind]).toEqual(['violation', 'empty']);
     expect(exitCodeOf(result.verdict, result.kind)).toBe(1);
   });
 
   it('names the steps of a counterexample with their arguments, and the actions never taken', async () => {
-    const options = { files: written('Grid', grid, `${gridCfg}INVARIANT First\n`), ...limits };
+    const options = { files: writeSpec('Grid', grid, `${gridCfg}INVARIANT First\n`), ...limits };
     const result = await checkModel(options.files, options);
     expect(result.trace.map(({ action, args }) => [action, args])).toEqual([
       ['Init', undefined],
       ['Go', ['"a"']],
       ['Go', ['"a"']],
     ]);
-    const run = checkRun(result, options, { cwd: folder, mode: 'check', expressions: false });
+    const run = toCheckRun(result, options, { cwd: folder, mode: 'check', expressions: false });
     expect([run.neverTaken, run.expressions]).toEqual([['Reset'], []]);
     expect(result.tlc.expressions.length).toBeGreaterThan(3);
   });
 
   it('continues after a violation, and gives a counterexample for each violated invariant', async () => {
-    const files = written('Grid', grid, `${gridCfg}INVARIANTS First Second\n`);
+    const files = writeSpec('Grid', grid, `${gridCfg}INVARIANTS First Second\n`);
     const { tlc, property, distinct, trace } = await check(files, { continueAfter: true });
     expect([property, distinct, trace.length]).toEqual(['First', 16, 3]);
-    expect(tlc.further.map((each) => [each.property, each.trace.length])).toEqual([['Second', 3]]);
+    expect(tlc.further.map((violation) => [violation.property, violation.trace.length])).toEqual([
+      ['Second', 3],
+    ]);
     expect(tlc.violations).toBeGreaterThan(3);
   });
 
   it('searches quotients, views and constrained models, with several workers', async () => {
-    const more = `${gridCfg.replaceAll('"', '')}SYMMETRY Symmetry\nVIEW Seen\nCONSTRAINT Bound\n`;
-    const result = await check(written('Grid', grid, more), { workers: 2 });
+    const quotientCfg = `${gridCfg.replaceAll('"', '')}SYMMETRY Symmetry\nVIEW Seen\nCONSTRAINT Bound\n`;
+    const result = await check(writeSpec('Grid', grid, quotientCfg), { workers: 2 });
     expect([result.verdict, result.distinct]).toEqual(['ok', 6]);
     expect(result.tlc.command).toContain('-XX:+UseParallelGC');
   });
 
   it('searches depth first and at random, and notes that this is not exhaustive', async () => {
-    const files = written('Grid', grid, `${gridCfg}INVARIANT First\n`);
-    const deep = await check(files, { mode: { dfid: 5 } });
-    expect([deep.verdict, deep.property]).toEqual(['violation', 'First']);
-    expect(deep.trace.at(-1)?.action).toBe('Go');
+    const files = writeSpec('Grid', grid, `${gridCfg}INVARIANT First\n`);
+    const depthFirst = await check(files, { mode: { dfid: 5 } });
+    expect([depthFirst.verdict, depthFirst.property]).toEqual(['violation', 'First']);
+    expect(depthFirst.trace.at(-1)?.action).toBe('Go');
     const random = { simulate: { num: 5, depth: 3, seed: 1 } };
-    const walk = await check(written('Grid', grid, gridCfg), { mode: random });
+    const walk = await check(writeSpec('Grid', grid, gridCfg), { mode: random });
     expect([walk.verdict, walk.notes.join()]).toEqual([
       'ok',
       expect.stringContaining('not every state'),
@@ -126,17 +130,17 @@ describe.skipIf(!hasJava)('checkModel', () => {
   });
 
   it('lets the deadlock and liveness options override the cfg', async () => {
-    const stop = kinds('SPECIFICATION StopSpec\nPROPERTY ReachProp');
-    const none = await check(stop, { deadlock: false, liveness: 'off' });
-    expect(none.verdict).toBe('ok');
-    expect(none.notes.join()).toContain('ReachProp');
-    const asked = kinds('SPECIFICATION StopSpec\nCHECK_DEADLOCK FALSE');
-    expect((await check(asked, { deadlock: true })).kind).toBe('deadlock');
+    const stop = kindsModel('SPECIFICATION StopSpec\nPROPERTY ReachProp');
+    const unchecked = await check(stop, { deadlock: false, liveness: 'off' });
+    expect(unchecked.verdict).toBe('ok');
+    expect(unchecked.notes.join()).toContain('ReachProp');
+    const deadlockOff = kindsModel('SPECIFICATION StopSpec\nCHECK_DEADLOCK FALSE');
+    expect((await check(deadlockOff, { deadlock: true })).kind).toBe('deadlock');
   });
 
   it('caches finished verdicts with their counterexamples until an input changes', async () => {
     const cache = new Cache({ folder: join(folder, 'cache') });
-    const files = kinds('SPECIFICATION Spec\nINVARIANT BelowInv');
+    const files = kindsModel('SPECIFICATION Spec\nINVARIANT BelowInv');
     const first = await check(files, { cache });
     const second = await check(files, { cache });
     expect([first.cached, second.cached]).toEqual([false, true]);
@@ -158,7 +162,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
 
   it('stops at 32 bits instead of rounding', async () => {
     const text = "EXTENDS Naturals\nVARIABLE x\nInit == x = 2147483647\nNext == x' = x + 1";
-    const result = await check(written('Wide', text, 'INIT Init\nNEXT Next\n'));
+    const result = await check(writeSpec('Wide', text, 'INIT Init\nNEXT Next\n'));
     expect([result.verdict, result.kind]).toEqual(['error', 'evaluation']);
     expect(result.tlc.message).toMatch(/Overflow/);
   });
@@ -173,12 +177,12 @@ describe.skipIf(!hasJava)('checkModel', () => {
 
   it('checks the ASSUMEs of a module without variables, even with an empty cfg', async () => {
     const sums = (name: string, sum: number): SpecFiles =>
-      written(name, `EXTENDS Naturals\nASSUME 1 + 1 = ${sum}`, '');
+      writeSpec(name, `EXTENDS Naturals\nASSUME 1 + 1 = ${sum}`, '');
     const right = await check(sums('Right', 2));
     expect([right.verdict, right.kind]).toEqual(['ok', null]);
     const wrong = await check(sums('Wrong', 3));
     expect([wrong.verdict, wrong.kind]).toEqual(['violation', 'assume']);
-    const nothing = await check(written('Nothing', 'EXTENDS Naturals\nTwo == 1 + 1', ''));
+    const nothing = await check(writeSpec('Nothing', 'EXTENDS Naturals\nTwo == 1 + 1', ''));
     expect([nothing.verdict, nothing.kind]).toEqual(['violation', 'empty']);
   });
 
@@ -188,16 +192,16 @@ describe.skipIf(!hasJava)('checkModel', () => {
       "Vote(s) == voted' = voted \\union {s}\nNext == \\E s \\in Server : Vote(s)\n" +
       'Wrong == voted = {} \\/ voted.of = 1';
     const cfg = 'CONSTANTS n1 = n1\nn2 = n2\nServer = {n1, n2}\nINIT Init\nNEXT Next\n';
-    const votes = written('Votes', text, cfg);
+    const votes = writeSpec('Votes', text, cfg);
     expect(await check(votes)).toMatchObject({ verdict: 'ok', distinct: 4 });
-    const { verdict, tlc } = await check(written('Votes', text, `${cfg}INVARIANT Wrong`));
+    const { verdict, tlc } = await check(writeSpec('Votes', text, `${cfg}INVARIANT Wrong`));
     expect([verdict, tlc.location?.line]).toEqual(['error', 7]);
   });
 
   it('warns about cfg constants that the spec lacks, which TLC ignores', async () => {
     const text = "CONSTANT N\nVARIABLE x\nInit == x = N\nNext == x' = N";
     const cfg = 'CONSTANTS N = 1\nZork = 4\nINIT Init\nNEXT Next\n';
-    expect(await check(written('Zorkless', text, cfg))).toMatchObject({
+    expect(await check(writeSpec('Zorkless', text, cfg))).toMatchObject({
       verdict: 'ok',
       tlc: { warnings: [expect.stringMatching(/sets Zork, which Zorkless.tla never mentions/)] },
     });
@@ -207,7 +211,7 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const text =
       "EXTENDS Naturals\nVARIABLE x\nInit == x = 0\nNext == x' = 1 - x\n" +
       "Grows == x = 0 /\\ [][x' > x]_x";
-    const grows = written('Grows', text, 'INIT Init\nNEXT Next\nPROPERTY Grows\n');
+    const grows = writeSpec('Grows', text, 'INIT Init\nNEXT Next\nPROPERTY Grows\n');
     const { kind, property } = await check(grows);
     expect([kind, property]).toEqual(['action-property', 'Grows']);
   });
@@ -216,11 +220,11 @@ describe.skipIf(!hasJava)('checkModel', () => {
     const text =
       'EXTENDS Naturals\nCONSTANT _|_\nVARIABLE x\nPlus(a, b) == a + b\nInit == x = 5 | 4';
     const cfg = 'CONSTANT | <- Plus\nINIT Init\nNEXT Next\n';
-    expect((await check(written('Infix', `${text}\nNext == x' = x`, cfg))).verdict).toBe('ok');
+    expect((await check(writeSpec('Infix', `${text}\nNext == x' = x`, cfg))).verdict).toBe('ok');
   });
 
   it('runs no class file next to a spec unless overrides are allowed', async () => {
-    const files = kinds('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE');
+    const files = kindsModel('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE');
     expect((await check(files)).tlc.command.join(' ')).not.toMatch(/-cp \S*specs/);
     const allowed = await check(files, { allowOverrides: true });
     expect([allowed.verdict, allowed.tlc.command.join(' ')]).toEqual([
@@ -234,36 +238,40 @@ describe('openCheckpoints', () => {
   const key = 'a'.repeat(64);
 
   it('requires a checkpoint to resume from, unless checkpointing is enabled', async () => {
-    const at = join(folder, 'begun');
-    await expect(openCheckpoints({ folder: at, minutes: undefined, key })).rejects.toMatchObject({
+    const checkpointFolder = join(folder, 'begun');
+    await expect(
+      openCheckpoints({ folder: checkpointFolder, minutes: undefined, key }),
+    ).rejects.toMatchObject({
       code: 'no-checkpoint',
     });
-    const begun = await openCheckpoints({ folder: at, minutes: 5, key });
-    expect(begun.flags).toEqual({ folder: at, minutes: 5 });
-    await expect(openCheckpoints({ folder: at, minutes: 5, key })).rejects.toMatchObject({
+    const checkpoints = await openCheckpoints({ folder: checkpointFolder, minutes: 5, key });
+    expect(checkpoints.flags).toEqual({ folder: checkpointFolder, minutes: 5 });
+    await expect(
+      openCheckpoints({ folder: checkpointFolder, minutes: 5, key }),
+    ).rejects.toMatchObject({
       code: 'busy',
     });
-    await begun.release();
+    await checkpoints.release();
   });
 
   it('resumes only from the newest checkpoint of the same search, and removes it at the end', async () => {
-    const at = join(folder, 'made');
-    const begun = await openCheckpoints({ folder: at, minutes: 5, key });
+    const checkpointFolder = join(folder, 'made');
+    const checkpoints = await openCheckpoints({ folder: checkpointFolder, minutes: 5, key });
     for (const [run, file] of [
       ['26-01-02-03-04-05', 'queue.chkpt'],
       ['26-01-02-03-04-06', 'states.st'],
     ] as const) {
-      mkdirSync(join(at, run));
-      writeFileSync(join(at, run, file), '');
+      mkdirSync(join(checkpointFolder, run));
+      writeFileSync(join(checkpointFolder, run, file), '');
     }
-    writeFileSync(join(at, 'notes.txt'), 'the user’s own');
-    await begun.release();
-    const other = { folder: at, minutes: undefined, key: 'b'.repeat(64) };
-    await expect(openCheckpoints(other)).rejects.toMatchObject({ code: 'other-checkpoint' });
-    const again = await openCheckpoints({ ...other, key });
-    expect(again.flags.recover).toBe(join(at, '26-01-02-03-04-05'));
-    await again.ended('ok');
-    await again.release();
-    expect(readdirSync(at)).toEqual(['notes.txt']);
+    writeFileSync(join(checkpointFolder, 'notes.txt'), 'the user’s own');
+    await checkpoints.release();
+    const otherSearch = { folder: checkpointFolder, minutes: undefined, key: 'b'.repeat(64) };
+    await expect(openCheckpoints(otherSearch)).rejects.toMatchObject({ code: 'other-checkpoint' });
+    const resumed = await openCheckpoints({ ...otherSearch, key });
+    expect(resumed.flags.recover).toBe(join(checkpointFolder, '26-01-02-03-04-05'));
+    await resumed.onSearchEnd('ok');
+    await resumed.release();
+    expect(readdirSync(checkpointFolder)).toEqual(['notes.txt']);
   });
 });

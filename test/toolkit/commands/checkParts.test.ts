@@ -9,9 +9,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import {
-  checksProgress,
-  duration,
-  estimate,
+  createChecksProgress,
+  formatElapsed,
+  formatEstimate,
   progressText,
   type Sample,
 } from '../../../conformance/commands/check/checkProgress.ts';
@@ -19,14 +19,14 @@ import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
 import { requireHost } from '../../../conformance/commands/check/runWorker.ts';
 import { parseSimulate, parseWorkers } from '../../../conformance/commands/options.ts';
 import { FrameReader } from '../../../conformance/tlc/frames.ts';
-import { TlcReader } from '../../../conformance/tlc/reading.ts';
-import type { TlcReading } from '../../../conformance/tlc/result.ts';
+import { TlcReader } from '../../../conformance/tlc/outputParser.ts';
+import type { TlcOutput } from '../../../conformance/tlc/result.ts';
 import { watch } from '../../../conformance/tlc/watchdog.ts';
 
-const sample = (at: number, queue: number, more: Partial<Sample> = {}): Sample => ({
+const sample = (at: number, queue: number, overrides: Partial<Sample> = {}): Sample => ({
   ...{ phase: 'search', depth: 9, generated: at * 1000, distinct: at * 100 },
   ...{ at, queue },
-  ...more,
+  ...overrides,
 });
 
 describe('the time estimate', () => {
@@ -37,8 +37,8 @@ describe('the time estimate', () => {
     [[sample(60, 100), sample(120, 100)], 'no estimate (the queue grows)'],
     [[sample(60, 400), sample(120, 300)], 'about 3 min left'],
     [[sample(60, 400), sample(120, 0)], 'no estimate'],
-  ])('of %j is: %s', (samples, said) => {
-    expect(estimate(samples)).toBe(said);
+  ])('of %j is: %s', (samples, text) => {
+    expect(formatEstimate(samples)).toBe(text);
   });
 
   it('is shown next to depth, states, speed and queue length', () => {
@@ -46,13 +46,17 @@ describe('the time estimate', () => {
       'depth 9, 12,000 distinct, 1,000 states/s, 300 on the queue, about 3 min left, 2 min',
     );
     expect(progressText([sample(60, 4, { phase: 'liveness' })], 61)).toContain('checking liveness');
-    expect([duration(5), duration(500), duration(50_000)]).toEqual(['5 s', '8 min', '13.9 h']);
+    expect([formatElapsed(5), formatElapsed(500), formatElapsed(50_000)]).toEqual([
+      '5 s',
+      '8 min',
+      '13.9 h',
+    ]);
   });
 
   it('is printed on its own line when the output is not a terminal', () => {
     const said: string[] = [];
     const sink = { write: (text: string) => said.push(text) };
-    const progress = checksProgress({ sink, environment: {}, total: 1, now: () => 0 });
+    const progress = createChecksProgress({ sink, environment: {}, total: 1, now: () => 0 });
     const run = progress.start('M');
     run.report(sample(1, 5));
     run.end('ok');
@@ -64,8 +68,8 @@ describe('the time estimate', () => {
 describe('flags', () => {
   it('parses simulation settings', () => {
     expect(parseSimulate('num=5,seed=9')).toEqual({ num: 5, depth: 100, seed: 9 });
-    for (const wrong of ['num=0', 'num=x', 'deep=3', 'seed=99999999999', 'num']) {
-      expect(() => parseSimulate(wrong)).toThrow();
+    for (const invalid of ['num=0', 'num=x', 'deep=3', 'seed=99999999999', 'num']) {
+      expect(() => parseSimulate(invalid)).toThrow();
     }
   });
 
@@ -73,7 +77,7 @@ describe('flags', () => {
     expect([parseWorkers('auto'), parseWorkers('8')]).toEqual(['auto', 8]);
     expect(() => parseWorkers('-1')).toThrow();
     expect([requireHost('build-3.lan'), requireHost('::1')]).toEqual(['build-3.lan', '::1']);
-    for (const wrong of ['-Dx=y', '', 'a b', 'a;b']) expect(() => requireHost(wrong)).toThrow();
+    for (const invalid of ['-Dx=y', '', 'a b', 'a;b']) expect(() => requireHost(invalid)).toThrow();
   });
 });
 
@@ -94,9 +98,11 @@ describe('exit codes', () => {
   });
 });
 
-function read(messages: readonly [code: number, severity: number, text: string][]): TlcReading {
+function parseMessages(
+  messages: readonly [code: number, severity: number, text: string][],
+): TlcOutput {
   const reader = new TlcReader();
-  const frames = new FrameReader((event) => reader.take(event));
+  const frames = new FrameReader((event) => reader.handleEvent(event));
   for (const [code, severity, text] of messages) {
     const frame = `@!@!@STARTMSG ${code}:${severity} @!@!@\n${text}\n@!@!@ENDMSG ${code} @!@!@\n`;
     frames.push(Buffer.from(frame));
@@ -112,19 +118,19 @@ describe('parsing TLC output', () => {
       [2121, 1, 'The behavior up to this point is:'],
       [2217, 4, `1: <Initial predicate>\nx = ${x}\n`],
     ];
-    const reading = read([...violated('A', 1), ...violated('B', 2), ...violated('A', 3)]);
-    expect(reading).toMatchObject({ property: 'A', violations: 3, trace: [{ state: { x: '1' } }] });
-    expect(reading.further).toMatchObject([{ property: 'B', trace: [{ state: { x: '2' } }] }]);
+    const parsed = parseMessages([...violated('A', 1), ...violated('B', 2), ...violated('A', 3)]);
+    expect(parsed).toMatchObject({ property: 'A', violations: 3, trace: [{ state: { x: '1' } }] });
+    expect(parsed.further).toMatchObject([{ property: 'B', trace: [{ state: { x: '2' } }] }]);
   });
 
   it('reads coverage by expression, and the last count of each', () => {
-    const place = 'line 7, col 6 to line 7, col 10 of module K';
-    const { expressions } = read([
-      [2221, 0, `  ${place}: 1`],
+    const locationText = 'line 7, col 6 to line 7, col 10 of module K';
+    const { expressions } = parseMessages([
+      [2221, 0, `  ${locationText}: 1`],
       [2202, 0, 'End of statistics.'],
       [2201, 0, 'The coverage statistics at 2026-11-21 07:13:32'],
-      [2775, 0, `  ${place}: 1,018:36`],
-      [2221, 0, `  |${place}: 2`],
+      [2775, 0, `  ${locationText}: 1,018:36`],
+      [2221, 0, `  |${locationText}: 2`],
       [2202, 0, 'End of statistics.'],
     ]);
     const location = { file: 'K.tla', line: 7, column: 6 };
@@ -140,13 +146,17 @@ describe('parsing TLC output', () => {
       0,
       `75 states generated, 27 distinct states found, ${left} states left on queue.`,
     ];
-    expect(read([stats(0), [2211, 0, 'vm, work completed. Thank you!']]).verdict).toBe('ok');
-    expect(read([stats(3), [2211, 0, 'vm, work completed. Thank you!']]).verdict).toBe('error');
-    expect(read([stats(0)]).verdict).toBe('error');
+    expect(parseMessages([stats(0), [2211, 0, 'vm, work completed. Thank you!']]).verdict).toBe(
+      'ok',
+    );
+    expect(parseMessages([stats(3), [2211, 0, 'vm, work completed. Thank you!']]).verdict).toBe(
+      'error',
+    );
+    expect(parseMessages([stats(0)]).verdict).toBe('error');
   });
 
   it('strips the Java stack trace from an error', () => {
-    const { message } = read([
+    const { message } = parseMessages([
       [1000, 1, 'It was a StackOverflowError\n\tat tlc2.Tool(Tool.java:1)'],
     ]);
     expect(message).toBe('It was a StackOverflowError');
@@ -175,12 +185,12 @@ console.log(child.pid);
 setInterval(() => {}, 1000);`;
 
   it('kills the process group and removes the folder after bisim is killed', async () => {
-    const made = join(folder, 'run');
-    const bisim = spawn(process.execPath, ['--input-type=module', '-e', script, made]);
+    const runFolder = join(folder, 'run');
+    const bisim = spawn(process.execPath, ['--input-type=module', '-e', script, runFolder]);
     const [chunk] = (await once(bisim.stdout, 'data')) as [Buffer];
     const pid = Number(chunk.toString());
     bisim.kill('SIGKILL');
-    const alive = (): boolean => {
+    const isAlive = (): boolean => {
       try {
         return process.kill(pid, 0);
       } catch {
@@ -188,13 +198,13 @@ setInterval(() => {}, 1000);`;
       }
     };
     await expect.poll(() => readdirSync(folder), { timeout: 10_000 }).toEqual([]);
-    await expect.poll(alive, { timeout: 10_000 }).toBe(false);
+    await expect.poll(isAlive, { timeout: 10_000 }).toBe(false);
   });
 
   it('does nothing if the run ends normally', async () => {
     const child = spawn('sleep', ['60'], { detached: true, stdio: 'ignore' });
-    const kept = mkdtempSync(join(folder, 'kept-'));
-    watch(child.pid, kept)();
+    const runFolder = mkdtempSync(join(folder, 'kept-'));
+    watch(child.pid, runFolder)();
     expect([child.exitCode, readdirSync(folder).length]).toEqual([null, 1]);
     child.kill('SIGKILL');
     await once(child, 'exit');

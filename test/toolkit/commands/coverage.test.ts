@@ -1,8 +1,8 @@
 /** Tests spec coverage: the counts on a small graph, and the command's usage errors. */
 import { describe, expect, it } from 'vitest';
 import { GraphSystem } from '../../../conformance/system/graphSystem.ts';
-import { GraphMatch, runOf, seenSteps } from '../../../conformance/validate/graphTrace.ts';
-import { reachedOf } from '../../../conformance/coverage/coverBinding.ts';
+import { GraphMatch, stepsToRun, observedSteps } from '../../../conformance/validate/graphTrace.ts';
+import { summarizeCoverage } from '../../../conformance/coverage/coverBinding.ts';
 import { runCoverage } from '../../../conformance/commands/runCoverage.ts';
 import type { CoverageFlags } from '../../../conformance/commands/coverage.ts';
 import { edgeTours } from '../../../conformance/graph/tour.ts';
@@ -16,10 +16,17 @@ const [tour] = [...edgeTours(graph, { maxLength: 12 })];
 describe('spec coverage', () => {
   it('is complete if every edge was taken', () => {
     const taken = new Uint8Array(graph.edgeCount).fill(1);
-    const all = reachedOf(graph, taken, { actions, ignored: [], recorded: new Map() });
-    expect(all).toMatchObject({ statesReached: graph.nodeCount, reached: graph.edgeCount });
-    expect(all.never).toEqual([]);
-    for (const { allowedIn, forbiddenIn } of all.guards)
+    const fullCoverage = summarizeCoverage(graph, taken, {
+      actions,
+      ignored: [],
+      recorded: new Map(),
+    });
+    expect(fullCoverage).toMatchObject({
+      statesReached: graph.nodeCount,
+      reached: graph.edgeCount,
+    });
+    expect(fullCoverage.never).toEqual([]);
+    for (const { allowedIn, forbiddenIn } of fullCoverage.guards)
       expect(allowedIn + forbiddenIn).toBe(graph.nodeCount);
   });
 
@@ -29,41 +36,45 @@ describe('spec coverage', () => {
       const { action, args } = graph.labels[label]!;
       if (action === 'Propose' || (action === 'Vote' && args[0] === 'a1')) taken[edge] = 1;
     });
-    const some = reachedOf(graph, taken, { actions, ignored: [], recorded: new Map() });
-    expect(some.never).toEqual(['Forget', 'Vote("a2")']);
+    const partialCoverage = summarizeCoverage(graph, taken, {
+      actions,
+      ignored: [],
+      recorded: new Map(),
+    });
+    expect(partialCoverage.never).toEqual(['Forget', 'Vote("a2")']);
     const recorded = new Map([['Forget', 3]]);
-    const seen = reachedOf(graph, taken, { actions, ignored: [], recorded });
-    expect(seen.never).toEqual(['Vote("a2")']);
-    expect(seen.actions.find(({ action }) => action === 'Forget')?.recorded).toBe(3);
+    const withRecording = summarizeCoverage(graph, taken, { actions, ignored: [], recorded });
+    expect(withRecording.never).toEqual(['Vote("a2")']);
+    expect(withRecording.actions.find(({ action }) => action === 'Forget')?.recorded).toBe(3);
   });
 
   it('follows the states of a trace, with or without labels, until it diverges', () => {
     const trace = traceOf(graph, tour!);
     const system = new GraphSystem(graph, parameterNames);
     const rules = { hidden: [], silent: [], silentMax: 2, composed: {}, optional: [] };
-    const follow = (given: typeof trace, first = 0) => {
+    const follow = (input: typeof trace, first = 0) => {
       const match = new GraphMatch(
         system,
-        runOf(seenSteps(given, parameterNames).slice(first)),
+        stepsToRun(observedSteps(input, parameterNames).slice(first)),
         rules,
       );
       return { edges: match.edges().flat(), matched: match.result.matched };
     };
     expect(follow(trace)).toEqual({ edges: [...tour!.edges], matched: tour!.edges.length });
-    const bare = { ...trace, labels: trace.labels.map(() => undefined) };
-    expect(follow(bare).edges).toEqual(expect.arrayContaining([...tour!.edges]));
+    const unlabelled = { ...trace, labels: trace.labels.map(() => undefined) };
+    expect(follow(unlabelled).edges).toEqual(expect.arrayContaining([...tour!.edges]));
     const states = trace.states.slice();
     states.set(states.subarray(0, graph.variables.length), graph.variables.length * 3);
-    const strays = follow({ ...trace, states });
-    expect(strays.matched).toBe(2);
-    expect(strays.edges).toEqual([...tour!.edges.subarray(0, 2)]);
+    const diverged = follow({ ...trace, states });
+    expect(diverged.matched).toBe(2);
+    expect(diverged.edges).toEqual([...tour!.edges.subarray(0, 2)]);
     // As in `validate`, a trace must begin in an initial state.
-    expect(follow(bare, 1)).toEqual({ edges: [], matched: -1 });
+    expect(follow(unlabelled, 1)).toEqual({ edges: [], matched: -1 });
   });
 });
 
 describe('bisim coverage', () => {
-  const around = {
+  const context = {
     signal: new AbortController().signal,
     cwd: process.cwd(),
     environment: {},
@@ -74,13 +85,13 @@ describe('bisim coverage', () => {
   it('refuses a missing binding, traces with several bindings, and modes without a graph', async () => {
     const codes = await Promise.all(
       [
-        runCoverage([], flags, around),
-        runCoverage(['a.ts', 'b.ts'], { ...flags, trace: ['x.itf.json'] }, around),
-        runCoverage(['a.ts'], { ...flags, mode: 'simulation' }, around),
-        runCoverage(['a.ts'], { ...flags, mode: 'simulate' }, around),
-        runCoverage(['none.ts'], flags, around),
-      ].map((ran) =>
-        ran.then(
+        runCoverage([], flags, context),
+        runCoverage(['a.ts', 'b.ts'], { ...flags, trace: ['x.itf.json'] }, context),
+        runCoverage(['a.ts'], { ...flags, mode: 'simulation' }, context),
+        runCoverage(['a.ts'], { ...flags, mode: 'simulate' }, context),
+        runCoverage(['none.ts'], flags, context),
+      ].map((result) =>
+        result.then(
           () => 'ran',
           (error: { code: string }) => error.code,
         ),

@@ -7,14 +7,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel, type ModelResult } from '../../../conformance/check/checkModel.ts';
-import { distributedSearch, retrace } from '../../../conformance/check/distributedSearch.ts';
+import {
+  distributedSearch,
+  reconstructCounterexample,
+} from '../../../conformance/check/distributedSearch.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
-import { TlcReader } from '../../../conformance/tlc/reading.ts';
+import { TlcReader } from '../../../conformance/tlc/outputParser.ts';
 import type { TlcResult } from '../../../conformance/tlc/result.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
 let folder: string;
-let tmpBefore: string | undefined;
+let savedTmpdir: string | undefined;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'bisim-distributed-'));
   writeFileSync(
@@ -37,17 +40,20 @@ Live == []<>(a = 0)
 ====
 `,
   );
-  if (hasJava) await presentJar();
-  tmpBefore = process.env['TMPDIR'];
+  if (hasJava) await testJar();
+  savedTmpdir = process.env['TMPDIR'];
   process.env['TMPDIR'] = join(folder);
 });
 afterAll(() => {
-  if (tmpBefore === undefined) delete process.env['TMPDIR'];
-  else process.env['TMPDIR'] = tmpBefore;
+  if (savedTmpdir === undefined) delete process.env['TMPDIR'];
+  else process.env['TMPDIR'] = savedTmpdir;
   rmSync(folder, { recursive: true, force: true });
 });
 
-function search(cfgText: string, onNews: (text: string) => void = () => {}): Promise<ModelResult> {
+function search(
+  cfgText: string,
+  onProgress: (text: string) => void = () => {},
+): Promise<ModelResult> {
   const cfg = join(folder, 'Cube.cfg');
   writeFileSync(cfg, `SPECIFICATION Spec\n${cfgText}\n`);
   return checkModel(
@@ -56,19 +62,19 @@ function search(cfgText: string, onNews: (text: string) => void = () => {}): Pro
       timeoutMs: 60_000,
       memoryMb: 900,
       coverage: false,
-      run: distributedSearch({ workers: 2, onNews }),
+      run: distributedSearch({ workers: 2, onStatus: onProgress }),
     },
   );
 }
 
 /** The result of a run that produced no output. */
-const notFound: TlcResult = {
+const emptyResult: TlcResult = {
   ...new TlcReader().finish(0),
   ...{ jar: '', seconds: 0, exitCode: 0, command: [], traceFiles: [] },
 };
 
 /** Process ids of this test's workers. */
-function workers(): number[] {
+function workerPids(): number[] {
   const lines = execFileSync('ps', ['-eo', 'pid,args'], { encoding: 'utf8' }).split('\n');
   return lines
     .filter((line) => line.includes('distributed.TLCWorker') && line.includes(folder))
@@ -77,28 +83,30 @@ function workers(): number[] {
 
 describe.skipIf(!hasJava)('a distributed search', () => {
   it('finds every state although one of two workers is killed', async () => {
-    let killed = 0;
-    const news: string[] = [];
+    let killedPid = 0;
+    const messages: string[] = [];
     const result = await search('CONSTANT N = 24\nCHECK_DEADLOCK FALSE', (text) => {
-      news.push(text);
-      const [first] = workers();
-      if (killed > 0 || first === undefined || !text.startsWith('Registration')) return;
-      killed = first;
+      messages.push(text);
+      const [first] = workerPids();
+      if (killedPid > 0 || first === undefined || !text.startsWith('Registration')) return;
+      killedPid = first;
       process.kill(first, 'SIGKILL');
     });
-    expect(killed).toBeGreaterThan(0);
-    expect(news.join('\n')).toMatch(/died.*another takes its place/);
+    expect(killedPid).toBeGreaterThan(0);
+    expect(messages.join('\n')).toMatch(/died.*another takes its place/);
     expect([result.verdict, result.distinct]).toEqual(['ok', 25 ** 3]);
-    expect([workers(), readdirSync(folder).sort()]).toEqual([[], ['Cube.cfg', 'Cube.tla']]);
+    expect([workerPids(), readdirSync(folder).sort()]).toEqual([[], ['Cube.cfg', 'Cube.tla']]);
   });
 
   // TLC's server shows only the last two states, so bisim searches for the path to them.
   it('names the violated property and shows the behaviour from its initial state', async () => {
-    const news: string[] = [];
-    const result = await search('CONSTANT N = 5\nINVARIANT NearInv', (text) => news.push(text));
-    expect(news.join('\n')).toMatch(/^listening on port \d+ of all addresses/m);
+    const messages: string[] = [];
+    const result = await search('CONSTANT N = 5\nINVARIANT NearInv', (text) => messages.push(text));
+    expect(messages.join('\n')).toMatch(/^listening on port \d+ of all addresses/m);
     expect(result.notes.join('\n')).toContain('listen on all addresses');
-    expect(news.at(-1)).toMatch(/^found a violation; searching for its full trace, 60 s at most/);
+    expect(messages.at(-1)).toMatch(
+      /^found a violation; searching for its full trace, 60 s at most/,
+    );
     expect([result.verdict, result.kind, result.property]).toEqual([
       'violation',
       'invariant',
@@ -115,17 +123,17 @@ describe.skipIf(!hasJava)('a distributed search', () => {
     const cfgText = 'SPECIFICATION Spec\nCONSTANT N = 99\nINVARIANT EndInv\n';
     const state = { b: '99', c: '99' };
     const found: TlcResult = {
-      ...notFound,
+      ...emptyResult,
       verdict: 'violation',
       message: 'said by the server',
       trace: [{ state: { a: '98', ...state } }, { action: 'A', state: { a: '99', ...state } }],
     };
-    const result = await retrace(found, parseCfg(cfgText), {
+    const result = await reconstructCounterexample(found, parseCfg(cfgText), {
       module: join(folder, 'Cube.tla'),
       cfg: cfgText,
       timeoutMs: 60_000,
       memoryMb: 256,
-      wholeMsMax: 1_000,
+      fullTraceTimeoutMs: 1_000,
     });
     expect([result.kind, result.property, result.message]).toEqual([
       'invariant',

@@ -20,13 +20,13 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }));
 async function explain(result: unknown): Promise<string> {
   const text = typeof result === 'string' ? result : JSON.stringify(result);
   writeFileSync(join(folder, 'result.json'), text);
-  const { exitCode, report, text: said } = await runExplain('result.json', { cwd: folder });
+  const { exitCode, report, text: explanation } = await runExplain('result.json', { cwd: folder });
   expect(exitCode).toBe(0);
   explainReportSchema.parse(JSON.parse(JSON.stringify(report)));
-  return said;
+  return explanation;
 }
 
-async function refusal(result: unknown): Promise<string> {
+async function refusalMessage(result: unknown): Promise<string> {
   const error: unknown = await explain(result).catch((thrown: unknown) => thrown);
   if (!(error instanceof UsageError)) throw new Error(`not refused: ${String(error)}`);
   return `${error.message} (${error.next})`;
@@ -148,8 +148,8 @@ describe('bisim explain', () => {
     const text = await explain({ ...run, schema: 'bisim.check.1', verdict: 'ok', trace: [] });
     expect(text).toMatch(/^check: it conforms \(12 states in 1 model\)/);
     expect(text).not.toContain('again:');
-    const whole = { ...run, verdict: 'ok', trace: [], exhaustive: true };
-    expect(await explain({ ...whole, schema: 'bisim.check.1' })).toContain(
+    const exhaustiveRun = { ...run, verdict: 'ok', trace: [], exhaustive: true };
+    expect(await explain({ ...exhaustiveRun, schema: 'bisim.check.1' })).toContain(
       'next: Lose is never taken in Inbox.cfg',
     );
   });
@@ -173,7 +173,7 @@ describe('bisim explain', () => {
     ['a check without its fields', { schema: 'bisim.check.1' }, /report at verdict: /],
   ] as const) {
     it(`refuses ${title}`, async () => {
-      expect(await refusal(result)).toMatch(message);
+      expect(await refusalMessage(result)).toMatch(message);
     });
   }
 
@@ -184,13 +184,13 @@ describe('bisim explain', () => {
 });
 
 describe('bisim schema', () => {
-  for (const verb of reportingCommands) {
-    it(`publishes the schema of ${verb}, with its name and a version`, async () => {
-      const { text } = await runSchema(verb, false);
+  for (const command of reportingCommands) {
+    it(`publishes the schema of ${command}, with its name and a version`, async () => {
+      const { text } = await runSchema(command, false);
       const { properties } = JSON.parse(text) as { properties: { schema: { const: string } } };
-      expect(properties.schema.const).toMatch(new RegExp(`^bisim\\.${verb}\\.\\d+$`));
+      expect(properties.schema.const).toMatch(new RegExp(`^bisim\\.${command}\\.\\d+$`));
       expect(JSON.parse(text)).toEqual(
-        JSON.parse(JSON.stringify(z.toJSONSchema(await reportSchema(verb)))),
+        JSON.parse(JSON.stringify(z.toJSONSchema(await reportSchema(command)))),
       );
     });
   }

@@ -16,12 +16,12 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { doctorReportSchema } from '../../../conformance/report/schemas/doctorReport.ts';
-import { exampleFiles, surroundingFiles } from '../../../conformance/commands/init/exampleFiles.ts';
-import { exitOf, nodeVersion } from '../../../conformance/commands/doctor/doctor.ts';
+import { exampleFiles, toolConfigFiles } from '../../../conformance/commands/init/exampleFiles.ts';
+import { exitCodeForFindings, nodeVersion } from '../../../conformance/commands/doctor/doctor.ts';
 import { packageVersion } from '../../../conformance/sources/packageVersion.ts';
 import { shells } from '../../../conformance/commands/completionScript.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { refuseOldBuild } from '../toyProject.ts';
+import { assertBuildIsFresh } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -30,7 +30,7 @@ const tarball = `vendor/bisim-${packageVersion()}.tgz`;
 let folder = '';
 
 beforeAll(() => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   folder = mkdtempSync(join(tmpdir(), 'bisim-scaffold-'));
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
@@ -45,7 +45,7 @@ function bisim(cwd: string, args: readonly string[], environment: NodeJS.Process
   return { exit: status, out: stdout, err: stderr };
 }
 
-function fresh(name: string): string {
+function createFolder(name: string): string {
   const path = join(folder, name);
   mkdirSync(path);
   return path;
@@ -53,16 +53,16 @@ function fresh(name: string): string {
 
 describe('init', () => {
   it('writes a complete project with a package.json into a new folder, and prints the next steps', () => {
-    const { exit, out } = bisim(fresh('a'), ['init', 'my protocol', '--json']);
+    const { exit, out } = bisim(createFolder('a'), ['init', 'my protocol', '--json']);
     const report = JSON.parse(out) as { written: string[]; next: string[] };
     expect(exit).toBe(0);
-    const around = surroundingFiles.map(({ path }) => path);
+    const supportingPaths = toolConfigFiles.map(({ path }) => path);
     expect(report.written).toEqual([
       'package.json',
       ...Object.keys(exampleFiles),
       workflow,
       tarball,
-      ...around,
+      ...supportingPaths,
     ]);
     expect(report.next).toEqual([
       'cd "my protocol"',
@@ -84,67 +84,79 @@ describe('init', () => {
   });
 
   it('leaves an existing package.json unchanged, and prints the commands that complete it', () => {
-    const at = fresh('b');
+    const directory = createFolder('b');
     const manifest = '{"name":"mine","scripts":{"test":"mocha"},"devDependencies":{"bisim":"*"}}';
-    writeFileSync(join(at, 'package.json'), manifest);
-    const { exit, out } = bisim(at, ['init']);
+    writeFileSync(join(directory, 'package.json'), manifest);
+    const { exit, out } = bisim(directory, ['init']);
     expect(exit).toBe(0);
-    expect(readFileSync(join(at, 'package.json'), 'utf8')).toBe(manifest);
+    expect(readFileSync(join(directory, 'package.json'), 'utf8')).toBe(manifest);
     expect(out).toContain(`npm install --save-dev file:${tarball} vitest typescript@^6.0.0\n`);
     expect(out).toContain('npm pkg set scripts.verify="bisim verify"');
     expect(out).not.toContain('scripts.test');
   });
 
   it('writes nothing if any of its files already exists', () => {
-    const at = fresh('c');
-    mkdirSync(join(at, 'specs'));
-    writeFileSync(join(at, 'specs/Lock.tla'), 'mine');
-    mkdirSync(join(at, 'src'));
-    symlinkSync('/nowhere', join(at, 'src/lock.ts'));
-    const { exit, out, err } = bisim(at, ['init']);
+    const directory = createFolder('c');
+    mkdirSync(join(directory, 'specs'));
+    writeFileSync(join(directory, 'specs/Lock.tla'), 'mine');
+    mkdirSync(join(directory, 'src'));
+    symlinkSync('/nowhere', join(directory, 'src/lock.ts'));
+    const { exit, out, err } = bisim(directory, ['init']);
     expect([exit, out]).toEqual([2, '']);
     expect(err).toContain('has specs/Lock.tla, src/lock.ts: nothing was written');
-    expect(readdirSync(at).sort()).toEqual(['specs', 'src']);
-    expect(readFileSync(join(at, 'specs/Lock.tla'), 'utf8')).toBe('mine');
+    expect(readdirSync(directory).sort()).toEqual(['specs', 'src']);
+    expect(readFileSync(join(directory, 'specs/Lock.tla'), 'utf8')).toBe('mine');
   });
 
   it('keeps existing configuration files, and explains what to add to them', () => {
-    const at = fresh('kept');
-    writeFileSync(join(at, 'tsconfig.json'), '{}');
-    writeFileSync(join(at, 'vite.config.ts'), 'export default {};');
-    const { exit, out } = bisim(at, ['init']);
+    const directory = createFolder('kept');
+    writeFileSync(join(directory, 'tsconfig.json'), '{}');
+    writeFileSync(join(directory, 'vite.config.ts'), 'export default {};');
+    const { exit, out } = bisim(directory, ['init']);
     expect(exit).toBe(0);
     expect(out).toMatch(/tsconfig\.json is kept: [^\n]*allowImportingTsExtensions/);
     expect(out).toMatch(/vite\.config\.ts is kept: add bisimPlugin\(\)/);
-    expect(readFileSync(join(at, 'tsconfig.json'), 'utf8')).toBe('{}');
-    expect(existsSync(join(at, 'vitest.config.mts'))).toBe(false);
-    expect(existsSync(join(at, '.gitignore'))).toBe(true);
+    expect(readFileSync(join(directory, 'tsconfig.json'), 'utf8')).toBe('{}');
+    expect(existsSync(join(directory, 'vitest.config.mts'))).toBe(false);
+    expect(existsSync(join(directory, '.gitignore'))).toBe(true);
   });
 
   it.each([
     [undefined, true],
     ['file:../bisim.tgz', true],
     ['file:bisim.tgz', false],
-  ])('decides whether to add its own tarball if the bisim dependency is %s: %s', (source, isAdded) => {
-    const at = mkdtempSync(join(folder, 'existing-'));
-    writeFileSync(join(at, 'package.json'), JSON.stringify({ devDependencies: { bisim: source } }));
-    const { out } = bisim(at, ['init']);
-    expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
-    expect(existsSync(join(at, tarball))).toBe(isAdded);
-  });
+  ])(
+    'decides whether to add its own tarball if the bisim dependency is %s: %s',
+    (source, isAdded) => {
+      const directory = mkdtempSync(join(folder, 'existing-'));
+      writeFileSync(
+        join(directory, 'package.json'),
+        JSON.stringify({ devDependencies: { bisim: source } }),
+      );
+      const { out } = bisim(directory, ['init']);
+      expect(out).toContain(`npm install --save-dev ${isAdded ? `file:${tarball} ` : ''}vitest`);
+      expect(existsSync(join(directory, tarball))).toBe(isAdded);
+    },
+  );
 
   it('writes commands, settings and a workflow for pnpm when run by pnpm', () => {
-    const at = fresh('pnpm');
-    const { out } = bisim(at, ['init'], { npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?' });
+    const directory = createFolder('pnpm');
+    const { out } = bisim(directory, ['init'], {
+      npm_config_user_agent: 'pnpm/12.1.0 npm/? node/?',
+    });
     expect(out).toContain('pnpm install\n  pnpm test\n  pnpm exec bisim verify');
-    expect(readFileSync(join(at, 'pnpm-workspace.yaml'), 'utf8')).toContain('classic-level: false');
-    expect(readFileSync(join(at, workflow), 'utf8')).toMatch(/pnpm@12\n[^]*--frozen-lockfile/);
+    expect(readFileSync(join(directory, 'pnpm-workspace.yaml'), 'utf8')).toContain(
+      'classic-level: false',
+    );
+    expect(readFileSync(join(directory, workflow), 'utf8')).toMatch(
+      /pnpm@12\n[^]*--frozen-lockfile/,
+    );
   });
 
   it('refuses a folder that is a file', () => {
-    const at = fresh('d');
-    writeFileSync(join(at, 'file'), '');
-    const { exit, err } = bisim(at, ['init', 'file/below']);
+    const directory = createFolder('d');
+    writeFileSync(join(directory, 'file'), '');
+    const { exit, err } = bisim(directory, ['init', 'file/below']);
     expect(exit).toBe(2);
     expect(err).toMatch(/file is not a folder\nnext: Give a folder/);
   });
@@ -156,22 +168,22 @@ describe('doctor', () => {
     report(out).findings.find((finding) => finding.name === name)?.state;
 
   it.skipIf(!hasJava)('finds nothing missing here, and no config in an empty folder', () => {
-    const { exit, out } = bisim(fresh('e'), ['doctor', '--json']);
+    const { exit, out } = bisim(createFolder('e'), ['doctor', '--json']);
     expect([exit, report(out).verdict]).toEqual([0, 'ok']);
     expect(state(out, 'TLC')).toBe('ok');
     expect(state(out, 'config')).toBe('absent');
   });
 
   it.skipIf(!hasJava)('names the spec that does not parse, and the location of the error', () => {
-    const at = fresh('f');
-    expect(bisim(at, ['init', '.']).exit).toBe(0);
-    mkdirSync(join(at, 'node_modules'));
-    symlinkSync(repository, join(at, 'node_modules/bisim'));
+    const directory = createFolder('f');
+    expect(bisim(directory, ['init', '.']).exit).toBe(0);
+    mkdirSync(join(directory, 'node_modules'));
+    symlinkSync(repository, join(directory, 'node_modules/bisim'));
     writeFileSync(
-      join(at, 'specs/Lock.tla'),
+      join(directory, 'specs/Lock.tla'),
       exampleFiles['specs/Lock.tla']!.replace('Append(', 'Apend('),
     );
-    const { exit, out } = bisim(at, ['doctor']);
+    const { exit, out } = bisim(directory, ['doctor']);
     expect(exit).toBe(2);
     expect(out).toMatch(/WRONG +specs\/Lock\.tla +[^]*Apend/);
   });
@@ -183,7 +195,7 @@ describe('doctor', () => {
       TLA2TOOLS_JAR: '',
       BISIM_CACHE: join(folder, 'no-cache'),
     };
-    const { exit, out } = bisim(fresh('g'), ['doctor', '--offline'], environment);
+    const { exit, out } = bisim(createFolder('g'), ['doctor', '--offline'], environment);
     expect(exit).toBe(3);
     expect(out).toMatch(/MISSING +Java +No Java[^\n]*\n +Install Java 11 or newer/);
     expect(out).toMatch(/MISSING +TLC jar[^]*release: skipped[^]*Download https:/);
@@ -199,30 +211,34 @@ describe('doctor', () => {
   it('refuses a Node that is too old, and ranks machine problems above project problems', () => {
     expect(() => nodeVersion('20.18.3')).toThrow('Node 20.18.3 is too old');
     expect(nodeVersion('22.0.0')).toBe('22.0.0');
-    const found = (...states: ('ok' | 'absent' | 'missing' | 'wrong' | 'stale')[]) =>
-      exitOf(states.map((one) => ({ name: one, state: one, found: '' })));
+    const exitCodeFor = (...states: ('ok' | 'absent' | 'missing' | 'wrong' | 'stale')[]) =>
+      exitCodeForFindings(states.map((status) => ({ name: status, state: status, found: '' })));
     expect([
-      found('ok', 'absent'),
-      found('ok', 'stale'),
-      found('stale', 'wrong'),
-      found('wrong', 'missing'),
+      exitCodeFor('ok', 'absent'),
+      exitCodeFor('ok', 'stale'),
+      exitCodeFor('stale', 'wrong'),
+      exitCodeFor('wrong', 'missing'),
     ]).toEqual([0, 1, 2, 3]);
   });
 });
 
 describe('completion', () => {
   it('completes commands, flags and values in a real bash', () => {
-    const at = fresh('i');
-    writeFileSync(join(at, 'bisim'), `#!/bin/sh\nexec '${process.execPath}' '${cli}' "$@"\n`, {
-      mode: 0o755,
-    });
+    const directory = createFolder('i');
+    writeFileSync(
+      join(directory, 'bisim'),
+      `#!/bin/sh\nexec '${process.execPath}' '${cli}' "$@"\n`,
+      {
+        mode: 0o755,
+      },
+    );
     const script = `
       eval "$(bisim completion)"
       try() { COMP_WORDS=(bisim "$@"); COMP_CWORD=$#; _bisim_complete; echo "\${COMPREPLY[*]}"; }
       try ver; try completion f; try verify --onl; try nothing x; complete -p bisim`;
-    const env = { ...process.env, PATH: `${at}:${process.env['PATH'] ?? ''}` };
+    const env = { ...process.env, PATH: `${directory}:${process.env['PATH'] ?? ''}` };
     const { stdout, status } = spawnSync('bash', ['-c', script], {
-      cwd: at,
+      cwd: directory,
       env,
       encoding: 'utf8',
     });

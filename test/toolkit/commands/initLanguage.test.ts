@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
 import { adapterExamples, type Language } from '../../../conformance/commands/init/initAdapter.ts';
 import { commandWords } from '../../../conformance/replay/exec/commandWords.ts';
-import { commandHere } from '../commandHere.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { hasToolchain } from '../toolchains.ts';
 import { ToyProject } from '../toyProject.ts';
 
@@ -43,8 +43,8 @@ describe('init --language', () => {
       { timeout: 600_000 },
       async () => {
         const project = emptyProject();
-        const environment = { ...unoptimized, TLA2TOOLS_JAR: (await presentJar()).path };
-        const { stdout } = await commandHere(project, ['init', '--language', language]);
+        const environment = { ...unoptimized, TLA2TOOLS_JAR: (await testJar()).path };
+        const { stdout } = await runInProcess(project, ['init', '--language', language]);
         const replay = [...commandWords(/bisim (replay .*)/.exec(stdout)![1]!), '--steps', '200'];
         // Build in advance: on a busy machine, the first build can exceed the adapter's startup
         // timeout.
@@ -52,12 +52,12 @@ describe('init --language', () => {
         const env = { ...process.env, ...environment };
         if (language === 'go' || language === 'rust')
           execFileSync(program!, args, { cwd: project.root, env, input: '' });
-        const passed = await commandHere(project, replay, environment);
+        const passed = await runInProcess(project, replay, environment);
         expect(passed.stdout + passed.stderr).toMatch(/conforms: .* (\d+) of \1 edges/);
         const [file, find, replace] = bugs[language];
         const code = readFileSync(join(project.root, file), 'utf8');
         project.write({ [file]: code.replace(find, replace) });
-        const failed = await commandHere(project, replay, environment);
+        const failed = await runInProcess(project, replay, environment);
         expect(failed.stdout).toContain('forbidden: the code can do Ask(');
         expect(failed.exitCode).toBe(1);
       },
@@ -67,9 +67,9 @@ describe('init --language', () => {
   it('keeps an existing go.mod, and refuses to run twice', async () => {
     const project = emptyProject();
     project.write({ 'go.mod': 'module mine\n' });
-    expect((await commandHere(project, ['init', '--language', 'go'])).exitCode).toBe(0);
+    expect((await runInProcess(project, ['init', '--language', 'go'])).exitCode).toBe(0);
     expect(readFileSync(join(project.root, 'go.mod'), 'utf8')).toBe('module mine\n');
-    expect((await commandHere(project, ['init', '--language', 'python'])).exitCode).toBe(2);
+    expect((await runInProcess(project, ['init', '--language', 'python'])).exitCode).toBe(2);
     expect(existsSync(join(project.root, 'adapter/main.py'))).toBe(false);
   });
 });

@@ -9,7 +9,7 @@ import { checkLinearizable, checkLinearizableAsync, kv } from '../../../conforma
 import type { Model, Operation, Switches } from '../../../conformance/history.ts';
 import { readHistoryFile } from '../../../conformance/history/file/historyFile.ts';
 import { linearizeFile } from '../../../conformance/history/linearizeFiles.ts';
-import { checkingTurns } from '../../../conformance/history/linearizability.ts';
+import { checkLinearizableYielding } from '../../../conformance/history/linearizability.ts';
 import { allOn } from '../../../conformance/history/search/switches.ts';
 import { linearizeReportSchema } from '../../../conformance/report/schemas/linearizeReport.ts';
 
@@ -17,13 +17,13 @@ const histories = fileURLToPath(new URL('../histories/', import.meta.url));
 const folder = mkdtempSync(join(tmpdir(), 'bisim-linearize-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const run = (files: string[], more: Partial<LinearizeRequest> = {}) =>
+const run = (files: string[], overrides: Partial<LinearizeRequest> = {}) =>
   linearize({
     ...{ files, model: 'kv', consistency: 'linearizable', recover: false, cwd: folder },
-    ...{ signal: new AbortController().signal, ...more },
+    ...{ signal: new AbortController().signal, ...overrides },
   });
 
-function file(name: string, text: string): string {
+function writeFile(name: string, text: string): string {
   writeFileSync(join(folder, name), text);
   return name;
 }
@@ -33,12 +33,13 @@ const put = {
   status: 'ok',
 };
 const stale = { ...put, process: 2, op: 'get', value: null, result: null, invoke: 2, return: 3 };
-const lines = (...all: unknown[]): string => all.map((o) => `${JSON.stringify(o)}\n`).join('');
+const toJsonLines = (...records: unknown[]): string =>
+  records.map((record) => `${JSON.stringify(record)}\n`).join('');
 
 describe('bisim linearize', () => {
   it('returns the verdict as the exit code, and a report that matches its schema', async () => {
-    const good = await run([file('good.jsonl', lines(put))]);
-    const bad = await run([file('bad.jsonl', lines(put, stale))]);
+    const good = await run([writeFile('good.jsonl', toJsonLines(put))]);
+    const bad = await run([writeFile('bad.jsonl', toJsonLines(put, stale))]);
 
     expect([good.exitCode, bad.exitCode]).toEqual([0, 1]);
     const report = linearizeReportSchema.parse(JSON.parse(JSON.stringify(bad.report)));
@@ -49,7 +50,7 @@ describe('bisim linearize', () => {
   });
 
   it('writes the timeline of the first file that is not ok, with faults as bands', async () => {
-    file('faults.jsonl', lines({ from: 1, to: 3, label: 'partition of 2' }));
+    writeFile('faults.jsonl', toJsonLines({ from: 1, to: 3, label: 'partition of 2' }));
     await run(['good.jsonl', 'bad.jsonl'], { html: 'out.html', faults: 'faults.jsonl' });
     const page = readFileSync(join(folder, 'out.html'), 'utf8');
     expect(page).toContain('bad.jsonl: violation');
@@ -60,10 +61,12 @@ describe('bisim linearize', () => {
   it('loads a custom model from a file', async () => {
     const model = `export const model = { name: 'max', operations: ['raise', 'top'], init: 0,
       step: (s, o) => o.op === 'raise' ? Math.max(s, o.value) : o.result === s ? s : undefined };`;
-    file('max.ts', model);
+    writeFile('max.ts', model);
     const raise = { ...put, op: 'raise', value: 3 };
     const top = { ...stale, op: 'top', result: 2 };
-    const found = await run([file('max.jsonl', lines(raise, top))], { model: './max.ts' });
+    const found = await run([writeFile('max.jsonl', toJsonLines(raise, top))], {
+      model: './max.ts',
+    });
     expect(found.exitCode).toBe(1);
   });
 
@@ -72,55 +75,58 @@ describe('bisim linearize', () => {
     for (const [consistency, exitCode] of Object.entries(levels)) {
       expect((await run(['bad.jsonl'], { consistency })).exitCode, consistency).toBe(exitCode);
     }
-    const late = file(
+    const late = writeFile(
       'late.jsonl',
-      lines(put, { ...stale, eventual: true, invoke: 9, return: 10 }),
+      toJsonLines(put, { ...stale, eventual: true, invoke: 9, return: 10 }),
     );
     const exits = ['staleness=8', 'staleness=7'].map((consistency) => run([late], { consistency }));
     expect((await Promise.all(exits)).map(({ exitCode }) => exitCode)).toEqual([0, 1]);
-    const odd = file('odd.jsonl', lines(put, { ...stale, eventual: true, result: 'never' }));
-    const phantomRead = await run([odd], { consistency: 'staleness=99' });
+    const unwritten = writeFile(
+      'odd.jsonl',
+      toJsonLines(put, { ...stale, eventual: true, result: 'never' }),
+    );
+    const phantomRead = await run([unwritten], { consistency: 'staleness=99' });
     expect(phantomRead.text).toContain('had not been written by then');
-    const none = run(['bad.jsonl'], { consistency: 'staleness=5' });
-    await expect(none).rejects.toThrow('no read is marked "eventual": true');
+    const withoutEventualReads = run(['bad.jsonl'], { consistency: 'staleness=5' });
+    await expect(withoutEventualReads).rejects.toThrow('no read is marked "eventual": true');
     const txn = { ...put, op: 'txn', value: [['r', 'x', null]], result: [7] };
-    const phantom = await run([file('txn.jsonl', lines(txn))], { consistency: 'serializable' });
+    const phantom = await run([writeFile('txn.jsonl', toJsonLines(txn))], {
+      consistency: 'serializable',
+    });
     expect(phantom.text).toContain('phantom');
   });
 
   it.each([
     ['a missing file', ['none.jsonl'], {}, 'cannot be read'],
     ['an unknown model', ['good.jsonl'], { model: 'tree' }, 'unknown model tree'],
-    [
-      'an unknown consistency model',
-      ['good.jsonl'],
-      { consistency: 'x' },
-      'unknown consistency',
-    ],
+    ['an unknown consistency model', ['good.jsonl'], { consistency: 'x' }, 'unknown consistency'],
     ['an invalid time limit', ['good.jsonl'], { limit: 'soon' }, 'not a valid duration'],
     ['no file at all', [], {}, 'no history file was specified'],
     ['a missing model file', ['good.jsonl'], { model: './bad.ts' }, 'file not found'],
-  ])('refuses %s, and suggests a next step', async (_what, files, more, message) => {
-    const refused = run(files, more);
-    await expect(refused).rejects.toThrow(message);
-    await expect(refused).rejects.toMatchObject({ next: expect.any(String) as string });
+  ])('refuses %s, and suggests a next step', async (_what, files, overrides, message) => {
+    const result = run(files, overrides);
+    await expect(result).rejects.toThrow(message);
+    await expect(result).rejects.toMatchObject({ next: expect.any(String) as string });
   });
 
   it("describes operations in the timeline with the custom model's describe function", async () => {
-    const path = join(folder, file('told.jsonl', lines(put, stale)));
-    const told = { ...kv, describe: ({ op }: Operation) => `${op}, said the model` } as Model;
+    const path = join(folder, writeFile('told.jsonl', toJsonLines(put, stale)));
+    const customModel = {
+      ...kv,
+      describe: ({ op }: Operation) => `${op}, said the model`,
+    } as Model;
 
-    const { timeline } = await linearizeFile(path, { model: told, timeline: {} });
+    const { timeline } = await linearizeFile(path, { model: customModel, timeline: {} });
 
     expect(timeline).toContain('<code>get, said the model</code>');
     expect(timeline).toContain('<code>put, said the model</code>');
   });
 
   it('refuses an empty history, and a truncated one unless recovery is requested', async () => {
-    await expect(run([file('empty.jsonl', '')])).rejects.toThrow('no operation');
-    const failed = file('failed.jsonl', lines({ ...put, status: 'fail' }));
+    await expect(run([writeFile('empty.jsonl', '')])).rejects.toThrow('no operation');
+    const failed = writeFile('failed.jsonl', toJsonLines({ ...put, status: 'fail' }));
     await expect(run([failed])).rejects.toThrow('every operation failed');
-    const torn = file('torn.jsonl', `${lines(put)}{"proc`);
+    const torn = writeFile('torn.jsonl', `${toJsonLines(put)}{"proc`);
     await expect(run([torn])).rejects.toThrow('torn.jsonl:2: the last line is truncated');
     expect((await run([torn], { recover: true })).exitCode).toBe(0);
   });
@@ -134,38 +140,53 @@ describe('bisim linearize', () => {
 describe('histories with a known verdict', () => {
   const names = readdirSync(histories).filter((name) => name.endsWith('.jsonl'));
 
-  it.each(names)('%s, with each optimization disabled in turn and with another seed', async (name) => {
-    const expected = name.split('-')[0];
-    const columns = await readHistoryFile(join(histories, name), { model: kv });
-    expect(checkLinearizable(columns, kv, { seed: 99 }).verdict).toBe(expected);
-    for (const off of Object.keys(allOn) as (keyof Switches)[]) {
-      expect(checkLinearizable(columns, kv, { switches: { [off]: false } }).verdict).toBe(expected);
-    }
-  });
+  it.each(names)(
+    '%s, with each optimization disabled in turn and with another seed',
+    async (name) => {
+      const expected = name.split('-')[0];
+      const columns = await readHistoryFile(join(histories, name), { model: kv });
+      expect(checkLinearizable(columns, kv, { seed: 99 }).verdict).toBe(expected);
+      for (const disabled of Object.keys(allOn) as (keyof Switches)[]) {
+        expect(checkLinearizable(columns, kv, { switches: { [disabled]: false } }).verdict).toBe(
+          expected,
+        );
+      }
+    },
+  );
 });
 
 describe('the asynchronous checker', () => {
   const count = 200_000;
-  const long = Array.from({ length: count }, (_, at): Operation => {
-    const write = at % 2 === 0;
-    const value = `v${at - (at % 2)}`;
+  const longHistory = Array.from({ length: count }, (_, index): Operation => {
+    const isWrite = index % 2 === 0;
+    const value = `v${index - (index % 2)}`;
     return {
-      ...{ process: at % 2, op: write ? 'put' : 'get', key: 'k', value: write ? value : null },
-      ...{ result: write ? null : value, invoke: 10 * at, return: 10 * at + 5, status: 'ok' },
+      ...{
+        process: index % 2,
+        op: isWrite ? 'put' : 'get',
+        key: 'k',
+        value: isWrite ? value : null,
+      },
+      ...{
+        result: isWrite ? null : value,
+        invoke: 10 * index,
+        return: 10 * index + 5,
+        status: 'ok',
+      },
     };
   });
 
   it('splits the work on a large key into bounded steps', () => {
     let steps = 0;
-    const work = checkingTurns(long, kv, {});
+    const work = checkLinearizableYielding(longHistory, kv, {});
     for (let step = work.next(); step.done !== true; step = work.next()) steps += 1;
     expect(steps).toBeGreaterThan(count / 8192);
   });
 
   it('yields to the event loop, and can be aborted', async () => {
-    const ending = new AbortController();
-    setImmediate(() => ending.abort(new Error('enough')));
-    const check = checkLinearizableAsync(long, kv, { signal: ending.signal });
+    const controller = new AbortController();
+    setImmediate(() => controller.abort(new Error('enough')));
+    const check = checkLinearizableAsync(longHistory, kv, { signal: controller.signal });
     await expect(check).rejects.toThrow('enough');
   });
 });

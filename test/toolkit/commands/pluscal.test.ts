@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { cacheFolder } from '../../../conformance/sources/cache.ts';
-import { commandHere } from '../commandHere.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { refuseOldBuild } from '../toyProject.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { assertBuildIsFresh } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const cli = join(repository, 'dist/conformance/cli.js');
@@ -17,13 +17,13 @@ const longMs = 300_000;
 let folder = '';
 
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   folder = mkdtempSync(join(tmpdir(), 'bisim-pluscal-'));
   mkdirSync(join(folder, 'node_modules/.bin'), { recursive: true });
   symlinkSync(repository, join(folder, 'node_modules/bisim'));
   const script = `#!/bin/sh\nexec '${process.execPath}' '${cli}' "$@"\n`;
   writeFileSync(join(folder, 'node_modules/.bin/bisim'), script, { mode: 0o755 });
-  if (hasJava) await presentJar();
+  if (hasJava) await testJar();
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 
@@ -35,11 +35,11 @@ function run(command: string, args: readonly string[], cwd = folder) {
 
 async function bisim(...args: string[]) {
   const project = { root: folder, temporary: tmpdir(), cache: cacheFolder(process.env) };
-  const { exitCode, stdout, stderr } = await commandHere(project, args, { NO_COLOR: '1' });
+  const { exitCode, stdout, stderr } = await runInProcess(project, args, { NO_COLOR: '1' });
   return { exit: exitCode, out: stdout, err: stderr };
 }
 
-const counting = (limit: number): string => `---- MODULE Count ----
+const countingSpec = (limit: number): string => `---- MODULE Count ----
 EXTENDS Naturals
 (* --algorithm count
 variable x = 0;
@@ -73,22 +73,22 @@ describe.skipIf(!hasJava)('check --translate', () => {
   it(
     'checks the current algorithm, and writes the translation to the file only on request',
     async () => {
-      writeFileSync(join(folder, 'Count.tla'), counting(3));
+      writeFileSync(join(folder, 'Count.tla'), countingSpec(3));
       writeFileSync(join(folder, 'Count.cfg'), 'SPECIFICATION Spec\n');
-      const without = await bisim('check', 'Count.tla');
-      expect([without.exit, without.out]).toEqual([
+      const untranslated = await bisim('check', 'Count.tla');
+      expect([untranslated.exit, untranslated.out]).toEqual([
         2,
         expect.stringContaining('PlusCal algorithm that was never translated: add --translate'),
       ]);
-      for (const verb of ['graph', 'types', 'simulate']) {
-        const { exit, err } = await bisim(verb, 'Count.tla');
+      for (const command of ['graph', 'types', 'simulate']) {
+        const { exit, err } = await bisim(command, 'Count.tla');
         expect([exit, err]).toEqual([
           2,
           expect.stringContaining('never translated: run bisim check'),
         ]);
       }
       expect((await bisim('check', 'Count.tla', '--translate')).out).toContain('5 distinct states');
-      expect(spec()).toBe(counting(3));
+      expect(spec()).toBe(countingSpec(3));
       expect((await bisim('check', 'Count.tla', '--write-translation')).exit).toBe(0);
       expect(spec()).toMatch(/BEGIN TRANSLATION \(chksum/);
       writeFileSync(
@@ -110,7 +110,7 @@ describe.skipIf(!hasJava)('check --translate', () => {
 
   it('adds defaultInitValue to the cfg for uninitialized variables, as the translator does', async () => {
     const cfg = join(folder, 'Unset.cfg');
-    const text = counting(3)
+    const text = countingSpec(3)
       .replace('Count', 'Unset')
       .replace('variable x = 0;', 'variables x = 0; y;');
     writeFileSync(join(folder, 'Unset.tla'), text);
@@ -133,28 +133,31 @@ describe.skipIf(!hasJava)('check --translate', () => {
   it('reports a translator error with its location, and a module without an algorithm', async () => {
     writeFileSync(
       join(folder, 'Bad.tla'),
-      counting(3).replace('Count', 'Bad').replace(' do ', ' '),
+      countingSpec(3).replace('Count', 'Bad').replace(' do ', ' '),
     );
     writeFileSync(join(folder, 'Bad.cfg'), 'SPECIFICATION Spec\n');
     const { exit, err } = await bisim('check', 'Bad.tla', '--translate');
     expect([exit, err]).toEqual([2, expect.stringMatching(/Bad\.tla:6:\d+: .*"do"/)]);
     writeFileSync(join(folder, 'Bad.tla'), '---- MODULE Bad ----\n====\n');
-    const none = await bisim('check', 'Bad.tla', '--translate');
-    expect([none.exit, none.err]).toEqual([2, expect.stringContaining('no PlusCal algorithm')]);
+    const noAlgorithm = await bisim('check', 'Bad.tla', '--translate');
+    expect([noAlgorithm.exit, noAlgorithm.err]).toEqual([
+      2,
+      expect.stringContaining('no PlusCal algorithm'),
+    ]);
   }, 60_000);
 });
 
 describe.skipIf(!hasJava)('code without a program counter', () => {
-  const facts = "name: 'count', spec: 'Ends.tla', hidden: ['pc'], ";
+  const commonFields = "name: 'count', spec: 'Ends.tla', hidden: ['pc'], ";
   const pure = `import { defineBinding } from 'bisim';
-export default defineBinding<{ x: number }>({ ${facts}
+export default defineBinding<{ x: number }>({ ${commonFields}
   init: () => ({ x: 0 }),
   view: (s) => s,
   actions: { Up: (s) => (s.x < 3 ? { x: s.x + 1 } : undefined) },
 });
 `;
   const running = `import { defineRunningBinding } from 'bisim';
-export default defineRunningBinding<{ x: number }>({ ${facts}
+export default defineRunningBinding<{ x: number }>({ ${commonFields}
   start: () => ({ x: 0 }),
   observe: ({ x }) => ({ x }),
   stop: () => undefined,
@@ -163,7 +166,7 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
 `;
 
   beforeAll(async () => {
-    writeFileSync(join(folder, 'Ends.tla'), counting(3).replace('Count', 'Ends'));
+    writeFileSync(join(folder, 'Ends.tla'), countingSpec(3).replace('Count', 'Ends'));
     writeFileSync(join(folder, 'Ends.cfg'), 'SPECIFICATION Spec\n');
     expect((await bisim('check', 'Ends.tla', '--write-translation')).exit).toBe(0);
   });
@@ -182,8 +185,8 @@ export default defineRunningBinding<{ x: number }>({ ${facts}
       const ok = await bisim('replay', `${name}.ts`, ...flags);
       expect([ok.exit, ok.out]).toEqual([0, expect.stringContaining('conforms: count')]);
       writeFileSync(join(folder, `${name}.ts`), binding.replace('s.x < 3', 's.x < 2'));
-      const early = await bisim('replay', `${name}.ts`, ...flags);
-      expect([early.exit, early.err + early.out]).toEqual([
+      const stoppedEarly = await bisim('replay', `${name}.ts`, ...flags);
+      expect([stoppedEarly.exit, stoppedEarly.err + stoppedEarly.out]).toEqual([
         1,
         expect.stringMatching(/the model (can do|does) Up here, but it is not enabled in the code/),
       ]);

@@ -6,11 +6,11 @@ import type { Project } from '../../../conformance/model/project.ts';
 import { loadProject } from '../../../conformance/model/project.ts';
 import { verifyOutcome } from '../../../conformance/report/verifyOutcome.ts';
 import { planProofs } from '../../../conformance/verify/plan.ts';
-import { noPictures } from '../../../conformance/verify/task.ts';
-import { commandHere } from '../commandHere.ts';
+import { noAttachments } from '../../../conformance/verify/task.ts';
+import { runInProcess } from '../runInProcess.ts';
 import { bucketCfg, bucketSpec } from '../prove/bucketSpec.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { ended, ToyProject } from '../toyProject.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { waitForExit, ToyProject } from '../toyProject.ts';
 
 const project = new ToyProject({
   'bisim.config.ts': "export default { rooms: [{ specs: 'specs' }], parallel: 1 };",
@@ -20,7 +20,7 @@ const project = new ToyProject({
 });
 afterAll(() => project.remove());
 
-const environment = hasJava ? { TLA2TOOLS_JAR: (await presentJar()).path } : {};
+const environment = hasJava ? { TLA2TOOLS_JAR: (await testJar()).path } : {};
 const read = (path: string): string => readFileSync(join(project.root, path), 'utf8');
 const proveWeak = ['prove', 'specs/Bucket.tla', '--invariant', 'Weak'];
 
@@ -29,7 +29,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
     const reporters = ['json', 'junit', 'github', 'html'].map(
       (kind) => `--reporter=${kind}=${kind}`,
     );
-    const result = await commandHere(
+    const result = await runInProcess(
       project,
       [...proveWeak, '--dump=smt', ...reporters],
       environment,
@@ -39,7 +39,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
     expect(read('github')).toMatch(/::error file=.*specs\/Bucket.tla,line=\d+/);
     expect(read('html')).toMatch(/<td class="bad" title="[^"]*Refill preserves Bounded: refuted/);
     expect(readdirSync(join(project.root, 'smt')).join()).toMatch(/Refill-Bounded\.smt2/);
-    expect((await commandHere(project, ['explain', 'json'])).stdout).toContain(
+    expect((await runInProcess(project, ['explain', 'json'])).stdout).toContain(
       'Refill does not preserve Bounded',
     );
   });
@@ -50,7 +50,7 @@ describe.skipIf(!hasJava)('bisim prove', () => {
     [['--dump', 'specs/Bucket.cfg'], 2],
     [['--solver', 'no-such-solver'], 3],
   ])('refuses %j', async (flags, exitCode) => {
-    const result = await commandHere(project, [...proveWeak, ...flags], environment);
+    const result = await runInProcess(project, [...proveWeak, ...flags], environment);
     expect(result).toMatchObject({ exitCode, stdout: '' });
     expect(result.stderr).toContain('next: ');
   });
@@ -63,8 +63,8 @@ describe.skipIf(!hasJava)('bisim prove', () => {
     const child = project.start(args, environment);
     await expect.poll(() => existsSync(join(project.root, 'pid')), { timeout: 60_000 }).toBe(true);
     child.kill('SIGINT');
-    expect(await ended(child)).toMatchObject({ exitCode: 130, stdout: '' });
-    const { stdout } = await commandHere(project, [...args, '--timeout', '1'], environment);
+    expect(await waitForExit(child)).toMatchObject({ exitCode: 130, stdout: '' });
+    const { stdout } = await runInProcess(project, [...args, '--timeout', '1'], environment);
     expect(stdout).toMatch(/the time limit was reached[^]*exit 4/);
     await expect.poll(() => existsSync(`/proc/${Number(read('pid'))}`)).toBe(false);
   });
@@ -132,7 +132,7 @@ describe('proofs in models.json', () => {
       'error',
     ]);
     expect(exitCode).toBe(1);
-    const { text, cases } = verifyOutcome(report, noPictures);
+    const { text, cases } = verifyOutcome(report, noAttachments);
     expect(text).toMatch(/Safe +proved for any Capacity that ASSUME allows, with Clients fixed/);
     expect(text).toMatch(/Disabled: .*Overflow is never enabled/);
     expect(cases.find(({ name }) => name === 'Weak')).toMatchObject({

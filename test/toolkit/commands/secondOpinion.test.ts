@@ -10,13 +10,13 @@ import { asModule, checkWithTlc, seededVerdict } from '../../../conformance/muta
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { toyFiles, ToyProject } from '../toyProject.ts';
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 const { signal } = new AbortController();
-const hasKnownBugs = hasJava && !(await presentJar()).rolling;
+const hasKnownBugs = hasJava && !(await testJar()).rolling;
 
 /** Evaluates to 9, but TLC 1.7 computes 0 (tlaplus/tlaplus#1145). */
 const nine = 'SubSeq([[i \\in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]';
@@ -35,31 +35,31 @@ Leads(p, q) == LET now == n IN (now = p) ~> (now = q)
 Vacuous == (FALSE ~> n = 9) /\ \A k \in 0..5 : Leads(k, k + 1)
 Starved == Leads(3, 9)`;
 
-async function written() {
-  await specIn('CSV', 'CSVRead(columns, delimiter, file) ==\n  (* In Java. *)\n  TRUE');
-  await specIn(
+async function writeModel() {
+  await writeModule('CSV', 'CSVRead(columns, delimiter, file) ==\n  (* In Java. *)\n  TRUE');
+  await writeModule(
     'SequencesExt',
     String.raw`EXTENDS Naturals, FiniteSets, Sequences
 IsInjective(f) == \A i, j \in DOMAIN f : f[i] = f[j] => i = j
 SetToSeq(S) == CHOOSE f \in [1..Cardinality(S) -> S] : IsInjective(f)`,
   );
-  return specIn('Model', body);
+  return writeModule('Model', body);
 }
 
-async function checked(cfg: string, flags: Partial<CheckFlags> = {}) {
-  await written();
+async function check(cfg: string, flags: Partial<CheckFlags> = {}) {
+  await writeModel();
   await writeFile(join(folder, 'Model.cfg'), cfg);
-  const around = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
+  const context = { signal, cwd: folder, environment: {}, progress: { write: () => true } };
   const { report, text } = await runCheck(
     'Model.tla',
     { continue: false, allowOverrides: false, cache: false, ...flags },
-    around,
+    context,
   );
   return { ...checkReportSchema.parse(report), text };
 }
 
-const asked = async (cfg: string) => ({
-  module: await written(),
+const modelOptions = async (cfg: string) => ({
+  module: await writeModel(),
   cfg,
   timeoutMs: 120_000,
   memoryMb: 512,
@@ -68,19 +68,24 @@ const asked = async (cfg: string) => ({
 
 describe.skipIf(!hasJava)('check', () => {
   it('reports that both evaluators agree', async () => {
-    const report = await checked('INIT Init NEXT Count INVARIANT Sorted');
+    const report = await check('INIT Init NEXT Count INVARIANT Sorted');
     expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'agreed', distinct: 7 } });
     expect(report.text).toContain('TLC and the engine agree');
   });
 
   it('agrees on an override in one module, and on a subexpression', async () => {
-    await specIn('Bounded', "EXTENDS Naturals\nVARIABLE m\nMax == 9\nUp == m < Max /\\ m' = m + 1");
-    const module = await specIn(
+    await writeModule(
+      'Bounded',
+      "EXTENDS Naturals\nVARIABLE m\nMax == 9\nUp == m < Max /\\ m' = m + 1",
+    );
+    const module = await writeModule(
       'Scoped',
       'VARIABLE n\nB == INSTANCE Bounded WITH m <- n\nTwo == 2\nBoth == n = 0 /\\ FALSE\nInit == Both!1\nNext == B!Up',
     );
     const model = {
-      ...(await asked('INIT Init NEXT Next CONSTANT Max <- [Bounded] Two CHECK_DEADLOCK FALSE')),
+      ...(await modelOptions(
+        'INIT Init NEXT Next CONSTANT Max <- [Bounded] Two CHECK_DEADLOCK FALSE',
+      )),
       module,
     };
     const { opinion } = await compareWithTlc((await runTlc(model)).distinct, model);
@@ -90,7 +95,7 @@ describe.skipIf(!hasJava)('check', () => {
   it('names the unsupported operator that prevents a second opinion', async () => {
     const { opinion } = await compareWithTlc(
       7,
-      await asked('INIT Init NEXT Count INVARIANT Random'),
+      await modelOptions('INIT Init NEXT Count INVARIANT Random'),
     );
     expect(opinion).toMatchObject({
       status: 'unavailable',
@@ -99,13 +104,13 @@ describe.skipIf(!hasJava)('check', () => {
   });
 
   it('leaves ENABLED to TLC where an INSTANCE merges two variables', async () => {
-    await specIn('Pair', "VARIABLES a, b\nCan == ENABLED (a' = 0 /\\ b' = 1)");
-    const module = await specIn(
+    await writeModule('Pair', "VARIABLES a, b\nCan == ENABLED (a' = 0 /\\ b' = 1)");
+    const module = await writeModule(
       'Merged',
       "VARIABLE n\nINSTANCE Pair WITH a <- n, b <- n\nInit == n = 0\nNext == n' = n",
     );
     const { opinion } = await compareWithTlc(1, {
-      ...(await asked('INIT Init NEXT Next INVARIANT Can')),
+      ...(await modelOptions('INIT Init NEXT Next INVARIANT Can')),
       module,
     });
     expect(opinion).toMatchObject({
@@ -116,7 +121,7 @@ describe.skipIf(!hasJava)('check', () => {
 
   it('does not claim agreement if its time budget runs out', async () => {
     const { opinion } = await compareWithTlc(7, {
-      ...(await asked('INIT Init NEXT Count')),
+      ...(await modelOptions('INIT Init NEXT Count')),
       timeoutMs: -1,
     });
     expect(opinion.status).toBe('partial');
@@ -125,7 +130,7 @@ describe.skipIf(!hasJava)('check', () => {
   it('reports a violation that TLC missed but confirms, as after a fingerprint collision', async () => {
     const { disagreement } = await secondOpinion(
       { distinct: 4, generated: 5, seconds: 1 },
-      await asked('INIT Init NEXT Count INVARIANT Low'),
+      await modelOptions('INIT Init NEXT Count INVARIANT Low'),
     );
     expect(disagreement).toMatchObject({
       verdict: 'violation',
@@ -136,7 +141,7 @@ describe.skipIf(!hasJava)('check', () => {
   });
 
   it('never evaluates a placeholder for Java code', async () => {
-    expect(await runTlc(await asked('INIT Init NEXT Count INVARIANT Alike'))).toMatchObject({
+    expect(await runTlc(await modelOptions('INIT Init NEXT Count INVARIANT Alike'))).toMatchObject({
       verdict: 'unknown',
       kind: 'unsupported',
       message: expect.stringContaining('CSVRead of module CSV'),
@@ -144,7 +149,7 @@ describe.skipIf(!hasJava)('check', () => {
   });
 
   it('keeps a real liveness violation', async () => {
-    expect(await checked('SPECIFICATION Spec PROPERTY Starved')).toMatchObject({
+    expect(await check('SPECIFICATION Spec PROPERTY Starved')).toMatchObject({
       exitCode: 1,
       kind: 'liveness',
     });
@@ -153,7 +158,7 @@ describe.skipIf(!hasJava)('check', () => {
 
 describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
   it('makes check inconclusive, with the expression and the trace', async () => {
-    const report = await checked('INIT Init NEXT Jump INVARIANT Low');
+    const report = await check('INIT Init NEXT Jump INVARIANT Low');
     expect(report).toMatchObject({
       exitCode: 4,
       kind: 'disagreement',
@@ -164,7 +169,7 @@ describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
   });
 
   it('goes unnoticed with --no-second-opinion, and the result records that it was off', async () => {
-    const report = await checked('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
+    const report = await check('INIT Init NEXT Jump INVARIANT Low', { secondOpinion: false });
     expect(report).toMatchObject({ exitCode: 0, secondOpinion: { status: 'off' } });
   });
 
@@ -173,18 +178,18 @@ describe.skipIf(!hasKnownBugs)('a bug in TLC', () => {
     async (line) => {
       const { opinion } = await compareWithTlc(
         line === '' ? 1 : 2,
-        await asked(`INIT Init NEXT Jump ${line}`),
+        await modelOptions(`INIT Init NEXT Jump ${line}`),
       );
       expect(opinion.status).toBe('disagreed');
     },
   );
 
   it('is detected when TLC applies a substitution to an operator from outside the INSTANCE', async () => {
-    await specIn(
+    await writeModule(
       'Lib',
       'EXTENDS Naturals\nCONSTANT K, Op(_)\nAdd(a) == a + K\nAt(F(_)) == F(0)\nOwn == Op(0)',
     );
-    const module = await specIn(
+    const module = await writeModule(
       'Twice',
       `EXTENDS Lib
 VARIABLE n
@@ -195,7 +200,7 @@ Next == UNCHANGED n
 Wrong == n[1] = 5 \\/ n[2] = 5`,
     );
     const model = {
-      ...(await asked('INIT Init NEXT Next CONSTANTS K = 1 Op <- Same INVARIANT Wrong')),
+      ...(await modelOptions('INIT Init NEXT Next CONSTANTS K = 1 Op <- Same INVARIANT Wrong')),
       module,
     };
     expect((await runTlc(model)).verdict).toBe('ok');
@@ -203,25 +208,25 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
   });
 
   it('is not reported as a liveness violation', async () => {
-    expect(await checked('SPECIFICATION Spec PROPERTY Vacuous')).toMatchObject({
+    expect(await check('SPECIFICATION Spec PROPERTY Vacuous')).toMatchObject({
       exitCode: 4,
       kind: 'disagreement',
     });
   });
 
   it('is detected in a graph that has the right number of states but wrong values', async () => {
-    const module = await specIn(
+    const module = await writeModule(
       'Shifted',
       `EXTENDS Naturals, Sequences\nVARIABLE n\nInit == n = 1\nNext == n' = ${nine}`,
     );
-    const model = { ...(await asked('INIT Init NEXT Next')), module };
+    const model = { ...(await modelOptions('INIT Init NEXT Next')), module };
     const { tlc, graph } = await stateGraph(model);
     const { opinion } = await compareWithTlc(tlc.distinct, model, graph);
     expect(opinion).toMatchObject({ status: 'disagreed', distinct: tlc.distinct });
   });
 
   it('does not kill a mutant by a false liveness violation', async () => {
-    const model = await asked('SPECIFICATION Spec PROPERTY Starved');
+    const model = await modelOptions('SPECIFICATION Spec PROPERTY Starved');
     const text = (await readFile(model.module, 'utf8')).replace('Leads(3, 9)', 'FALSE ~> n = 9');
     const tlc = await checkWithTlc({ ...model, modules: asModule(model.module, text) });
     const verdict = seededVerdict(tlc, 'Starved');
@@ -240,7 +245,7 @@ Wrong == n[1] = 5 \\/ n[2] = 5`,
       'specs/mutants.json': [{ ...mutant, replace: "value' \\in {c}", property: 'TypeOK' }],
     });
     onTestFinished(() => toy.remove());
-    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await presentJar()).path });
+    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
     expect(report.models).toMatchObject([
       { verdict: 'unknown', secondOpinion: { status: 'disagreed' } },
     ]);

@@ -6,17 +6,17 @@ import { runCheck } from '../../../conformance/commands/check/runCheck.ts';
 import type { CheckFlags } from '../../../conformance/commands/check.ts';
 import { withTlcInputs } from '../../../conformance/check/tlcInputs.ts';
 import { checkReportSchema } from '../../../conformance/report/schemas/checkReport.ts';
-import { refusedForSideEffects } from '../../../conformance/tlc/run.ts';
+import { checkSideEffects } from '../../../conformance/tlc/run.ts';
 import { hasIoCode } from '../../../conformance/tlc/sideEffects.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { zipOf } from '../tlc/zipOf.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
-const { folder, specIn } = writtenSpecs();
-const isStable = hasJava && !(await presentJar()).rolling;
+const { folder, writeModule } = createSpecFolder();
+const isStable = hasJava && !(await testJar()).rolling;
 const limits = { timeoutMs: 60_000, memoryMb: 256 };
 
-const follow = String.raw`EXTENDS Integers, Sequences, TLC, TLCExt, Json, IOUtils, CSV, VectorClocks, Statistics
+const followSpec = String.raw`EXTENDS Integers, Sequences, TLC, TLCExt, Json, IOUtils, CSV, VectorClocks, Statistics
 VARIABLES n, turns
 Log == ndJsonDeserialize(IOEnv.LOG)
 Init == n = 0 /\ turns = 0
@@ -64,7 +64,7 @@ Causal == CausalOrder(Log, LAMBDA e : e.c, LAMBDA e : e.p, LAMBDA c : DOMAIN c) 
 Bounded == n < atoi(IOEnv.MAX) /\ TLCGet("config").mode = "bfs"`;
 
 const logOf = (...values: number[]): string => values.map((n) => `{"n": ${n}}\n`).join('');
-const following = 'ACTION_CONSTRAINT Logged VIEW View';
+const followLogCfg = 'ACTION_CONSTRAINT Logged VIEW View';
 
 async function check(cfg: string, log: string | undefined, flags: Partial<CheckFlags> = {}) {
   writeFileSync(
@@ -84,14 +84,14 @@ async function check(cfg: string, log: string | undefined, flags: Partial<CheckF
 
 describe.skipIf(!isStable)('a trace spec', () => {
   beforeAll(async () => {
-    await specIn('VectorClocks', 'CausalOrder(events, c(_), p(_), d(_)) == TRUE');
-    await specIn('Statistics', 'ChiSquare(k) == k = 0');
-    await specIn('Follow', follow);
+    await writeModule('VectorClocks', 'CausalOrder(events, c(_), p(_), d(_)) == TRUE');
+    await writeModule('Statistics', 'ChiSquare(k) == k = 0');
+    await writeModule('Follow', followSpec);
   });
 
   it('accepts a log that repeats a state, and reports which evaluator decided', async () => {
     const report = await check(
-      `${following} PROPERTY Refines POSTCONDITION Accepted`,
+      `${followLogCfg} PROPERTY Refines POSTCONDITION Accepted`,
       logOf(1, 1, 2, 0),
     );
     expect(report).toMatchObject({ exitCode: 0, decidedBy: 'engine', distinct: 5, depth: 5 });
@@ -100,7 +100,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
 
   it('shows the part of a log that matched, through the ALIAS', async () => {
     expect(
-      await check(`${following} POSTCONDITIONS True Accepted ALIAS Shown`, logOf(1, 3)),
+      await check(`${followLogCfg} POSTCONDITIONS True Accepted ALIAS Shown`, logOf(1, 3)),
     ).toMatchObject({
       exitCode: 1,
       kind: 'postcondition',
@@ -126,7 +126,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
     ['POSTCONDITION Small', [1], 2, 'config'],
     ['POSTCONDITION Misspelt', [1], 2, 'config'],
   ])('checks %s on %j', async (cfg, log, exitCode, kind) => {
-    expect(await check(`${following} ${cfg} POSTCONDITION True`, logOf(...log))).toMatchObject({
+    expect(await check(`${followLogCfg} ${cfg} POSTCONDITION True`, logOf(...log))).toMatchObject({
       exitCode,
       kind,
     });
@@ -150,7 +150,7 @@ describe.skipIf(!isStable)('a trace spec', () => {
     [undefined, 2, '"LOG" is not set'],
     ['', 0, 'warning: the spec read nothing'],
   ])('explains the log %j', async (log, exitCode, message) => {
-    const report = await check(`${following} POSTCONDITION Accepted`, log);
+    const report = await check(`${followLogCfg} POSTCONDITION Accepted`, log);
     expect(report).toMatchObject({ exitCode, text: expect.stringContaining(message) });
     expect(report.text).not.toContain('hunter2');
   });
@@ -224,7 +224,7 @@ it('finds the CommunityModules on the class path of a TLC 1.7 jar', () => {
 });
 
 describe.skipIf(!hasJava)('TLC 1.8', () => {
-  const rollingJar = async () => ({ ...(await presentJar()), rolling: true });
+  const rollingJar = async () => ({ ...(await testJar()), rolling: true });
 
   it.each([
     ['EXTENDS Json\nA == JsonSerialize("f", <<>>)', '', true],
@@ -243,23 +243,23 @@ describe.skipIf(!hasJava)('TLC 1.8', () => {
     ['EXTENDS Bitwise\nSerialize == TRUE\nA == Serialize', 'INVARIANT Serialize', false],
     ['EXTENDS IOUtils\nA == [Serialize |-> 1].Serialize', '', false],
   ])('needs permission for %j %s: %s', async (body, cfg, isRefused) => {
-    const options = { module: await specIn('Effects', body), cfg, ...limits };
+    const options = { module: await writeModule('Effects', body), cfg, ...limits };
     const jar = await rollingJar();
-    expect(refusedForSideEffects(options, cfg, jar) !== undefined).toBe(isRefused);
-    expect(refusedForSideEffects({ ...options, allowOverrides: true }, cfg, jar)).toBeUndefined();
+    expect(checkSideEffects(options, cfg, jar) !== undefined).toBe(isRefused);
+    expect(checkSideEffects({ ...options, allowOverrides: true }, cfg, jar)).toBeUndefined();
   });
 
   it.runIf(isStable)('differs from a copy of TLC 1.7, which cannot write', async () => {
-    const original = await presentJar();
+    const original = await testJar();
     const jar = { ...original, path: join(folder, 'copy.jar') };
     copyFileSync(original.path, jar.path);
-    const module = await specIn('Effects', 'EXTENDS Json\nA == JsonSerialize("f", <<>>)');
-    expect(refusedForSideEffects({ module, cfg: '', ...limits }, '', jar)).toBeUndefined();
+    const module = await writeModule('Effects', 'EXTENDS Json\nA == JsonSerialize("f", <<>>)');
+    expect(checkSideEffects({ module, cfg: '', ...limits }, '', jar)).toBeUndefined();
   });
 
   it('is not run if it would read a log as empty', async () => {
     writeFileSync(join(folder, 'a.csv'), '1\n');
-    const module = await specIn('Parent', 'EXTENDS CSV\nASSUME CSVRecords("../a.csv") = 0');
+    const module = await writeModule('Parent', 'EXTENDS CSV\nASSUME CSVRecords("../a.csv") = 0');
     const files = { module, cfg: '', name: 'Parent', libraryPaths: [], root: folder };
     const options = { files, cwd: join(folder, 'sub'), allowOverrides: true, ...limits };
     await expect(
@@ -269,7 +269,7 @@ describe.skipIf(!hasJava)('TLC 1.8', () => {
 
   it('receives data files but no code, and no environment variables whose names are computed', async () => {
     for (const name of ['a.json', 'A.class']) writeFileSync(join(folder, name), '');
-    const module = await specIn(
+    const module = await writeModule(
       'Reads',
       String.raw`EXTENDS Json, IOUtils
 Names == {"a.json", "A.class", "x/../a.json"}
@@ -279,7 +279,7 @@ IsSet == "A" \o "B" \in DOMAIN IOEnv`,
     const supplied = await withTlcInputs(
       { files, ...limits },
       { cfgText: '', jar: await rollingJar() },
-      (o) => Promise.resolve(o),
+      (tlcOptions) => Promise.resolve(tlcOptions),
     );
     expect(supplied.dataFiles).toEqual(new Map([['a.json', join(folder, 'a.json')]]));
     expect(supplied.files).toBe(files);

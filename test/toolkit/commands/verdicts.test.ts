@@ -7,7 +7,7 @@ import { checkModel, type CheckOptions } from '../../../conformance/check/checkM
 import { simulate } from '../../../conformance/check/library.ts';
 import { exitCodeOf } from '../../../conformance/commands/check/oneModel.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
 let folder: string;
 beforeAll(() => {
@@ -21,13 +21,13 @@ const limits = { timeoutMs: 120_000, memoryMb: 256 };
 function check(
   name: string,
   { text, cfg }: { text: string; cfg: string },
-  o: Partial<CheckOptions> = {},
+  overrides: Partial<CheckOptions> = {},
 ): ReturnType<typeof checkModel> {
   const [module, path] = [join(folder, `${name}.tla`), join(folder, `${name}.cfg`)];
   writeFileSync(module, `---- MODULE ${name} ----\n${text}\n====\n`);
   writeFileSync(path, cfg);
   const files = { module, cfg: path, name, libraryPaths: [], root: folder };
-  return checkModel(files, { ...limits, ...o });
+  return checkModel(files, { ...limits, ...overrides });
 }
 
 const lamp = `VARIABLE lit
@@ -38,29 +38,29 @@ AtMostOnce == [](lit => [](~lit => []~lit))
 Switches == [][lit' # lit]_lit`;
 
 describe.skipIf(!hasJava)('a search by several workers', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   it('checks temporal properties with one worker on TLC 2.18, which otherwise misses violations', async () => {
-    const isAffected = (await presentJar()).version === '2.18';
+    const isAffected = (await testJar()).version === '2.18';
     const cfg = 'SPECIFICATION Spec\nPROPERTY AtMostOnce\n';
-    const found = await check('Lamp', { text: lamp, cfg }, { workers: 2 });
-    expect([found.verdict, found.property, found.tlc.workers]).toEqual([
+    const result = await check('Lamp', { text: lamp, cfg }, { workers: 2 });
+    expect([result.verdict, result.property, result.tlc.workers]).toEqual([
       'violation',
       'AtMostOnce',
       isAffected ? 1 : 2,
     ]);
-    expect(found.notes.join().includes('one worker searched')).toBe(isAffected);
+    expect(result.notes.join().includes('one worker searched')).toBe(isAffected);
   });
 
   it('keeps several workers if the property only constrains single steps', async () => {
     const cfg = 'SPECIFICATION Spec\nPROPERTY Switches\n';
-    const found = await check('Lamp', { text: lamp, cfg }, { workers: 2 });
-    expect([found.verdict, found.tlc.workers]).toEqual(['ok', 2]);
+    const result = await check('Lamp', { text: lamp, cfg }, { workers: 2 });
+    expect([result.verdict, result.tlc.workers]).toEqual(['ok', 2]);
   });
 });
 
 describe.skipIf(!hasJava)('a spec that uses RandomElement', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   it('is never cached, and the report notes that another run may differ', async () => {
     const text = `EXTENDS Naturals, TLC
@@ -70,15 +70,15 @@ Next == UNCHANGED n`;
     const cfg = 'INIT Init\nNEXT Next\n';
     const cache = new Cache({ folder: join(folder, 'cache') });
     for (const _time of [1, 2]) {
-      const found = await check('Dice', { text, cfg }, { cache });
-      expect([found.verdict, found.cached]).toEqual(['ok', false]);
-      expect(found.notes.join()).toContain('the spec has RandomElement');
+      const result = await check('Dice', { text, cfg }, { cache });
+      expect([result.verdict, result.cached]).toEqual(['ok', false]);
+      expect(result.notes.join()).toContain('the spec has RandomElement');
     }
   });
 });
 
 describe.skipIf(!hasJava)('a doubtful counterexample', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   const bath = `EXTENDS Naturals
 VARIABLE water
@@ -93,9 +93,9 @@ Empties == <>[](water = 0)`;
 
   it('from a simulation is not a violation if its behaviour satisfies the property', async () => {
     const cfg = 'SPECIFICATION Fair\nPROPERTY Empties\n';
-    const found = await check('Bath', { text: bath, cfg }, walk);
-    expect([found.verdict, found.trace]).toEqual(['ok', []]);
-    expect(found.tlc.warnings.join()).toContain('all properties hold when it rechecks');
+    const result = await check('Bath', { text: bath, cfg }, walk);
+    expect([result.verdict, result.trace]).toEqual(['ok', []]);
+    expect(result.tlc.warnings.join()).toContain('all properties hold when it rechecks');
   });
 
   it('does not discard the behaviours that a simulation was asked to produce', async () => {
@@ -108,13 +108,13 @@ Empties == <>[](water = 0)`;
 
   it('is distinguished from a real one: without fairness, the bath stays full', async () => {
     const cfg = 'SPECIFICATION Lazy\nPROPERTY Empties\n';
-    const found = await check('Bath', { text: bath, cfg }, walk);
-    expect([found.verdict, found.kind, found.property]).toEqual([
+    const result = await check('Bath', { text: bath, cfg }, walk);
+    expect([result.verdict, result.kind, result.property]).toEqual([
       'violation',
       'liveness',
       'Empties',
     ]);
-    expect(found.trace.at(-1)?.state).not.toEqual({ water: '0' });
+    expect(result.trace.at(-1)?.state).not.toEqual({ water: '0' });
   });
 
   const gossip = `EXTENDS FiniteSets, TLC
@@ -132,10 +132,10 @@ Same == Permutations(Node) \\union Permutations(Word)`;
   it('under SYMMETRY gives an unknown verdict instead of a violation', async () => {
     const cfg = `SPECIFICATION Spec\nCONSTANTS Node = {a, b}\nWord = {v, w}
 PROPERTY Arrives\nSYMMETRY Same\nCHECK_DEADLOCK FALSE\n`;
-    const found = await check('Gossip', { text: gossip, cfg });
-    expect([found.verdict, found.kind]).toEqual(['unknown', 'doubtful']);
-    expect(found.tlc.message).toMatch(/under SYMMETRY are not reliable/);
-    expect(exitCodeOf(found.verdict, found.kind)).toBe(4);
+    const result = await check('Gossip', { text: gossip, cfg });
+    expect([result.verdict, result.kind]).toEqual(['unknown', 'doubtful']);
+    expect(result.tlc.message).toMatch(/under SYMMETRY are not reliable/);
+    expect(exitCodeOf(result.verdict, result.kind)).toBe(4);
   });
 
   it('is completed with the state that violates the invariant if TLC omits it', async () => {
@@ -146,9 +146,9 @@ Sit == seat = "free" /\\ since < 2 /\\ since' = since + 1 /\\ UNCHANGED seat
 Take == since = 2 /\\ since' = since /\\ (seat' = "taken" \\/ seat' = seat + 1)
 Next == Sit \\/ Take
 Free == seat = "free"`;
-    const found = await check('Seat', { text, cfg: 'INIT Init\nNEXT Next\nINVARIANT Free\n' });
-    expect([found.verdict, found.property]).toEqual(['violation', 'Free']);
-    expect(found.trace.map(({ state }) => [state['seat'], state['since']])).toEqual([
+    const result = await check('Seat', { text, cfg: 'INIT Init\nNEXT Next\nINVARIANT Free\n' });
+    expect([result.verdict, result.property]).toEqual(['violation', 'Free']);
+    expect(result.trace.map(({ state }) => [state['seat'], state['since']])).toEqual([
       ['"free"', '0'],
       ['"free"', '1'],
       ['"free"', '2'],

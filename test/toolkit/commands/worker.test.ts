@@ -3,10 +3,10 @@ import { createServer } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runWorker } from '../../../conformance/commands/check/runWorker.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
 describe.skipIf(!hasJava)('a worker', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   it('fails if its server is not TLC, although TLC exits as if it had finished', async () => {
     const server = createServer((socket) => {
@@ -16,9 +16,9 @@ describe.skipIf(!hasJava)('a worker', () => {
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
     const { port } = server.address() as AddressInfo;
-    const around = { signal: new AbortController().signal, progress: { write: () => true } };
+    const context = { signal: new AbortController().signal, progress: { write: () => true } };
     const flags = { port, workers: 1, memory: 256, timeout: 60 };
-    const { exitCode, text } = await runWorker('127.0.0.1', flags, around);
+    const { exitCode, text } = await runWorker('127.0.0.1', flags, context);
     server.close();
     expect([exitCode, text]).toEqual([3, expect.stringContaining('the worker failed: ')]);
   }, 90_000);

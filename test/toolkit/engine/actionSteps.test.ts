@@ -12,11 +12,11 @@ import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { leavesOf } from '../../../conformance/spec/declarations.ts';
 import { contentKey } from '../../../conformance/spec/contentKey.ts';
 import { loadSyntax } from '../../../conformance/spec/loadSpec.ts';
-import { nameOf } from '../../../conformance/spec/nextLeaves.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { leafActionName } from '../../../conformance/spec/nextLeaves.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /**
  * Has a parameterized group of actions, an argument that is an expression, and extra conjuncts next
@@ -37,65 +37,69 @@ Next == \/ (\E p \in Who : Person(p)) /\ count' = (count + 1) % 2
 `;
 const cfgText = 'INIT Init\nNEXT Next\n';
 
-const text = (state: readonly Value[]): string => state.map(show).join(' ');
+const formatState = (state: readonly Value[]): string => state.map(show).join(' ');
 
-function found(program: Program, search: (take: () => void) => void): string[] {
-  const all = new Set<string>();
-  search(() => all.add(text(program.next)));
-  return [...all].sort();
+function collectSuccessors(program: Program, search: (take: () => void) => void): string[] {
+  const successors = new Set<string>();
+  search(() => successors.add(formatState(program.next)));
+  return [...successors].sort();
 }
 
-async function takenApart(module: string) {
+async function loadActions(module: string) {
   const syntax = await loadSyntax({ module }, await contentKey({ module }));
   const actions = leavesOf(syntax, { module, cfg: parseCfg(cfgText) }).map((leaf) => {
     const params = leaf.operator === undefined ? [] : syntax.parameters(leaf.operator);
-    return { name: nameOf(leaf), params, routes: [leafRoute(syntax, leaf, params)] };
+    return { name: leafActionName(leaf), params, routes: [leafRoute(syntax, leaf, params)] };
   });
   return { actions, program: await loadProgram({ module, cfgText, actions }) };
 }
 
 it.skipIf(!hasJava)('splits Next into actions, and finds their steps by argument', async () => {
-  const { actions, program } = await takenApart(await specIn('Desk', desk));
+  const { actions, program } = await loadActions(await writeModule('Desk', desk));
   const states = new Map<string, readonly Value[]>();
-  const keep = (): void => void states.set(text(program.next), [...program.next]);
-  program.init(keep);
-  for (const now of states.values()) program.step(now, keep);
+  const addState = (): void => void states.set(formatState(program.next), [...program.next]);
+  program.init(addState);
+  for (const state of states.values()) program.step(state, addState);
   expect(states.size).toBeGreaterThan(50);
-  for (const now of states.values()) {
-    const open = actions.map(({ params }) => params.map(() => anyValue));
-    const one = (i: number, given: readonly ArgumentFilter[]): string[] =>
-      found(program, (take) => program.act(i, now, given, take));
-    const whole = found(program, (take) => program.step(now, take));
-    expect([...new Set(open.flatMap((given, i) => one(i, given)))].sort()).toEqual(whole);
+  for (const state of states.values()) {
+    const unconstrained = actions.map(({ params }) => params.map(() => anyValue));
+    const successorsOf = (i: number, filters: readonly ArgumentFilter[]): string[] =>
+      collectSuccessors(program, (take) => program.act(i, state, filters, take));
+    const allSuccessors = collectSuccessors(program, (take) => program.step(state, take));
+    expect(
+      [...new Set(unconstrained.flatMap((filters, i) => successorsOf(i, filters)))].sort(),
+    ).toEqual(allSuccessors);
     for (const [i, { name, params }] of actions.entries()) {
       if (params.length === 0) continue;
-      const who = ['ann', 'bob', 'eve'].map((each) => [
-        exactly(string(each)),
-        ...open[i]!.slice(1),
+      const filtersByPerson = ['ann', 'bob', 'eve'].map((person) => [
+        exactly(string(person)),
+        ...unconstrained[i]!.slice(1),
       ]);
-      const [ann, bob, eve] = who.map((args) => one(i, args));
-      expect([...new Set([...ann!, ...bob!])].sort(), name).toEqual(one(i, open[i]!));
+      const [ann, bob, eve] = filtersByPerson.map((args) => successorsOf(i, args));
+      expect([...new Set([...ann!, ...bob!])].sort(), name).toEqual(
+        successorsOf(i, unconstrained[i]!),
+      );
       expect(eve).toEqual([]);
       if (name !== 'Go') continue;
-      const to = [0, 1, 2, 3, 4].flatMap((n) => one(i, [anyValue, exactly(n)]));
-      expect([...new Set(to)].sort()).toEqual(one(i, open[i]!));
+      const byDestination = [0, 1, 2, 3, 4].flatMap((n) => successorsOf(i, [anyValue, exactly(n)]));
+      expect([...new Set(byDestination)].sort()).toEqual(successorsOf(i, unconstrained[i]!));
     }
   }
 });
 
 it.skipIf(!hasJava)('does not enumerate a set if the element is given', async () => {
   const body = "EXTENDS Naturals\nVARIABLE x\nInit == x = 0\nPut(n) == x' = n\n";
-  const { program } = await takenApart(
-    await specIn('Any', `${body}Next == \\E n \\in Nat : Put(n)`),
+  const { program } = await loadActions(
+    await writeModule('Any', `${body}Next == \\E n \\in Nat : Put(n)`),
   );
-  const after = (n: Value): string[] =>
-    found(program, (take) => program.act(0, [0], [exactly(n)], take));
-  expect([after(7), after(-1)]).toEqual([['7'], []]);
+  const successorsFor = (n: Value): string[] =>
+    collectSuccessors(program, (take) => program.act(0, [0], [exactly(n)], take));
+  expect([successorsFor(7), successorsFor(-1)]).toEqual([['7'], []]);
 });
 
 it.skipIf(!hasJava)('does not split a group of actions that the cfg disables', async () => {
-  const module = await specIn('Desk', desk);
+  const module = await writeModule('Desk', desk);
   const syntax = await loadSyntax({ module }, await contentKey({ module }));
   const cfg = parseCfg(`${cfgText}CONSTANT Person = FALSE\n`);
-  expect(leavesOf(syntax, { module, cfg }).map(nameOf)).toContain('Person');
+  expect(leavesOf(syntax, { module, cfg }).map(leafActionName)).toContain('Person');
 });

@@ -5,11 +5,11 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
-import { EvaluationError } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/errors.ts';
 import { equal, show, type Value } from '../../../conformance/engine/value/value.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { anyExpression, called } from './anyExpression.ts';
+import { anyExpression, helperDefinitions } from './anyExpression.ts';
 import { cfgText, moduleOf, valuesByTlc } from './valuesByTlc.ts';
 
 const seed = Number(process.env['BISIM_SEED'] ?? 1);
@@ -19,17 +19,20 @@ const perRun = 300;
 /**
  * TLC stops at the first expression that it cannot evaluate, so each of those needs its own run.
  */
-const withoutValue = isLong ? 20 : 3;
+const failingExpressionsMax = isLong ? 20 : 3;
 const timeout = 300_000 * runs;
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /** Returns the engine's value for each expression, or undefined if its evaluation fails. */
-async function byEngine(module: string, count: number): Promise<readonly (Value | undefined)[]> {
+async function evaluateWithEngine(
+  module: string,
+  count: number,
+): Promise<readonly (Value | undefined)[]> {
   const program = await loadProgram({ module, cfgText: cfgText() });
-  return Array.from({ length: count }, (_, at) => {
+  return Array.from({ length: count }, (_, index) => {
     let value: Value | undefined;
     try {
-      program.step([at, 0], () => void (value = program.next[1]));
+      program.step([index, 0], () => void (value = program.next[1]));
     } catch (error) {
       if (!(error instanceof EvaluationError)) throw error;
     }
@@ -37,32 +40,34 @@ async function byEngine(module: string, count: number): Promise<readonly (Value 
   });
 }
 
-async function differences(name: string, drawn: readonly string[]): Promise<readonly string[]> {
+async function differences(name: string, sampled: readonly string[]): Promise<readonly string[]> {
   const specOf = (expressions: readonly string[], part: string): Promise<string> =>
-    specIn(`${name}${part}`, moduleOf(expressions, called));
-  const ours = await byEngine(await specOf(drawn, 'All'), drawn.length);
-  const found = drawn.flatMap((text, i) =>
-    ours[i] === undefined ? [] : [{ text, value: ours[i] }],
+    writeModule(`${name}${part}`, moduleOf(expressions, helperDefinitions));
+  const engineValues = await evaluateWithEngine(await specOf(sampled, 'All'), sampled.length);
+  const evaluated = sampled.flatMap((text, i) =>
+    engineValues[i] === undefined ? [] : [{ text, value: engineValues[i] }],
   );
   const module = await specOf(
-    found.map(({ text }) => text),
+    evaluated.map(({ text }) => text),
     'Valued',
   );
-  const theirs = await valuesByTlc({ module, count: found.length });
-  const differing = found.slice(0, theirs.length + 1).flatMap(({ text, value }, i) => {
-    const other = theirs[i];
-    if (other !== undefined && equal(value, other)) return [];
+  const tlcValues = await valuesByTlc({ module, count: evaluated.length });
+  const differing = evaluated.slice(0, tlcValues.length + 1).flatMap(({ text, value }, i) => {
+    const tlcValue = tlcValues[i];
+    if (tlcValue !== undefined && equal(value, tlcValue)) return [];
     return [
-      `${text}: ${show(value)}, not ${other === undefined ? 'without a value' : show(other)}`,
+      `${text}: ${show(value)}, not ${tlcValue === undefined ? 'without a value' : show(tlcValue)}`,
     ];
   });
-  const none = drawn.filter((_, i) => ours[i] === undefined).slice(0, withoutValue);
-  for (const [i, text] of none.entries()) {
+  const failing = sampled
+    .filter((_, i) => engineValues[i] === undefined)
+    .slice(0, failingExpressionsMax);
+  for (const [i, text] of failing.entries()) {
     const [value] = await valuesByTlc({ module: await specOf([text], `None${i}`), count: 1 });
     if (value !== undefined) differing.push(`${text}: ${show(value)}, not without a value`);
   }
-  expect(found.length).toBeGreaterThan(drawn.length / 2);
-  expect(none).not.toEqual([]);
+  expect(evaluated.length).toBeGreaterThan(sampled.length / 2);
+  expect(failing).not.toEqual([]);
   return differing;
 }
 
@@ -72,8 +77,8 @@ describe.skipIf(!hasJava)('the engine', () => {
     { timeout },
     async () => {
       for (let run = 0; run < runs; run += 1) {
-        const drawn = fc.sample(anyExpression, { seed: seed + run, numRuns: perRun });
-        expect(await differences(`Drawn${run}`, drawn)).toEqual([]);
+        const sampled = fc.sample(anyExpression, { seed: seed + run, numRuns: perRun });
+        expect(await differences(`Drawn${run}`, sampled)).toEqual([]);
       }
     },
   );

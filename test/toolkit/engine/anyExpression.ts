@@ -10,7 +10,7 @@ type Type = 'int' | 'bool' | 'text' | 'set' | 'sets' | 'seq' | 'fcn' | 'record';
  * Expression templates by result type. `{int}` is a subexpression of that type, `{x:int}` binds a
  * variable of that type, and `#f` is a fresh name.
  */
-const forms: Readonly<Record<Type, readonly string[]>> = {
+const templates: Readonly<Record<Type, readonly string[]>> = {
   int: [
     ...['{int} + {int}', '{int} - {int}', '{int} * {int}', '{int} \\div 2', '{int} % 3', '-{int}'],
     ...['{int} \\div {int}', '2 ^ ({int} % 5)', 'Cardinality({set})', 'Len({seq})', '{fcn}[{int}]'],
@@ -76,7 +76,7 @@ const leaves: Readonly<Record<Type, readonly string[]>> = {
 };
 
 /** The operator definitions that the templates call. */
-export const called = String.raw`
+export const helperDefinitions = String.raw`
 RECURSIVE Sum(_)
 Sum(T) == IF T = {} THEN 0 ELSE LET e == CHOOSE e \in T : TRUE IN e + Sum(T \ {e})
 RECURSIVE Listed(_)
@@ -85,44 +85,47 @@ At(g, a) == IF a \in DOMAIN g THEN g[a] ELSE 0
 Image(g) == {g[a] : a \in DOMAIN g}
 `;
 
-interface Name {
+interface BoundVariable {
   readonly name: string;
   readonly type: Type;
 }
 
 const depthMax = 4;
-const place = /\{(x:)?([a-z]+)\}/g;
+const placeholderPattern = /\{(x:)?([a-z]+)\}/g;
 
-class Writer {
-  #names = 0;
+class ExpressionWriter {
+  #nameCount = 0;
 
   constructor(readonly draw: <T>(from: readonly T[]) => T) {}
 
-  write(type: Type, depth: number, known: readonly Name[]): string {
-    const names = known.filter((each) => each.type === type).map(({ name }) => name);
+  write(type: Type, depth: number, inScope: readonly BoundVariable[]): string {
+    const names = inScope.filter((variable) => variable.type === type).map(({ name }) => name);
     if (depth === 0) return this.draw([...leaves[type], ...names, ...names]);
-    const own = (this.#names += 1);
-    const form = this.draw(forms[type]).replace(/#([a-z])/g, `$1${own}`);
-    const bound: Name[] = [];
+    const suffix = (this.#nameCount += 1);
+    const template = this.draw(templates[type]).replace(/#([a-z])/g, `$1${suffix}`);
+    const bound: BoundVariable[] = [];
     // A bound variable is in scope only after its own set or value.
-    const declared = form.replace(place, (all, binds: string | undefined, of: Type) => {
-      if (binds === undefined) return all;
-      const name = `x${(this.#names += 1)}`;
-      bound.push({ name, type: of });
-      return name;
-    });
-    let sets = bound.length;
-    const isMapped = declared.startsWith('{{') && bound.length > 0 && !form.startsWith('{{x:');
-    return declared.replace(place, (_, __, of: Type) => {
+    const declared = template.replace(
+      placeholderPattern,
+      (placeholder, binds: string | undefined, holeType: Type) => {
+        if (binds === undefined) return placeholder;
+        const name = `x${(this.#nameCount += 1)}`;
+        bound.push({ name, type: holeType });
+        return name;
+      },
+    );
+    let setsLeft = bound.length;
+    const isMapped = declared.startsWith('{{') && bound.length > 0 && !template.startsWith('{{x:');
+    return declared.replace(placeholderPattern, (_, __, holeType: Type) => {
       // In {e : x \in S}, the body comes before the sets.
-      const isBody = isMapped ? sets === bound.length && sets-- > 0 : sets-- <= 0;
-      return `(${this.write(of, depth - 1, isBody ? [...known, ...bound] : known)})`;
+      const isBody = isMapped ? setsLeft === bound.length && setsLeft-- > 0 : setsLeft-- <= 0;
+      return `(${this.write(holeType, depth - 1, isBody ? [...inScope, ...bound] : inScope)})`;
     });
   }
 }
 
 export const anyExpression = fc.gen().map((draw) => {
-  const writer = new Writer((from) => draw(fc.constantFrom, ...from));
-  const type = draw(fc.constantFrom, ...(Object.keys(forms) as Type[]));
+  const writer = new ExpressionWriter((from) => draw(fc.constantFrom, ...from));
+  const type = draw(fc.constantFrom, ...(Object.keys(templates) as Type[]));
   return writer.write(type, draw(fc.integer, { min: 1, max: depthMax }), []);
 });

@@ -23,8 +23,8 @@ const variables = ['x', 'y', 'which', 'out'];
 
 type State = readonly Value[];
 
-const shown = (state: State) => state.map(textOf).join(', ');
-const sorted = (states: readonly State[]) => [...new Set(states.map(shown))].sort();
+const formatState = (state: State) => state.map(textOf).join(', ');
+const sorted = (states: readonly State[]) => [...new Set(states.map(formatState))].sort();
 
 /**
  * Returns each initial state with its successors in TLC's graph. Only initial states have
@@ -51,32 +51,37 @@ function compare(program: Program, now: State, next: readonly State[], where: st
   expect(() => program.step(now, () => found.push([...program.next])), where).not.toThrow();
   expect(sorted(found), where).toEqual(sorted(next));
   const moves = [0, 1].flatMap((x) => [0, 1].map((y) => [x, y, now[2]!, emptyTuple]));
-  const allowed = [...moves, ...next].filter((each) => program.judge(now, each) !== undefined);
+  const allowed = [...moves, ...next].filter(
+    (candidate) => program.judge(now, candidate) !== undefined,
+  );
   expect(sorted(allowed), `the oracle of ${where}`).toEqual(sorted(next));
 }
 
 describe.skipIf(!hasJava)('the engine', () => {
   const seeds = Array.from({ length: runs }, (_, i) => firstSeed + i);
-  it.each(seeds)(`finds the same steps as TLC in ${perRun} modules, with BISIM_SEED=%i`, async (seed) => {
-    const { modules, cfg } = modelOf(fc.sample(anyModule, { seed, numRuns: perRun }));
-    const folder = await mkdtemp(join(tmpdir(), 'bisim-modules-'));
-    for (const [name, text] of Object.entries(modules))
-      await writeFile(join(folder, `${name}.tla`), `---- MODULE ${name} ----\n${text}\n====\n`);
-    await writeFile(join(folder, 'Root.cfg'), cfg);
-    const module = join(folder, 'Root.tla');
-    const steps = await stepsByTlc(module, cfg);
-    expect(steps).toHaveLength(4 * perRun);
-    const syntax = readExport(await exportXml({ module }));
-    const { program } = await readProgram({ module, cfgText: cfg, isOracle: true }, syntax);
-    expect(program.variables).toEqual(variables);
-    for (const { now, next } of steps)
-      compare(
-        program,
-        now,
-        next,
-        `${join(folder, `Main${textOf(now[2]!)}.tla`)} from ${shown(now)}`,
-      );
-    // After a failure the modules remain, for inspection.
-    await rm(folder, { recursive: true });
-  });
+  it.each(seeds)(
+    `finds the same steps as TLC in ${perRun} modules, with BISIM_SEED=%i`,
+    async (seed) => {
+      const { modules, cfg } = modelOf(fc.sample(anyModule, { seed, numRuns: perRun }));
+      const folder = await mkdtemp(join(tmpdir(), 'bisim-modules-'));
+      for (const [name, text] of Object.entries(modules))
+        await writeFile(join(folder, `${name}.tla`), `---- MODULE ${name} ----\n${text}\n====\n`);
+      await writeFile(join(folder, 'Root.cfg'), cfg);
+      const module = join(folder, 'Root.tla');
+      const steps = await stepsByTlc(module, cfg);
+      expect(steps).toHaveLength(4 * perRun);
+      const syntax = readExport(await exportXml({ module }));
+      const { program } = await readProgram({ module, cfgText: cfg, isOracle: true }, syntax);
+      expect(program.variables).toEqual(variables);
+      for (const { now, next } of steps)
+        compare(
+          program,
+          now,
+          next,
+          `${join(folder, `Main${textOf(now[2]!)}.tla`)} from ${formatState(now)}`,
+        );
+      // After a failure the modules remain, for inspection.
+      await rm(folder, { recursive: true });
+    },
+  );
 });

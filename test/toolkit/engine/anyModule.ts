@@ -24,13 +24,15 @@ const types = [
 ];
 
 /** Strings that are also tokens of TLA+, of a standard module or of the cfg. */
-const awkward = 'A|E|in|1|+|ENABLED|UNION|TRUE|(|a|n|seq|Next|INIT|Nodes|m2||x y|<<'.split('|');
+const tokenLikeStrings = 'A|E|in|1|+|ENABLED|UNION|TRUE|(|a|n|seq|Next|INIT|Nodes|m2||x y|<<'.split(
+  '|',
+);
 
 const leaves: Record<Type, readonly string[]> = {
   int: ['0', '1', '2', '3', '-1'],
   bool: ['TRUE', 'FALSE'],
   str: [
-    ...awkward.map((text) => `"${text}"`),
+    ...tokenLikeStrings.map((text) => `"${text}"`),
     ...[...'pqrstuvw'.repeat(3)].map((letter) => `"${letter}§"`),
   ],
   model: ['None', 'CHOOSE $ \\in Nodes : TRUE', 'Leader'],
@@ -126,7 +128,7 @@ export interface Grammar {
 }
 
 export class Writer {
-  #names = 0;
+  #nameCount = 0;
 
   constructor(
     private readonly numbers: Iterator<number>,
@@ -140,45 +142,53 @@ export class Writer {
   expression(type: Type, scope: Scope): string {
     const { leaves, forms } = this.grammar;
     const [family = ''] = type.split(' ');
-    const own = scope.forms.filter(([of]) => of === type).map(([, form]) => form);
-    const names = own.filter((form) => !form.includes('«'));
+    const scopeForms = scope.forms
+      .filter(([formType]) => formType === type)
+      .map(([, form]) => form);
+    const names = scopeForms.filter((form) => !form.includes('«'));
     const literals = leaves[type] ?? leaves[family]!;
-    if (isOperator(type)) return this.pick([...literals, ...own]);
+    if (isOperator(type)) return this.pick([...literals, ...scopeForms]);
     const specific = [...new Set([...(forms[type] ?? []), ...(forms[family] ?? [])])];
-    const groups = scope.depth <= 0 ? [literals, names] : [own, specific, forms['any']!];
+    const groups = scope.depth <= 0 ? [literals, names] : [scopeForms, specific, forms['any']!];
     const form = this.pick(this.pick(groups.filter(({ length }) => length > 0)));
-    return `(${this.filled(form, { ...scope, depth: scope.depth - 1 }, type)})`;
+    return `(${this.fillTemplate(form, { ...scope, depth: scope.depth - 1 }, type)})`;
   }
 
-  filled(form: string, scope: Scope, type: Type = 'int'): string {
-    const name = `v${++this.#names}`;
+  fillTemplate(form: string, scope: Scope, type: Type = 'int'): string {
+    const name = `v${++this.#nameCount}`;
     const { types } = this.grammar;
     const variables: Record<string, Type> = { T: type, E: type.slice(4), U: this.pick(types) };
     return form.replaceAll('$', name).replace(/«(.+?)»/g, (_, hole: string) => {
-      const [wanted, bound] = hole.replace(/[TEU]/g, (each) => variables[each]!).split('/');
+      const [wanted, bound] = hole.replace(/[TEU]/g, (letter) => variables[letter]!).split('/');
       const inner = bound === undefined ? scope.forms : [...scope.forms, [bound, name] as const];
       return this.expression(wanted!, { ...scope, forms: inner });
     });
   }
 }
 
-export interface DrawnModule {
+export interface GeneratedModule {
   readonly library: string;
   readonly main: string;
   readonly constants: string;
 }
 
-export function drawModule(w: Writer): DrawnModule {
-  const known: (readonly [Type, string])[] = [];
-  const line = (form: string, depth: number, ...more: (readonly [Type, string])[]) =>
-    w.filled(form, { forms: [...known, ...more], depth });
+export function generateModule(writer: Writer): GeneratedModule {
+  const formsInScope: (readonly [Type, string])[] = [];
+  const line = (form: string, depth: number, ...extraForms: (readonly [Type, string])[]) =>
+    writer.fillTemplate(form, { forms: [...formsInScope, ...extraForms], depth });
   const argument = ['int', 'arg'] as const;
   const constant = [
     line('Given§(arg) == «int»', 1, argument),
     line('Other§(arg) == «int»', 1, argument),
     line('Third§(arg) == «int»', 1, argument),
   ];
-  known.push(['int', 'x'], ['int', 'y'], ['int', 'K§'], ['int', 'Op§(«int»)'], ['unary', 'Op§']);
+  formsInScope.push(
+    ['int', 'x'],
+    ['int', 'y'],
+    ['int', 'K§'],
+    ['int', 'Op§(«int»)'],
+    ['unary', 'Op§'],
+  );
   const library = [
     'EXTENDS State',
     'LOCAL INSTANCE Tools',
@@ -186,7 +196,7 @@ export function drawModule(w: Writer): DrawnModule {
     line('Value§(arg) == «int» + Op§(x)', 1, argument),
     line('Higher§(G(_)) == G(«int»)', 1, ['unary', 'G'], ['int', 'G(«int»)']),
     line(
-      `Move§(arg) == «bool» /\\ x' = «int» % 2 /\\ ${w.pick(['UNCHANGED y', "y' \\in {x', 1}", "y' = Apply(Op§, x)' % 2"])}`,
+      `Move§(arg) == «bool» /\\ x' = «int» % 2 /\\ ${writer.pick(['UNCHANGED y', "y' \\in {x', 1}", "y' = Apply(Op§, x)' % 2"])}`,
       1,
       argument,
     ),
@@ -195,25 +205,30 @@ export function drawModule(w: Writer): DrawnModule {
   // None of these mentions K, which TLC would substitute twice (see secondOpinion.test.ts).
   const operators = ['Other§', 'Op§', 'Double', 'LAMBDA z : z + 1'];
   const instances = [
-    `I§ == INSTANCE Lib§ WITH x <- y, y <- x, K§ <- ${w.pick(['2', 'K§ + 1'])}, Op§ <- ${w.pick(operators)}`,
-    `J§(z0) == INSTANCE Lib§ WITH x <- ${w.pick(['x + z0', 'y', '1'])}, K§ <- 3, Op§ <- ${w.pick(operators)}`,
+    `I§ == INSTANCE Lib§ WITH x <- y, y <- x, K§ <- ${writer.pick(['2', 'K§ + 1'])}, Op§ <- ${writer.pick(operators)}`,
+    `J§(z0) == INSTANCE Lib§ WITH x <- ${writer.pick(['x + z0', 'y', '1'])}, K§ <- 3, Op§ <- ${writer.pick(operators)}`,
   ];
   // TLC has no closures: an operator passed into an instance must not mention x, y, K or Op.
   for (const prefix of ['', 'I§!', 'J§(1)!', 'J§(K§)!'])
-    known.push(
+    formsInScope.push(
       ['int', `${prefix}Value§(«int»)`],
       [
         'int',
-        `${prefix}Higher§(${prefix ? w.pick(['Double', 'Third§', 'LAMBDA $ : $ - 1']) : '«unary»'})`,
+        `${prefix}Higher§(${prefix ? writer.pick(['Double', 'Third§', 'LAMBDA $ : $ - 1']) : '«unary»'})`,
       ],
     );
-  known.push(['unary', 'Value§'], ['unary', 'I§!Value§'], ['unary', 'Third§'], ['bool', 'Ready§']);
+  formsInScope.push(
+    ['unary', 'Value§'],
+    ['unary', 'I§!Value§'],
+    ['unary', 'Third§'],
+    ['bool', 'Ready§'],
+  );
   const recursive = line(
     'RECURSIVE Rec§(_)\nRec§(arg) == IF arg <= 0 THEN «int» ELSE Apply2(«int op», Rec§(arg - 1), «int»)',
     1,
     argument,
   );
-  known.push(['int', 'Rec§(«int» % 3)']);
+  formsInScope.push(['int', 'Rec§(«int» % 3)']);
   const moves = [
     'Move§(«int»)',
     'I§!Move§(«int»)',
@@ -227,26 +242,26 @@ export function drawModule(w: Writer): DrawnModule {
     ...constant,
     ...instances,
     recursive,
-    line(`Step§ == (${w.pick(moves)}) \\/ (${w.pick(moves)})`, 1),
+    line(`Step§ == (${writer.pick(moves)}) \\/ (${writer.pick(moves)})`, 1),
     line('Shown§ == <<«U», «int»>>', 2),
     line('Sorted§ == Order({«U», «U», «U», «U»})', 0),
     "Next§ == Step§ /\\ out' = <<>>",
     "Show§ == UNCHANGED <<x, y>> /\\ out' = <<Shown§, Sorted§>>",
   ];
-  const override = w.pick(['', 'Third§ = 2', 'Third§ <- Other§']);
+  const override = writer.pick(['', 'Third§ = 2', 'Third§ <- Other§']);
   return {
     library: library.join('\n'),
     main: main.join('\n'),
-    constants: `K§ = ${w.pick([0, 1, 2])} Op§ <- Given§ ${override}`,
+    constants: `K§ = ${writer.pick([0, 1, 2])} Op§ <- Given§ ${override}`,
   };
 }
 
 export const anyWriter = (grammar: Grammar): fc.Arbitrary<Writer> =>
   fc.noBias(fc.infiniteStream(fc.nat())).map((numbers) => new Writer(numbers, grammar));
 
-export const anyModule = anyWriter({ types, leaves, forms }).map(drawModule);
+export const anyModule = anyWriter({ types, leaves, forms }).map(generateModule);
 
-export const shared = {
+export const sharedModules = {
   State: 'CONSTANTS Nodes, Names, Leader, None\nVARIABLES x, y',
   Output: 'VARIABLES which, out',
   Tools: String.raw`EXTENDS Integers, Sequences, FiniteSets, Bags, TLC
@@ -265,26 +280,26 @@ Fold(F(_, _), base, S) ==
 };
 
 /** Combines the modules into one model, `Root`, in which the variable `which` selects a module. */
-export function modelOf(drawn: readonly DrawnModule[]) {
+export function modelOf(generated: readonly GeneratedModule[]) {
   const numbered = (text: string, i: number) => text.replaceAll('§', `${i}`);
-  const each = (text: string) => drawn.map((_, i) => numbered(text, i));
+  const perModule = (text: string) => generated.map((_, i) => numbered(text, i));
   const modules: Record<string, string> = {
-    ...shared,
+    ...sharedModules,
     Root: [
-      `EXTENDS ${each('Main§').join(', ')}`,
-      `Init == which \\in 0..${drawn.length - 1} /\\ x \\in 0..1 /\\ y \\in 0..1 /\\ out = <<>>`,
-      ...each('Turn§ == which = § /\\ Len(out) = 0 /\\ UNCHANGED which /\\ (Next§ \\/ Show§)'),
-      `Next == ${each('\n  \\/ Turn§').join('')}`,
+      `EXTENDS ${perModule('Main§').join(', ')}`,
+      `Init == which \\in 0..${generated.length - 1} /\\ x \\in 0..1 /\\ y \\in 0..1 /\\ out = <<>>`,
+      ...perModule('Turn§ == which = § /\\ Len(out) = 0 /\\ UNCHANGED which /\\ (Next§ \\/ Show§)'),
+      `Next == ${perModule('\n  \\/ Turn§').join('')}`,
     ].join('\n'),
   };
-  for (const [i, { library, main }] of drawn.entries()) {
+  for (const [i, { library, main }] of generated.entries()) {
     modules[`Lib${i}`] = numbered(library, i);
     modules[`Main${i}`] = numbered(main, i);
   }
   const cfg = [
     'INIT Init NEXT Next CHECK_DEADLOCK FALSE',
     'CONSTANTS Nodes = {m3, m1, m2} Names = {"z", "n", "k"} Leader = m2 None = None',
-    ...drawn.map(({ constants }, i) => numbered(constants, i)),
+    ...generated.map(({ constants }, i) => numbered(constants, i)),
   ].join('\n');
   return { modules, cfg };
 }

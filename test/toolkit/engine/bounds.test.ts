@@ -4,14 +4,14 @@
  */
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { exploreInTurns } from '../../../conformance/engine/explore.ts';
+import { exploreYielding } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
-import { LimitReached } from '../../../conformance/engine/refused.ts';
-import { withPlace } from '../../../conformance/engine/program.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { LimitReached } from '../../../conformance/engine/errors.ts';
+import { withErrorPosition } from '../../../conformance/engine/program.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /** Places the expression on line 7, in the only step that the model takes. */
 const spec = (expression: string): string => String.raw`
@@ -30,21 +30,33 @@ const limits = { memoryMb: 512, signal: new AbortController().signal };
 const shortMs = 1_000;
 const longMs = 60_000;
 /** A script that searches with a memory limit larger than its process's heap. */
-const searching = `
+const searchScript = `
   const { loadProgram } = await import(process.argv[1] + 'loadProgram.js');
-  const { exploreInTurns } = await import(process.argv[1] + 'explore.js');
+  const { exploreYielding } = await import(process.argv[1] + 'explore.js');
   const limits = { timeoutMs: 100_000, memoryMb: 4_096, signal: new AbortController().signal };
   const program = await loadProgram(JSON.parse(process.argv[2]));
-  const found = exploreInTurns(program, { ...limits, checkDeadlock: false });
+  const found = exploreYielding(program, { ...limits, checkDeadlock: false });
   console.log(String(await found.catch((error) => error)));
 `;
 
 const cases: readonly (readonly [title: string, expression: string, message: RegExp])[] = [
   ['infinite recursion', 'Down(1)', /the recursion is too deep/],
-  ['a CHOOSE without a match', String.raw`CHOOSE y \in {1, 2} : y > 2`, /CHOOSE finds no matching element/],
+  [
+    'a CHOOSE without a match',
+    String.raw`CHOOSE y \in {1, 2} : y > 2`,
+    /CHOOSE finds no matching element/,
+  ],
   ['a large CHOOSE without a match', String.raw`CHOOSE y \in 1..100000 : y < 0`, /CHOOSE finds no/],
-  ['a set of a billion elements', 'IF {y \\in 1..1000000000 : y < 0} = {} THEN 1 ELSE 2', /1000000000 elem/],
-  ['the power set of 40 elements', String.raw`Cardinality(SUBSET (1..40) \ {{}})`, /SUBSET of \d+ elem/],
+  [
+    'a set of a billion elements',
+    'IF {y \\in 1..1000000000 : y < 0} = {} THEN 1 ELSE 2',
+    /1000000000 elem/,
+  ],
+  [
+    'the power set of 40 elements',
+    String.raw`Cardinality(SUBSET (1..40) \ {{}})`,
+    /SUBSET of \d+ elem/,
+  ],
   ['exponential recursion', 'Both(60)', /more time/],
   [
     'nested quantifiers',
@@ -65,44 +77,46 @@ const cases: readonly (readonly [title: string, expression: string, message: Reg
 ];
 
 describe.skipIf(!hasJava)('the engine', () => {
-  it.each(cases)('reports the location of %s', async (_, expression, said) => {
-    const name = `Bound${cases.findIndex(([, each]) => each === expression)}`;
-    const module = await specIn(name, spec(expression).trimStart());
+  it.each(cases)('reports the location of %s', async (_, expression, messagePattern) => {
+    const name = `Bound${cases.findIndex(([, candidate]) => candidate === expression)}`;
+    const module = await writeModule(name, spec(expression).trimStart());
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
-    const begun = performance.now();
-    const timeoutMs = said.source.includes('more') ? shortMs : longMs;
-    const found = exploreInTurns(program, { ...limits, timeoutMs, checkDeadlock: false });
-    const error: unknown = await found.catch((thrown: unknown) => thrown);
+    const startedAt = performance.now();
+    const timeoutMs = messagePattern.source.includes('more') ? shortMs : longMs;
+    const search = exploreYielding(program, { ...limits, timeoutMs, checkDeadlock: false });
+    const error: unknown = await search.catch((thrown: unknown) => thrown);
     expect(error).toBeInstanceOf(Error);
-    expect((error as Error).message).toMatch(said);
+    expect((error as Error).message).toMatch(messagePattern);
     expect((error as Error).message).toMatch(new RegExp(`^${name}\\.tla:[567]:\\d+: `));
     expect((error as Error).message.length).toBeLessThan(500);
-    expect(performance.now() - begun).toBeLessThan(30_000);
+    expect(performance.now() - startedAt).toBeLessThan(30_000);
   });
 
   it('stops a search before V8 runs out of memory', async () => {
-    const module = await specIn(
+    const module = await writeModule(
       'Growing',
       String.raw`EXTENDS FiniteSets
 VARIABLE x
 Spec == x = {} /\ [][x' = x \cup {Cardinality(x)}]_x`,
     );
-    const built = new URL('../../../dist/conformance/engine/', import.meta.url).href;
+    const builtEngineUrl = new URL('../../../dist/conformance/engine/', import.meta.url).href;
     const source = JSON.stringify({ module, cfgText: 'SPECIFICATION Spec\n' });
-    const options = ['--max-old-space-size=400', '--input-type=module', '-e', searching];
-    const output = execFileSync(process.execPath, [...options, built, source], { encoding: 'utf8' });
+    const options = ['--max-old-space-size=400', '--input-type=module', '-e', searchScript];
+    const output = execFileSync(process.execPath, [...options, builtEngineUrl, source], {
+      encoding: 'utf8',
+    });
     expect(output).toMatch(/^LimitReached: .*more memory/);
   });
 
   it('treats an overflowing Map as a reached limit, so that TLC can take over', async () => {
-    const module = await specIn('Full', spec('1').trimStart());
+    const module = await writeModule('Full', spec('1').trimStart());
     const program = await loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
     const full = new RangeError('Map maximum size exceeded');
-    expect(withPlace(full, program, () => undefined)).toBeInstanceOf(LimitReached);
+    expect(withErrorPosition(full, program, () => undefined)).toBeInstanceOf(LimitReached);
   });
 
   it('reports the location of an undefined operator', async () => {
-    const module = await specIn('Bound', spec('Up(1)').trimStart());
+    const module = await writeModule('Bound', spec('Up(1)').trimStart());
     const loaded = loadProgram({ module, cfgText: 'SPECIFICATION Spec\n' });
     await expect(loaded).rejects.toThrow(/Bound\.tla:7:\d+.*Up/);
   });

@@ -1,13 +1,16 @@
 /** The engine must find the same constant values and action arguments as TLC. */
 import { describe, expect, it } from 'vitest';
 import { constantValues } from '../../../conformance/engine/constantValues.ts';
-import { argumentsByTlc, evaluateArguments } from '../../../conformance/spec/arguments.ts';
+import {
+  evaluateArgumentsWithTlc,
+  evaluateArguments,
+} from '../../../conformance/spec/arguments.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { readBehaviour } from '../../../conformance/spec/declarations.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 const turns = String.raw`
 EXTENDS Naturals
@@ -21,19 +24,19 @@ Next == \E r \in Round, who \in {"a", "b"} : Take(r, who)`;
 
 describe.skipIf(!hasJava)('the arguments of actions', () => {
   it('match those that TLC finds when the cfg replaces constants with operators', async () => {
-    const module = await specIn('Turns', turns);
+    const module = await writeModule('Turns', turns);
     const cfg = parseCfg('INIT Init\nNEXT Next\nCONSTANTS\n  Round <- Few\n  Owner <- Owners\n');
-    const o = { module, cfg };
-    const spec = await readBehaviour(o);
-    const values = await constantValues(o, spec.declarations.constants);
+    const options = { module, cfg };
+    const spec = await readBehaviour(options);
+    const values = await constantValues(options, spec.declarations.constants);
     expect(values).toEqual(
       new Map([
         ['Round', '{1, 2, 3}'],
         ['Owner', '<<"a", "b", "a">>'],
       ]),
     );
-    const { run } = await evaluateArguments(spec, { ...o, constantsBy: constantValues });
-    expect(run?.instances).toEqual((await argumentsByTlc(spec, o)).run?.instances);
+    const { run } = await evaluateArguments(spec, { ...options, constantsBy: constantValues });
+    expect(run?.instances).toEqual((await evaluateArgumentsWithTlc(spec, options)).run?.instances);
     expect(run?.instances).toHaveLength(6);
   });
 });

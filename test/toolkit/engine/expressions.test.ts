@@ -1,21 +1,28 @@
 /** The engine must give expressions the same values as TLC. */
 import { describe, expect, it } from 'vitest';
 import { equal, show } from '../../../conformance/engine/value/value.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { moduleOf, valuesByEngine, valuesByTlc } from './valuesByTlc.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
-async function agree(name: string, expressions: readonly string[], more = '', cfg = '') {
-  const module = await specIn(name, moduleOf(expressions, more));
-  const asked = { module, cfg, count: expressions.length };
-  const [theirs, ours] = [await valuesByTlc(asked), await valuesByEngine(asked)];
-  expect(theirs).toHaveLength(expressions.length);
-  const differing = expressions.flatMap((each, i) =>
-    ours[i] !== undefined && equal(ours[i], theirs[i]!)
+async function expectAgreement(
+  name: string,
+  expressions: readonly string[],
+  definitions = '',
+  cfg = '',
+) {
+  const module = await writeModule(name, moduleOf(expressions, definitions));
+  const model = { module, cfg, count: expressions.length };
+  const [tlcValues, engineValues] = [await valuesByTlc(model), await valuesByEngine(model)];
+  expect(tlcValues).toHaveLength(expressions.length);
+  const differing = expressions.flatMap((expression, i) =>
+    engineValues[i] !== undefined && equal(engineValues[i], tlcValues[i]!)
       ? []
-      : [`${each}: ${ours[i] === undefined ? 'nothing' : show(ours[i])}, not ${show(theirs[i]!)}`],
+      : [
+          `${expression}: ${engineValues[i] === undefined ? 'nothing' : show(engineValues[i])}, not ${show(tlcValues[i]!)}`,
+        ],
   );
   expect(differing).toEqual([]);
 }
@@ -44,16 +51,16 @@ describe.skipIf(!hasJava)('the engine', () => {
       '{TRUE, FALSE}',
       '{-3, 5, 0}',
     ];
-    await agree(
+    await expectAgreement(
       'Orders',
-      sets.map((each) => `Order(${each})`),
+      sets.map((expression) => `Order(${expression})`),
       `CONSTANTS S, M\n${order}`,
       'CONSTANTS S = {"s3", "s1", "s2"} M = {m3, m1, m2}',
     );
   });
 
   it('evaluates every operator as TLC does', async () => {
-    await agree(
+    await expectAgreement(
       'Operators',
       [
         ...['-7 \\div 2', '-7 % 2', '2 ^ 10', '7 - 9', '-(-3)', '1..3', '3..1'],

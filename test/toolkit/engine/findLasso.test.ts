@@ -36,31 +36,34 @@ function satisfies(
   graph: LabelledGraph,
   states: readonly number[],
   loop: number,
-  whole: Formula,
+  root: Formula,
 ): boolean {
   const letters = states.map(
     (state, i) =>
       graph.steps[state]!.find(({ to }) => to === (states[i + 1] ?? states[loop]))?.letter,
   );
-  const from = (at: number): number[] => [...states.keys()].slice(Math.min(at, loop));
-  const holds = (f: Formula, at: number): boolean => {
-    if ('atom' in f) return letters[at]![f.atom]!;
+  const positionsFrom = (position: number): number[] =>
+    [...states.keys()].slice(Math.min(position, loop));
+  const holds = (f: Formula, position: number): boolean => {
+    if ('atom' in f) return letters[position]![f.atom]!;
     if ('parts' in f)
-      return f.parts[f.kind === 'and' ? 'every' : 'some']((part) => holds(part, at));
+      return f.parts[f.kind === 'and' ? 'every' : 'some']((part) => holds(part, position));
     if ('taken' in f) {
-      const isDue = from(loop)[f.kind === 'weak' ? 'every' : 'some']((i) => letters[i]![f.enabled]);
-      return !isDue || from(loop).some((i) => letters[i]![f.taken]);
+      const isRequired = positionsFrom(loop)[f.kind === 'weak' ? 'every' : 'some'](
+        (i) => letters[i]![f.enabled],
+      );
+      return !isRequired || positionsFrom(loop).some((i) => letters[i]![f.taken]);
     }
-    if (f.kind === 'not') return !holds(f.part, at);
-    return from(at)[f.kind === 'always' ? 'every' : 'some']((i) => holds(f.part, i));
+    if (f.kind === 'not') return !holds(f.part, position);
+    return positionsFrom(position)[f.kind === 'always' ? 'every' : 'some']((i) => holds(f.part, i));
   };
-  return states[0] === 0 && !letters.includes(undefined) && holds(whole, 0);
+  return states[0] === 0 && !letters.includes(undefined) && holds(root, 0);
 }
 
-const hasShortLasso = (graph: LabelledGraph, whole: Formula, path = [0]): boolean =>
-  path.some((_, loop) => satisfies(graph, path, loop, whole)) ||
+const hasShortLasso = (graph: LabelledGraph, root: Formula, path = [0]): boolean =>
+  path.some((_, loop) => satisfies(graph, path, loop, root)) ||
   (path.length < 5 &&
-    graph.steps[path.at(-1)!]!.some(({ to }) => hasShortLasso(graph, whole, [...path, to])));
+    graph.steps[path.at(-1)!]!.some(({ to }) => hasShortLasso(graph, root, [...path, to])));
 
 it('finds only lassos that satisfy the formula, and misses no short one', () => {
   const numRuns = process.env['BISIM_LONG'] ? 20_000 : 1_000;
@@ -68,16 +71,16 @@ it('finds only lassos that satisfy the formula, and misses no short one', () => 
   const property = fc.property(
     fc.tuple(steps, steps, steps),
     fc.tuple(formula, formula, formula),
-    (all, parts) => {
-      const graph = { initial: [0], steps: all };
-      const whole: Formula = { kind: 'and', parts };
-      const search = findLasso(graph, whole);
+    (stepsByState, parts) => {
+      const graph = { initial: [0], steps: stepsByState };
+      const root: Formula = { kind: 'and', parts };
+      const search = findLasso(graph, root);
       let result = search.next();
       while (!result.done) result = search.next();
-      if (result.value === undefined) return !hasShortLasso(graph, whole);
+      if (result.value === undefined) return !hasShortLasso(graph, root);
       satisfiable++;
       const { prefix, cycle } = result.value;
-      return satisfies(graph, [...prefix, ...cycle], prefix.length, whole);
+      return satisfies(graph, [...prefix, ...cycle], prefix.length, root);
     },
   );
   fc.assert(property, { seed: 1, numRuns });

@@ -4,12 +4,12 @@
 import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
-import { EvaluationError } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/errors.ts';
 import { hashOf, show } from '../../../conformance/engine/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 import { anyValue } from '../value/valueArbitrary.ts';
 
-const read = (value: TlaValue): ReturnType<typeof fromTla> | undefined => {
+const tryConvert = (value: TlaValue): ReturnType<typeof fromTla> | undefined => {
   try {
     return fromTla(value);
   } catch (error) {
@@ -21,16 +21,16 @@ const read = (value: TlaValue): ReturnType<typeof fromTla> | undefined => {
 };
 
 it('converts a value in the same way whatever the previous value was', () => {
-  const all = fc.tuple(anyValue, anyValue);
+  const pairs = fc.tuple(anyValue, anyValue);
   fc.assert(
-    fc.property(all, ([value, before]) => {
-      const [alone, like] = [read(value), read(before)];
-      if (alone === undefined || like === undefined) return;
-      const again = fromTla(value, like);
-      expect(show(again)).toBe(show(alone));
-      expect(hashOf(again)).toBe(hashOf(alone));
-      expect(fromTla(value, again)).toBe(again);
-      expect(show(fromTla(value, like, before))).toBe(show(alone));
+    fc.property(pairs, ([value, before]) => {
+      const [converted, previous] = [tryConvert(value), tryConvert(before)];
+      if (converted === undefined || previous === undefined) return;
+      const reconverted = fromTla(value, previous);
+      expect(show(reconverted)).toBe(show(converted));
+      expect(hashOf(reconverted)).toBe(hashOf(converted));
+      expect(fromTla(value, reconverted)).toBe(reconverted);
+      expect(show(fromTla(value, previous, before))).toBe(show(converted));
     }),
     { numRuns: 1_000 },
   );
@@ -43,9 +43,9 @@ it('does not reread an object that is identical to the one in the previous value
       return (reads += 1);
     },
   };
-  const was = { r1: [entry], r2: [entry] };
-  const before = fromTla(was);
-  const after = fromTla({ r1: [entry, 'x'], r2: was.r2 }, before, was);
+  const previousInput = { r1: [entry], r2: [entry] };
+  const before = fromTla(previousInput);
+  const after = fromTla({ r1: [entry, 'x'], r2: previousInput.r2 }, before, previousInput);
   expect(show(after)).toBe(show(fromTla({ r1: [{ slot: 1 }, 'x'], r2: [{ slot: 2 }] })));
 });
 
@@ -76,9 +76,9 @@ it('reuses each part that has not changed', () => {
 });
 
 it('refuses a Map with two equal keys', () => {
-  const twice = new Map<TlaValue, TlaValue>([
+  const duplicateKeys = new Map<TlaValue, TlaValue>([
     [[1, 2], 'bad'],
     [[1, 2], 'good'],
   ]);
-  expect(() => fromTla(twice)).toThrow('the same argument twice');
+  expect(() => fromTla(duplicateKeys)).toThrow('the same argument twice');
 });

@@ -9,10 +9,10 @@ import { describe, expect, it } from 'vitest';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import { Oracle } from '../../../conformance/engine/oracle.ts';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 const notes = String.raw`
 EXTENDS Sequences
@@ -24,12 +24,12 @@ Next == Write \/ Forget
 `;
 
 setFlagsFromString('--expose-gc');
-const collect = runInNewContext('gc') as () => void;
+const collectGarbage = runInNewContext('gc') as () => void;
 
 async function heapMb(): Promise<number> {
   // Finalization callbacks run in later turns of the event loop.
   for (let turn = 0; turn < 3; turn++) {
-    collect();
+    collectGarbage();
     await setImmediate();
   }
   return process.memoryUsage().heapUsed / 2 ** 20;
@@ -37,11 +37,11 @@ async function heapMb(): Promise<number> {
 
 describe.skipIf(!hasJava)('an oracle', () => {
   it('uses no more memory after 120,000 steps than after 20,000', async () => {
-    const module = await specIn('Notes', notes);
+    const module = await writeModule('Notes', notes);
     const cfgText = 'INIT Init\nNEXT Next\n';
     const oracle = new Oracle(await loadProgram({ module, cfgText, isOracle: true }));
     const text = (step: number): string => `${step} ${'note '.repeat(20)}`;
-    const judge = async (from: number, to: number): Promise<void> => {
+    const checkSteps = async (from: number, to: number): Promise<void> => {
       for (let step = from; step < to; step++) {
         const log = fromTla(Array<string>(step % 10).fill('x'));
         const longer = fromTla(Array<string>((step % 10) + 1).fill('x'));
@@ -53,9 +53,9 @@ describe.skipIf(!hasJava)('an oracle', () => {
         if (step % 10_000 === 0) await setImmediate();
       }
     };
-    await judge(0, 20_000);
+    await checkSteps(0, 20_000);
     const before = await heapMb();
-    await judge(20_000, 120_000);
+    await checkSteps(20_000, 120_000);
     expect((await heapMb()) - before).toBeLessThan(4);
   });
 });

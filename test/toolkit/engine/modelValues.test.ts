@@ -6,11 +6,11 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
 import type { Program } from '../../../conformance/engine/program.ts';
-import { isForTlc } from '../../../conformance/engine/refused.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { shouldFallBackToTlc } from '../../../conformance/engine/errors.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /** The result of each expression in TLC 2.18. 'stops' means that TLC fails with an error. */
 const cases: readonly (readonly [string, boolean | 'stops'])[] = [
@@ -39,23 +39,23 @@ describe.skipIf(!hasJava)('the engine', () => {
   let program: Program;
 
   beforeAll(async () => {
-    module = await specIn('Kinds', body);
+    module = await writeModule('Kinds', body);
     const names = cases.map((_, i) => `Case${i}`).join(' ');
     const cfgText = `INIT Init\nNEXT Next\nCONSTANT m = m\nINVARIANTS ${names}\n`;
     program = await loadProgram({ module, cfgText });
   });
 
-  function answerTo(index: number): boolean | 'stops' {
+  function evaluateCase(index: number): boolean | 'stops' {
     try {
       return program.invariants[index]!.holds();
     } catch (error) {
-      if (isForTlc(error)) return 'stops';
+      if (shouldFallBackToTlc(error)) return 'stops';
       throw error;
     }
   }
 
   it('gives the same answers as TLC, and none where TLC fails', () => {
-    expect(cases.map(([expression], i) => [expression, answerTo(i)])).toEqual(cases);
+    expect(cases.map(([expression], i) => [expression, evaluateCase(i)])).toEqual(cases);
   });
 
   it('leaves a model with a typed model value to TLC, but not one with a similar string', async () => {

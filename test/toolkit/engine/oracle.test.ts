@@ -9,10 +9,10 @@ import type { Program } from '../../../conformance/engine/program.ts';
 import { fromTla } from '../../../conformance/engine/fromTla.ts';
 import { setOf, show, string, tuple, type Value } from '../../../conformance/engine/value/value.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /**
  * A lock with a queue and two clients. It has quantifiers, a nondeterministic choice, and a
@@ -44,13 +44,13 @@ Spec == Init /\ [][Next]_vars
 const cfgText = 'SPECIFICATION Spec\nCONSTANT Clients = {"a", "b"}\n';
 
 type State = readonly Value[];
-const text = (state: State): string => state.map(show).join(' ');
+const formatState = (state: State): string => state.map(show).join(' ');
 
-function everyState(program: Program): ReadonlyMap<string, State> {
+function reachableStates(program: Program): ReadonlyMap<string, State> {
   const states = new Map<string, State>();
-  const keep = (): void => void states.set(text(program.next), [...program.next]);
-  program.init(keep);
-  for (const state of states.values()) program.step(state, keep);
+  const addState = (): void => void states.set(formatState(program.next), [...program.next]);
+  program.init(addState);
+  for (const state of states.values()) program.step(state, addState);
   return states;
 }
 
@@ -58,7 +58,7 @@ describe.skipIf(!hasJava)('the oracle', () => {
   let program: Program;
   let oracle: Oracle;
   beforeAll(async () => {
-    const module = await specIn('Lock', lock);
+    const module = await writeModule('Lock', lock);
     program = await loadProgram({ module, cfgText, isOracle: true });
     oracle = new Oracle(program);
   });
@@ -66,7 +66,7 @@ describe.skipIf(!hasJava)('the oracle', () => {
   it.each(['Next', 'Apart'])(
     'distinguishes functions that change at one argument from those that change at several, in %s',
     async (next) => {
-      const module = await specIn(
+      const module = await writeModule(
         'Places',
         String.raw`EXTENDS Naturals
 VARIABLES a, b
@@ -80,31 +80,33 @@ Next == \E p \in P : Own(p) \/ Both(p) \/ Other(p)
 Put(n, p, q) == a' = Set(a, p, n) /\ b' = Set(b, q, n)
 Apart == (\E p \in P : Other(p)) \/ (\E p, q \in P : Put(1, p, q)) \/ \E p \in {"p"} : Put(2, p, p)`,
       );
-      const places = await loadProgram({
+      const placesProgram = await loadProgram({
         module,
         cfgText: `INIT Init\nNEXT ${next}`,
         isOracle: true,
       });
-      const states = everyState(places);
-      const judge = new Oracle(places);
+      const states = reachableStates(placesProgram);
+      const placesOracle = new Oracle(placesProgram);
       for (const [, before] of states) {
-        const found = new Set<string>();
-        places.step(before, () => found.add(text(places.next)));
+        const successors = new Set<string>();
+        placesProgram.step(before, () => successors.add(formatState(placesProgram.next)));
         for (const [name, after] of states)
-          expect(judge.allows(before, after) !== undefined).toBe(found.has(name));
+          expect(placesOracle.allows(before, after) !== undefined).toBe(successors.has(name));
       }
     },
   );
 
   it('allows a pair of states if and only if the search finds it', () => {
-    const states = [...everyState(program).values()];
+    const states = [...reachableStates(program).values()];
     expect(states.length).toBeGreaterThan(20);
     for (const before of states) {
-      const found = new Set<string>();
-      program.step(before, () => found.add(text(program.next)));
+      const successors = new Set<string>();
+      program.step(before, () => successors.add(formatState(program.next)));
       for (const after of states) {
-        const is = oracle.allows(before, after) !== undefined;
-        expect(is, `${text(before)} to ${text(after)}`).toBe(found.has(text(after)));
+        const isAllowed = oracle.allows(before, after) !== undefined;
+        expect(isAllowed, `${formatState(before)} to ${formatState(after)}`).toBe(
+          successors.has(formatState(after)),
+        );
       }
     }
   });
@@ -115,7 +117,7 @@ EXTENDS Naturals
 VARIABLES x, y
 Init == x = 0 /\ y = 0
 Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`;
-    const module = await specIn('Inner', body);
+    const module = await writeModule('Inner', body);
     const inner = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
     const allows = (y: number): boolean => new Oracle(inner).allows([0, y], [1, y]) !== undefined;
     expect([allows(0), allows(1)]).toEqual([true, false]);
@@ -134,7 +136,7 @@ Next == x' = x + 1 /\ UNCHANGED y /\ ENABLED (y' = 1 /\ x' = x /\ ~UNCHANGED y)`
       [a, tuple([b]), 2],
     ];
     expect(oracle.allows(before, after)).toBeUndefined();
-    const { action, at } = oracle.against(before, after);
+    const { action, at } = oracle.explainRefusal(before, after);
     const line = lock.split('\n')[at.line - 2];
     expect([action, line]).toEqual(['Grant', String.raw`  /\ turns' \in {turns, (turns + 1) % 3}`]);
   });
@@ -151,11 +153,13 @@ Take ==
        /\ got' = m[2]
   /\ UNCHANGED mail
 Next == Take`;
-    const module = await specIn('Mail', body);
+    const module = await writeModule('Mail', body);
     const mail = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
-    const [now] = everyState(mail).values();
-    const lineOf = (got: number, of = now![0]!): string | undefined =>
-      body.split('\n')[new Oracle(mail).against([of, 0], [of, got]).at.line - 2]?.trim();
+    const [now] = reachableStates(mail).values();
+    const lineOf = (got: number, messages = now![0]!): string | undefined =>
+      body
+        .split('\n')
+        [new Oracle(mail).explainRefusal([messages, 0], [messages, got]).at.line - 2]?.trim();
     expect(new Oracle(mail).allows(now!, [now![0]!, 5])).toMatchObject({ action: 'Take' });
     expect(lineOf(1)).toBe(String.raw`/\ got' = m[2]`);
     expect(lineOf(1, setOf([tuple([string('in'), 1])]))).toBe(String.raw`/\ m[2] > 3`);
@@ -174,12 +178,12 @@ Go ==
   ELSE CASE x = 0 -> x' = 7
          [] OTHER -> x' = 8
 Next == Go`;
-    const module = await specIn('Branch', body);
-    const go = new Oracle(
+    const module = await writeModule('Branch', body);
+    const branchOracle = new Oracle(
       await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true }),
     );
     const lineOf = (now: number, next: number): string | undefined =>
-      body.split('\n')[go.against([now], [next]).at.line - 2]?.trim();
+      body.split('\n')[branchOracle.explainRefusal([now], [next]).at.line - 2]?.trim();
     expect([lineOf(1, 1), lineOf(1, 3)]).toEqual([
       String.raw`THEN /\ x' > x`,
       String.raw`/\ x' = x + 1`,
@@ -195,12 +199,12 @@ Next == Go`;
     ['(CHOOSE y \\in {1} : y = 2) = x', /has no value: CHOOSE finds no matching element/],
     ['Head(<<>>) = x', /has no value: Head of the empty sequence/],
   ])('fails immediately with the reason why %s cannot be evaluated', async (expression, reason) => {
-    const module = await specIn(
+    const module = await writeModule(
       'Without',
       `EXTENDS Integers, Sequences, FiniteSets\nVARIABLE x\nRECURSIVE Deep(_)\nDeep(n) == Deep(n) + 1\nBad == ${expression} /\\ x' = x\nInit == x = 0\nNext == Bad`,
     );
-    const without = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
-    expect(() => new Oracle(without).allows([0], [0])).toThrow(reason);
+    const failing = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
+    expect(() => new Oracle(failing).allows([0], [0])).toThrow(reason);
   });
 
   it('rejects a state that contains a function, a fraction or a cycle', () => {
@@ -212,20 +216,28 @@ Next == Go`;
 
   /** The expected numbers of states are TLC's. */
   it.each([
-    ['a LET that uses an unassigned variable', 'Init == LET k == x + 1 IN x \\in {1, 2} /\\ y = k', 2],
+    [
+      'a LET that uses an unassigned variable',
+      'Init == LET k == x + 1 IN x \\in {1, 2} /\\ y = k',
+      2,
+    ],
     ['an unassigned variable as an argument', 'P(v) == x \\in {1, 2} /\\ y = v\nInit == P(x)', 2],
-    ['an assignment under a universal quantifier', 'Init == x = 0 /\\ (\\A i \\in 1..2 : y = 3) /\\ x < y', 1],
+    [
+      'an assignment under a universal quantifier',
+      'Init == x = 0 /\\ (\\A i \\in 1..2 : y = 3) /\\ x < y',
+      1,
+    ],
   ])('finds the initial states with %s', async (_, init, count) => {
-    const module = await specIn(
+    const module = await writeModule(
       'Finds',
       `EXTENDS Integers\nVARIABLES x, y\n${init}\nNext == FALSE`,
     );
     const loaded = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next' });
-    expect([...everyState(loaded).keys()]).toHaveLength(count);
+    expect([...reachableStates(loaded).keys()]).toHaveLength(count);
   });
 
   it('accepts variables, actions and operators as arguments, and evaluates ENABLED of a changing step', async () => {
-    const module = await specIn(
+    const module = await writeModule(
       'Bumps',
       String.raw`
 EXTENDS Integers
@@ -244,6 +256,6 @@ Init == x = 0 /\ y = 0
 Next == Step(Bump, x)`,
     );
     const bumps = await loadProgram({ module, cfgText: 'INIT Init\nNEXT Next', isOracle: true });
-    expect([...everyState(bumps).keys()]).toEqual(['0 0', '1 0', '2 0', '3 0']);
+    expect([...reachableStates(bumps).keys()]).toEqual(['0 0', '1 0', '2 0', '3 0']);
   });
 });

@@ -9,7 +9,7 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import type * as Explore from '../../../conformance/engine/explore.ts';
 import type * as Load from '../../../conformance/engine/loadProgram.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { isLong } from '../../tier.ts';
 
 interface Model {
@@ -21,43 +21,48 @@ interface Model {
 }
 
 const specs = join(import.meta.dirname, '../../../specs');
-const libraryPaths = ['library', 'replication'].map((room) => join(specs, room));
+const libraryPaths = ['library', 'replication'].map((directory) => join(specs, directory));
 
 /** Load the built engine, which is faster than the sources as Vitest transforms them. */
-const built = createRequire(join(specs, '../dist/conformance/engine/'));
-const { explore } = built('./explore.js') as typeof Explore;
-const { loadProgram } = built('./loadProgram.js') as typeof Load;
+const requireBuilt = createRequire(join(specs, '../dist/conformance/engine/'));
+const { explore } = requireBuilt('./explore.js') as typeof Explore;
+const { loadProgram } = requireBuilt('./loadProgram.js') as typeof Load;
 
 /** `verify` compares the states that the engine and TLC find. This test adds steps and depth, for all models in the long tier. */
-function smallest(all: readonly Model[]): Model[] {
-  return all
+function smallest(rows: readonly Model[]): Model[] {
+  return rows
     .filter(({ tier }) => tier === 'fast')
     .sort((a, b) => Number(a.expect.distinct) - Number(b.expect.distinct))
     .slice(0, 1);
 }
 
-const rooms = isLong
-  ? readdirSync(specs).filter((room) => existsSync(join(specs, room, 'models.json')))
+const directories = isLong
+  ? readdirSync(specs).filter((directory) => existsSync(join(specs, directory, 'models.json')))
   : ['admission', 'membership', 'replication'];
-const models = rooms.flatMap((room) => {
-  const text = readFileSync(join(specs, room, 'models.json'), 'utf8');
-  const { models: all } = JSON.parse(text) as { readonly models: readonly Model[] };
-  const checked = all.filter(({ mode }) => mode === 'check');
-  return (isLong ? checked : smallest(checked)).map((each) => ({ ...each, room }));
+const models = directories.flatMap((directory) => {
+  const text = readFileSync(join(specs, directory, 'models.json'), 'utf8');
+  const { models: rows } = JSON.parse(text) as { readonly models: readonly Model[] };
+  const checked = rows.filter(({ mode }) => mode === 'check');
+  return (isLong ? checked : smallest(checked)).map((row) => ({ ...row, room: directory }));
 });
 
 describe.skipIf(!hasJava)('the engine', { timeout: isLong ? 3_600_000 : 900_000 }, () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
-  it.each(models)('agrees with TLC on $cfg', async ({ room, model, cfg, expect: expected }) => {
-    const cfgText = readFileSync(join(specs, room, cfg), 'utf8');
-    const own = join(specs, room, `${model}.tla`);
-    const module = existsSync(own) ? own : join(specs, room, `${model.replace(/-.*/, '')}.tla`);
-    const program = await loadProgram({ module, libraryPaths, cfgText });
-    const { checkDeadlock = true } = parseCfg(cfgText);
-    const found = explore(program, { checkDeadlock });
-    const verdict = found.verdict === 'violated' ? 'violation' : found.verdict;
-    // Some models do not record the number of steps.
-    expect({ ...found, verdict }).toMatchObject(expected);
-  });
+  it.each(models)(
+    'agrees with TLC on $cfg',
+    async ({ room: directory, model, cfg, expect: expected }) => {
+      const cfgText = readFileSync(join(specs, directory, cfg), 'utf8');
+      const ownModule = join(specs, directory, `${model}.tla`);
+      const module = existsSync(ownModule)
+        ? ownModule
+        : join(specs, directory, `${model.replace(/-.*/, '')}.tla`);
+      const program = await loadProgram({ module, libraryPaths, cfgText });
+      const { checkDeadlock = true } = parseCfg(cfgText);
+      const result = explore(program, { checkDeadlock });
+      const verdict = result.verdict === 'violated' ? 'violation' : result.verdict;
+      // Some models do not record the number of steps.
+      expect({ ...result, verdict }).toMatchObject(expected);
+    },
+  );
 });

@@ -8,7 +8,7 @@ import { fromTla } from '../../../conformance/engine/fromTla.ts';
 import type { Value } from '../../../conformance/engine/value/value.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 
-interface BehaviourInfo {
+interface ExpressionModel {
   readonly module: string;
   readonly cfg?: string;
   readonly count: number;
@@ -19,7 +19,7 @@ export const moduleOf = (expressions: readonly string[], definitions = ''): stri
 EXTENDS Integers, Sequences, FiniteSets, Bags, TLC
 VARIABLES at, value
 ${definitions}
-Of(i) == CASE ${expressions.map((each, i) => `i = ${i + 1} -> (${each})`).join('\n  [] ')}
+Of(i) == CASE ${expressions.map((expression, i) => `i = ${i + 1} -> (${expression})`).join('\n  [] ')}
 Init == at = 0 /\\ value = 0
 Next == at < ${expressions.length} /\\ at' = at + 1 /\\ value' = Of(at + 1)
 Goes == at < ${expressions.length}
@@ -31,7 +31,7 @@ export const cfgText = (cfg = ''): string => `INIT Init\nNEXT Next\nINVARIANT Go
  * Returns the values up to the first expression that TLC cannot evaluate. Throws if there is no
  * trace.
  */
-export async function valuesByTlc({ module, cfg }: BehaviourInfo): Promise<readonly Value[]> {
+export async function valuesByTlc({ module, cfg }: ExpressionModel): Promise<readonly Value[]> {
   const result = await runTlc({
     ...{ module, cfg: cfgText(cfg), timeoutMs: 120_000, memoryMb: 512, tiny: true },
   });
@@ -41,7 +41,7 @@ export async function valuesByTlc({ module, cfg }: BehaviourInfo): Promise<reado
   return trace.slice(1).map(({ state }) => fromTla(table.value(table.parse(state['value']!))));
 }
 
-export async function valuesByEngine({ module, cfg }: BehaviourInfo): Promise<readonly Value[]> {
+export async function valuesByEngine({ module, cfg }: ExpressionModel): Promise<readonly Value[]> {
   const program = await loadProgram({ module, cfgText: cfgText(cfg) });
   const { trace } = explore(program, { checkDeadlock: true });
   return trace.slice(1).map((values) => values[1]!);

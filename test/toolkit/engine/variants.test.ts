@@ -7,12 +7,12 @@ import { dirname, join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { loadProgram } from '../../../conformance/engine/loadProgram.ts';
-import { UnsupportedError } from '../../../conformance/engine/refused.ts';
+import { UnsupportedError } from '../../../conformance/engine/errors.ts';
 import { Variants, type Variant } from '../../../conformance/engine/variants.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /**
  * A module that the counter instantiates, so that its definitions also exist under the instance's
@@ -46,7 +46,12 @@ SmallInv == count < 4
 `;
 const cfgText = 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n';
 
-const edits: readonly (readonly [title: string, file: string, find: string, replacement: string])[] = [
+const edits: readonly (readonly [
+  title: string,
+  file: string,
+  find: string,
+  replacement: string,
+])[] = [
   ['a guard of aligned conjuncts', 'Counter', 'count < Limit', 'count < 3'],
   ['a conjunct and its line', 'Counter', '  /\\ Sum[count] > 5\n', ''],
   ['a function that calls itself', 'Counter', 'n + Sum[n - 1]', '2 * n + Sum[n - 1]'],
@@ -58,29 +63,33 @@ const edits: readonly (readonly [title: string, file: string, find: string, repl
 describe.skipIf(!hasJava)('variants of a spec', () => {
   let module = '';
   const texts = new Map<string, string>();
-  const variantOf = (name: string, find: string, by: string): Variant => {
+  const variantOf = (name: string, find: string, replacement: string): Variant => {
     const before = texts.get(name)!;
-    return { file: join(dirname(module), `${name}.tla`), before, after: before.replace(find, by) };
+    return {
+      file: join(dirname(module), `${name}.tla`),
+      before,
+      after: before.replace(find, replacement),
+    };
   };
   beforeAll(async () => {
-    await specIn('Gate', gate);
-    module = await specIn('Counter', counter);
+    await writeModule('Gate', gate);
+    module = await writeModule('Counter', counter);
     for (const name of ['Counter', 'Gate'])
       texts.set(name, await readFile(join(dirname(module), `${name}.tla`), 'utf8'));
   });
 
   it('are explored as their files would be', async () => {
-    const given = edits.map(([, ...edit]) => variantOf(...edit));
-    const variants = new Variants({ module }, given);
+    const edited = edits.map(([, ...edit]) => variantOf(...edit));
+    const variants = new Variants({ module }, edited);
     const original = explore(await loadProgram({ module, cfgText }), { checkDeadlock: false });
     for (const [i, [title]] of edits.entries()) {
-      const { file, after } = given[i]!;
+      const { file, after } = edited[i]!;
       const modules = [{ name: file.endsWith('Gate.tla') ? 'Gate' : 'Counter', text: after }];
       const alone = await loadProgram({ module, modules, cfgText });
       const expected = explore(alone, { checkDeadlock: false });
-      const found = explore(await variants.program(i, cfgText), { checkDeadlock: false });
-      expect([title, found]).toEqual([title, expected]);
-      expect([title, found]).not.toEqual([title, original]);
+      const actual = explore(await variants.program(i, cfgText), { checkDeadlock: false });
+      expect([title, actual]).toEqual([title, expected]);
+      expect([title, actual]).not.toEqual([title, original]);
     }
   });
 
@@ -92,7 +101,11 @@ describe.skipIf(!hasJava)('variants of a spec', () => {
     ]);
     await expect(variants.program(0, cfgText)).rejects.toThrow(UnsupportedError);
     await expect(variants.program(1, cfgText)).rejects.toThrow(UnsupportedError);
-    const kept = explore(await variants.program(2, cfgText), { checkDeadlock: false });
-    expect([kept.verdict, kept.property, kept.trace.length]).toEqual(['violated', 'SmallInv', 3]);
+    const valid = explore(await variants.program(2, cfgText), { checkDeadlock: false });
+    expect([valid.verdict, valid.property, valid.trace.length]).toEqual([
+      'violated',
+      'SmallInv',
+      3,
+    ]);
   });
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ExplorerApi } from '../../../conformance/explore/api.ts';
 import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
-import { commandHere } from '../commandHere.ts';
+import { runInProcess } from '../runInProcess.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { mailCode, mailKinds, mailProject, walk } from './mailProject.ts';
 import { startExplorer } from './server.ts';
@@ -13,15 +13,19 @@ import { startExplorer } from './server.ts';
 type Kind = keyof typeof mailKinds;
 
 const onSendOne = (statement: string): string => mailCode({ onSend: `if (n === 1) ${statement}` });
-const all: readonly Kind[] = ['pure', 'running', 'exec'];
+const allKinds: readonly Kind[] = ['pure', 'running', 'exec'];
 
 const bugs = [
-  { bug: 'a refused step', code: onSendOne('return undefined;'), kinds: all },
-  { bug: 'a missing guard', code: onSendOne('if (s.sent.has(n)) return s;'), kinds: all },
-  { bug: 'a wrong result', code: onSendOne('s = { ...s, last: 7 };'), kinds: all },
-  { bug: 'a wrong initial state', code: mailCode().replace('last: 0', 'last: 7'), kinds: all },
-  { bug: 'a mutation', code: onSendOne('if (s.sent.has(n)) s.last = 7;'), kinds: all },
-  { bug: 'a step without effect', code: onSendOne('if (!s.sent.has(n)) return s;'), kinds: all },
+  { bug: 'a refused step', code: onSendOne('return undefined;'), kinds: allKinds },
+  { bug: 'a missing guard', code: onSendOne('if (s.sent.has(n)) return s;'), kinds: allKinds },
+  { bug: 'a wrong result', code: onSendOne('s = { ...s, last: 7 };'), kinds: allKinds },
+  { bug: 'a wrong initial state', code: mailCode().replace('last: 0', 'last: 7'), kinds: allKinds },
+  { bug: 'a mutation', code: onSendOne('if (s.sent.has(n)) s.last = 7;'), kinds: allKinds },
+  {
+    bug: 'a step without effect',
+    code: onSendOne('if (!s.sent.has(n)) return s;'),
+    kinds: allKinds,
+  },
   { bug: 'an exception', code: onSendOne('throw new Error("jam");'), kinds: ['pure', 'running'] },
   {
     bug: 'an invalid view',
@@ -54,7 +58,7 @@ describe.skipIf(!hasJava)(
       project.write({ 'mail.mjs': code, 'Mail.cfg': 'INIT Init NEXT Next CHECK_DEADLOCK FALSE' });
       const { file, exec } = mailKinds[kind];
       const args = ['replay', file, '--json', ...(exec ? ['--exec', exec] : [])];
-      const { exitCode, stdout, stderr } = await commandHere(project, args);
+      const { exitCode, stdout, stderr } = await runInProcess(project, args);
       expect(exitCode, stderr).toBe(1);
       const { api, close } = await startExplorer(join(project.root, file), { exec });
       onTestFinished(close);

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import type { Browser } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { commandHere } from '../commandHere.ts';
+import { runInProcess } from '../runInProcess.ts';
 import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 import { failingFiles } from './failingProject.ts';
 import { startExplorer } from './server.ts';
@@ -77,10 +77,10 @@ describe.skipIf(!hasJava || executablePath === undefined)(
     });
 
     /** Runs a failing command, and returns the arguments of the `bisim explore` that it prints. */
-    async function printedBy(command: string): Promise<string[]> {
+    async function printedExploreArgs(command: string): Promise<string[]> {
       const args = shellWords(`${command} --reporter json=out.json --reporter html=out.html`);
-      const jar = { TLA2TOOLS_JAR: (await presentJar()).path };
-      const { exitCode, stdout, stderr } = await commandHere(toy, args, jar);
+      const jar = { TLA2TOOLS_JAR: (await testJar()).path };
+      const { exitCode, stdout, stderr } = await runInProcess(toy, args, jar);
       expect(exitCode, stdout + stderr).toBe(1);
       expect(stdout).toContain('explore: bisim explore ');
       const printed = /explore: (.*)/.exec(stdout)![1]!;
@@ -93,7 +93,7 @@ describe.skipIf(!hasJava || executablePath === undefined)(
 
     it.each(cases)('$command', async ({ command, levels, shows, codeLevel }) => {
       const { positionals, values } = parseArgs({
-        args: await printedBy(command),
+        args: await printedExploreArgs(command),
         options: { exec: { type: 'string' } },
         allowPositionals: true,
       });
@@ -117,7 +117,7 @@ describe.skipIf(!hasJava || executablePath === undefined)(
       const fill = (level: number): string => `{"action":"Fill","changed":{"level":${level}}}\n`;
       const header = '{"bisim":"trace","version":1,"process":"pump"}\n';
       toy.write({ 'long.ndjson': header + fill(1).repeat(11_000) + fill(7) });
-      await printedBy('validate specs/Tank.tla long.ndjson --silent Drain');
+      await printedExploreArgs('validate specs/Tank.tla long.ndjson --silent Drain');
       const { api, close } = await startExplorer('out.json', { cwd: toy.root });
       onTestFinished(close);
       const { steps } = await api.scenario({ index: 0 });

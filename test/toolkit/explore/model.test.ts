@@ -3,16 +3,16 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import type { NodeId, Path, SearchResult } from '../../../conformance/explore/api.ts';
-import type { CodeSide } from '../../../conformance/explore/model/codeSide.ts';
+import type { CodeUnderTest } from '../../../conformance/explore/model/codeUnderTest.ts';
 import { Explorer, type ExplorerOptions } from '../../../conformance/explore/model/explorer.ts';
 import { loadExplorerModel } from '../../../conformance/explore/model/loadModel.ts';
 import { readItf } from '../../../conformance/graph/traces/itf.ts';
 import { extraInitialState } from '../../../conformance/replay/failure.ts';
-import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { failureView } from '../../../conformance/replay/failureView.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn, folder } = writtenSpecs();
+const { writeModule, folder } = createSpecFolder();
 
 const body = String.raw`EXTENDS Naturals, TLC
 CONSTANTS Node, Max, Stride
@@ -52,7 +52,7 @@ const cfg = (next: string, { init = 'Init', max = 3, stride = 1 } = {}): string 
 
 async function open(cfgText: string, options: Partial<ExplorerOptions> = {}): Promise<Explorer> {
   const loaded = await loadExplorerModel({
-    module: await specIn('Toy', body),
+    module: await writeModule('Toy', body),
     cfg: 'Toy.cfg',
     cfgText,
   });
@@ -337,12 +337,12 @@ describe.skipIf(!hasJava)('expressions', () => {
   it('evaluates primes on the step into a state, even after the file has broken', async () => {
     const explorer = await open(cfg('Count'));
     const nodes = (await walk(explorer, 'Add', 'Add')).steps.map(({ node }) => node);
-    await specIn('Toy', 'broken');
+    await writeModule('Toy', 'broken');
     const results = await explorer.evaluate({
       expression: String.raw`<<x' \div x, y>> \* ratio`,
       nodes,
     });
-    expect(results.map((each) => ('value' in each ? each.value : 'error'))).toEqual([
+    expect(results.map((result) => ('value' in result ? result.value : 'error'))).toEqual([
       'error',
       'error',
       '<<2, {}>>',
@@ -394,12 +394,12 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
     'shows an extra state ($kind) as a difference until it is fixed',
     async ({ model, ...failure }) => {
       const differences = [{ variable: 'x', code: '7', model, parts: [] }];
-      const { modelSteps } = shownFailure(
+      const { modelSteps } = failureView(
         { ...failure, text: '', differences },
         { title: '', repeat: '' },
       );
       for (const isFixed of [false, true]) {
-        const code: CodeSide = {
+        const code: CodeUnderTest = {
           at: ({ state }) => Promise.resolve({ state: isFixed ? { x: model } : state }),
         };
         const explorer = await open(cfg('Count'), { code });
@@ -413,7 +413,7 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
   );
 
   it('points to a forbidden step that follows a saved failure', async () => {
-    const code: CodeSide = {
+    const code: CodeUnderTest = {
       at: ({ state }) => Promise.resolve({ state }),
       steps: () => Promise.resolve([{ action: 'Twin', args: [], state: { x: '77' } }]),
     };
@@ -423,7 +423,9 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
   });
 
   it('reports extra initial states and unchecked calls', async () => {
-    const code: CodeSide = { at: ({ state }) => Promise.resolve({ state, initial: [{ x: '7' }] }) };
+    const code: CodeUnderTest = {
+      at: ({ state }) => Promise.resolve({ state, initial: [{ x: '7' }] }),
+    };
     const explorer = await open(cfg('Wide'), { code });
     const path = await walk(explorer);
     expect(problemsOf(path)).toEqual([`${extraInitialState}: x = 7`]);
@@ -432,7 +434,7 @@ describe.skipIf(!hasJava)('comparison with the code', () => {
   });
 
   it('shows a difference, and only those steps of the code that the spec forbids', async () => {
-    const code: CodeSide = {
+    const code: CodeUnderTest = {
       at: ({ action, state }) =>
         Promise.resolve({ state: { x: action === 'Twin' ? '5' : state['x']! } }),
       steps: ({ state }) =>

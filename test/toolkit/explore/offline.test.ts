@@ -11,10 +11,10 @@ import {
 } from '../../../conformance/explore/model/loadModel.ts';
 import { bundleBinding, offlinePage } from '../../../conformance/explore/offline/offlinePage.ts';
 import { executablePath, launchChromium, watchProblems } from '../report/chromium.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn, folder } = writtenSpecs();
+const { writeModule, folder } = createSpecFolder();
 const markup = '</script><img src=x onerror=alert(1)>';
 
 beforeAll(() => {
@@ -22,25 +22,25 @@ beforeAll(() => {
   symlinkSync(resolve('.'), join(folder, 'node_modules/bisim'), 'junction');
 });
 
-function written(name: string, text: string): string {
+function writeFile(name: string, text: string): string {
   writeFileSync(join(folder, name), text);
   return join(folder, name);
 }
 
-async function counter(watches: readonly string[] = []): Promise<LoadedModel> {
+async function loadCounter(watches: readonly string[] = []): Promise<LoadedModel> {
   const body = String.raw`EXTENDS Naturals
 CONSTANT Node
 VARIABLES count, last
 Init == count = 0 /\ last = "${markup}"
 Add(n) == count' = count + 1 /\ last' = n
 Next == \E n \in Node : Add(n)`;
-  const cfg = written('Counter.cfg', 'INIT Init NEXT Next CONSTANT Node = {a}');
-  return loadExplorerModel({ module: await specIn('Counter', body), cfg, watches });
+  const cfg = writeFile('Counter.cfg', 'INIT Init NEXT Next CONSTANT Node = {a}');
+  return loadExplorerModel({ module: await writeModule('Counter', body), cfg, watches });
 }
 
 /** Writes a binding whose second step differs from the model. */
 const counterBinding = (name: string, preamble = ''): string =>
-  written(
+  writeFile(
     name,
     `import { defineBinding, modelValue } from 'bisim';
     ${preamble}
@@ -64,9 +64,9 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
   });
   afterAll(() => browser.close());
 
-  const show = (name: string, html: string): Promise<unknown> =>
-    page.goto(pathToFileURL(written(name, html)).href);
-  const shown = (text: string): Promise<void> => page.getByText(text).first().waitFor();
+  const openPage = (name: string, html: string): Promise<unknown> =>
+    page.goto(pathToFileURL(writeFile(name, html)).href);
+  const waitForText = (text: string): Promise<void> => page.getByText(text).first().waitFor();
 
   async function take(...actions: string[]): Promise<void> {
     for (const [i, name] of actions.entries()) {
@@ -88,12 +88,12 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
     });
     expect(Buffer.byteLength(html)).toBeLessThan(1_500_000);
     expect(html.includes(resolve('.'))).toBe(false);
-    await show('replication.html', html);
+    await openPage('replication.html', html);
     await take('StartElection', 'Promise');
     const link = page.url();
     await page.goto('about:blank');
     await page.goto(link);
-    await shown('StartElection');
+    await waitForText('StartElection');
     // The page has followed the link, so the third node is the end of its path.
     const { step, code } = await page.evaluate<NodeView>('bisimExplorer.view({ node: 3 })');
     expect(step?.action).toBe('Promise');
@@ -103,43 +103,43 @@ describe.skipIf(!hasJava || executablePath === undefined)('an offline page', () 
   });
 
   it('shows markup in a spec as text, evaluates watches and allows only its own scripts', async () => {
-    const html = await offlinePage({ loaded: await counter(['count + 4710']), title: markup });
+    const html = await offlinePage({ loaded: await loadCounter(['count + 4710']), title: markup });
     expect(html).toMatch(/default-src 'none'.*script-src( 'sha256-[^']+')+;/);
-    await show('spec.html', html);
-    await shown(`"${markup}"`);
+    await openPage('spec.html', html);
+    await waitForText(`"${markup}"`);
     await take('Add');
-    await shown('4711');
+    await waitForText('4711');
     expect([await page.locator('img').count(), problems]).toEqual([0, []]);
   });
 
   it('shows where a binding differs from the model', async () => {
-    await show(
+    await openPage(
       'code.html',
       await offlinePage({
-        loaded: await counter(),
+        loaded: await loadCounter(),
         title: 'Counter',
         binding: counterBinding('wrong.ts'),
       }),
     );
     await take('Add', 'Add');
-    await shown('The code differs from the model at count.');
+    await waitForText('The code differs from the model at count.');
     expect(problems).toEqual([]);
   });
 
   it('reports that the binding needs a Node global', async () => {
     const binding = counterBinding('global.ts', 'process.cwd();');
-    await show(
+    await openPage(
       'global.html',
-      await offlinePage({ loaded: await counter(), title: 'Counter', binding }),
+      await offlinePage({ loaded: await loadCounter(), title: 'Counter', binding }),
     );
-    await shown('The binding does not load in a browser: process is not defined');
+    await waitForText('The binding does not load in a browser: process is not defined');
     expect(problems).toEqual([]);
   });
 });
 
 describe('bundling a binding', () => {
   it('names the file that imports a Node module', async () => {
-    written('disk.ts', "import { existsSync } from 'node:fs'; existsSync('.');");
+    writeFile('disk.ts', "import { existsSync } from 'node:fs'; existsSync('.');");
     await expect(bundleBinding(counterBinding('node.ts', "import './disk.ts';"))).rejects.toThrow(
       'disk.ts imports node:fs',
     );
@@ -148,6 +148,6 @@ describe('bundling a binding', () => {
   it('rejects a running binding', async () => {
     const text =
       "export default { name: 'live', spec: 'Counter.tla', start() {}, observe() {}, actions: {} };";
-    await expect(bundleBinding(written('live.ts', text))).rejects.toThrow('is a running binding');
+    await expect(bundleBinding(writeFile('live.ts', text))).rejects.toThrow('is a running binding');
   });
 });

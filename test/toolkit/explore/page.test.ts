@@ -18,7 +18,7 @@ const hasJava = await findJava().then(
   () => true,
   () => false,
 );
-const patience = { timeout: 60_000 };
+const pollOptions = { timeout: 60_000 };
 
 describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', () => {
   let folder: string;
@@ -75,9 +75,11 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     const expected = texts.map((text) =>
       typeof text === 'string' ? text : expect.stringMatching(text),
     );
-    return expect.poll(() => page.locator(selector).allTextContents(), patience).toEqual(expected);
+    return expect
+      .poll(() => page.locator(selector).allTextContents(), pollOptions)
+      .toEqual(expected);
   }
-  const isAt = (step: number, count = step): Promise<void> =>
+  const expectStep = (step: number, count = step): Promise<void> =>
     shows('output', `Step ${step} of ${count}`);
 
   async function press(...keys: string[]): Promise<void> {
@@ -90,7 +92,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
   }
   async function take(action: string, step: number): Promise<void> {
     await page.locator(`[aria-label="${action}"] .choice`).first().click();
-    await isAt(step);
+    await expectStep(step);
   }
   let loads = 0;
   /** The query differs each time, so that the page really loads again. */
@@ -98,7 +100,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     const url = new URL(fragment, server.url);
     url.searchParams.set('load', String(++loads));
     await page.goto(url.href);
-    await isAt(step, count);
+    await expectStep(step, count);
   }
 
   it('opens a failure with model and code side by side, and shows markup as text', async () => {
@@ -130,24 +132,24 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await press('d');
     await shows('#source mark', 'msgs # {}');
     await press('a', 'Enter');
-    await isAt(2);
+    await expectStep(2);
     await shows('.variables td:nth-child(2) ins', '"sent"', /from \|-> "a"/);
     await shows('[aria-label=Receive] .choice:focus', /p = "b"/);
     await press('Enter');
-    await isAt(3);
+    await expectStep(3);
     await shows('.lanes span', 'a', 'b');
     await shows('.flight:has(.arrow)', /from \|-> "a"/);
     await shows('[aria-label="Only in the code"] .choice', /Send p = "b"/);
 
     await press('ArrowLeft', 'ArrowLeft');
-    await isAt(1, 3);
+    await expectStep(1, 3);
     await press('ArrowDown', 'Enter');
-    await isAt(2);
+    await expectStep(2);
     await shows('.step-title', /Send\(p = "b"\)/);
     await press('b');
-    await isAt(3);
+    await expectStep(3);
     await press('Home', 'ArrowRight');
-    await isAt(2, 3);
+    await expectStep(2, 3);
     await page.evaluate('new Promise((resolve) => setTimeout(resolve, 100))');
     await open(await page.evaluate('location.hash'), 2, 3);
     await shows('.step-title', /Send\(p = "a"\)/);
@@ -171,13 +173,13 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await open('#at=1', 1);
     await shows('#invariants button', '✓ Early');
     await enter('g', '');
-    await isAt(4);
+    await expectStep(4);
     await shows('#invariants button', '✗ Early is FALSE');
     await enter('s', 'late.itf.json');
     await shows('dialog [role=status]', /Saved .*late.itf.json/);
     expect(JSON.parse(readFileSync(join(folder, 'late.itf.json'), 'utf8')).states).toHaveLength(4);
     await enter('g', 'Early');
-    await isAt(5);
+    await expectStep(5);
 
     await enter('g', 'Never');
     await shows('#search [role=status]', /Searching: \d/);
@@ -188,7 +190,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
   it('draws only the visible part of a long trace, and pages a million successors', async () => {
     await open('', 3);
     await page.getByLabel('Scenario').selectOption('Long');
-    await isAt(2_000);
+    await expectStep(2_000);
     await shows('#steps [aria-selected=true] .number', '2000');
     expect(await page.locator('#steps [role=option]').count()).toBeLessThan(50);
     await page.getByText('Show more').press('Enter');
@@ -196,7 +198,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     await shows('[aria-label=Jump] h3', 'Jump 26–50+');
     await page.evaluate('document.getElementById("steps").scrollTop = 26_000');
     await page.locator('#steps-1004').click();
-    await isAt(1_005, 2_000);
+    await expectStep(1_005, 2_000);
   });
 
   it('says where the path of an outdated link ends', async () => {
@@ -215,7 +217,7 @@ describe.skipIf(executablePath === undefined || !hasJava)('the explorer page', (
     writeFileSync(file, spec.replace('clock # 3', 'clock # 2'));
     await shows('#invariants button', '✗ Early is FALSE');
     await shows('[role=alert]');
-    await isAt(3);
+    await expectStep(3);
   });
 
   it('does not take the model back from another tab', async () => {

@@ -14,10 +14,10 @@ import type { FailureOrigin } from '../../../conformance/report/failureOrigin.ts
 import type { Outcome } from '../../../conformance/report/outcome.ts';
 import { ToyProject, toyFiles } from '../toyProject.ts';
 
-const loud = "throw new Error('this file was loaded');";
+const throwsOnLoad = "throw new Error('this file was loaded');";
 const toy = new ToyProject({
-  'unlisted.ts': loud,
-  'other/bisim.config.ts': loud,
+  'unlisted.ts': throwsOnLoad,
+  'other/bisim.config.ts': throwsOnLoad,
   'other/Register.tla': toyFiles['specs/Register.tla'],
 });
 afterAll(() => toy.remove());
@@ -33,7 +33,7 @@ function open(content: string | object, ...others: string[]): ReturnType<typeof 
   return openTargets([...others, 'result.json'], { cwd });
 }
 
-function failed(change: Partial<FailureOrigin>, cache = toy.cache, count = 1): Outcome {
+function failedOutcome(change: Partial<FailureOrigin>, cache = toy.cache, count = 1): Outcome {
   const origin = { spec: join(cwd, model.spec), cfg: join(cwd, model.cfg), ...change };
   const steps = [{ args: [], state: { x: '1' }, changed: [] }];
   const counterexamples = Array.from({ length: count }, (_, i) => ({
@@ -53,7 +53,7 @@ function failed(change: Partial<FailureOrigin>, cache = toy.cache, count = 1): O
 describe('saving failures', () => {
   it('quotes the command for a shell, and keeps the adapter out of the file', async () => {
     const exec = `node "it's here.js" $HOME`;
-    const { text } = failed({ spec: join(cwd, '-a b/M.tla'), exec });
+    const { text } = failedOutcome({ spec: join(cwd, '-a b/M.tla'), exec });
     const script = `printf '%s\\n' ${/^explore: (.*)/m.exec(text)![1]}`;
     const words = execFileSync('sh', ['-c', script], { encoding: 'utf8' }).trimEnd().split('\n');
     expect(words).toEqual(['bisim', 'explore', './-a b/M.tla', expect.any(String), '--exec', exec]);
@@ -61,7 +61,7 @@ describe('saving failures', () => {
   });
 
   it('keeps the verdict and a usable report if the cache is unwritable', async () => {
-    const { exitCode, text, report } = failed({}, join(cwd, 'package.json'));
+    const { exitCode, text, report } = failedOutcome({}, join(cwd, 'package.json'));
     expect(exitCode).toBe(1);
     expect(text).toContain('without a writable cache');
     const { scenarios } = await open(report);
@@ -71,7 +71,7 @@ describe('saving failures', () => {
   });
 
   it('prints ten commands, and reports all failures', async () => {
-    const { text, report } = failed({}, toy.cache, 60);
+    const { text, report } = failedOutcome({}, toy.cache, 60);
     expect(text.match(/explore: /g)).toHaveLength(10);
     expect(text).toContain('50 more');
     expect((await open(report)).scenarios).toHaveLength(60);
@@ -89,7 +89,7 @@ describe('saving failures', () => {
   it('restores whole, partial and omitted states', () => {
     const state = fc.dictionary(fc.constantFrom('x', 'y'), fc.constantFrom('1', '2'));
     const property = fc.property(fc.array(fc.option(state, { nil: undefined })), (states) => {
-      const steps = states.map((each) => ({ args: [], state: each }));
+      const steps = states.map((values) => ({ args: [], state: values }));
       expect(unpackSteps(packSteps(steps))).toEqual(steps);
     });
     fc.assert(property, { seed: 1 });

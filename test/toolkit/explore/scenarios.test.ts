@@ -47,7 +47,9 @@ describe.skipIf(!hasJava)('npm run explore', () => {
     { timeout: 120_000 },
     async (title, goal) => {
       const { api } = explorer;
-      const index = (await api.overview({})).scenarios.findIndex((each) => each.title === title);
+      const index = (await api.overview({})).scenarios.findIndex(
+        (scenario) => scenario.title === title,
+      );
       const { steps } = await api.scenario({ index });
       const saved = JSON.parse(readFileSync(`${cwd}/${files[index]}`, 'utf8')) as {
         steps: { action?: string }[];

@@ -6,9 +6,9 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import type { ExplorerApi } from '../../../conformance/explore/api.ts';
 import { httpClient } from '../../../conformance/explore/server/httpClient.ts';
 import { exploreReportSchema } from '../../../conformance/report/schemas/exploreReport.ts';
-import { commandHere } from '../commandHere.ts';
+import { runInProcess } from '../runInProcess.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { ended, type ToyProject } from '../toyProject.ts';
+import { waitForExit, type ToyProject } from '../toyProject.ts';
 import {
   acceptsOld,
   afterEdit,
@@ -20,10 +20,10 @@ import {
 } from './mailProject.ts';
 import { startExplorer } from './server.ts';
 
-const suite = { skip: !hasJava, timeout: 180_000 };
-const specAlone = { file: 'Mail.tla', exec: undefined };
+const suiteOptions = { skip: !hasJava, timeout: 180_000 };
+const specOnly = { file: 'Mail.tla', exec: undefined };
 const kinds = Object.entries(mailKinds);
-const overtaken = ['Send 1', 'Send 2', 'Receive 2'];
+const outOfOrderSteps = ['Send 1', 'Send 2', 'Receive 2'];
 
 function newProject(bugs?: Parameters<typeof mailProject>[0]): ToyProject {
   const project = mailProject(bugs);
@@ -42,7 +42,7 @@ async function open(
 
 const read = ({ root }: ToyProject, file: string): string => readFileSync(join(root, file), 'utf8');
 
-describe('running the code alongside the model', suite, () => {
+describe('running the code alongside the model', suiteOptions, () => {
   it.each(kinds)('%s: branches, and shows differences, refusals and crashes', async (_, kind) => {
     const onSend = 'if (n === 3) return s.sent.size === 0 ? undefined : process.exit(7);';
     const api = await open(newProject({ stores: '1', onSend }), kind);
@@ -148,7 +148,7 @@ Next == Terminating \\/ Toss \\/ Show \\/ \\E n \\in {1, 2} : Win(n)
   });
 });
 
-describe('reloading', suite, () => {
+describe('reloading', suiteOptions, () => {
   it('switches to the model of a scenario, unless that fails to load', async () => {
     const project = newProject();
     const paths = ['Mail', 'Other', 'None'].map((title) => {
@@ -179,16 +179,16 @@ describe('reloading', suite, () => {
         project.write({ 'tmp/new': text });
         renameSync(join(project.root, 'tmp/new'), join(project.root, file));
       });
-    const old = await walk(api, ...overtaken);
+    const stale = await walk(api, ...outOfOrderSteps);
     expect(await replace('mail.mjs', "export * from './later.mjs';")).toMatchObject({
       revision: 0,
       error: expect.stringContaining('later.mjs'),
     });
-    expect((await api.view(old)).codeOnly).toHaveLength(1);
+    expect((await api.view(stale)).codeOnly).toHaveLength(1);
 
     expect(await replace('later.mjs', mailCode())).not.toHaveProperty('error');
-    expect((await api.view(await walk(api, ...overtaken))).codeOnly).toEqual([]);
-    await expect(api.view(old)).rejects.toThrow('reloaded');
+    expect((await api.view(await walk(api, ...outOfOrderSteps))).codeOnly).toEqual([]);
+    await expect(api.view(stale)).rejects.toThrow('reloaded');
 
     const removed = await afterEdit(api, () => rmSync(join(project.root, 'Mail.cfg')));
     expect(removed.error).toContain('Mail.cfg');
@@ -209,7 +209,7 @@ async function runVitest({ root }: ToyProject): Promise<string[]> {
     '--maxWorkers=1',
     '--no-isolate',
   ];
-  const { stdout } = await ended(spawn(process.execPath, args, { cwd: root }));
+  const { stdout } = await waitForExit(spawn(process.execPath, args, { cwd: root }));
   const { testResults } = JSON.parse(stdout) as {
     testResults: {
       name: string;
@@ -222,7 +222,7 @@ async function runVitest({ root }: ToyProject): Promise<string[]> {
     .map(({ message, assertionResults }) => message || assertionResults[0]!.failureMessages.join());
 }
 
-describe('saving', suite, () => {
+describe('saving', suiteOptions, () => {
   it('writes traces and tests that fail with the bug and pass without it', async () => {
     const project = newProject(acceptsOld);
     const replays: string[][] = [];
@@ -230,7 +230,7 @@ describe('saving', suite, () => {
       const { api, close } = await startExplorer(join(project.root, file), { exec });
       onTestFinished(close);
       // Receive is still enabled here, but only for another message.
-      const before = await walk(api, ...overtaken, 'Send 3');
+      const before = await walk(api, ...outOfOrderSteps, 'Send 3');
       const keys = (await api.view(before)).codeOnly.map(({ key }) => key);
       expect(keys, name).toHaveLength(1);
       const { node } = (await api.follow({ from: before.node, keys })).steps[0]!;
@@ -246,7 +246,7 @@ describe('saving', suite, () => {
       ]);
       await close();
     }
-    const api = await open(project, specAlone);
+    const api = await open(project, specOnly);
     await api.save({
       ...(await walk(api, 'Send 1')),
       format: 'vitest',
@@ -267,7 +267,7 @@ describe('saving', suite, () => {
       expect.stringContaining('Small'),
     ]);
     for (const args of replays) {
-      const { exitCode, stdout, stderr } = await commandHere(project, args);
+      const { exitCode, stdout, stderr } = await runInProcess(project, args);
       expect([exitCode, stdout], stderr).toEqual([1, forbidden]);
       expect(stderr).not.toContain('.itf.json');
     }
@@ -284,7 +284,7 @@ describe('saving', suite, () => {
     symlinkSync(outside, join(project.root, 'linked'));
     symlinkSync(join(outside, 'none'), join(project.root, 'dangling.itf.json'));
     project.write({ 'old.itf.json': 'mine' });
-    const api = await open(project, specAlone);
+    const api = await open(project, specOnly);
     const { node } = await walk(api);
     for (const [file, reason] of [
       [join(outside, 'a.itf.json'), 'outside the project'],
@@ -302,7 +302,7 @@ describe('saving', suite, () => {
   });
 });
 
-describe('bisim explore', suite, () => {
+describe('bisim explore', suiteOptions, () => {
   it('prints its address, and on Ctrl-C stops the code and the programs that it started', async () => {
     const project = newProject();
     // The program inherits stderr, so the command's output ends only when it has exited.
@@ -312,7 +312,7 @@ describe('bisim explore', suite, () => {
     project.write({ 'mail.mjs': startsProgram + mailCode() });
     const child = project.start(['explore', 'running.mjs', '--json', '--watch', 'last + 1']);
     onTestFinished(() => void child.kill());
-    const result = ended(child);
+    const result = waitForExit(child);
     const line = String(await once(child.stdout!, 'data'));
     const api = httpClient(exploreReportSchema.parse(JSON.parse(line)).url!);
     expect(await api.overview({})).toMatchObject({ hasCode: true, watches: ['last + 1'] });
@@ -329,7 +329,7 @@ describe('bisim explore', suite, () => {
   it('keeps what a binding prints out of the report of --out', async () => {
     const project = newProject();
     project.write({ 'mail.mjs': `console.log('from the code');${mailCode()}` });
-    const { stdout } = await ended(
+    const { stdout } = await waitForExit(
       project.start(['explore', 'pure.mjs', '--json', '--out=a.html']),
     );
     expect(exploreReportSchema.safeParse(JSON.parse(stdout)).success).toBe(true);
@@ -343,7 +343,7 @@ describe('bisim explore', suite, () => {
     ['Mail.tla --exec x --out a.html', '--exec needs a server'],
     ['Mail.tla --out Mail.tla', 'not an HTML file'],
   ])('rejects %s', async (words, message) => {
-    const { exitCode, stderr } = await commandHere(newProject(), ['explore', ...words.split(' ')]);
+    const { exitCode, stderr } = await runInProcess(newProject(), ['explore', ...words.split(' ')]);
     expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
   });
 });

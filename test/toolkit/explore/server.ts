@@ -14,10 +14,10 @@ export interface StartedExplorer {
 
 /** Runs `bisim explore` in this process, by default in the directory of the first path. */
 export async function startExplorer(
-  given: string | readonly string[],
+  pathOrPaths: string | readonly string[],
   options: Partial<OpenOptions> & { readonly watch?: readonly string[] } = {},
 ): Promise<StartedExplorer> {
-  const paths = [given].flat();
+  const paths = [pathOrPaths].flat();
   const { cwd = dirname(paths[0]!), watch: watches = [] } = options;
   const { signal } = new AbortController();
   const targets = await openTargets(paths, { ...options, cwd });

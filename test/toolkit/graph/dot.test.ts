@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { assertComplete, edgeSource, stateOf } from '../../../conformance/graph/graph.ts';
 import { GraphError } from '../../../conformance/graph/graphError.ts';
 import {
-  codeOf,
+  errorCodeOf,
   describeGraph,
-  dumpHead,
+  dumpHeader,
   edgeLine,
   escapeDot,
   nodeLine,
-  read,
+  readDump,
   sampleDump,
 } from './graphs.ts';
 
@@ -17,7 +17,7 @@ const counts = { distinct: 4, generated: 7, queue: 0 };
 
 describe('readDot', () => {
   it('reads states, initial states, labels and edges', async () => {
-    const graph = await read(sampleDump, { expect: counts });
+    const graph = await readDump(sampleDump, { expect: counts });
     expect(graph.variables).toEqual(['x', 'msgs']);
     expect(graph.nodeCount).toBe(4);
     expect([...graph.initial]).toEqual([0, 1]);
@@ -41,36 +41,38 @@ describe('readDot', () => {
   });
 
   it('reads the same graph however the stream is split into chunks', async () => {
-    const whole = describeGraph(await read(sampleDump));
+    const expected = describeGraph(await readDump(sampleDump));
     for (let chunkBytes = 1; chunkBytes < 200; chunkBytes += chunkBytes < 20 ? 1 : 17) {
-      expect(describeGraph(await read(sampleDump, {}, chunkBytes))).toEqual(whole);
+      expect(describeGraph(await readDump(sampleDump, {}, chunkBytes))).toEqual(expected);
     }
   });
 
   it('reads the label of a module with one variable, and a legend', async () => {
     const dump =
-      dumpHead +
+      dumpHeader +
       nodeLine('1', 'x = {1}', true) +
       edgeLine('1', '2', 'A') +
       nodeLine('2', 'x = {2}') +
       '}\nsubgraph cluster_legend {\ngraph[style=bold];\nlabel = "Next State Actions" style="solid"\nnode [ labeljust="l" ]\nA [label="A",fillcolor="1"]\n}}';
-    expect(await codeOf(() => read(dump))).toBe('cut-short');
-    const graph = await read(dump.replace(/\}\}$/, '}\n}'));
+    expect(await errorCodeOf(() => readDump(dump))).toBe('cut-short');
+    const graph = await readDump(dump.replace(/\}\}$/, '}\n}'));
     expect(graph.variables).toEqual(['x']);
     expect(stateOf(graph, 1)).toEqual({ x: new Set([2]) });
   });
 
   it('orders the columns as requested, and rejects unexpected variables', async () => {
-    const graph = await read(sampleDump, { variables: ['msgs', 'x'] });
+    const graph = await readDump(sampleDump, { variables: ['msgs', 'x'] });
     expect(graph.variables).toEqual(['msgs', 'x']);
     expect(stateOf(graph, 0)).toEqual({ msgs: new Set(), x: 1 });
-    expect(await codeOf(() => read(sampleDump, { variables: ['x'] }))).toBe('variables');
-    expect(await codeOf(() => read(sampleDump, { variables: ['x', 'y'] }))).toBe('variables');
+    expect(await errorCodeOf(() => readDump(sampleDump, { variables: ['x'] }))).toBe('variables');
+    expect(await errorCodeOf(() => readDump(sampleDump, { variables: ['x', 'y'] }))).toBe(
+      'variables',
+    );
   });
 
   it('merges two labels that have the same action and arguments', async () => {
     const dump = sampleDump.replace('label="Back"', 'label="Send2"');
-    const graph = await read(dump, {
+    const graph = await readDump(dump, {
       label: (text) => ({ action: text.slice(0, 4), args: [{ a: 1 }] }),
     });
     expect(graph.labels).toEqual([
@@ -83,12 +85,14 @@ describe('readDot', () => {
     const label = (): never => {
       throw new GraphError('bad-label', 'an edge is labelled Next', 'keep Next flat');
     };
-    expect(await codeOf(() => read(sampleDump, { label }))).toBe('bad-label');
+    expect(await errorCodeOf(() => readDump(sampleDump, { label }))).toBe('bad-label');
   });
 
   it('rejects a dump that is truncated at any position', async () => {
     for (let cut = 0; cut < sampleDump.length; cut++) {
-      expect(await codeOf(() => read(sampleDump.slice(0, cut), {}, 100))).not.toBe('no error');
+      expect(await errorCodeOf(() => readDump(sampleDump.slice(0, cut), {}, 100))).not.toBe(
+        'no error',
+      );
     }
   });
 
@@ -96,57 +100,57 @@ describe('readDot', () => {
   it.each([
     ['an empty stream', '', 'no-states'],
     ['a file that is not a dump', 'hello\n', 'not-a-dump'],
-    ['a dump without states', `${dumpHead}}\n}`, 'no-states'],
-    ['a dump without edges', `${dumpHead}${state}}\n}`, 'no-edges'],
+    ['a dump without states', `${dumpHeader}}\n}`, 'no-states'],
+    ['a dump without edges', `${dumpHeader}${state}}\n}`, 'no-edges'],
     [
       'a dump without an initial state',
-      `${dumpHead}${nodeLine('1', 'x = 1')}${edgeLine('1', '1', 'A')}}\n}`,
+      `${dumpHeader}${nodeLine('1', 'x = 1')}${edgeLine('1', '1', 'A')}}\n}`,
       'no-initial',
     ],
     [
       'an edge to a state that is missing',
-      `${dumpHead}${state}${edgeLine('1', '2', 'A')}}\n}`,
+      `${dumpHeader}${state}${edgeLine('1', '2', 'A')}}\n}`,
       'undefined-node',
     ],
     [
       'two states with one fingerprint',
-      `${dumpHead}${state}${nodeLine('1', 'x = 2')}${edgeLine('1', '1', 'A')}}\n}`,
+      `${dumpHeader}${state}${nodeLine('1', 'x = 2')}${edgeLine('1', '1', 'A')}}\n}`,
       'duplicate-node',
     ],
     [
       'one state with two fingerprints',
-      `${dumpHead}${state}${nodeLine('2', 'x = 1')}${edgeLine('1', '2', 'A')}}\n}`,
+      `${dumpHeader}${state}${nodeLine('2', 'x = 1')}${edgeLine('1', '2', 'A')}}\n}`,
       'duplicate-state',
     ],
     [
       'a state with different variables',
-      `${dumpHead}${state}${nodeLine('2', 'y = 1')}}\n}`,
+      `${dumpHeader}${state}${nodeLine('2', 'y = 1')}}\n}`,
       'variables',
     ],
     [
       'a state with more variables',
-      `${dumpHead}${state}${nodeLine('2', 'x = 1\n/\\ y = 1')}}\n}`,
+      `${dumpHeader}${state}${nodeLine('2', 'x = 1\n/\\ y = 1')}}\n}`,
       'variables',
     ],
-    ['an invalid value', `${dumpHead}${state}${nodeLine('2', 'x = {1')}}\n}`, 'bad-value'],
+    ['an invalid value', `${dumpHeader}${state}${nodeLine('2', 'x = {1')}}\n}`, 'bad-value'],
     [
       'a fingerprint of 20 digits',
-      `${dumpHead}${nodeLine('12345678901234567890', 'x = 1')}}\n}`,
+      `${dumpHeader}${nodeLine('12345678901234567890', 'x = 1')}}\n}`,
       'bad-line',
     ],
-    ['an edge before the first state', `${dumpHead}${edgeLine('1', '2', 'A')}}\n}`, 'not-a-dump'],
+    ['an edge before the first state', `${dumpHeader}${edgeLine('1', '2', 'A')}}\n}`, 'not-a-dump'],
     [
       'a state after the end',
-      `${dumpHead}${state}${edgeLine('1', '1', 'A')}}\n}\n${state}`,
+      `${dumpHeader}${state}${edgeLine('1', '1', 'A')}}\n}\n${state}`,
       'not-a-dump',
     ],
-    ['an unknown escape', `${dumpHead}${state.replace('= 1', '= \\q')}}\n}`, 'bad-line'],
+    ['an unknown escape', `${dumpHeader}${state.replace('= 1', '= \\q')}}\n}`, 'bad-line'],
   ])('rejects %s', async (_, dump, code) => {
-    expect(await codeOf(() => read(dump))).toBe(code);
+    expect(await errorCodeOf(() => readDump(dump))).toBe(code);
   });
 
   it('accepts a state that is printed twice identically', async () => {
-    const graph = await read(`${dumpHead}${state}${state}${edgeLine('1', '1', 'A')}}\n}`);
+    const graph = await readDump(`${dumpHeader}${state}${state}${edgeLine('1', '1', 'A')}}\n}`);
     expect(graph.nodeCount).toBe(1);
   });
 
@@ -159,7 +163,7 @@ describe('readDot', () => {
     const edges = ids.map((id, i) =>
       edgeLine(id, ids[(i * 7919 + 1) % ids.length]!, i % 3 ? 'A' : 'B'),
     );
-    const graph = await read(`${dumpHead}${lines.join('')}${edges.join('')}}\n}`);
+    const graph = await readDump(`${dumpHeader}${lines.join('')}${edges.join('')}}\n}`);
     expect(graph.nodeCount).toBe(20_000);
     for (let i = 0; i < 20_000; i += 97) {
       expect(stateOf(graph, i)).toEqual({ x: i });
@@ -180,7 +184,7 @@ describe('readDot', () => {
       fc.asyncProperty(damage, fc.integer({ min: 1, max: 500 }), async (changes, chunkBytes) => {
         const damaged = Buffer.from(bytes);
         for (const [at, byte] of changes) damaged[at] = byte;
-        await codeOf(() => read(damaged, {}, chunkBytes));
+        await errorCodeOf(() => readDump(damaged, {}, chunkBytes));
       }),
       { numRuns: 3000 },
     );
@@ -191,8 +195,8 @@ describe('readDot', () => {
       fc.asyncProperty(fc.string({ unit: 'grapheme' }), async (text) => {
         const printed = text.replace(/["\\]/g, '\\$&');
         fc.pre(!/[\n\r\t\f]/.test(text) && !/\p{Surrogate}/u.test(text));
-        const dump = `${dumpHead}${nodeLine('1', `/\\ s = "${printed}"\n/\\ x = 1`, true)}${edgeLine('1', '1', 'A')}}\n}`;
-        const graph = await read(dump, {}, 13);
+        const dump = `${dumpHeader}${nodeLine('1', `/\\ s = "${printed}"\n/\\ x = 1`, true)}${edgeLine('1', '1', 'A')}}\n}`;
+        const graph = await readDump(dump, {}, 13);
         expect(stateOf(graph, 0)).toEqual({ s: text, x: 1 });
       }),
     );
@@ -211,11 +215,11 @@ describe('assertComplete', () => {
       { ...counts, generated: 6, constrained: true },
     ],
   ])('rejects a graph where %s', async (_, expected) => {
-    expect(await codeOf(() => read(sampleDump, { expect: expected }))).toBe('wrong-count');
+    expect(await errorCodeOf(() => readDump(sampleDump, { expect: expected }))).toBe('wrong-count');
   });
 
   it('accepts fewer edges under a constraint, because TLC counts pruned edges but does not dump them', async () => {
-    const graph = await read(sampleDump);
+    const graph = await readDump(sampleDump);
     assertComplete(graph, { ...counts, generated: 9, constrained: true });
     assertComplete(graph, { ...counts, initial: 2 });
   });

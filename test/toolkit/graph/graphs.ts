@@ -8,7 +8,7 @@ import { GraphError } from '../../../conformance/graph/graphError.ts';
 import { readDot, type ReadDotOptions } from '../../../conformance/graph/readDot.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 
-export const dumpHead =
+export const dumpHeader =
   'strict digraph DiskGraph {\nnodesep=0.35;\nsubgraph cluster_graph {\ncolor="white";\n';
 
 export function escapeDot(text: string): string {
@@ -28,7 +28,7 @@ export function edgeLine(from: string, to: string, label: string): string {
  * ranks.
  */
 export const sampleDump =
-  dumpHead +
+  dumpHeader +
   nodeLine('-8620325224514741691', '/\\ x = 1\n/\\ msgs = {}', true) +
   nodeLine('7', '/\\ x = 2\n/\\ msgs = {}', true) +
   edgeLine('-8620325224514741691', '9223372036854775807', 'Send') +
@@ -43,20 +43,21 @@ export const sampleDump =
   edgeLine('9223372036854775807', '7', 'Back') +
   '{rank = same; -8620325224514741691;7;}\n{rank = same; 9223372036854775807;}\n}\n}';
 
-export function read(
+export function readDump(
   dump: string | Uint8Array,
   options: Partial<ReadDotOptions> = {},
   chunkBytes = 1 << 16,
 ): Promise<StateGraph> {
   const bytes = typeof dump === 'string' ? Buffer.from(dump, 'utf8') : dump;
   async function* chunks(): AsyncGenerator<Uint8Array> {
-    for (let at = 0; at < bytes.length; at += chunkBytes) yield bytes.subarray(at, at + chunkBytes);
+    for (let offset = 0; offset < bytes.length; offset += chunkBytes)
+      yield bytes.subarray(offset, offset + chunkBytes);
   }
   return readDot(chunks(), { label: (text) => ({ action: text, args: [] }), ...options });
 }
 
 /** The code of the GraphError that `act` throws, or 'no error'. Other errors are rethrown. */
-export async function codeOf(act: () => unknown): Promise<string> {
+export async function errorCodeOf(act: () => unknown): Promise<string> {
   try {
     await act();
   } catch (error) {
@@ -73,9 +74,9 @@ export async function codeOf(act: () => unknown): Promise<string> {
 export function describeGraph(graph: StateGraph): unknown {
   const texts = new Map<number, string>();
   const text = (id: number): string => {
-    let known = texts.get(id);
-    if (known === undefined) texts.set(id, (known = graph.values.format(id)));
-    return known;
+    let cached = texts.get(id);
+    if (cached === undefined) texts.set(id, (cached = graph.values.format(id)));
+    return cached;
   };
   return {
     variables: graph.variables,
@@ -113,26 +114,26 @@ export const anyGraph: fc.Arbitrary<StateGraph> = fc
     const values = new ValueTable();
     const builder = new GraphBuilder(['pc', 'log', 'msgs'], values);
     const names = Array.from({ length: nodes }, (_, n) => n);
-    if (shuffle !== null) names.sort((a, b) => order(a, shuffle) - order(b, shuffle));
+    if (shuffle !== null) names.sort((a, b) => shuffleKey(a, shuffle) - shuffleKey(b, shuffle));
     for (let n = 0; n < nodes; n++) {
       const row = Int32Array.of(
         values.intern({ r1: n % 3, r2: ['idle', 'busy'][n % 2]! }),
         values.intern(Array.from({ length: n % 5 }, (_, i) => ({ slot: i, value: n % 7 }))),
         values.intern(new Set(Array.from({ length: n }, (_, i) => ({ type: 'm', bal: i })))),
       );
-      builder.state(names[n]!, row, n < roots);
+      builder.addState(names[n]!, row, n < roots);
     }
     const label = (kind: number): number =>
       builder.label({ action: `A${kind}`, args: kind > 1 ? [kind, `r${kind}`] : [] });
     for (let n = roots; n < nodes; n++) {
       const [parent, kind] = parents[n]!;
-      builder.edge(names[parent % n]!, label(kind), names[n]!);
+      builder.addEdge(names[parent % n]!, label(kind), names[n]!);
     }
     for (const [from, to, kind] of extra)
-      builder.edge(names[from % nodes]!, label(kind), names[to % nodes]!);
+      builder.addEdge(names[from % nodes]!, label(kind), names[to % nodes]!);
     return builder.finish();
   });
 
-function order(n: number, seed: number): number {
+function shuffleKey(n: number, seed: number): number {
   return Math.imul(n + 1, 0x9e3779b1 ^ seed) >>> 0;
 }

@@ -6,11 +6,19 @@ import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import {
   decodeGraph,
   encodeGraph,
-  recordingHeader,
+  readSavedGraphHeader,
 } from '../../../conformance/graph/saved/savedGraph.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
-import { anyGraph, codeOf, describeGraph, dumpHead, edgeLine, nodeLine, read } from './graphs.ts';
+import {
+  anyGraph,
+  errorCodeOf,
+  describeGraph,
+  dumpHeader,
+  edgeLine,
+  nodeLine,
+  readDump,
+} from './graphs.ts';
 import { anyValue } from '../value/valueArbitrary.ts';
 
 /**
@@ -37,7 +45,7 @@ function messageGraph(processes: number): StateGraph {
     if (number === undefined) {
       number = numbers.size;
       numbers.set(state.join(), number);
-      builder.state(number, rowOf(state), number === 0);
+      builder.addState(number, rowOf(state), number === 0);
       queue.push(state);
     }
     return number;
@@ -48,9 +56,9 @@ function messageGraph(processes: number): StateGraph {
     state.forEach((pc, p) => {
       if (pc === 2) return;
       const label = builder.label({ action: pc === 0 ? 'Send' : 'Finish', args: [`r${p}`] });
-      builder.edge(i, label, numberOf(state.map((other, q) => (q === p ? pc + 1 : other))));
+      builder.addEdge(i, label, numberOf(state.map((other, q) => (q === p ? pc + 1 : other))));
     });
-    if (state[0] === 2) builder.edge(i, builder.label({ action: 'Stay', args: [] }), i);
+    if (state[0] === 2) builder.addEdge(i, builder.label({ action: 'Stay', args: [] }), i);
   }
   return builder.finish();
 }
@@ -69,9 +77,9 @@ describe('encodeGraph and decodeGraph', () => {
   it('round-trip a graph that has more labels than edges', () => {
     const values = new ValueTable();
     const builder = new GraphBuilder(['x'], values);
-    [0, 1].forEach((x) => builder.state(x, Int32Array.of(values.intern(x)), x === 0));
+    [0, 1].forEach((x) => builder.addState(x, Int32Array.of(values.intern(x)), x === 0));
     const [, second] = ['One', 'Two', 'Three'].map((action) => builder.label({ action, args: [] }));
-    builder.edge(0, second!, 1);
+    builder.addEdge(0, second!, 1);
     const graph = builder.finish();
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
   });
@@ -86,8 +94,8 @@ describe('encodeGraph and decodeGraph', () => {
     [first, '<<>>', '<<1, 2>>', '<<2, 1>>'].forEach((text, n) => {
       const x = values.parse(text);
       values.value(x);
-      builder.state(n, Int32Array.of(x), n === 0);
-      if (n > 0) builder.edge(n - 1, label, n);
+      builder.addState(n, Int32Array.of(x), n === 0);
+      if (n > 0) builder.addEdge(n - 1, label, n);
     });
     const graph = builder.finish();
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
@@ -102,12 +110,12 @@ describe('encodeGraph and decodeGraph', () => {
           const builder = new GraphBuilder(['n', 'a', 'b'], values);
           const label = builder.label({ action: 'Step', args: [rows[0]![0]] });
           rows.forEach(([a, b], n) => {
-            builder.state(
+            builder.addState(
               n,
               Int32Array.of(values.intern(n), values.intern(a), values.intern(b)),
               n === 0,
             );
-            builder.edge(n, label, (n + 1) % rows.length);
+            builder.addEdge(n, label, (n + 1) % rows.length);
           });
           const graph = builder.finish();
           expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
@@ -118,7 +126,7 @@ describe('encodeGraph and decodeGraph', () => {
   });
 
   it('round-trip changes to nested sets, sequences, records and functions', () => {
-    const forms: TlaValue[] = [
+    const shapes: TlaValue[] = [
       { r1: { log: [] as TlaValue[], votes: new Set() }, r2: { log: [1], votes: new Set([1]) } },
       { r1: { log: [{ slot: 1 }], votes: new Set(['r1']) }, r2: { log: [1], votes: new Set([1]) } },
       {
@@ -150,9 +158,9 @@ describe('encodeGraph and decodeGraph', () => {
     const values = new ValueTable();
     const builder = new GraphBuilder(['x'], values);
     const label = builder.label({ action: 'A', args: [] });
-    forms.forEach((form, n) => builder.state(n, Int32Array.of(values.intern(form)), n === 0));
-    for (let i = 0; i < forms.length; i++)
-      for (let j = 0; j < forms.length; j++) builder.edge(i, label, j);
+    shapes.forEach((shape, n) => builder.addState(n, Int32Array.of(values.intern(shape)), n === 0));
+    for (let i = 0; i < shapes.length; i++)
+      for (let j = 0; j < shapes.length; j++) builder.addEdge(i, label, j);
     const graph = builder.finish();
     expect(describeGraph(decodeGraph(encodeGraph(graph)))).toEqual(describeGraph(graph));
   });
@@ -173,29 +181,29 @@ describe('encodeGraph and decodeGraph', () => {
 
   it('check the hash of the spec', async () => {
     const bytes = encodeGraph(messageGraph(3), { hash: 'abc' });
-    expect(recordingHeader(bytes)).toEqual({
+    expect(readSavedGraphHeader(bytes)).toEqual({
       hash: 'abc',
       nodeCount: 27,
       edgeCount: 63,
       rawEdgeCount: 63,
     });
     expect(decodeGraph(bytes, { hash: 'abc' }).nodeCount).toBe(27);
-    expect(await codeOf(() => decodeGraph(bytes, { hash: 'abd' }))).toBe('other-spec');
+    expect(await errorCodeOf(() => decodeGraph(bytes, { hash: 'abd' }))).toBe('other-spec');
   });
 
   it('reject a graph with unreachable states', async () => {
-    const dump = `${dumpHead}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;
-    const graph = await read(dump);
-    expect(await codeOf(() => encodeGraph(graph))).toBe('unreachable');
+    const dump = `${dumpHeader}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;
+    const graph = await readDump(dump);
+    expect(await errorCodeOf(() => encodeGraph(graph))).toBe('unreachable');
   });
 
   it('reject a recording that is truncated or modified at any position', async () => {
     const bytes = encodeGraph(messageGraph(3), { hash: 'abc' });
     for (let at = 0; at < bytes.length; at++) {
-      expect(await codeOf(() => decodeGraph(bytes.subarray(0, at)))).toBe('bad-recording');
+      expect(await errorCodeOf(() => decodeGraph(bytes.subarray(0, at)))).toBe('bad-recording');
       const changed = bytes.slice();
       changed[at]! ^= 1 << (at % 8);
-      expect(await codeOf(() => decodeGraph(changed))).toBe('bad-recording');
+      expect(await errorCodeOf(() => decodeGraph(changed))).toBe('bad-recording');
     }
   });
 
@@ -214,7 +222,7 @@ describe('encodeGraph and decodeGraph', () => {
         for (const [at, byte] of changes) damaged[at] = byte;
         const rest = Buffer.concat([bytes.subarray(46, headEnd), brotliCompressSync(damaged)]);
         const digest = createHash('sha256').update(rest).digest();
-        await codeOf(() => decodeGraph(Buffer.concat([bytes.subarray(0, 14), digest, rest])));
+        await errorCodeOf(() => decodeGraph(Buffer.concat([bytes.subarray(0, 14), digest, rest])));
       }),
       { numRuns: 400 },
     );

@@ -4,7 +4,7 @@ import {
   SimulationReader,
   type SimulationOptions,
 } from '../../../conformance/graph/traces/simulation.ts';
-import { codeOf } from './graphs.ts';
+import { errorCodeOf } from './graphs.ts';
 
 const file = `---------------- MODULE sim/t_0_1 -----------------
 STATE_1 == 
@@ -93,12 +93,12 @@ describe('SimulationReader', () => {
     ['a malformed auxiliary variable', file.replace('<<"Crash", <<>>>>', '7'), 'bad-trace'],
     ['a malformed line', file.replace('/\\ x = 0', 'x: 0'), 'bad-value'],
   ])('rejects %s', async (_, text, code) => {
-    expect(await codeOf(() => read(text, { actionVariable: 'act' }))).toBe(code);
+    expect(await errorCodeOf(() => read(text, { actionVariable: 'act' }))).toBe(code);
   });
 
   it('throws only GraphError on arbitrary corruption, and rejects every truncation', async () => {
     for (let cut = 0; cut < file.length - 50; cut++) {
-      expect(await codeOf(() => read(file.slice(0, cut), { actionVariable: 'act' }))).not.toBe(
+      expect(await errorCodeOf(() => read(file.slice(0, cut), { actionVariable: 'act' }))).not.toBe(
         'no error',
       );
     }
@@ -107,7 +107,7 @@ describe('SimulationReader', () => {
         fc.nat({ max: file.length }),
         fc.string({ maxLength: 3 }),
         async (at, text) => {
-          await codeOf(() =>
+          await errorCodeOf(() =>
             read(file.slice(0, at) + text + file.slice(at + text.length), {
               actionVariable: 'act',
             }),

@@ -2,18 +2,18 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { StateGraph } from '../../../conformance/graph/graph.ts';
 import { edgeTours, pathTree, shortestPath, type Path } from '../../../conformance/graph/tour.ts';
-import { anyGraph, codeOf, dumpHead, edgeLine, nodeLine, read } from './graphs.ts';
+import { anyGraph, errorCodeOf, dumpHeader, edgeLine, nodeLine, readDump } from './graphs.ts';
 
 /** Follows the path and returns its last node. Throws if it is not a path of the graph. */
 function walk(graph: StateGraph, path: Path): number {
-  let at = path.start;
-  expect([...graph.initial]).toContain(at);
+  let node = path.start;
+  expect([...graph.initial]).toContain(node);
   for (const edge of path.edges) {
-    expect(edge).toBeGreaterThanOrEqual(graph.edgeOffset[at]!);
-    expect(edge).toBeLessThan(graph.edgeOffset[at + 1]!);
-    at = graph.edgeTarget[edge]!;
+    expect(edge).toBeGreaterThanOrEqual(graph.edgeOffset[node]!);
+    expect(edge).toBeLessThan(graph.edgeOffset[node + 1]!);
+    node = graph.edgeTarget[edge]!;
   }
-  return at;
+  return node;
 }
 
 describe('edgeTours', () => {
@@ -52,14 +52,16 @@ describe('edgeTours', () => {
       { length: 9 },
       (_, i) => edgeLine(`${i}`, `${i + 1}`, 'A') + nodeLine(`${i + 1}`, `x = ${i + 1}`),
     );
-    const graph = await read(`${dumpHead}${nodeLine('0', 'x = 0', true)}${chain.join('')}}\n}`);
-    expect(await codeOf(() => [...edgeTours(graph, { maxLength: 8 })])).toBe('unreachable');
+    const graph = await readDump(
+      `${dumpHeader}${nodeLine('0', 'x = 0', true)}${chain.join('')}}\n}`,
+    );
+    expect(await errorCodeOf(() => [...edgeTours(graph, { maxLength: 8 })])).toBe('unreachable');
     expect([...edgeTours(graph, { maxLength: 9 })].map((tour) => tour.edges.length)).toEqual([9]);
   });
 
   it('cover exactly the edges that are reachable from the given start nodes', async () => {
     const dump =
-      dumpHead +
+      dumpHeader +
       nodeLine('0', 'x = 0', true) +
       nodeLine('1', 'x = 1', true) +
       nodeLine('2', 'x = 2') +
@@ -67,7 +69,7 @@ describe('edgeTours', () => {
       edgeLine('1', '2', 'A') +
       edgeLine('2', '1', 'A') +
       '}\n}';
-    const graph = await read(dump);
+    const graph = await readDump(dump);
     expect(
       [...edgeTours(graph, { maxLength: 5, from: [1] })].map((tour) => [...tour.edges]),
     ).toEqual([[1, 2]]);
@@ -92,9 +94,9 @@ describe('shortestPath', () => {
   });
 
   it('rejects an unreachable node', async () => {
-    const dump = `${dumpHead}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;
-    const graph = await read(dump);
-    expect(await codeOf(() => shortestPath(graph, 1))).toBe('unreachable');
-    expect(await codeOf(() => shortestPath(graph, 99))).toBe('unreachable');
+    const dump = `${dumpHeader}${nodeLine('0', 'x = 0', true)}${nodeLine('1', 'x = 1')}${edgeLine('1', '0', 'A')}}\n}`;
+    const graph = await readDump(dump);
+    expect(await errorCodeOf(() => shortestPath(graph, 1))).toBe('unreachable');
+    expect(await errorCodeOf(() => shortestPath(graph, 99))).toBe('unreachable');
   });
 });

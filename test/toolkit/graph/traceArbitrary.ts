@@ -51,10 +51,10 @@ export const anyTrace: fc.Arbitrary<ArbitraryTrace> = fc
             },
       ),
     };
-    const own = actions.map((action) => [action, ['p', 'q']] as const);
+    const parameterEntries = actions.map((action) => [action, ['p', 'q']] as const);
     return {
       trace,
-      parameterNames: isNamed ? Object.fromEntries(own) : {},
+      parameterNames: isNamed ? Object.fromEntries(parameterEntries) : {},
       loop: loop === null || loop >= rows.length ? undefined : loop,
     };
   });

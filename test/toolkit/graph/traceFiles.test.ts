@@ -37,7 +37,7 @@ function traceOf(...rows: Record<string, TlaValue>[]): Trace {
  * The code and message of the GraphError that `run` throws. Fails if it throws anything else, or
  * nothing.
  */
-function refusal(run: () => unknown): string {
+function errorTextOf(run: () => unknown): string {
   try {
     run();
   } catch (error) {
@@ -47,26 +47,26 @@ function refusal(run: () => unknown): string {
   throw new Error('expected an error, but none was thrown');
 }
 
-const forms: Record<
+const formats: Record<
   string,
-  { write: (trace: Trace, o: TraceFacts) => string; read: typeof readItf }
+  { write: (trace: Trace, options: TraceFacts) => string; read: typeof readItf }
 > = {
   ITF: { write: writeItf, read: readItf },
   NDJSON: { write: writeNdjsonTrace, read: readNdjsonTrace },
 };
 
-for (const [form, { write, read }] of Object.entries(forms)) {
-  describe(`a trace as ${form}`, () => {
+for (const [format, { write, read }] of Object.entries(formats)) {
+  describe(`a trace as ${format}`, () => {
     it('round-trips with arbitrary values, into a different value table', () => {
       fc.assert(
         fc.property(anyTrace, ({ trace, parameterNames, loop }) => {
           const facts = { source: 'Voting.tla', note: '"quoted" \n' };
-          const o = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
-          const text = write(trace, o);
-          const again = read(text, { parameterNames });
-          expect(plainTrace(again)).toEqual(plainTrace(trace));
-          expect([again.loop, again.facts]).toMatchObject([loop, facts]);
-          expect(write(again, o)).toBe(text);
+          const options = { parameterNames, facts, ...(loop === undefined ? {} : { loop }) };
+          const text = write(trace, options);
+          const decoded = read(text, { parameterNames });
+          expect(plainTrace(decoded)).toEqual(plainTrace(trace));
+          expect([decoded.loop, decoded.facts]).toMatchObject([loop, facts]);
+          expect(write(decoded, options)).toBe(text);
         }),
         { numRuns: 300 },
       );
@@ -76,8 +76,11 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       const big = 2n ** 70n;
       const text = write(traceOf({ x: big }, { x: -9007199254740993n }), {});
       expect(text).toContain('{"#bigint":"1180591620717411303424"}');
-      const again = read(text);
-      expect([state(again, 0), state(again, 1)]).toEqual([{ x: big }, { x: -9007199254740993n }]);
+      const decoded = read(text);
+      expect([state(decoded, 0), state(decoded, 1)]).toEqual([
+        { x: big },
+        { x: -9007199254740993n },
+      ]);
     });
 
     it('distinguishes a model value from a string with the same name', () => {
@@ -93,22 +96,22 @@ for (const [form, { write, read }] of Object.entries(forms)) {
       let deep: TlaValue = 1;
       for (let i = 0; i < 995; i++) deep = [new Set([deep]), [deep], { f: deep }][i % 3]!;
       for (let i = 0; i < 3; i++) deep = new Map([[deep, deep]]);
-      const again = read(write(traceOf({ deep }), {}));
+      const decoded = read(write(traceOf({ deep }), {}));
       const table = new ValueTable();
-      expect(table.intern(state(again, 0).deep!)).toBe(table.intern(deep));
+      expect(table.intern(state(decoded, 0).deep!)).toBe(table.intern(deep));
     });
 
     it('rejects variables that differ from those of the spec', () => {
       const text = write(traceOf({ x: 1, y: 2 }), {});
-      expect(refusal(() => read(text, { variables: ['x', 'z'], file: 'a.json' }))).toMatch(
+      expect(errorTextOf(() => read(text, { variables: ['x', 'z'], file: 'a.json' }))).toMatch(
         /^variables: a\.json: its variables are x, y; expected x, z \(Give a trace of this/,
       );
       expect(read(text, { variables: ['y', 'x'] }).variables).toEqual(['y', 'x']);
     });
 
     it('fails if there are no states', () => {
-      expect(refusal(() => read('', {}))).toMatch(/^no-states: /);
-      expect(refusal(() => read(write(traceOf(), {})))).toMatch(/^no-states: /);
+      expect(errorTextOf(() => read('', {}))).toMatch(/^no-states: /);
+      expect(errorTextOf(() => read(write(traceOf(), {})))).toMatch(/^no-states: /);
     });
   });
 }
@@ -182,7 +185,7 @@ describe('ITF of a temporal property that Apalache checked', () => {
 });
 
 describe('ITF that other tools read', () => {
-  const written = (value: string): unknown => {
+  const encodeAsItf = (value: string): unknown => {
     const values = new ValueTable();
     const rows = Int32Array.of(values.parse(value));
     const trace = { variables: ['x'], values, length: 1, states: rows, labels: [] };
@@ -193,23 +196,23 @@ describe('ITF that other tools read', () => {
   };
 
   it('encodes every integer as #bigint, while NDJSON keeps JSON numbers', () => {
-    expect(written('<<0, -7>>')).toEqual([{ '#bigint': '0' }, { '#bigint': '-7' }]);
+    expect(encodeAsItf('<<0, -7>>')).toEqual([{ '#bigint': '0' }, { '#bigint': '-7' }]);
     expect(writeNdjsonTrace(traceOf({ x: 7 }), {})).toContain('"x":7');
   });
 
   it('encodes a function of strings as a map unless every string is a valid field name', () => {
-    expect(written('[a |-> 1, b_2 |-> 2]')).toEqual({
+    expect(encodeAsItf('[a |-> 1, b_2 |-> 2]')).toEqual({
       a: { '#bigint': '1' },
       b_2: { '#bigint': '2' },
     });
-    expect(written('("node-1" :> 1 @@ "node-2" :> 2)')).toEqual({
+    expect(encodeAsItf('("node-1" :> 1 @@ "node-2" :> 2)')).toEqual({
       '#map': [
         ['node-1', { '#bigint': '1' }],
         ['node-2', { '#bigint': '2' }],
       ],
     });
     for (const name of ['', '#set', '1', 'é', 'a b', '__proto__ ']) {
-      expect(written(`(${JSON.stringify(name)} :> 1)`)).toEqual({
+      expect(encodeAsItf(`(${JSON.stringify(name)} :> 1)`)).toEqual({
         '#map': [[name, { '#bigint': '1' }]],
       });
     }
@@ -254,22 +257,34 @@ describe('a malformed ITF file', () => {
     ['is a list', '[]', /not a JSON object/],
     ['has no states', '{"vars":["x"]}', /no "states" array/],
     ['has a number for a state', '{"states":[1]}', /states\[0\] is not an object/],
-    ['lacks a variable in a later state', '{"states":[{"x":1},{"y":1}]}', /states\[1\] has no value for x/],
+    [
+      'lacks a variable in a later state',
+      '{"states":[{"x":1},{"y":1}]}',
+      /states\[1\] has no value for x/,
+    ],
     ['has null', withX('[1,null]'), /states\[0\]\["x"\]\[1\]: null is not a TLA\+ value/],
     ['has a fraction', withX('1.5'), /"x"\]\["#unserializable"\]: not a TLA\+ value/],
     ['has an infinite set', withX('{"#unserializable":"Int"}'), /infinite|not enumerate/],
     ['has an unknown tag', withX('{"#bag":[]}'), /has no form "#bag"/],
     ['has a tag among record fields', withX('{"a":1,"#set":[]}'), /no form "#set" there/],
-    ['has a map entry that is not a pair', withX('{"#map":[[1]]}'), /expected \[argument, result\]/],
+    [
+      'has a map entry that is not a pair',
+      withX('{"#map":[[1]]}'),
+      /expected \[argument, result\]/,
+    ],
     ['has a duplicate map key', withX('{"#map":[[1,2],[1,3]]}'), /same argument twice/],
     ['has a #bigint that is not decimal', withX('{"#bigint":"0x10"}'), /expected digits/],
     ['has too many digits', withX(`{"#bigint":"${'9'.repeat(10_001)}"}`), /10000 digits/],
     ['has a lone surrogate', withX('"\\ud800"'), /not well-formed/],
     ['nests too deeply', withX('['.repeat(100_000) + ']'.repeat(100_000)), /nested deeper/],
-    ['has a loop index that is out of range', '{"states":[{"x":1}],"loop":1}', /the loop begins at 1/],
+    [
+      'has a loop index that is out of range',
+      '{"states":[{"x":1}],"loop":1}',
+      /the loop begins at 1/,
+    ],
   ] as const) {
     it(`is rejected if it ${title}`, () => {
-      expect(refusal(() => readItf(text, { file: 't.json' }))).toMatch(message);
+      expect(errorTextOf(() => readItf(text, { file: 't.json' }))).toMatch(message);
     });
   }
 
@@ -277,7 +292,7 @@ describe('a malformed ITF file', () => {
   it('never rounds: an unsafe integer is read exactly', () => {
     expect(state(readItf(withX('9007199254740993')), 0)).toEqual({ x: 9007199254740993n });
     expect(state(readItf(withX('"9007199254740993.5"')), 0)).toEqual({ x: '9007199254740993.5' });
-    expect(refusal(() => readItf(withX('9007199254740991.4')))).toMatch(/bad-value/);
+    expect(errorTextOf(() => readItf(withX('9007199254740991.4')))).toMatch(/bad-value/);
   });
 
   it('cannot change a prototype through a field named __proto__', () => {
@@ -297,20 +312,24 @@ describe('NDJSON traces', () => {
       [2, ['x']],
       [1, ['y']],
     ]);
-    expect(refusal(() => readNdjsonTrace(text))).toMatch(/holds 2 traces/);
+    expect(errorTextOf(() => readNdjsonTrace(text))).toMatch(/holds 2 traces/);
   });
 
   for (const [title, change, message] of [
     ['the last line is truncated', (t: string) => t.slice(0, -5), /cut-short: .*line 3/],
     ['a line is missing', (t: string) => t.replace(/\n.*/, ''), /its index is 1, not 0/],
     ['the header is missing', (t: string) => t.replace(/.*\n/, ''), /appears before the line/],
-    ['the format version is unknown', (t: string) => t.replace('trace.1', 'trace.9'), /bisim\.trace\.9/],
+    [
+      'the format version is unknown',
+      (t: string) => t.replace('trace.1', 'trace.9'),
+      /bisim\.trace\.9/,
+    ],
     ['a line is not an object', (t: string) => `${t}7\n`, /line 4 is not a JSON object/],
     ['a line has no state', (t: string) => `${t}{"index":2}\n`, /line 4 has no "state"/],
   ] as const) {
     it(`are rejected if ${title}`, () => {
       const text = writeNdjsonTrace(traceOf({ x: 1 }, { x: 2 }));
-      expect(refusal(() => readNdjsonTrace(change(text)))).toMatch(message);
+      expect(errorTextOf(() => readNdjsonTrace(change(text)))).toMatch(message);
     });
   }
 });

@@ -21,67 +21,73 @@ interface Read {
 type Arc = readonly [from: number, to: number];
 
 export function adyaAllows(history: readonly Operation[], level: IsolationLevel): boolean {
-  const sure = history.filter(({ status }) => status === 'ok');
-  const open = history.filter(({ status }) => status === 'info');
-  return subsets(open).some((took) => allowedAsCommitted([...sure, ...took], level));
+  const committed = history.filter(({ status }) => status === 'ok');
+  const inDoubt = history.filter(({ status }) => status === 'info');
+  return subsets(inDoubt).some((applied) =>
+    isAllowedWithCommitted([...committed, ...applied], level),
+  );
 }
 
-function allowedAsCommitted(committed: readonly Operation[], level: IsolationLevel): boolean {
-  const choices = committed.flatMap((_, reader) => readsOf(committed, reader));
-  return oneOfEach(choices).some((reads) => allowedAsRead(committed, reads, level));
+function isAllowedWithCommitted(committed: readonly Operation[], level: IsolationLevel): boolean {
+  const choices = committed.flatMap((_, reader) => candidateReads(committed, reader));
+  return cartesianProduct(choices).some((reads) => isAllowedWithReads(committed, reads, level));
 }
 
-function allowedAsRead(
+function isAllowedWithReads(
   committed: readonly Operation[],
   reads: readonly Read[],
   level: IsolationLevel,
 ): boolean {
-  const keys = new Set(committed.flatMap((o) => writesOf(o).map(([, key]) => key)));
+  const keys = new Set(
+    committed.flatMap((transaction) => writesOf(transaction).map(([, key]) => key)),
+  );
   const orders = [...keys].map((key): [string, number[][]] => {
     const writers = [...committed.keys()].filter(
-      (at) => finalWrite(committed[at], key) !== undefined,
+      (index) => finalWrite(committed[index], key) !== undefined,
     );
     return [key, permutations(writers)];
   });
-  const before = timeOf(committed, level);
-  const tried = (left: typeof orders, versions: ReadonlyMap<string, number[]>): boolean => {
-    const [first, ...rest] = left;
-    if (first === undefined) return !proscribed(committed.length, reads, versions, before, level);
-    return first[1].some((order) => tried(rest, new Map(versions).set(first[0], order)));
+  const timeArcs = timeArcsOf(committed, level);
+  const search = (remaining: typeof orders, versions: ReadonlyMap<string, number[]>): boolean => {
+    const [first, ...rest] = remaining;
+    if (first === undefined)
+      return !hasProscribedCycle(committed.length, reads, versions, timeArcs, level);
+    return first[1].some((order) => search(rest, new Map(versions).set(first[0], order)));
   };
-  return tried(orders, new Map());
+  return search(orders, new Map());
 }
 
-const partsOf = (o: Operation): Part[] => o.value as Part[];
-const writesOf = (o: Operation): Part[] => partsOf(o).filter(([kind]) => kind === 'w');
+const partsOf = (transaction: Operation): Part[] => transaction.value as Part[];
+const writesOf = (transaction: Operation): Part[] =>
+  partsOf(transaction).filter(([kind]) => kind === 'w');
 
-function finalWrite(o: Operation | undefined, key: string): Part | undefined {
-  return o && writesOf(o).findLast((part) => part[1] === key);
+function finalWrite(transaction: Operation | undefined, key: string): Part | undefined {
+  return transaction && writesOf(transaction).findLast((part) => part[1] === key);
 }
 
 /**
  * The candidate writers of each external read. A read has no candidates if it contradicts the
  * transaction's own last write, or if its value is no other transaction's final write.
  */
-function readsOf(committed: readonly Operation[], reader: number): Read[][] {
-  const o = committed[reader] as Operation;
-  if (o.status !== 'ok') return [];
-  const own = new Map<string, unknown>();
+function candidateReads(committed: readonly Operation[], reader: number): Read[][] {
+  const transaction = committed[reader] as Operation;
+  if (transaction.status !== 'ok') return [];
+  const ownWrites = new Map<string, unknown>();
   const reads: Read[][] = [];
-  let read = 0;
-  for (const [kind, key, value] of partsOf(o)) {
+  let readIndex = 0;
+  for (const [kind, key, value] of partsOf(transaction)) {
     if (kind === 'w') {
-      own.set(key, value);
+      ownWrites.set(key, value);
       continue;
     }
-    const seen = (o.result as unknown[])[read] ?? null;
-    read += 1;
-    if (own.has(key)) {
-      if (own.get(key) !== seen) return [[]];
+    const seen = (transaction.result as unknown[])[readIndex] ?? null;
+    readIndex += 1;
+    if (ownWrites.has(key)) {
+      if (ownWrites.get(key) !== seen) return [[]];
       continue;
     }
     const writers = [...committed.keys()].filter(
-      (at) => at !== reader && finalWrite(committed[at], key)?.[2] === seen,
+      (index) => index !== reader && finalWrite(committed[index], key)?.[2] === seen,
     );
     if (seen === null) writers.push(-1);
     reads.push(writers.map((writer) => ({ reader, key, writer })));
@@ -89,15 +95,15 @@ function readsOf(committed: readonly Operation[], reader: number): Read[][] {
   return reads;
 }
 
-function proscribed(
+function hasProscribedCycle(
   size: number,
   reads: readonly Read[],
   versions: ReadonlyMap<string, readonly number[]>,
-  time: readonly Arc[],
+  timeArcs: readonly Arc[],
   level: IsolationLevel,
 ): boolean {
   const ww = [...versions.values()].flatMap((order) =>
-    order.slice(1).map((to, at): Arc => [order[at] as number, to]),
+    order.slice(1).map((to, index): Arc => [order[index] as number, to]),
   );
   const wr = reads.flatMap(({ writer, reader }): Arc[] =>
     writer === -1 ? [] : [[writer, reader]],
@@ -107,14 +113,14 @@ function proscribed(
     const next = order[order.indexOf(writer) + 1];
     return next === undefined || next === reader ? [] : [[reader, next]];
   });
-  const calm = [...ww, ...wr, ...time];
-  if (level === 'read-committed') return hasCycle(size, calm);
-  if (!level.includes('snapshot')) return hasCycle(size, [...calm, ...rw]);
+  const nonRwArcs = [...ww, ...wr, ...timeArcs];
+  if (level === 'read-committed') return hasCycle(size, nonRwArcs);
+  if (!level.includes('snapshot')) return hasCycle(size, [...nonRwArcs, ...rw]);
   // Snapshot isolation allows only cycles with two consecutive rw edges (Cerone and Gotsman, 2016).
-  const through = calm.flatMap(([from, middle]): Arc[] =>
+  const arcsEndingInRw = nonRwArcs.flatMap(([from, middle]): Arc[] =>
     rw.flatMap(([a, to]): Arc[] => (a === middle ? [[from, to]] : [])),
   );
-  return hasCycle(size, [...calm, ...through]);
+  return hasCycle(size, [...nonRwArcs, ...arcsEndingInRw]);
 }
 
 /**
@@ -123,41 +129,43 @@ function proscribed(
 const endedBeforeInItsProcess = (one: Operation, other: Operation): boolean =>
   one.process === other.process && (one.return as number) <= other.invoke;
 
-function timeOf(committed: readonly Operation[], level: IsolationLevel): Arc[] {
+function timeArcsOf(committed: readonly Operation[], level: IsolationLevel): Arc[] {
   const all = committed.flatMap((_, from) => committed.map((_other, to): Arc => [from, to]));
-  const before = {
+  const precedes = {
     'strict-serializable': endedBefore,
     'strong-snapshot-isolation': endedBefore,
     'serializable-and-per-item-linearizable': endedBeforeOnAKey,
     'strong-session-serializable': endedBeforeInItsProcess,
     'strong-session-snapshot-isolation': endedBeforeInItsProcess,
   }[level as string];
-  if (before === undefined) return [];
+  if (precedes === undefined) return [];
   return all.filter(([a, b]) => {
     const [one, other] = [committed[a] as Operation, committed[b] as Operation];
-    return a !== b && one.return !== null && before(one, other);
+    return a !== b && one.return !== null && precedes(one, other);
   });
 }
 
 function hasCycle(size: number, arcs: readonly Arc[]): boolean {
-  let left = Array.from({ length: size }, (_, at) => at);
+  let remaining = Array.from({ length: size }, (_, index) => index);
   for (;;) {
-    const free = left.filter((at) => !arcs.some(([from, to]) => to === at && left.includes(from)));
-    if (free.length === 0) return left.length > 0;
-    left = left.filter((at) => !free.includes(at));
+    const sources = remaining.filter(
+      (index) => !arcs.some(([from, to]) => to === index && remaining.includes(from)),
+    );
+    if (sources.length === 0) return remaining.length > 0;
+    remaining = remaining.filter((index) => !sources.includes(index));
   }
 }
 
-function oneOfEach<T>(all: readonly (readonly T[])[]): T[][] {
+function cartesianProduct<T>(all: readonly (readonly T[])[]): T[][] {
   const [first, ...rest] = all;
   if (first === undefined) return [[]];
-  return oneOfEach(rest).flatMap((others) => first.map((one) => [one, ...others]));
+  return cartesianProduct(rest).flatMap((others) => first.map((one) => [one, ...others]));
 }
 
 function subsets<T>(all: readonly T[]): T[][] {
   const [first, ...rest] = all;
   if (first === undefined) return [[]];
-  return subsets(rest).flatMap((some) => [some, [first, ...some]]);
+  return subsets(rest).flatMap((subset) => [subset, [first, ...subset]]);
 }
 
 function permutations(all: readonly number[]): number[][] {

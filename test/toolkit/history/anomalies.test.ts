@@ -4,10 +4,10 @@ import type { IsolationLevel, Operation, Status } from '../../../conformance/his
 import { adyaAllows } from './adyaOracle.ts';
 
 /**
- * Parses a transaction: `r x 1` read 1, `r x -` read null and `w y 2` wrote 2. `at` holds the
+ * Parses a transaction: `r x 1` read 1, `r x -` read null and `w y 2` wrote 2. `span` holds the
  * invoke and return times.
  */
-function txn(text: string, at: [number, number] = [0, 100], status: Status = 'ok'): Operation {
+function txn(text: string, span: [number, number] = [0, 100], status: Status = 'ok'): Operation {
   const parts = text.split(', ').map((part) => {
     const [kind, key, value] = part.split(' ') as [string, string, string];
     return [kind, key, value === '-' ? null : Number(value)] as const;
@@ -16,7 +16,7 @@ function txn(text: string, at: [number, number] = [0, 100], status: Status = 'ok
     ...{ process: text, op: 'txn', key: null, status },
     value: parts.map(([kind, key, value]) => [kind, key, kind === 'r' ? null : value]),
     result: parts.filter(([kind]) => kind === 'r').map(([, , value]) => value),
-    ...{ invoke: at[0], return: at[1] },
+    ...{ invoke: span[0], return: span[1] },
   };
 }
 
@@ -69,16 +69,19 @@ const levels: IsolationLevel[] = [
 ];
 
 describe('named anomalies', () => {
-  it.each(fixtures)('%s is forbidden at %s and above, and is reported with all its transactions', (name, level, history, size) => {
-    const found = checkTransactions(history, level);
+  it.each(fixtures)(
+    '%s is forbidden at %s and above, and is reported with all its transactions',
+    (name, level, history, size) => {
+      const result = checkTransactions(history, level);
 
-    expect(found.anomalies.map(({ anomaly }) => anomaly)).toContain(name);
-    expect(found.reason).toMatch(new RegExp(`^${name}: `));
-    expect(found.operationsInvolved).toHaveLength(size);
-    for (const each of levels) {
-      const forbidden = levels.indexOf(each) >= levels.indexOf(level);
-      expect(checkTransactions(history, each).verdict, each).toBe(forbidden ? 'violation' : 'ok');
-      expect(adyaAllows(history, each), each).toBe(!forbidden);
-    }
-  });
+      expect(result.anomalies.map(({ anomaly }) => anomaly)).toContain(name);
+      expect(result.reason).toMatch(new RegExp(`^${name}: `));
+      expect(result.operationsInvolved).toHaveLength(size);
+      for (const each of levels) {
+        const forbidden = levels.indexOf(each) >= levels.indexOf(level);
+        expect(checkTransactions(history, each).verdict, each).toBe(forbidden ? 'violation' : 'ok');
+        expect(adyaAllows(history, each), each).toBe(!forbidden);
+      }
+    },
+  );
 });

@@ -92,15 +92,15 @@ export function transactionHistories(
   });
 }
 
-const someKeys = fc.subarray(['x', 'y', 'z']);
+const keySubset = fc.subarray(['x', 'y', 'z']);
 
 /** Each read sees an arbitrary subset of the earlier transactions, which separates the weak levels. */
 export const replicatedTransactions: fc.Arbitrary<Operation[]> = fc
   .array(
     fc.record({
       timing,
-      reads: someKeys,
-      writes: someKeys,
+      reads: keySubset,
+      writes: keySubset,
       misses: fc.array(fc.nat(5), { maxLength: 3 }),
       isTorn: oneIn(3),
     }),

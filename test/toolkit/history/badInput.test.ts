@@ -8,25 +8,27 @@ async function read(
   options: ReadOptions = {},
   size = 1 << 16,
 ): Promise<Columns> {
-  async function* pieces(): AsyncIterable<Uint8Array> {
+  async function* chunks(): AsyncIterable<Uint8Array> {
     const all = Buffer.from(bytes as string);
     for (let at = 0; at < all.length; at += size) yield all.subarray(at, at + size);
   }
-  return readHistory(pieces(), { name: 'h.jsonl', model: kv, ...options });
+  return readHistory(chunks(), { name: 'h.jsonl', model: kv, ...options });
 }
 
-const written = (value: string, rest = ''): string =>
+const putLine = (value: string, rest = ''): string =>
   `{"process":1,"op":"put","key":"k","value":${value},"invoke":1,"return":2,"status":"ok"${rest}}\n`;
-const seen = (result: string): string =>
+const getLine = (result: string): string =>
   `{"process":1,"op":"get","key":"k","result":${result},"invoke":3,"return":4,"status":"ok"}\n`;
 
 // Naive parsing makes different values equal: JSON.parse rounds large integers and turns 1e400 into
 // Infinity, and all invalid UTF-8 decodes to the same replacement character.
 describe('values that parsing could change', () => {
   it('distinguishes integers beyond 2^53, and leaves them unchanged inside strings', async () => {
-    const near = await read(written('9007199254740993') + seen('9007199254740992'));
-    const same = await read(written('{"id":-9007199254740993}') + seen('{"id":-9007199254740993}'));
-    const text = await read(written('"9007199254740993 \\" 1e999"'));
+    const near = await read(putLine('9007199254740993') + getLine('9007199254740992'));
+    const same = await read(
+      putLine('{"id":-9007199254740993}') + getLine('{"id":-9007199254740993}'),
+    );
+    const text = await read(putLine('"9007199254740993 \\" 1e999"'));
 
     const { verdict, reason } = checkLinearizable(near, kv);
     expect([verdict, reason]).toEqual(['violation', expect.stringContaining('9007199254740992')]);
@@ -36,15 +38,19 @@ describe('values that parsing could change', () => {
 
   it.each([
     ['a number that overflows a double', '1e400', '1e400 cannot be represented exactly'],
-    ['more digits than a double can hold', '0.123456789012345678901', 'cannot be represented exactly'],
+    [
+      'more digits than a double can hold',
+      '0.123456789012345678901',
+      'cannot be represented exactly',
+    ],
     ['excessive nesting', '['.repeat(1e5) + ']'.repeat(1e5), 'more than 500 levels deep'],
-  ])('rejects %s, with its line number', async (_what, value, message) => {
-    await expect(read(written('1') + written(value))).rejects.toThrow(`h.jsonl:2: `);
-    await expect(read(written('1') + written(value))).rejects.toThrow(message);
+  ])('rejects %s, with its line number', async (_name, value, message) => {
+    await expect(read(putLine('1') + putLine(value))).rejects.toThrow(`h.jsonl:2: `);
+    await expect(read(putLine('1') + putLine(value))).rejects.toThrow(message);
   });
 
   it('preserves decimals as other languages print them', async () => {
-    const columns = await read(written('0.30000000000000004') + seen('1.7976931348623157e308'));
+    const columns = await read(putLine('0.30000000000000004') + getLine('1.7976931348623157e308'));
 
     expect(operationAt(columns, 0).value).toBe(0.1 + 0.2);
     expect(operationAt(columns, 1).result).toBe(Number.MAX_VALUE);
@@ -56,24 +62,24 @@ describe('values that parsing could change', () => {
     ['-1e16', '-10000000000000000', 'ok'],
     ['1e16', '10000000000000001', 'violation'],
   ])('compares %s and %s by value, regardless of notation', async (a, b, verdict) => {
-    expect(checkLinearizable(await read(written(a) + seen(b)), kv).verdict).toBe(verdict);
+    expect(checkLinearizable(await read(putLine(a) + getLine(b)), kv).verdict).toBe(verdict);
   });
 
   it('rejects invalid UTF-8, which would all decode to the same character', async () => {
-    const one = Buffer.from(written('"?"') + seen('"?"'), 'latin1');
-    one[one.lastIndexOf('?')] = 0xff;
+    const bytes = Buffer.from(putLine('"?"') + getLine('"?"'), 'latin1');
+    bytes[bytes.lastIndexOf('?')] = 0xff;
 
-    await expect(read(one)).rejects.toThrow('h.jsonl:2: not UTF-8 text');
-    await expect(read(one.subarray(0, -1))).rejects.toThrow(
+    await expect(read(bytes)).rejects.toThrow('h.jsonl:2: not UTF-8 text');
+    await expect(read(bytes.subarray(0, -1))).rejects.toThrow(
       'h.jsonl:2: the last line is truncated',
     );
-    expect((await read(one.subarray(0, -1), { recover: true })).torn).toBe(2);
+    expect((await read(bytes.subarray(0, -1), { recover: true })).torn).toBe(2);
   });
 
   it('preserves __proto__, lone surrogates and NUL in values', async () => {
-    const proto = await read(written('{"__proto__":{"a":1}}') + seen('{"__proto__":{"a":2}}'));
-    const lone = await read(written('"\\ud800"') + seen('"\\ud801"'));
-    const nul = await read(written('"\\u0000"') + seen('""'));
+    const proto = await read(putLine('{"__proto__":{"a":1}}') + getLine('{"__proto__":{"a":2}}'));
+    const lone = await read(putLine('"\\ud800"') + getLine('"\\ud801"'));
+    const nul = await read(putLine('"\\u0000"') + getLine('""'));
 
     for (const history of [proto, lone, nul]) {
       expect(checkLinearizable(history, kv).verdict).toBe('violation');
@@ -84,13 +90,13 @@ describe('values that parsing could change', () => {
 
 describe('files written by other programs', () => {
   it('reads a byte order mark, CRLF and blank lines, however the bytes are chunked', async () => {
-    const text = `\ufeff${written('"ä"')}   \n\n${seen('"ä"')}`.replaceAll('\n', '\r\n');
+    const text = `\ufeff${putLine('"ä"')}   \n\n${getLine('"ä"')}`.replaceAll('\n', '\r\n');
 
     for (const size of [1, 2, 5, 1000]) expect((await read(text, {}, size)).count).toBe(2);
   });
 
   it('says what it expected for timestamps too far apart, an array line and an unknown event type', async () => {
-    const late = written('1').replace('"invoke":1', '"invoke":1700000000000000001');
+    const late = putLine('1').replace('"invoke":1', '"invoke":1700000000000000001');
 
     await expect(read(late)).rejects.toThrow(
       '2 is more than 2^53 away from the first timestamp: use a coarser time unit',
@@ -103,29 +109,33 @@ describe('files written by other programs', () => {
 
   it('requires timestamps on all events or on none', async () => {
     const invoke = '{"type":"invoke","process":1,"op":"put","key":"k","value":1,"time":100}\n';
-    const back = '{"type":"return","process":1,"status":"ok"}\n';
+    const returnEvent = '{"type":"return","process":1,"status":"ok"}\n';
 
-    await expect(read(invoke + back)).rejects.toThrow('h.jsonl:2: field "time": expected on all');
+    await expect(read(invoke + returnEvent)).rejects.toThrow(
+      'h.jsonl:2: field "time": expected on all',
+    );
   });
 });
 
 describe('retries', () => {
-  const retry = (status: string, more: string, value = '"a"'): string => {
-    const put = written(value, `,"token":"t"`).replace('"status":"ok"', `"status":"${status}"`);
-    return put.replace('"invoke":1,"return":2', more);
+  const retry = (status: string, timeFields: string, value = '"a"'): string => {
+    const put = putLine(value, `,"token":"t"`).replace('"status":"ok"', `"status":"${status}"`);
+    return put.replace('"invoke":1,"return":2', timeFields);
   };
 
   it('fail if every attempt failed, and have an unknown outcome if an attempt does', async () => {
     const failed = await read(
       retry('fail', '"invoke":1,"return":2') + retry('fail', '"invoke":5,"return":6'),
     );
-    const open = await read(retry('info', '"invoke":1') + retry('fail', '"invoke":5,"return":6'));
-    const answered = await read(
+    const inDoubt = await read(
+      retry('info', '"invoke":1') + retry('fail', '"invoke":5,"return":6'),
+    );
+    const succeeded = await read(
       retry('ok', '"invoke":5,"return":9') + retry('fail', '"invoke":1,"return":2'),
     );
 
-    expect([failed, open, answered].map(({ status }) => status[0])).toEqual([1, 2, 0]);
-    expect([answered.invoke[0], answered.end[0]]).toEqual([1, 9]);
+    expect([failed, inDoubt, succeeded].map(({ status }) => status[0])).toEqual([1, 2, 0]);
+    expect([succeeded.invoke[0], succeeded.end[0]]).toEqual([1, 9]);
   });
 
   it('are merged into one operation in the event format too', async () => {
@@ -143,7 +153,7 @@ describe('retries', () => {
   it.each([
     ['a different value', retry('ok', '"invoke":5,"return":6', '"b"'), 'two different operations'],
     ['a return before its call', retry('ok', '"invoke":5,"return":4'), 'before its invoke'],
-  ])('are rejected if they have %s', async (_what, second, message) => {
+  ])('are rejected if they have %s', async (_name, second, message) => {
     const first = retry('ok', '"invoke":1,"return":2');
     await expect(read(first + second)).rejects.toThrow(`h.jsonl:2: `);
     await expect(read(first + second)).rejects.toThrow(message);
@@ -155,7 +165,7 @@ describe('retries', () => {
       `"invoke":${at},"return":${at + 1},"status":"ok","token":"t"}\n`;
 
     await expect(read(cas(true, 1) + cas(false, 5))).rejects.toThrow('true and then false');
-    const busy = cas(true, 1) + cas(true, 5) + written('7') + written('8');
+    const busy = cas(true, 1) + cas(true, 5) + putLine('7') + putLine('8');
     await expect(read(busy)).rejects.toThrow('h.jsonl:4: duplicate');
   });
 });

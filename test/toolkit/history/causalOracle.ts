@@ -48,8 +48,8 @@ export function causalityHolds(all: Order, level: CausalLevel): boolean {
   }
   return history.every((last) =>
     serializes([...pasts.get(last)!, last], (order, next) => {
-      const counts = level === 'causal' ? next === last : next.process === last.process;
-      return !counts || isLegalAfter(order, next);
+      const mustBeLegal = level === 'causal' ? next === last : next.process === last.process;
+      return !mustBeLegal || isLegalAfter(order, next);
     }),
   );
 }

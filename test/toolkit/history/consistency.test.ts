@@ -8,21 +8,21 @@ import type { Random } from './generator.ts';
 type Row = [process: number, op: 'get' | 'put', key: string, value: unknown];
 
 /** Builds a history of non-overlapping operations. The value of a get is its result. */
-function rows(...all: Row[]): Operation[] {
+function sequentialHistory(...all: Row[]): Operation[] {
   return all.map(([process, op, key, value], at) => ({
     ...{ process, op, key, status: 'ok' as const, invoke: 2 * at, return: 2 * at + 1 },
     ...(op === 'get' ? { value: null, result: value } : { value, result: null }),
   }));
 }
 
-const long = process.env['BISIM_LONG'] === '1';
+const isLongRun = process.env['BISIM_LONG'] === '1';
 const seed = Date.now() & 0x7fffffff;
 
 /**
  * A random history of three processes, in which writes are unique and each read returns a random
- * value of its key. `info` is the percentage of writes with an unknown outcome.
+ * value of its key. `infoPercent` is the percentage of writes with an unknown outcome.
  */
-function guessed(random: Random, size: number, info: number): Operation[] {
+function randomHistory(random: Random, size: number, infoPercent: number): Operation[] {
   const written: Record<string, unknown[]> = { x: [null], y: [null] };
   const all = Array.from({ length: size }, (_, at): Row => {
     const key = random(3) === 0 ? 'y' : 'x';
@@ -34,36 +34,38 @@ function guessed(random: Random, size: number, info: number): Operation[] {
     const values = written[row[2]] as unknown[];
     if (row[1] === 'get') row[3] = values[random(values.length)];
   }
-  return rows(...all).map((o) =>
-    o.op === 'put' && random(100) < info ? { ...o, status: 'info' as const, return: null } : o,
+  return sequentialHistory(...all).map((operation) =>
+    operation.op === 'put' && random(100) < infoPercent
+      ? { ...operation, status: 'info' as const, return: null }
+      : operation,
   );
 }
 
 describe('checkSequential', () => {
   it('allows stale reads, but not two processes that see two writes in opposite orders', () => {
-    const stale = rows([1, 'put', 'x', 1], [2, 'get', 'x', null]);
+    const stale = sequentialHistory([1, 'put', 'x', 1], [2, 'get', 'x', null]);
     expect(checkSequential(stale, kv).verdict).toBe('ok');
-    const opposite = rows(
+    const opposite = sequentialHistory(
       [1, 'put', 'x', 1],
       [2, 'put', 'y', 2],
       [1, 'get', 'y', null],
       [2, 'get', 'x', null],
     );
-    const found = checkSequential(opposite, kv);
-    expect(found.verdict).toBe('violation');
-    expect(found.operationsInvolved).toHaveLength(4);
-    expect(found.reason).toContain('preserves program order');
+    const result = checkSequential(opposite, kv);
+    expect(result.verdict).toBe('violation');
+    expect(result.operationsInvolved).toHaveLength(4);
+    expect(result.reason).toContain('preserves program order');
   });
 
   it('agrees with brute force, unknown outcomes included', () => {
     const counts = { ok: 0, violation: 0, unknown: 0 };
-    for (let case_ = 0; case_ < (long ? 50_000 : 800); case_ += 1) {
-      const random = randomFrom(seed + case_);
-      const history = guessed(random, 2 + random(6), 20);
+    for (let run = 0; run < (isLongRun ? 50_000 : 800); run += 1) {
+      const random = randomFrom(seed + run);
+      const history = randomHistory(random, 2 + random(6), 20);
       const { verdict, operationsInvolved } = checkSequential(history, kv);
       counts[verdict] += 1;
       const expected = sequentialOrderExists(history) ? 'ok' : 'violation';
-      expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).toBe(expected);
+      expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
       if (verdict === 'violation') {
         expect(sequentialOrderExists(operationsInvolved as Operation[])).toBe(false);
       }
@@ -74,27 +76,42 @@ describe('checkSequential', () => {
 
 describe('checkCausal', () => {
   it.each([
-    ['ThinAirRead', 'causal', rows([1, 'get', 'x', 9])],
-    ['WriteCOInitRead', 'causal', rows([1, 'put', 'x', 1], [1, 'get', 'x', null])],
+    ['ThinAirRead', 'causal', sequentialHistory([1, 'get', 'x', 9])],
+    ['WriteCOInitRead', 'causal', sequentialHistory([1, 'put', 'x', 1], [1, 'get', 'x', null])],
     [
       'WriteCORead',
       'causal',
-      rows([1, 'put', 'x', 1], [1, 'put', 'x', 2], [2, 'get', 'x', 2], [2, 'get', 'x', 1]),
+      sequentialHistory(
+        [1, 'put', 'x', 1],
+        [1, 'put', 'x', 2],
+        [2, 'get', 'x', 2],
+        [2, 'get', 'x', 1],
+      ),
     ],
     [
       'CyclicCO',
       'causal',
-      rows([1, 'get', 'x', 1], [1, 'put', 'y', 2], [2, 'get', 'y', 2], [2, 'put', 'x', 1]),
+      sequentialHistory(
+        [1, 'get', 'x', 1],
+        [1, 'put', 'y', 2],
+        [2, 'get', 'y', 2],
+        [2, 'put', 'x', 1],
+      ),
     ],
     [
       'CyclicCF',
       'causal-convergence',
-      rows([1, 'put', 'x', 1], [2, 'put', 'x', 2], [1, 'get', 'x', 2], [2, 'get', 'x', 1]),
+      sequentialHistory(
+        [1, 'put', 'x', 1],
+        [2, 'put', 'x', 2],
+        [1, 'get', 'x', 2],
+        [2, 'get', 'x', 1],
+      ),
     ],
     [
       'WriteHBInitRead',
       'causal-memory',
-      rows(
+      sequentialHistory(
         [1, 'put', 'z', 1],
         [1, 'put', 'x', 2],
         [1, 'put', 'y', 3],
@@ -105,10 +122,10 @@ describe('checkCausal', () => {
       ),
     ],
   ] as const)('reports %s', (name, level, history) => {
-    const found = checkCausal(history, level);
-    expect(found.verdict).toBe('violation');
-    expect(found.anomaly).toBe(name);
-    expect(found.reason).toContain(name);
+    const result = checkCausal(history, level);
+    expect(result.verdict).toBe('violation');
+    expect(result.anomaly).toBe(name);
+    expect(result.reason).toContain(name);
   });
 
   it.each(['causal', 'causal-convergence', 'causal-memory'] as const)(
@@ -116,15 +133,15 @@ describe('checkCausal', () => {
     (level) => {
       const counts = { ok: 0, violation: 0, unknown: 0 };
       const orders = [0, 1, 2, 3, 4, 5].map((size) => [...partialOrders(size)]);
-      for (let case_ = 0; case_ < (long ? 5000 : 250); case_ += 1) {
-        const random = randomFrom(seed + case_);
+      for (let run = 0; run < (isLongRun ? 5000 : 250); run += 1) {
+        const random = randomFrom(seed + run);
         const size = 2 + random(4);
-        const history = guessed(random, size, 0);
+        const history = randomHistory(random, size, 0);
         const { verdict } = checkCausal(history, level);
         counts[verdict] += 1;
-        const right = causalOrderExists(history, level, orders[size] as (typeof orders)[0]);
-        const text = `seed ${seed + case_} ${JSON.stringify(history)}`;
-        expect(verdict, text).toBe(right ? 'ok' : 'violation');
+        const holds = causalOrderExists(history, level, orders[size] as (typeof orders)[0]);
+        const text = `seed ${seed + run} ${JSON.stringify(history)}`;
+        expect(verdict, text).toBe(holds ? 'ok' : 'violation');
       }
       expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(20);
     },
@@ -132,29 +149,41 @@ describe('checkCausal', () => {
 });
 
 describe('checkSessions', () => {
-  const free = (history: Operation[]): Operation[] =>
-    history.map((o, at) => ({ ...o, invoke: at, return: 100 + at }));
+  const makeConcurrent = (history: Operation[]): Operation[] =>
+    history.map((operation, at) => ({ ...operation, invoke: at, return: 100 + at }));
 
   it.each([
-    ['read-your-writes', rows([1, 'put', 'x', 1], [1, 'get', 'x', null])],
+    ['read-your-writes', sequentialHistory([1, 'put', 'x', 1], [1, 'get', 'x', null])],
     [
       'monotonic-reads',
-      rows([1, 'put', 'x', 1], [1, 'put', 'x', 2], [2, 'get', 'x', 2], [2, 'get', 'x', 1]),
+      sequentialHistory(
+        [1, 'put', 'x', 1],
+        [1, 'put', 'x', 2],
+        [2, 'get', 'x', 2],
+        [2, 'get', 'x', 1],
+      ),
     ],
   ] as const)('detects a violation of %s', (guarantee, history) => {
-    const found = checkSessions(history, [guarantee]);
-    expect(found.verdict).toBe('violation');
-    expect(found.anomaly).toBe(guarantee);
+    const result = checkSessions(history, [guarantee]);
+    expect(result.verdict).toBe('violation');
+    expect(result.anomaly).toBe(guarantee);
   });
 
   it.each([
-    ['monotonic-writes', free(rows([1, 'put', 'x', 1], [1, 'put', 'x', 2]))],
-    ['writes-follow-reads', free(rows([2, 'put', 'x', 2], [1, 'get', 'x', 2], [1, 'put', 'x', 1]))],
+    ['monotonic-writes', makeConcurrent(sequentialHistory([1, 'put', 'x', 1], [1, 'put', 'x', 2]))],
+    [
+      'writes-follow-reads',
+      makeConcurrent(sequentialHistory([2, 'put', 'x', 2], [1, 'get', 'x', 2], [1, 'put', 'x', 1])),
+    ],
   ] as const)('detects a violation of %s from log positions', (guarantee, history) => {
-    const positions = history.map((o) =>
-      o.op === 'put'
-        ? { ...o, position: 10 - (o.value as number) * (guarantee === 'monotonic-writes' ? 1 : -1) }
-        : o,
+    const positions = history.map((operation) =>
+      operation.op === 'put'
+        ? {
+            ...operation,
+            position:
+              10 - (operation.value as number) * (guarantee === 'monotonic-writes' ? 1 : -1),
+          }
+        : operation,
     );
     expect(checkSessions(history, [guarantee]).verdict).toBe('ok');
     expect(checkSessions(positions, [guarantee]).anomaly).toBe(guarantee);
@@ -162,8 +191,13 @@ describe('checkSessions', () => {
 
   it('detects a history that only a combination of guarantees forbids', () => {
     const all: SessionGuarantee[] = ['monotonic-reads', 'monotonic-writes'];
-    const history = free(
-      rows([1, 'put', 'x', 1], [1, 'put', 'x', 2], [2, 'get', 'x', 2], [2, 'get', 'x', 1]),
+    const history = makeConcurrent(
+      sequentialHistory(
+        [1, 'put', 'x', 1],
+        [1, 'put', 'x', 2],
+        [2, 'get', 'x', 2],
+        [2, 'get', 'x', 1],
+      ),
     );
     expect(checkSessions(history, ['monotonic-reads']).verdict).toBe('ok');
     expect(checkSessions(history, all).anomaly).toBe('monotonic-reads and monotonic-writes');

@@ -5,20 +5,24 @@
  */
 import type { Operation } from '../../../conformance/history.ts';
 
-const key = (o: Operation): string => JSON.stringify(o.key);
+const keyOf = (operation: Operation): string => JSON.stringify(operation.key);
 
 /** Whether some total order of the operations is legal and preserves the order of each process. */
 export function sequentialOrderExists(history: readonly Operation[]): boolean {
-  const run = (left: readonly Operation[], store: ReadonlyMap<string, unknown>): boolean =>
-    left.every((o) => o.status === 'info') ||
-    left.some((o, at) => {
-      const waits = left.slice(0, at).some((p) => p.process === o.process && p.status === 'ok');
-      if (waits) return false;
-      const now = store.get(key(o)) ?? null;
-      if (o.op === 'get' && o.status === 'ok' && now !== o.result) return false;
-      const after = o.op === 'put' ? new Map(store).set(key(o), o.value) : store;
+  const run = (remaining: readonly Operation[], store: ReadonlyMap<string, unknown>): boolean =>
+    remaining.every((operation) => operation.status === 'info') ||
+    remaining.some((operation, index) => {
+      const isBlocked = remaining
+        .slice(0, index)
+        .some((other) => other.process === operation.process && other.status === 'ok');
+      if (isBlocked) return false;
+      const current = store.get(keyOf(operation)) ?? null;
+      if (operation.op === 'get' && operation.status === 'ok' && current !== operation.result)
+        return false;
+      const after =
+        operation.op === 'put' ? new Map(store).set(keyOf(operation), operation.value) : store;
       return run(
-        left.filter((p) => p !== o),
+        remaining.filter((other) => other !== operation),
         after,
       );
     });
@@ -36,18 +40,18 @@ export function* partialOrders(size: number): Iterable<Relation> {
   const last = size - 1;
   for (const smaller of partialOrders(last)) {
     for (let pattern = 0; pattern < 3 ** last; pattern += 1) {
-      const grown = smaller.map((row) => [...row, false]);
-      grown.push(Array.from({ length: size }, () => false));
-      for (let at = 0, rest = pattern; at < last; at += 1, rest = Math.floor(rest / 3)) {
-        if (rest % 3 === 1) (grown[at] as boolean[])[last] = true;
-        if (rest % 3 === 2) (grown[last] as boolean[])[at] = true;
+      const extended = smaller.map((row) => [...row, false]);
+      extended.push(Array.from({ length: size }, () => false));
+      for (let index = 0, rest = pattern; index < last; index += 1, rest = Math.floor(rest / 3)) {
+        if (rest % 3 === 1) (extended[index] as boolean[])[last] = true;
+        if (rest % 3 === 2) (extended[last] as boolean[])[index] = true;
       }
-      if (closed(grown)) yield grown;
+      if (isStrictPartialOrder(extended)) yield extended;
     }
   }
 }
 
-function closed(relation: Relation): boolean {
+function isStrictPartialOrder(relation: Relation): boolean {
   return relation.every((row, a) =>
     row.every((ab, b) => {
       if (!ab) return true;
@@ -68,52 +72,66 @@ export function causalOrderExists(
   level: 'causal' | 'causal-convergence' | 'causal-memory',
   orders: readonly Relation[],
 ): boolean {
-  const program = (a: number, b: number): boolean =>
+  const inProgramOrder = (a: number, b: number): boolean =>
     a < b && history[a]?.process === history[b]?.process;
   const all = [...history.keys()];
   return orders.some((before) => {
-    const keeps = all.every((a) => all.every((b) => !program(a, b) || before[a]?.[b] === true));
-    if (!keeps) return false;
-    const legal = (at: number, fixed?: readonly number[]): boolean => {
-      const past = all.filter((p) => p === at || before[p]?.[at] === true);
-      const counts = (p: number): boolean =>
-        p === at || (level === 'causal-memory' && program(p, at));
-      if (fixed === undefined) return ordered(history, past, before, counts);
-      const order = fixed.filter((p) => past.includes(p));
-      return legalInOrder(history, [...order.filter((p) => p !== at), at], counts);
+    const containsProgramOrder = all.every((a) =>
+      all.every((b) => !inProgramOrder(a, b) || before[a]?.[b] === true),
+    );
+    if (!containsProgramOrder) return false;
+    const isLegal = (index: number, fixed?: readonly number[]): boolean => {
+      const past = all.filter((other) => other === index || before[other]?.[index] === true);
+      const mustBeLegal = (other: number): boolean =>
+        other === index || (level === 'causal-memory' && inProgramOrder(other, index));
+      if (fixed === undefined) return hasLegalOrder(history, past, before, mustBeLegal);
+      const order = fixed.filter((other) => past.includes(other));
+      return isLegalInOrder(
+        history,
+        [...order.filter((other) => other !== index), index],
+        mustBeLegal,
+      );
     };
-    if (level !== 'causal-convergence') return all.every((at) => legal(at));
-    return extensions(all, before).some((order) => all.every((at) => legal(at, order)));
+    if (level !== 'causal-convergence') return all.every((index) => isLegal(index));
+    return linearExtensions(all, before).some((order) =>
+      all.every((index) => isLegal(index, order)),
+    );
   });
 }
 
-function extensions(left: readonly number[], before: Relation): number[][] {
-  if (left.length === 0) return [[]];
-  return left.flatMap((at) => {
-    if (left.some((p) => before[p]?.[at] === true)) return [];
-    const rest = left.filter((p) => p !== at);
-    return extensions(rest, before).map((order) => [at, ...order]);
+function linearExtensions(remaining: readonly number[], before: Relation): number[][] {
+  if (remaining.length === 0) return [[]];
+  return remaining.flatMap((index) => {
+    if (remaining.some((other) => before[other]?.[index] === true)) return [];
+    const rest = remaining.filter((other) => other !== index);
+    return linearExtensions(rest, before).map((order) => [index, ...order]);
   });
 }
 
-function ordered(
+function hasLegalOrder(
   history: readonly Operation[],
   past: readonly number[],
   before: Relation,
-  counts: (at: number) => boolean,
+  mustBeLegal: (index: number) => boolean,
 ): boolean {
-  return extensions(past, before).some((order) => legalInOrder(history, order, counts));
+  return linearExtensions(past, before).some((order) =>
+    isLegalInOrder(history, order, mustBeLegal),
+  );
 }
 
-function legalInOrder(
+function isLegalInOrder(
   history: readonly Operation[],
   order: readonly number[],
-  counts: (at: number) => boolean,
+  mustBeLegal: (index: number) => boolean,
 ): boolean {
   const store = new Map<string, unknown>();
-  return order.every((at) => {
-    const o = history[at] as Operation;
-    if (o.op === 'put') store.set(key(o), o.value);
-    return o.op === 'put' || !counts(at) || (store.get(key(o)) ?? null) === o.result;
+  return order.every((index) => {
+    const operation = history[index] as Operation;
+    if (operation.op === 'put') store.set(keyOf(operation), operation.value);
+    return (
+      operation.op === 'put' ||
+      !mustBeLegal(index) ||
+      (store.get(keyOf(operation)) ?? null) === operation.result
+    );
   });
 }

@@ -11,15 +11,17 @@ import {
   toColumns,
 } from '../../../conformance/history.ts';
 import type { Operation, Switches } from '../../../conformance/history.ts';
-import { checkingTurns } from '../../../conformance/history/linearizability.ts';
+import { checkLinearizableYielding } from '../../../conformance/history/linearizability.ts';
 
 /**
  * A history of puts, appends, cas and deletes on one key. `info` percent of the outcomes are
  * unknown.
  */
-function mixed(clients: number, info: number): Operation[] {
-  const set = { kind: 'mixed', operations: 1000, keys: 1, bug: 'none', seed: 7 } as const;
-  return generate({ ...set, clients, info }).map((line) => JSON.parse(line) as Operation);
+function mixedHistory(clients: number, infoPercent: number): Operation[] {
+  const options = { kind: 'mixed', operations: 1000, keys: 1, bug: 'none', seed: 7 } as const;
+  return generate({ ...options, clients, info: infoPercent }).map(
+    (line) => JSON.parse(line) as Operation,
+  );
 }
 
 function check(history: Operation[], switches: Partial<Switches>) {
@@ -28,43 +30,43 @@ function check(history: Operation[], switches: Partial<Switches>) {
 
 describe('search optimizations', () => {
   it('interval narrowing saves steps on appends of unknown outcome that a get has seen', () => {
-    const history = mixed(50, 5);
+    const history = mixedHistory(50, 5);
 
-    const all = check(history, {});
+    const optimized = check(history, {});
 
-    expect(all.verdict).toBe('ok');
-    expect(all.steps).toBeLessThan(check(history, { narrowing: false }).steps / 4);
+    expect(optimized.verdict).toBe('ok');
+    expect(optimized.steps).toBeLessThan(check(history, { narrowing: false }).steps / 4);
   });
 
   it('staying in a state that no later write can restore in time saves steps', () => {
-    const history = mixed(20, 0);
+    const history = mixedHistory(20, 0);
 
-    const all = check(history, {});
+    const optimized = check(history, {});
 
-    expect(all.verdict).toBe('ok');
-    expect(all.steps).toBeLessThan(check(history, { lastMaker: false }).steps / 2);
+    expect(optimized.verdict).toBe('ok');
+    expect(optimized.steps).toBeLessThan(check(history, { lastMaker: false }).steps / 2);
   });
 
   it('keys that are legal in response order need no search', () => {
-    const set = { kind: 'mixed', clients: 10, operations: 1000, keys: 100 } as const;
-    const lines = generate({ ...set, info: 5, bug: 'none', seed: 7 });
+    const options = { kind: 'mixed', clients: 10, operations: 1000, keys: 100 } as const;
+    const lines = generate({ ...options, info: 5, bug: 'none', seed: 7 });
     const history = lines.map((line) => JSON.parse(line) as Operation);
 
-    const all = check(history, {});
+    const optimized = check(history, {});
 
-    expect(all.verdict).toBe('ok');
-    expect(all.steps).toBeLessThan(check(history, { timeOrder: false }).steps / 4);
+    expect(optimized.verdict).toBe('ok');
+    expect(optimized.steps).toBeLessThan(check(history, { timeOrder: false }).steps / 4);
   });
 
   it('keys with few operations need no search, however many clients append to them', () => {
-    const set = { kind: 'mixed', clients: 50, operations: 10_000, keys: 100 } as const;
-    const lines = generate({ ...set, info: 5, bug: 'none', seed: 7 });
+    const options = { kind: 'mixed', clients: 50, operations: 10_000, keys: 100 } as const;
+    const lines = generate({ ...options, info: 5, bug: 'none', seed: 7 });
     const history = lines.map((line) => JSON.parse(line) as Operation);
 
-    const all = check(history, {});
+    const optimized = check(history, {});
 
-    expect(all.verdict).toBe('ok');
-    expect(all.steps).toBeLessThan(500);
+    expect(optimized.verdict).toBe('ok');
+    expect(optimized.steps).toBeLessThan(500);
   });
 
   it('appends that are never read are interchangeable, whatever their values', () => {
@@ -89,10 +91,10 @@ describe('search optimizations', () => {
 
 describe('a long-running check', () => {
   it('yields at least once per thousand search steps', () => {
-    const work = checkingTurns(mixed(50, 0), kv, { maxSteps: 50_000 });
+    const coroutine = checkLinearizableYielding(mixedHistory(50, 0), kv, { maxSteps: 50_000 });
     let yields = 0;
     for (;;) {
-      const { done, value } = work.next();
+      const { done, value } = coroutine.next();
       if (done === true) {
         expect(value.verdict).toBe('unknown');
         expect(value.steps).toBeGreaterThanOrEqual(50_000);
@@ -104,50 +106,54 @@ describe('a long-running check', () => {
   });
 
   it('also yields while it explains a violation, and names few operations even with no time budget', () => {
-    const set = { kind: 'unique', operations: 5000, keys: 1, bug: 'stale', seed: 7 } as const;
-    const lines = generate({ ...set, clients: 20, info: 1 });
-    let looks = 0;
+    const options = { kind: 'unique', operations: 5000, keys: 1, bug: 'stale', seed: 7 } as const;
+    const lines = generate({ ...options, clients: 20, info: 1 });
+    let accesses = 0;
     const columns = toColumns(lines.map((line) => JSON.parse(line) as Operation));
     const status = new Proxy(columns.status, {
       get: (target, name) => {
-        looks += 1;
+        accesses += 1;
         const value: unknown = Reflect.get(target, name);
         return typeof value === 'function' ? (value.bind(target) as unknown) : value;
       },
     });
-    const work = checkingTurns({ ...columns, status }, kv, { explainMs: Number.MIN_VALUE });
-    const turns: number[] = [];
+    const coroutine = checkLinearizableYielding({ ...columns, status }, kv, {
+      explainMs: Number.MIN_VALUE,
+    });
+    const accessesPerSlice: number[] = [];
 
-    let step = work.next();
-    for (; step.done !== true; step = work.next()) {
-      turns.push(looks);
-      looks = 0;
+    let step = coroutine.next();
+    for (; step.done !== true; step = coroutine.next()) {
+      accessesPerSlice.push(accesses);
+      accesses = 0;
     }
 
     expect(step.value.verdict).toBe('violation');
     expect(step.value.operationsInvolved?.length).toBeLessThan(50);
     // Between two yields, each operation is accessed at most a few times.
-    expect(Math.max(...turns, looks)).toBeLessThan(100_000);
+    expect(Math.max(...accessesPerSlice, accesses)).toBeLessThan(100_000);
   });
 
   it('lets other tasks run, which can abort it', async () => {
-    const ending = new AbortController();
+    const controller = new AbortController();
     const swaps = Array.from({ length: 60 }, (_, process): Operation => {
       const value = [process === 0 ? null : process % 7, (process * 5) % 11];
       const call = { process, op: 'cas', key: 'k', value, result: true, invoke: 0, return: 100 };
       return { ...call, status: 'ok' };
     });
-    setImmediate(() => ending.abort(new Error('enough')));
+    setImmediate(() => controller.abort(new Error('enough')));
 
-    const checked = checkLinearizableAsync([...swaps, ...mixed(50, 0)], kv, {
-      signal: ending.signal,
+    const pending = checkLinearizableAsync([...swaps, ...mixedHistory(50, 0)], kv, {
+      signal: controller.signal,
     });
 
-    await expect(checked).rejects.toThrow('enough');
+    await expect(pending).rejects.toThrow('enough');
   });
 
   it('returns unknown when the search reaches its memory limit', () => {
-    const { verdict, spent } = checkLinearizable(mixed(50, 0), kv, { maxMemoryBytes: 200_000 });
+    const { verdict, spent } = checkLinearizable(mixedHistory(50, 0), kv, {
+      maxMemoryBytes: 200_000,
+    });
 
     expect([verdict, spent]).toEqual(['unknown', 'memory']);
   });

@@ -20,11 +20,11 @@ afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Reads a history whose text arrives in chunks of `size` bytes. */
 async function read(text: string, options: ReadOptions = {}, size = 7): Promise<Columns> {
-  async function* pieces(): AsyncIterable<Uint8Array> {
+  async function* chunks(): AsyncIterable<Uint8Array> {
     const bytes = Buffer.from(text);
     for (let at = 0; at < bytes.length; at += size) yield bytes.subarray(at, at + size);
   }
-  return readHistory(pieces(), { name: 'h.jsonl', model: kv, ...options });
+  return readHistory(chunks(), { name: 'h.jsonl', model: kv, ...options });
 }
 
 const put = {
@@ -65,7 +65,11 @@ describe('reading a history file', () => {
     ['a missing status', { ...put, status: undefined }, '"status"'],
     ['a missing key', { ...put, key: undefined }, '"key": expected with put'],
     ['a get without its result', { ...put, op: 'get', result: undefined }, '"result"'],
-    ['a time that is not a number or date', { ...put, invoke: 'soon' }, 'expected a time: a number, or a date'],
+    [
+      'a time that is not a number or date',
+      { ...put, invoke: 'soon' },
+      'expected a time: a number, or a date',
+    ],
     ['a return before its invoke', { ...put, invoke: 3 }, 'before its invoke'],
     ['a return of an info operation', { ...put, status: 'info' }, '"return": expected null'],
     ['an ok operation without return', { ...put, return: null }, '"return": expected a time'],
@@ -73,7 +77,7 @@ describe('reading a history file', () => {
     ['a cas without a pair', { ...put, op: 'cas', result: true }, '"value": expected [from, to]'],
     ['a cas without an outcome', { ...put, op: 'cas', value: [1, 2] }, 'expected true or false'],
     ['a line that is not an object', 7, 'expected an object'],
-  ])('rejects %s, with file and line', async (_what, bad, message) => {
+  ])('rejects %s, with file and line', async (_name, bad, message) => {
     const good = { ...put, process: 9 };
     await expect(read(lines(good, bad))).rejects.toThrow(/^h\.jsonl:2: /);
     await expect(read(lines(good, bad))).rejects.toThrow(message);
@@ -86,8 +90,10 @@ describe('reading a history file', () => {
     await expect(read(lines(put, put))).rejects.toThrow('h.jsonl:2: duplicate');
     const call = { type: 'invoke', process: 1, op: 'get', key: 'k' };
     await expect(read(lines(call, call))).rejects.toThrow('pending since line 1');
-    const back = { type: 'return', process: 2, status: 'ok', result: 1 };
-    await expect(read(lines(call, back))).rejects.toThrow('h.jsonl:2: process 2 returns, but');
+    const returnEvent = { type: 'return', process: 2, status: 'ok', result: 1 };
+    await expect(read(lines(call, returnEvent))).rejects.toThrow(
+      'h.jsonl:2: process 2 returns, but',
+    );
     await expect(read(lines(call, put))).rejects.toThrow(
       'a line of operations in a file of events',
     );
@@ -104,9 +110,9 @@ describe('reading a history file', () => {
 
   it('merges operations with the same idempotency token', async () => {
     const first = { ...put, status: 'info', return: null, token: 't' };
-    const again = { ...put, invoke: 5, return: 8, token: 't' };
+    const retry = { ...put, invoke: 5, return: 8, token: 't' };
 
-    const columns = await read(lines(first, again));
+    const columns = await read(lines(first, retry));
 
     expect(columns.count).toBe(1);
     expect([columns.invoke[0], columns.end[0], columns.status[0]]).toEqual([0, 8, 0]);
@@ -128,9 +134,9 @@ describe('createHistoryRecorder', () => {
     );
     expect(() => recorder.return(3, 'ok')).toThrow('process 3 returns');
     recorder.close();
-    const whole = readFileSync(to, 'utf8');
+    const contents = readFileSync(to, 'utf8');
 
-    const columns = await read(whole + '{"type":"ret', { recover: true });
+    const columns = await read(contents + '{"type":"ret', { recover: true });
 
     expect([...columns.invoke]).toEqual([1, 3, 4]);
     expect([...columns.end]).toEqual([2, Infinity, 5]);
@@ -143,11 +149,11 @@ describe('linearizeFiles', () => {
     writeFileSync(path, text);
     return path;
   };
-  const read_ = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
+  const get = { ...put, process: 2, op: 'get', value: null, invoke: 2, return: 3 };
 
   it('returns the worst verdict, with its reason and operations', async () => {
-    const good = file('good.jsonl', lines(put, { ...read_, result: 'ä' }));
-    const bad = file('bad.jsonl', lines(put, { ...read_, result: null }));
+    const good = file('good.jsonl', lines(put, { ...get, result: 'ä' }));
+    const bad = file('bad.jsonl', lines(put, { ...get, result: null }));
 
     const result = await linearizeFiles([good, bad], { model: 'kv' });
 

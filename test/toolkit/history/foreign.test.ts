@@ -17,11 +17,11 @@ async function check(name: string, content: string | Uint8Array): Promise<FileRe
 }
 
 async function operations(text: string | Uint8Array, size = 1 << 16): Promise<Operation[]> {
-  async function* pieces(): AsyncIterable<Uint8Array> {
+  async function* chunks(): AsyncIterable<Uint8Array> {
     const all = Buffer.from(text as string);
     for (let at = 0; at < all.length; at += size) yield all.subarray(at, at + size);
   }
-  const columns = await readHistory(pieces(), { name: 'h' });
+  const columns = await readHistory(chunks(), { name: 'h' });
   return Array.from({ length: columns.count }, (_, row) => operationAt(columns, row));
 }
 
@@ -63,13 +63,13 @@ const etcd = (revision: number) => [
   },
 ];
 
-const table = `Client ID,Operation,Key,Value,Start (ms),End (ms)
+const csv = `Client ID,Operation,Key,Value,Start (ms),End (ms)
 1,PUT,x,1,0.5,0.75
 2,GET,x,SEEN,1.0,1.5
 `;
 
 /** Jepsen's final report repeats lines of the history, without the logger's name. */
-const logOfRun = (seen: string): string => `lein test
+const jepsenLog = (seen: string): string => `lein test
 INFO  jepsen.util - 0\t:invoke\t:write\t4
 INFO  jepsen.util - 0\t:ok\t:write\t4
 INFO  jepsen.util - 1\t:invoke\t:read\tnil
@@ -113,8 +113,8 @@ const histories: readonly (readonly [string, string, string, string])[] = [
   ],
   [
     ...(['a Jepsen log that ends with the checker’s report', 'register'] as const),
-    logOfRun('4'),
-    logOfRun('3'),
+    jepsenLog('4'),
+    jepsenLog('3'),
   ],
   [
     ...(['rows that are written singly and read as a set', 'set'] as const),
@@ -140,11 +140,11 @@ const histories: readonly (readonly [string, string, string, string])[] = [
       .map((each) => JSON.stringify(each, null, 2))
       .join('\n'),
   ],
-  ['a CSV file', 'kv', table.replace('SEEN', '1'), table.replace('SEEN', '2')],
+  ['a CSV file', 'kv', csv.replace('SEEN', '1'), csv.replace('SEEN', '2')],
   [
     ...(['a CSV file exported from a spreadsheet', 'kv'] as const),
-    `Run of Monday;;;;;\r\n${table.replace('SEEN', '1').replaceAll(',', ';').replaceAll('.', ',').replaceAll('\n', '\r\n')};;;;;`,
-    table.replace('SEEN', '""').replaceAll(',', '\t'),
+    `Run of Monday;;;;;\r\n${csv.replace('SEEN', '1').replaceAll(',', ';').replaceAll('.', ',').replaceAll('\n', '\r\n')};;;;;`,
+    csv.replace('SEEN', '""').replaceAll(',', '\t'),
   ],
   [
     ...(['locks', 'mutex'] as const),
@@ -169,13 +169,13 @@ const histories: readonly (readonly [string, string, string, string])[] = [
 ];
 
 describe('histories from other programs, detected by content', () => {
-  it.each(histories)('%s: model %s', async (_what, model, right, wrong) => {
-    const [good, bad] = [await check('x', right), await check('x', wrong)];
+  it.each(histories)('%s: model %s', async (_name, model, valid, violating) => {
+    const [good, bad] = [await check('x', valid), await check('x', violating)];
 
     expect([good.verdict, good.model, bad.verdict]).toEqual(['ok', model, 'violation']);
   });
 
-  it.each(histories)('%s, however the bytes are chunked', async (_what, _model, text) => {
+  it.each(histories)('%s, however the bytes are chunked', async (_name, _model, text) => {
     const whole = await operations(text);
 
     for (const size of [1, 3, 17]) expect(await operations(text, size)).toEqual(whole);
@@ -184,9 +184,9 @@ describe('histories from other programs, detected by content', () => {
   it('reads gzip, UTF-16 with and without a byte order mark, and UTF-8 with one', async () => {
     const text = register.replace('SEEN', '2');
     const utf16 = Buffer.from(`\ufeff${text}`, 'utf16le');
-    const packed = [gzipSync(text), utf16, utf16.subarray(2), Buffer.from(utf16).swap16()];
+    const encodings = [gzipSync(text), utf16, utf16.subarray(2), Buffer.from(utf16).swap16()];
 
-    for (const bytes of [...packed, gzipSync(utf16), Buffer.from(`\ufeff${text}`)]) {
+    for (const bytes of [...encodings, gzipSync(utf16), Buffer.from(`\ufeff${text}`)]) {
       expect((await check('x', bytes)).reason).toContain('nothing ever wrote 2');
     }
   });
@@ -207,7 +207,7 @@ describe('histories from other programs, detected by content', () => {
   });
 
   it('reads classic Mac line endings, and numbers as spreadsheets write them', async () => {
-    const text = table.replace('SEEN', '7').replace('0.5', '5E-01').replaceAll('\n', '\r');
+    const text = csv.replace('SEEN', '7').replace('0.5', '5E-01').replaceAll('\n', '\r');
 
     expect((await check('x', text)).reason).toContain('nothing ever wrote 7');
   });
@@ -239,11 +239,11 @@ describe('histories from other programs, detected by content', () => {
     const write = { process: 1, op: 'write', value: 1, invoke: 1, return: 2, status: 'ok' };
     const read = { process: 1, op: 'read', result: 2, invoke: 3, return: 4, status: 'ok' };
     const lines = (...all: readonly object[]): string =>
-      all.map((o) => JSON.stringify(o)).join('\n');
+      all.map((operation) => JSON.stringify(operation)).join('\n');
 
-    const alone = await check('x', lines(write, read));
+    const keyless = await check('x', lines(write, read));
 
-    expect([alone.verdict, alone.model]).toEqual(['violation', 'register']);
+    expect([keyless.verdict, keyless.model]).toEqual(['violation', 'register']);
     await expect(check('x', lines({ ...write, key: 'a' }, read))).rejects.toThrow(
       ':2: field "key": expected on all lines or on none',
     );
@@ -268,8 +268,8 @@ describe('histories from other programs, detected by content', () => {
 });
 
 describe('timestamp formats', () => {
-  const line = (invoke: unknown, end: unknown, more = '"op":"put","value":1'): string =>
-    `{"process":${JSON.stringify(invoke)},${more},"key":"k","invoke":${JSON.stringify(invoke)},` +
+  const line = (invoke: unknown, end: unknown, fields = '"op":"put","value":1'): string =>
+    `{"process":${JSON.stringify(invoke)},${fields},"key":"k","invoke":${JSON.stringify(invoke)},` +
     `"return":${JSON.stringify(end)},"status":"ok"}\n`;
 
   it.each([
@@ -290,10 +290,10 @@ describe('timestamp formats', () => {
       '1767607213',
       [1e-9, 2e-9],
     ],
-  ])('%s', async (_what, a, b, c, d, expected) => {
-    const found = await operations(line(a, b) + line(c, d));
+  ])('%s', async (_name, a, b, c, d, expected) => {
+    const parsed = await operations(line(a, b) + line(c, d));
 
-    expect(found.map(({ invoke }) => invoke)).toEqual(expected);
+    expect(parsed.map(({ invoke }) => invoke)).toEqual(expected);
   });
 
   it('nanoseconds since 1970, in a CSV file', async () => {
@@ -321,10 +321,10 @@ describe('errors for unreadable input give the location and a remedy', () => {
       '{:type :ok, :f :read, :process 1}\n{:type :ok :f}',
       ':2: invalid EDN: a map has a key without a value',
     ],
-    ['an unclosed quote', `${table}3,get,"x`, ':4: a quote is never closed'],
+    ['an unclosed quote', `${csv}3,get,"x`, ':4: a quote is never closed'],
     [
       'more cells than columns',
-      `${table}3,get,x,1,2,3,4,5`,
+      `${csv}3,get,x,1,2,3,4,5`,
       ':4: 8 cells for 6 columns: quote any cell that contains a ","',
     ],
     [
@@ -373,7 +373,7 @@ describe('errors for unreadable input give the location and a remedy', () => {
       ':1: get has "k1" as its input, and no field contains the key: name it "key"',
     ],
     ['a file that is not a history', 'hello\nworld\n', ':1: '],
-  ])('%s', async (_what, text, message) => {
+  ])('%s', async (_name, text, message) => {
     await expect(check('x', text)).rejects.toThrow(message);
   });
 });

@@ -22,10 +22,10 @@ export function fuzz(
 ): FuzzResult {
   let violations = 0;
   let difference: string | undefined;
-  const compare = (case_: number): boolean => {
-    const random = randomFrom(case_);
-    const right = generate(smallShape(random), random);
-    const history = random(3) > 0 ? corrupt(right, random) : right;
+  const compare = (caseSeed: number): boolean => {
+    const random = randomFrom(caseSeed);
+    const valid = generate(smallShape(random), random);
+    const history = random(3) > 0 ? corrupt(valid, random) : valid;
     const expected = isLinearizable(history) ? 'ok' : 'violation';
     if (expected === 'violation') violations += 1;
     const { verdict } = check(history, random);
@@ -33,8 +33,8 @@ export function fuzz(
     difference = `brute force: ${expected}, checker: ${verdict}\n${JSON.stringify(history)}`;
     return false;
   };
-  const every = fc.property(fc.integer(), compare);
-  const outcome = fc.check(every, { numRuns: runs, seed, endOnFailure: true });
+  const property = fc.property(fc.integer(), compare);
+  const outcome = fc.check(property, { numRuns: runs, seed, endOnFailure: true });
   if (outcome.failed && difference === undefined) throw outcome.errorInstance;
   const counts = { histories: outcome.numRuns, violations };
   return difference === undefined ? counts : { ...counts, difference };

@@ -39,7 +39,7 @@ export function randomFrom(seed: number): Random {
   };
 }
 
-interface Running {
+interface PendingOperation {
   operation: Operation;
   slot: number;
   applied: boolean;
@@ -50,48 +50,52 @@ interface Running {
 export function generate(shape: Shape, random: Random): Operation[] {
   const store = new Map<number, unknown>();
   const history: Operation[] = [];
-  const open = new Map<number, Running>();
-  const lost: Running[] = [];
+  const open = new Map<number, PendingOperation>();
+  const abandoned: PendingOperation[] = [];
   let time = 0;
   let process = 0;
   while (history.length < shape.operations || open.size > 0) {
     if (random(100) >= shape.ties) time += 1 + random(3);
-    if (lost.length > 0 && random(4) === 0) {
-      applyOnce(lost.splice(random(lost.length), 1)[0] as Running, store);
+    if (abandoned.length > 0 && random(4) === 0) {
+      applyOnce(abandoned.splice(random(abandoned.length), 1)[0] as PendingOperation, store);
       continue;
     }
-    const start = history.length < shape.operations && open.size < shape.clients;
-    if (start && (open.size === 0 || random(3) === 0)) {
+    const canStart = history.length < shape.operations && open.size < shape.clients;
+    if (canStart && (open.size === 0 || random(3) === 0)) {
       process += 1;
-      open.set(process, started(shape, random, time, process, history));
+      open.set(process, startOperation(shape, random, time, process, history));
       continue;
     }
-    const [name, running] = [...open][random(open.size)] as [number, Running];
+    const [name, pending] = [...open][random(open.size)] as [number, PendingOperation];
     if (random(100) < shape.info) {
       open.delete(name);
-      lost.push(running);
-    } else if (running.applied) {
+      abandoned.push(pending);
+    } else if (pending.applied) {
       open.delete(name);
-      const ended = { result: running.result, return: time };
-      const status = running.fails ? ('fail' as const) : ('ok' as const);
-      history[running.slot] = { ...running.operation, ...ended, status };
-    } else applyOnce(running, store);
+      const ended = { result: pending.result, return: time };
+      const status = pending.fails ? ('fail' as const) : ('ok' as const);
+      history[pending.slot] = { ...pending.operation, ...ended, status };
+    } else applyOnce(pending, store);
   }
   return history;
 }
 
-function started(
+function startOperation(
   shape: Shape,
   random: Random,
   invoke: number,
   process: number,
   history: Operation[],
-): Running {
+): PendingOperation {
   const op = shape.kinds[random(shape.kinds.length)] as string;
-  const next = (): string | null =>
+  const nextValue = (): string | null =>
     shape.unique === true ? `v${history.length}` : valueOf(random(shape.values));
   const value =
-    op === 'cas' ? [valueOf(random(shape.values + 1) - 1), next()] : op === 'put' ? next() : null;
+    op === 'cas'
+      ? [valueOf(random(shape.values + 1) - 1), nextValue()]
+      : op === 'put'
+        ? nextValue()
+        : null;
   const operation: Operation = {
     ...{ process, op, key: random(shape.keys), invoke, return: null, result: null },
     ...{ value: op === 'append' ? valueOf(random(shape.values)) : value, status: 'info' },
@@ -104,55 +108,71 @@ function valueOf(n: number): string | null {
   return n < 0 ? null : String.fromCharCode(97 + n);
 }
 
-function applyOnce(running: Running, store: Map<number, unknown>): void {
-  if (running.applied) return;
-  running.applied = true;
-  if (running.fails) return;
-  const { op, value } = running.operation;
-  const key = running.operation.key as number;
-  const now = store.get(key) ?? null;
-  if (op === 'get') running.result = now;
+function applyOnce(pending: PendingOperation, store: Map<number, unknown>): void {
+  if (pending.applied) return;
+  pending.applied = true;
+  if (pending.fails) return;
+  const { op, value } = pending.operation;
+  const key = pending.operation.key as number;
+  const current = store.get(key) ?? null;
+  if (op === 'get') pending.result = current;
   else if (op === 'put') store.set(key, value);
   else if (op === 'delete') store.set(key, null);
-  else if (op === 'append') store.set(key, ((now as string | null) ?? '') + (value as string));
+  else if (op === 'append') store.set(key, ((current as string | null) ?? '') + (value as string));
   else {
     const [from, to] = value as [unknown, unknown];
-    running.result = now === from;
-    if (now === from) store.set(key, to);
+    pending.result = current === from;
+    if (current === from) store.set(key, to);
   }
 }
 
 /** Changes one result, as a faulty store might. The new history is not always a violation. */
 export function corrupt(history: readonly Operation[], random: Random): Operation[] {
-  const damaged = [...history];
-  const reads = indexes(damaged, (o) => o.status === 'ok' && o.op === 'get');
-  const swaps = indexes(damaged, (o) => o.status === 'ok' && o.op === 'cas');
-  const at = reads.length > 0 ? (reads[random(reads.length)] as number) : -1;
+  const corrupted = [...history];
+  const reads = indexesWhere(
+    corrupted,
+    (operation) => operation.status === 'ok' && operation.op === 'get',
+  );
+  const swaps = indexesWhere(
+    corrupted,
+    (operation) => operation.status === 'ok' && operation.op === 'cas',
+  );
+  const index = reads.length > 0 ? (reads[random(reads.length)] as number) : -1;
   const kind = random(4);
   if (kind === 0 && swaps.length > 0) {
     const swap = swaps[random(swaps.length)] as number;
-    const o = damaged[swap] as Operation;
-    damaged[swap] = { ...o, result: o.result !== true };
-  } else if (at >= 0) {
-    const read = damaged[at] as Operation;
-    damaged[at] = { ...read, result: kind === 1 ? 'phantom' : another(damaged, read, random) };
+    const operation = corrupted[swap] as Operation;
+    corrupted[swap] = { ...operation, result: operation.result !== true };
+  } else if (index >= 0) {
+    const read = corrupted[index] as Operation;
+    corrupted[index] = {
+      ...read,
+      result: kind === 1 ? 'phantom' : randomValueOfKey(corrupted, read, random),
+    };
   }
-  return damaged;
+  return corrupted;
 }
 
 /**
  * A random value that the read's key had at some time, which simulates a stale read or a lost
  * update.
  */
-function another(history: readonly Operation[], read: Operation, random: Random): unknown {
-  const seen = history.filter((o) => o.key === read.key && o.op === 'get').map((o) => o.result);
-  const put = history.filter((o) => o.key === read.key && o.op === 'put').map((o) => o.value);
+function randomValueOfKey(history: readonly Operation[], read: Operation, random: Random): unknown {
+  const seen = history
+    .filter((operation) => operation.key === read.key && operation.op === 'get')
+    .map((operation) => operation.result);
+  const put = history
+    .filter((operation) => operation.key === read.key && operation.op === 'put')
+    .map((operation) => operation.value);
   const all = [null, ...seen, ...put];
   return all[random(all.length)] ?? null;
 }
 
-function indexes(history: readonly Operation[], which: (o: Operation) => boolean): number[] {
-  return history.flatMap((o, at) => (which(o) ? [at] : []));
+function indexesWhere(
+  history: readonly Operation[],
+  predicate: (operation: Operation) => boolean,
+): number[] {
+  return history.flatMap((operation, index) => (predicate(operation) ? [index] : []));
 }
 
 /** A shape that is small enough for the brute-force oracle. */

@@ -14,7 +14,7 @@ async function verdict(operations: readonly string[]): Promise<string> {
 }
 
 /** Non-overlapping Porcupine operations, as Go's json.Marshal writes them. */
-function marshalled(calls: readonly (readonly [input: object, output: unknown])[]): string[] {
+function marshal(calls: readonly (readonly [input: object, output: unknown])[]): string[] {
   return calls.map(([Input, Output], at) => {
     return JSON.stringify({ ClientId: at, Input, Call: 10 * at, Output, Return: 10 * at + 5 });
   });
@@ -51,10 +51,10 @@ describe('Porcupine operations whose unused fields hold zero values', () => {
         [{ Key: 0, Write: false, Value: '' }, seen] as const,
       ],
     ],
-  ])('%s', async (_what, calls) => {
-    expect(await verdict(marshalled(calls('x')))).toBe('ok');
-    expect(await verdict(marshalled(calls('')))).toBe('violation');
-    expect(await verdict(marshalled(calls('y')))).toBe('violation');
+  ])('%s', async (_name, calls) => {
+    expect(await verdict(marshal(calls('x')))).toBe('ok');
+    expect(await verdict(marshal(calls('')))).toBe('violation');
+    expect(await verdict(marshal(calls('y')))).toBe('violation');
   });
 
   it('a register that starts at 0 and has no key', async () => {
@@ -62,7 +62,7 @@ describe('Porcupine operations whose unused fields hold zero values', () => {
     const set = { Op: 'set', Value: 7 };
     expect(
       await verdict(
-        marshalled([
+        marshal([
           [get, 0],
           [set, 7],
           [get, 7],
@@ -71,7 +71,7 @@ describe('Porcupine operations whose unused fields hold zero values', () => {
     ).toBe('ok');
     expect(
       await verdict(
-        marshalled([
+        marshal([
           [get, 0],
           [set, 7],
           [get, 0],
@@ -81,7 +81,7 @@ describe('Porcupine operations whose unused fields hold zero values', () => {
   });
 
   it('the largest int64 as the return time of a pending operation', async () => {
-    const [put = '', get = ''] = marshalled([
+    const [put = '', get = ''] = marshal([
       [{ Op: 'put', Key: 'a', Value: 'x' }, {}],
       [{ Op: 'get', Key: 'a', Value: '' }, { Value: '' }],
     ]);

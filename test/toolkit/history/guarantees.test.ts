@@ -13,8 +13,8 @@ import { guaranteesHold, sourceCounts, worstStaleness } from './sessionOracle.ts
 type Span = [invoke: number, end: number];
 
 function put(process: number, value: unknown, [invoke, end]: Span, position?: number): Operation {
-  const done = { process, key: 'k', invoke, return: end, status: 'ok' as const };
-  return { ...done, op: 'put', value, result: null, ...(position !== undefined && { position }) };
+  const common = { process, key: 'k', invoke, return: end, status: 'ok' as const };
+  return { ...common, op: 'put', value, result: null, ...(position !== undefined && { position }) };
 }
 
 function get(process: number, result: unknown, span: Span): Operation {
@@ -112,23 +112,25 @@ describe('the source of a read', () => {
  * A random history of up to three processes on one key, with tied timestamps, repeated values and
  * unknown outcomes.
  */
-function tiny(random: Random): Operation[] {
+function tinyHistory(random: Random): Operation[] {
   const clocks = [0, 0, 0];
   const values: unknown[] = [null];
-  const placed = random(3);
+  const positionBias = random(3);
   return Array.from({ length: 2 + random(6) }, (_, at): Operation => {
     const process = random(3);
     const invoke = (clocks[process] as number) + random(3);
     const span: Span = [invoke, invoke + random(4)];
     clocks[process] = span[1];
-    const known = random(20) === 0 ? at + 1 + random(2) : values[random(values.length)];
-    if (random(2) === 0) return get(process, known, span);
-    const value = random(8) === 0 ? known : at + 1;
+    const observed = random(20) === 0 ? at + 1 + random(2) : values[random(values.length)];
+    if (random(2) === 0) return get(process, observed, span);
+    const value = random(8) === 0 ? observed : at + 1;
     values.push(value);
-    const write = put(process, value, span, random(2) < placed ? random(4) : undefined);
+    const write = put(process, value, span, random(2) < positionBias ? random(4) : undefined);
     if (value === null) return { ...write, op: 'delete' };
     if (random(8) === 0) return { ...put(process, value, span), status: 'info', return: null };
-    return random(8) === 0 ? { ...write, op: 'cas', value: [known, value], result: true } : write;
+    return random(8) === 0
+      ? { ...write, op: 'cas', value: [observed, value], result: true }
+      : write;
   });
 }
 
@@ -140,7 +142,7 @@ describe('tiny histories', () => {
     const counts = { held: 0, broken: 0 };
     for (let run = 0; run < runs; run += 1) {
       const random = randomFrom(seed + run);
-      const history = tiny(random);
+      const history = tinyHistory(random);
       const sessions = sessionGuarantees.filter(() => random(2) === 0);
       const sources = sourceCounts(history);
       const holds = guaranteesHold(history, sessions);
@@ -156,7 +158,7 @@ describe('tiny histories', () => {
 
   it('have the staleness that the definition gives', () => {
     for (let run = 0; run < runs; run += 1) {
-      const history = tiny(randomFrom(seed + run));
+      const history = tinyHistory(randomFrom(seed + run));
       const { worst } = checkStaleness(history);
       expect(worst?.staleness ?? 0, `seed ${seed + run}`).toBe(worstStaleness(history));
     }
@@ -165,8 +167,8 @@ describe('tiny histories', () => {
 
 describe('a history with more operations than a function call accepts arguments', () => {
   it('is checked without a stack overflow', () => {
-    const refused = { ...put(1, [1, 2], [0, 0]), op: 'cas', result: false };
-    const history = new Array<Operation>(140_000).fill(refused);
+    const failedCas = { ...put(1, [1, 2], [0, 0]), op: 'cas', result: false };
+    const history = new Array<Operation>(140_000).fill(failedCas);
     expect(checkSessions(history, ['monotonic-writes']).verdict).toBe('ok');
   });
 });

@@ -28,7 +28,7 @@ const stack: Model = {
     return all.at(-1) === result ? all.slice(0, -1) : undefined;
   },
 };
-const thrown = (): never => {
+const throwError = (): never => {
   throw new Error('boom');
 };
 
@@ -61,10 +61,10 @@ describe('a user-defined model', () => {
 
   let count = 0;
   it.each<[string, Partial<Model>, string]>([
-    ['throws in step', { step: thrown }, 'model stack: step fails on push 1'],
-    ['throws in partition', { partition: thrown }, 'partition fails on push 1'],
-    ['throws in hash', { hash: thrown }, 'hash fails: boom'],
-    ['throws in equal', { hash: () => 1, equal: thrown }, 'equal fails: boom'],
+    ['throws in step', { step: throwError }, 'model stack: step fails on push 1'],
+    ['throws in partition', { partition: throwError }, 'partition fails on push 1'],
+    ['throws in hash', { hash: throwError }, 'hash fails: boom'],
+    ['throws in equal', { hash: () => 1, equal: throwError }, 'equal fails: boom'],
     ['hashes to NaN', { hash: () => NaN }, 'hash returned NaN'],
     ['is asynchronous', { step: () => Promise.resolve([]) }, 'returned a promise'],
     [
@@ -81,7 +81,7 @@ describe('a user-defined model', () => {
       'step mutates its input state',
     ],
     ['is nondeterministic', { step: () => (count += 1) }, 'step is nondeterministic'],
-  ])('that %s causes an error instead of a verdict', (_what, broken, message) => {
+  ])('that %s causes an error instead of a verdict', (_name, broken, message) => {
     expect(() => checkLinearizable(history, { ...stack, ...broken })).toThrow(message);
   });
 
@@ -90,21 +90,25 @@ describe('a user-defined model', () => {
     ['no name', '{}', 'name is not a string'],
     ['no operations', "{ name: 's', operations: [] }", 'operations are not a list'],
     ['no initial state', "{ name: 's', operations: ['a'] }", 'without init'],
-    ['a function as initial state', "{ name: 's', operations: ['a'], init() {} }", 'init is a func'],
+    [
+      'a function as initial state',
+      "{ name: 's', operations: ['a'], init() {} }",
+      'init is a func',
+    ],
     ['no step', "{ name: 's', operations: ['a'], init: 0 }", 'without a function step'],
     [
       'a hash that is not a function',
       "{ name: 's', operations: ['a'], init: 0, step() {}, hash: 1 }",
       'hash',
     ],
-  ])('with %s is rejected when it is loaded', async (what, text, message) => {
-    const file = `${what.replaceAll(' ', '-')}.ts`;
+  ])('with %s is rejected when it is loaded', async (name, text, message) => {
+    const file = `${name.replaceAll(' ', '-')}.ts`;
     writeFileSync(join(folder, file), `export const model = ${text};`);
     await expect(modelFor(`./${file}`, folder)).rejects.toThrow(message);
   });
 
   /** Starts `bisim linearize` with a model whose step prints "stepping" and then loops forever. */
-  function endless(...flags: string[]) {
+  function spawnHangingCheck(...flags: string[]) {
     writeFileSync(
       join(folder, 'endless.ts'),
       `import { writeSync } from 'node:fs';
@@ -113,7 +117,7 @@ describe('a user-defined model', () => {
     );
     writeFileSync(
       join(folder, 'h.jsonl'),
-      history.map((o) => `${JSON.stringify({ key: null, ...o })}\n`).join(''),
+      history.map((operation) => `${JSON.stringify({ key: null, ...operation })}\n`).join(''),
     );
     const cli = fileURLToPath(new URL('../../../dist/conformance/cli.js', import.meta.url));
     const args = [cli, 'linearize', 'h.jsonl', '--model', './endless.ts', ...flags];
@@ -121,7 +125,7 @@ describe('a user-defined model', () => {
   }
 
   it('that never returns is stopped by the first signal', async () => {
-    const child = endless();
+    const child = spawnHangingCheck();
     await once(child.stdout, 'data');
     child.kill('SIGINT');
 
@@ -129,7 +133,7 @@ describe('a user-defined model', () => {
   });
 
   it('that exceeds the time limit leaves the history undecided', async () => {
-    const child = endless('--limit', '50ms');
+    const child = spawnHangingCheck('--limit', '50ms');
     child.stdout.resume();
 
     expect(await once(child, 'close')).toEqual([4, null]);

@@ -16,7 +16,7 @@ import { isLinearizable } from './oracle.ts';
 type Row = [op: string, value: unknown, result: unknown, invoke: number, end: number | null];
 
 /** Builds operations on key k, each from a different process. */
-function rows(...all: Row[]): Operation[] {
+function operationsOf(...all: Row[]): Operation[] {
   return all.map(([op, value, result, invoke, end], process) => ({
     ...{ process, op, key: 'k', value, result, invoke, return: end },
     status: end === null ? 'info' : 'ok',
@@ -38,7 +38,14 @@ describe('historyOf', () => {
 
     const operations = historyOf(events);
 
-    expect(operations.map((o) => [o.op, o.invoke, o.return, o.result])).toEqual([
+    expect(
+      operations.map((operation) => [
+        operation.op,
+        operation.invoke,
+        operation.return,
+        operation.result,
+      ]),
+    ).toEqual([
       ['put', 0, 2, null],
       ['get', 1, 3, 'a'],
     ]);
@@ -48,7 +55,7 @@ describe('historyOf', () => {
     const other: HistoryEvent = { ...put, process: 2 };
     const operations = historyOf([put, other, { type: 'return', process: 2, status: 'info' }]);
 
-    expect(operations.map((o) => [o.status, o.return])).toEqual([
+    expect(operations.map((operation) => [operation.status, operation.return])).toEqual([
       ['info', null],
       ['info', null],
     ]);
@@ -63,11 +70,11 @@ describe('historyOf', () => {
 describe('checkLinearizable', () => {
   it('accepts an empty history and reads of the initial null', () => {
     expect(verdict([])).toBe('ok');
-    expect(verdict(rows(['get', null, null, 0, 1]))).toBe('ok');
+    expect(verdict(operationsOf(['get', null, null, 0, 1]))).toBe('ok');
   });
 
   it('rejects a stale read and names the key', () => {
-    const stale = rows(
+    const stale = operationsOf(
       ['put', 'a', null, 0, 1],
       ['put', 'b', null, 2, 3],
       ['get', null, 'a', 4, 5],
@@ -81,36 +88,42 @@ describe('checkLinearizable', () => {
   });
 
   it('lets an info put take effect much later, or never', () => {
-    const late = rows(['put', 'a', null, 0, null], ['get', null, null, 5, 6]);
+    const late = operationsOf(['put', 'a', null, 0, null], ['get', null, null, 5, 6]);
     expect(verdict(late)).toBe('ok');
-    expect(verdict([...late, ...rows(['get', null, 'a', 7, 8])])).toBe('ok');
-    expect(verdict([...late, ...rows(['get', null, 'a', 7, 8], ['get', null, null, 9, 10])])).toBe(
-      'violation',
-    );
+    expect(verdict([...late, ...operationsOf(['get', null, 'a', 7, 8])])).toBe('ok');
+    expect(
+      verdict([...late, ...operationsOf(['get', null, 'a', 7, 8], ['get', null, null, 9, 10])]),
+    ).toBe('violation');
   });
 
   it('treats a failed cas as a read of a different value', () => {
     const put: Row = ['put', 'a', null, 0, 1];
-    expect(verdict(rows(put, ['cas', ['b', 'c'], false, 2, 3]))).toBe('ok');
-    expect(verdict(rows(put, ['cas', ['a', 'c'], false, 2, 3]))).toBe('violation');
-    expect(verdict(rows(put, ['cas', ['a', 'c'], true, 2, 3]))).toBe('ok');
-    expect(verdict(rows(put, ['cas', ['b', 'c'], true, 2, 3]))).toBe('violation');
+    expect(verdict(operationsOf(put, ['cas', ['b', 'c'], false, 2, 3]))).toBe('ok');
+    expect(verdict(operationsOf(put, ['cas', ['a', 'c'], false, 2, 3]))).toBe('violation');
+    expect(verdict(operationsOf(put, ['cas', ['a', 'c'], true, 2, 3]))).toBe('ok');
+    expect(verdict(operationsOf(put, ['cas', ['b', 'c'], true, 2, 3]))).toBe('violation');
   });
 
   it('treats a call at the time of a return as concurrent with it', () => {
-    const touching = rows(['put', 'a', null, 0, 5], ['get', null, null, 5, 6]);
+    const touching = operationsOf(['put', 'a', null, 0, 5], ['get', null, null, 5, 6]);
     expect(verdict(touching)).toBe('ok');
   });
 
   it('gives a failed operation no effect', () => {
-    const failed = rows(['put', 'a', null, 0, 1]).map((o) => ({ ...o, status: 'fail' as const }));
-    expect(verdict([...failed, ...rows(['get', null, 'a', 2, 3])])).toBe('violation');
+    const failed = operationsOf(['put', 'a', null, 0, 1]).map((operation) => ({
+      ...operation,
+      status: 'fail' as const,
+    }));
+    expect(verdict([...failed, ...operationsOf(['get', null, 'a', 2, 3])])).toBe('violation');
   });
 
   it('lets eventual reads be stale, but not return values that were never written', () => {
-    const put = rows(['put', 'a', null, 0, 1], ['put', 'b', null, 2, 3]);
+    const put = operationsOf(['put', 'a', null, 0, 1], ['put', 'b', null, 2, 3]);
     const read = (result: unknown): Operation[] =>
-      rows(['get', null, result, 4, 5]).map((o) => ({ ...o, eventual: true }));
+      operationsOf(['get', null, result, 4, 5]).map((operation) => ({
+        ...operation,
+        eventual: true,
+      }));
 
     expect(verdict([...put, ...read('a')])).toBe('ok');
     expect(verdict([...put, ...read(null)])).toBe('ok');
@@ -118,14 +131,16 @@ describe('checkLinearizable', () => {
   });
 
   it('rejects an operation that the model does not know', () => {
-    expect(() => verdict(rows(['increment', 1, null, 0, 1]))).toThrow('unknown to the model kv');
+    expect(() => verdict(operationsOf(['increment', 1, null, 0, 1]))).toThrow(
+      'unknown to the model kv',
+    );
   });
 
   it('returns unknown and names the key when the step budget is exhausted', () => {
     // Ordering these concurrent cas operations means finding an Euler path in the graph of their
     // values, and this graph has none.
     const random = randomFrom(5);
-    const hard = rows(
+    const hard = operationsOf(
       ...Array.from({ length: 40 }, (_, i): Row => {
         const from = i === 0 ? null : `v${random(7)}`;
         return ['cas', [from, `v${random(7)}`], true, 0, 100];
@@ -142,7 +157,7 @@ describe('checkLinearizable', () => {
 describe('the explanation of a violation', () => {
   it('names the stale read, the write that it saw and the write that overwrote it', () => {
     const noise = Array.from({ length: 20 }, (_, i): Row => ['put', `n${i}`, null, -40 + i, -20]);
-    const stale = rows(
+    const stale = operationsOf(
       ...noise,
       ['put', 'v7', null, 80, 88],
       ['put', 'v9', null, 95, 101],
@@ -155,7 +170,7 @@ describe('the explanation of a violation', () => {
       'get "k" = "v7" by 22 [120,140] is stale: put "k" "v9" by 21 [95,101] had completed, ' +
         'after put "k" "v7" by 20 [80,88] ended',
     );
-    expect(result.operationsInvolved?.map((o) => o.process)).toEqual([20, 21, 22]);
+    expect(result.operationsInvolved?.map((operation) => operation.process)).toEqual([20, 21, 22]);
     expect(result.minimal).toBe(true);
   });
 
@@ -164,81 +179,87 @@ describe('the explanation of a violation', () => {
       ...{ process, op: 'cas', key: 'k', value: ['a', 'b'], result: true, status: 'ok' },
       ...{ invoke: 10, return: 20 },
     });
-    const twice = [...rows(['put', 'a', null, 0, 1]), swap(8), swap(9)];
+    const twice = [...operationsOf(['put', 'a', null, 0, 1]), swap(8), swap(9)];
 
     const { longestPrefix, operationsInvolved } = checkLinearizable(twice, kv);
 
     expect(operationsInvolved).toHaveLength(3);
-    expect(longestPrefix?.operations.map((o) => o.op)).toEqual(['put', 'cas']);
+    expect(longestPrefix?.operations.map((operation) => operation.op)).toEqual(['put', 'cas']);
     expect(longestPrefix?.state).toBe('"b"');
     expect(longestPrefix?.refused[0]?.why).toBe('impossible while the state is "b"');
   });
 });
 
 describe('against brute force', () => {
-  const fresh = Date.now() & 0x7fffffff;
-  const long = process.env['BISIM_LONG'] === '1';
-  const runs = Number(process.env['BISIM_FUZZ'] ?? (long ? 100_000 : 10_000));
-  const report = (name: string, found: FuzzResult): void =>
+  const seed = Date.now() & 0x7fffffff;
+  const isLongRun = process.env['BISIM_LONG'] === '1';
+  const runs = Number(process.env['BISIM_FUZZ'] ?? (isLongRun ? 100_000 : 10_000));
+  const report = (name: string, fuzzResult: FuzzResult): void =>
     console.log(
-      `history fuzz, ${name}: seed ${fresh}, ${found.histories} histories, ` +
-        `${found.violations} violations`,
+      `history fuzz, ${name}: seed ${seed}, ${fuzzResult.histories} histories, ` +
+        `${fuzzResult.violations} violations`,
     );
 
   it(`agrees on ${runs} small histories, both valid and corrupted`, { timeout: 600_000 }, () => {
-    const found = fuzz(runs, fresh, (history) => checkLinearizable(history, kv));
-    report('all switches on', found);
-    expect(found.difference).toBeUndefined();
-    expect(found.violations).toBeGreaterThan(runs / 10);
+    const fuzzResult = fuzz(runs, seed, (history) => checkLinearizable(history, kv));
+    report('all switches on', fuzzResult);
+    expect(fuzzResult.difference).toBeUndefined();
+    expect(fuzzResult.violations).toBeGreaterThan(runs / 10);
   });
 
   it('agrees with any subset of its optimizations turned off', { timeout: 600_000 }, () => {
-    const found = fuzz(runs / 2, fresh + 1, (history, random) => {
+    const fuzzResult = fuzz(runs / 2, seed + 1, (history, random) => {
       const names = Object.keys(allOn) as (keyof Switches)[];
       const on = names.map((name) => [name, random(2) === 0]);
       return checkLinearizable(history, kv, { switches: Object.fromEntries(on) });
     });
-    report('random switches', found);
-    expect(found.difference).toBeUndefined();
+    report('random switches', fuzzResult);
+    expect(fuzzResult.difference).toBeUndefined();
   });
 
   it('reports operations that are a violation on their own', () => {
-    fuzz(2000, fresh + 2, (history) => {
+    fuzz(2000, seed + 2, (history) => {
       const result = checkLinearizable(history, kv);
       if (result.verdict === 'violation') {
-        const alone = result.operationsInvolved as Operation[];
-        expect(isLinearizable(alone), JSON.stringify(history)).toBe(false);
+        const involved = result.operationsInvolved as Operation[];
+        expect(isLinearizable(involved), JSON.stringify(history)).toBe(false);
       }
       return result;
     });
   });
 
   it.each([
-    ['forgets info operations', (h: Operation[]) => h.filter((o) => o.status !== 'info')],
+    [
+      'forgets info operations',
+      (h: Operation[]) => h.filter((operation) => operation.status !== 'info'),
+    ],
     ['lets failed operations take effect', (h: Operation[]) => h.map(asOk)],
-    ['ignores failed cas operations', (h: Operation[]) => h.filter((o) => o.result !== false)],
-    ['ignores real time', (h: Operation[]) => h.map((o) => ({ ...o, invoke: 0 }))],
+    [
+      'ignores failed cas operations',
+      (h: Operation[]) => h.filter((operation) => operation.result !== false),
+    ],
+    ['ignores real time', (h: Operation[]) => h.map((operation) => ({ ...operation, invoke: 0 }))],
   ])('catches a checker that %s', (_name, broken) => {
-    const found = fuzz(2000, fresh + 3, (history) => checkLinearizable(broken(history), kv));
-    expect(found.difference).toBeDefined();
+    const fuzzResult = fuzz(2000, seed + 3, (history) => checkLinearizable(broken(history), kv));
+    expect(fuzzResult.difference).toBeDefined();
   });
 
   it('accepts 300 longer histories that are linearizable by construction', () => {
     const shape = { clients: 6, operations: 150, keys: 2, values: 4, info: 3, fail: 3, ties: 10 };
     const kinds = ['get', 'get', 'put', 'cas', 'append', 'delete'];
-    for (let case_ = 0; case_ < 300; case_ += 1) {
-      const history = generate({ ...shape, kinds }, randomFrom(fresh + case_));
+    for (let run = 0; run < 300; run += 1) {
+      const history = generate({ ...shape, kinds }, randomFrom(seed + run));
       const limit = { maxSteps: 200_000 };
-      expect(checkLinearizable(history, kv, limit).verdict, `seed ${fresh + case_}`).toBe('ok');
+      expect(checkLinearizable(history, kv, limit).verdict, `seed ${seed + run}`).toBe('ok');
     }
   });
 
   it('gives the same result asynchronously, and stops when aborted', async () => {
-    for (let case_ = 0; case_ < 200; case_ += 1) {
-      const random = randomFrom(fresh + case_);
+    for (let run = 0; run < 200; run += 1) {
+      const random = randomFrom(seed + run);
       const history = corrupt(generate(smallShape(random), random), random);
-      const later = await checkLinearizableAsync(history, kv);
-      expect(later).toEqual(checkLinearizable(history, kv));
+      const asyncResult = await checkLinearizableAsync(history, kv);
+      expect(asyncResult).toEqual(checkLinearizable(history, kv));
     }
     const signal = AbortSignal.abort(new Error('enough'));
     await expect(checkLinearizableAsync([], kv, { signal })).rejects.toThrow('enough');

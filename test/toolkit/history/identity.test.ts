@@ -11,7 +11,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 type Line = Partial<Operation> | string;
 
 /** Writes a history file. Operations do not overlap unless a line sets its own times. */
-function file(name: string, ...lines: readonly Line[]): string {
+function writeHistory(name: string, ...lines: readonly Line[]): string {
   const path = join(folder, name);
   const texts = lines.map((line, at) => {
     const times = { invoke: 2 * at, return: 2 * at + 1 };
@@ -23,7 +23,7 @@ function file(name: string, ...lines: readonly Line[]): string {
   return path;
 }
 
-async function checked(path: string, model: Model | string, consistency = 'linearizable') {
+async function checkFile(path: string, model: Model | string, consistency = 'linearizable') {
   const { files } = await linearizeFiles([path], { model, consistency, name: 'h.jsonl' });
   return files[0] as FileResult;
 }
@@ -60,17 +60,17 @@ describe('a user-defined model distinguishes', () => {
   it('two integers beyond 2^53, which it receives as BigInts', async () => {
     const append = '{"process":1,"op":"append","value":11078887432134085092,"invoke":1,"return":2,';
     const read = '{"process":2,"op":"read","result":[11078887432134085093],"invoke":3,"return":4,';
-    const path = file('ids.jsonl', `${append}"status":"ok"}`, `${read}"status":"ok"}`);
+    const path = writeHistory('ids.jsonl', `${append}"status":"ok"}`, `${read}"status":"ok"}`);
 
-    const found = await checked(path, log);
-    expect(found.verdict).toBe('violation');
-    expect(found.longestPrefix?.state).toBe('"11078887432134085092;"');
-    const right = file(
+    const result = await checkFile(path, log);
+    expect(result.verdict).toBe('violation');
+    expect(result.longestPrefix?.state).toBe('"11078887432134085092;"');
+    const valid = writeHistory(
       'same.jsonl',
       `${append}"status":"ok"}`,
       `${read.replace('93]', '92]')}"status":"ok"}`,
     );
-    expect((await checked(right, log as Model)).verdict).toBe('ok');
+    expect((await checkFile(valid, log as Model)).verdict).toBe('ok');
   });
 
   it('processes, if it reads the process field', () => {
@@ -78,11 +78,11 @@ describe('a user-defined model distinguishes', () => {
       steps.map(([process, op], at) => {
         return { process, op, invoke: 2 * at, return: 2 * at + 1, status: 'ok' };
       });
-    const taken = [1, 'acquire'] as [number, string];
+    const acquire = [1, 'acquire'] as [number, string];
 
-    const right = history(taken, [1, 'release'], [2, 'acquire'], [2, 'release'], taken);
-    expect(checkLinearizable(right, lock).verdict).toBe('ok');
-    const stolen = history(taken, [2, 'release'], taken, [1, 'release'], [2, 'acquire']);
+    const valid = history(acquire, [1, 'release'], [2, 'acquire'], [2, 'release'], acquire);
+    expect(checkLinearizable(valid, lock).verdict).toBe('ok');
+    const stolen = history(acquire, [2, 'release'], acquire, [1, 'release'], [2, 'acquire']);
     expect(checkLinearizable(stolen, lock).verdict).toBe('violation');
   });
 
@@ -97,8 +97,8 @@ describe('a user-defined model distinguishes', () => {
       step: (pushed) => (pushed === 0 ? 1 : undefined),
       partition: ({ key: name }) => name,
     };
-    const history = [put, { ...put, process: 2, key: key('2') }].map((o): Operation => {
-      return { ...o, status: 'ok' };
+    const history = [put, { ...put, process: 2, key: key('2') }].map((operation): Operation => {
+      return { ...operation, status: 'ok' };
     });
 
     expect(checkLinearizable(history, stack as Model, { switches }).verdict).toBe('ok');
@@ -122,22 +122,24 @@ describe('a history file', () => {
   );
 
   it('may count time in nanoseconds since 1970', async () => {
-    const line = (process: number, what: string, invoke: string, end: string): string =>
-      `{"process":${process},"key":"k",${what},"invoke":${invoke},"return":${end},"status":"ok"}`;
+    const line = (process: number, fields: string, invoke: string, end: string): string =>
+      `{"process":${process},"key":"k",${fields},"invoke":${invoke},"return":${end},"status":"ok"}`;
     const put = line(1, '"op":"put","value":"a"', '1767607212345678901', '1767607212345678999');
     const get = (result: string): string =>
       line(2, `"op":"get","result":${result}`, '1767607212345679000', '1767607212345679101');
 
-    expect((await checked(file('ns.jsonl', put, get('"a"')), 'kv')).verdict).toBe('ok');
-    const found = await checked(file('stale.jsonl', put, get('null')), 'kv');
-    expect(found.reason).toContain('get "k" = null by 2 [99,200] is stale');
-    expect(found.notes).toEqual(['times are relative to the first timestamp, 1767607212345678901']);
+    expect((await checkFile(writeHistory('ns.jsonl', put, get('"a"')), 'kv')).verdict).toBe('ok');
+    const result = await checkFile(writeHistory('stale.jsonl', put, get('null')), 'kv');
+    expect(result.reason).toContain('get "k" = null by 2 [99,200] is stale');
+    expect(result.notes).toEqual([
+      'times are relative to the first timestamp, 1767607212345678901',
+    ]);
   });
 
   it('may have timestamps that cross 2^53, as on a machine with a long uptime', async () => {
-    const event = (type: string, process: number, more: string, time: string): string =>
-      `{"type":"${type}","process":${process},${more},"time":${time}}`;
-    const path = file(
+    const event = (type: string, process: number, fields: string, time: string): string =>
+      `{"type":"${type}","process":${process},${fields},"time":${time}}`;
+    const path = writeHistory(
       'up.jsonl',
       event('invoke', 1, '"op":"put","key":"k","value":1', '9007199254740900'),
       event('return', 1, '"status":"ok"', '9007199254740993'),
@@ -145,17 +147,17 @@ describe('a history file', () => {
       event('return', 2, '"status":"ok","result":null', '9007199254740995'),
     );
 
-    expect((await checked(path, 'kv')).reason).toContain('put "k" 1 by 1 [0,93] had completed');
+    expect((await checkFile(path, 'kv')).reason).toContain('put "k" 1 by 1 [0,93] had completed');
   });
 
   it('is rejected, with its name and line, if a value that must be unique is written twice', async () => {
     const write = { op: 'txn', value: [['w', 'x', 1]], result: [] };
-    const twice = file('twice.jsonl', write, '', write);
-    await expect(checked(twice, 'kv', 'serializable')).rejects.toThrow(
+    const twice = writeHistory('twice.jsonl', write, '', write);
+    await expect(checkFile(twice, 'kv', 'serializable')).rejects.toThrow(
       'h.jsonl:3: 1 is written twice to "x" (first in line 1)',
     );
-    const puts = file('puts.jsonl', { op: 'put', value: 1 }, { op: 'put', value: 1 });
-    await expect(checked(puts, 'kv', 'causal')).rejects.toThrow(
+    const puts = writeHistory('puts.jsonl', { op: 'put', value: 1 }, { op: 'put', value: 1 });
+    await expect(checkFile(puts, 'kv', 'causal')).rejects.toThrow(
       'h.jsonl:2: put writes 1 to "k" (first in line 1)',
     );
   });

@@ -13,9 +13,9 @@ import {
 import type { Part } from './transactionOracle.ts';
 import { isLong } from '../../tier.ts';
 
-function txn(name: number, parts: Part[], [invoke, end]: [number, number]): Operation {
+function txn(id: number, parts: Part[], [invoke, end]: [number, number]): Operation {
   return {
-    ...{ process: name, op: 'txn', key: null, status: 'ok' as const },
+    ...{ process: id, op: 'txn', key: null, status: 'ok' as const },
     value: parts.map(([kind, key, value]) => [kind, key, kind === 'r' ? null : value]),
     result: parts.filter(([kind]) => kind === 'r').map(([, , value]) => value),
     ...{ invoke, return: end },
@@ -27,19 +27,19 @@ function txn(name: number, parts: Part[], [invoke, end]: [number, number]): Oper
  * writes. Occasionally a read returns a different value of its key. In half of the histories, some
  * writes are deletes.
  */
-function guessed(random: Random): Operation[] {
-  const old: Map<string, unknown>[] = [new Map()];
+function randomHistory(random: Random): Operation[] {
+  const snapshots: Map<string, unknown>[] = [new Map()];
   const written = new Map<string, unknown[]>([
     ['x', [null]],
     ['y', [null]],
   ]);
   const count = 2 + random(3);
   const deletes = random(2) === 0;
-  return Array.from({ length: count }, (_, name) => {
-    const late = random(2) === 0 ? 0 : random(old.length);
-    const view = new Map(old[old.length - 1 - late]);
+  return Array.from({ length: count }, (_, id) => {
+    const lag = random(2) === 0 ? 0 : random(snapshots.length);
+    const view = new Map(snapshots[snapshots.length - 1 - lag]);
     const seen = new Map<string, unknown>();
-    const committed = new Map(old.at(-1));
+    const committed = new Map(snapshots.at(-1));
     const parts = Array.from({ length: 1 + random(4) }, (_part, n): Part => {
       const key = random(2) === 0 ? 'x' : 'y';
       if (random(2) === 0) {
@@ -49,15 +49,15 @@ function guessed(random: Random): Operation[] {
         seen.set(key, value);
         return ['r', key, value];
       }
-      const value = deletes && random(3) === 0 ? null : `${name}.${n}`;
+      const value = deletes && random(3) === 0 ? null : `${id}.${n}`;
       written.get(key)?.push(value);
       view.set(key, value);
       seen.set(key, value);
       committed.set(key, value);
       return ['w', key, value];
     });
-    old.push(committed);
-    return txn(name, parts, [10 * name + random(8), 10 * name + 8 + random(20)]);
+    snapshots.push(committed);
+    return txn(id, parts, [10 * id + random(8), 10 * id + 8 + random(20)]);
   });
 }
 
@@ -76,18 +76,18 @@ describe('isolation levels against brute force', () => {
   const runs = isLong ? 40_000 : 1000;
   const seed = Date.now() & 0x7fffffff;
 
-  it.each(oracles)('%s: gives the same verdict, and never unknown', (level, right) => {
+  it.each(oracles)('%s: gives the same verdict, and never unknown', (level, oracle) => {
     const counts = { ok: 0, violation: 0, unknown: 0 };
-    const few = (): boolean => Math.min(counts.ok, counts.violation) <= runs / 200;
+    const hasTooFewSamples = (): boolean => Math.min(counts.ok, counts.violation) <= runs / 200;
     // Only about 1% of the histories violate the weakest level, so some seeds need extra runs.
-    for (let case_ = 0; case_ < runs || (few() && case_ < 10 * runs); case_ += 1) {
-      const history = guessed(randomFrom(seed + case_));
-      const expected = right(history) ? 'ok' : 'violation';
+    for (let run = 0; run < runs || (hasTooFewSamples() && run < 10 * runs); run += 1) {
+      const history = randomHistory(randomFrom(seed + run));
+      const expected = oracle(history) ? 'ok' : 'violation';
       const { verdict } = checkTransactions(history, level);
       counts[verdict] += 1;
-      expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).toBe(expected);
+      expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
     }
-    expect(few()).toBe(false);
+    expect(hasTooFewSamples()).toBe(false);
   });
 });
 
@@ -95,7 +95,7 @@ describe('isolation levels against brute force', () => {
  * The history of a store that runs transactions one at a time, each between its call and its
  * return.
  */
-function serial(random: Random, size: number, keys: number, deletes = false): Operation[] {
+function serialHistory(random: Random, size: number, keys: number, deletes = false): Operation[] {
   const store = new Map<string, unknown>();
   return Array.from({ length: size }, (_, at) => {
     const parts = Array.from({ length: 1 + random(4) }, (_part, n): Part => {
@@ -111,43 +111,46 @@ function serial(random: Random, size: number, keys: number, deletes = false): Op
 
 describe('long histories of a strictly serializable store', () => {
   it.each(oracles)('%s: pass, although the reads leave the order of many writes open', (level) => {
-    const history = serial(randomFrom(7), 3000, 150);
+    const history = serialHistory(randomFrom(7), 3000, 150);
 
     expect(checkTransactions(history, level).verdict).toBe('ok');
   });
 
-  it.each(oracles)('%s: pass, although a read of null does not identify the delete that it saw', (level) => {
-    const history = serial(randomFrom(7), 1000, 150, true);
+  it.each(oracles)(
+    '%s: pass, although a read of null does not identify the delete that it saw',
+    (level) => {
+      const history = serialHistory(randomFrom(7), 1000, 150, true);
 
-    expect(checkTransactions(history, level).verdict).toBe('ok');
-  });
+      expect(checkTransactions(history, level).verdict).toBe('ok');
+    },
+  );
 
   it.each([
     ['put', 1000, ['w', 'k0', null], ['w', 'k0', 'last'], null],
     ['delete', 8, ['w', 'k0', 'last'], ['w', 'k0', null], 'last'],
   ] as [string, number, Part, Part, unknown][])(
     'fail if a %s is lost among deletes',
-    (_what, size, first, lost, seen) => {
+    (_name, size, first, lost, seen) => {
       const parts: Part[] = [first, lost, ['r', 'k0', seen]];
       const after = parts.map((part, at) => txn(-1, [part], [20_000 + 2 * at, 20_001 + 2 * at]));
-      const history = [...serial(randomFrom(7), size, 20, true), ...after];
+      const history = [...serialHistory(randomFrom(7), size, 20, true), ...after];
 
-      const found = checkTransactions(history, 'serializable-and-per-item-linearizable');
+      const result = checkTransactions(history, 'serializable-and-per-item-linearizable');
 
-      expect(found.verdict).toBe('violation');
-      expect(found.operationsInvolved).toEqual(expect.arrayContaining(after.slice(1)));
+      expect(result.verdict).toBe('violation');
+      expect(result.operationsInvolved).toEqual(expect.arrayContaining(after.slice(1)));
     },
   );
 
   it('fail if a transaction is moved after others that read its write', () => {
-    const history = serial(randomFrom(7), isLong ? 3000 : 1500, 150);
+    const history = serialHistory(randomFrom(7), isLong ? 3000 : 1500, 150);
     const writer = history.findIndex(({ value }, at) => {
-      const wrote = (value as Part[]).find(([kind]) => kind === 'w');
+      const write = (value as Part[]).find(([kind]) => kind === 'w');
       return (
         at > 1000 &&
-        wrote !== undefined &&
-        history.some(({ result }, by) => {
-          return by > at + 50 && (result as unknown[]).includes(wrote[2]);
+        write !== undefined &&
+        history.some(({ result }, reader) => {
+          return reader > at + 50 && (result as unknown[]).includes(write[2]);
         })
       );
     });
@@ -163,26 +166,30 @@ describe('long histories of a strictly serializable store', () => {
  * The history of a store that runs each transaction on a snapshot, and aborts it if it writes a key
  * that has changed since that snapshot.
  */
-function onSnapshots(random: Random, size: number, keys: number): Operation[] {
+function snapshotHistory(random: Random, size: number, keys: number): Operation[] {
   const versions = new Map<string, { at: number; value: unknown }[]>();
   const latest = (key: string, before: number) =>
     (versions.get(key) ?? []).findLast(({ at }) => at < before);
   return Array.from({ length: size }, (_, at) => {
-    const began = at - random(20);
-    const own = new Map<string, unknown>();
+    const snapshotTime = at - random(20);
+    const ownWrites = new Map<string, unknown>();
     const parts = Array.from({ length: 1 + random(4) }, (_part, n): Part => {
       const key = `k${random(keys)}`;
-      const seen = own.has(key) ? own.get(key) : (latest(key, began)?.value ?? null);
+      const seen = ownWrites.has(key)
+        ? ownWrites.get(key)
+        : (latest(key, snapshotTime)?.value ?? null);
       if (random(2) === 0) return ['r', key, seen];
-      own.set(key, `${at}.${n}`);
+      ownWrites.set(key, `${at}.${n}`);
       return ['w', key, `${at}.${n}`];
     });
-    const commits = [...own.keys()].every((key) => (latest(key, at)?.at ?? -1) < began);
-    for (const [key, value] of commits ? own : []) {
+    const commits = [...ownWrites.keys()].every(
+      (key) => (latest(key, at)?.at ?? -1) < snapshotTime,
+    );
+    for (const [key, value] of commits ? ownWrites : []) {
       versions.set(key, [...(versions.get(key) ?? []), { at, value }]);
     }
-    const done = txn(at, parts, [10 * began - random(50), 10 * at + 1 + random(50)]);
-    return commits ? done : { ...done, status: 'fail' as const };
+    const transaction = txn(at, parts, [10 * snapshotTime - random(50), 10 * at + 1 + random(50)]);
+    return commits ? transaction : { ...transaction, status: 'fail' as const };
   });
 }
 
@@ -190,19 +197,19 @@ describe('histories of realistic length with many blind writes', () => {
   const size = isLong ? 20_000 : 8_000;
 
   it('serial execution in real-time order is strictly serializable', () => {
-    const history = serial(randomFrom(3), size, 100);
+    const history = serialHistory(randomFrom(3), size, 100);
 
-    expect(checkTransactions(history, 'strict-serializable', long).verdict).toBe('ok');
+    expect(checkTransactions(history, 'strict-serializable', longLimit).verdict).toBe('ok');
   });
 
   it('execution on snapshots satisfies snapshot isolation but not strict serializability', () => {
-    const history = onSnapshots(randomFrom(3), size, 100);
+    const history = snapshotHistory(randomFrom(3), size, 100);
 
-    expect(checkTransactions(history, 'snapshot-isolation', long).verdict).toBe('ok');
-    expect(checkTransactions(history, 'strict-serializable', long).verdict).toBe('violation');
+    expect(checkTransactions(history, 'snapshot-isolation', longLimit).verdict).toBe('ok');
+    expect(checkTransactions(history, 'strict-serializable', longLimit).verdict).toBe('violation');
   });
 
-  const long = { limitMs: 600_000 };
+  const longLimit = { limitMs: 600_000 };
 });
 
 describe('checkTransactions when the reads do not determine the version order', () => {
@@ -246,9 +253,9 @@ describe('checkTransactions when the reads do not determine the version order', 
         [0, 1],
       ),
     ];
-    const found = checkTransactions(history, 'serializable');
-    expect(found.verdict).toBe('violation');
-    expect(found.reason).toContain('with the writes in the opposite order');
+    const result = checkTransactions(history, 'serializable');
+    expect(result.verdict).toBe('violation');
+    expect(result.reason).toContain('with the writes in the opposite order');
     expect(serialOrderExists(history)).toBe(false);
   });
 

@@ -69,8 +69,8 @@ function writesAreOrdered(history: readonly Operation[], log: readonly Operation
         aborted.some((part) => part[1] === key && part[2] === value);
       if (own.length === 0 && isDirty(result)) return true;
       if (Array.isArray(result) && new Set(result).size < result.length) return false;
-      const kept = Array.isArray(result) ? result.filter((each) => !isDirty(each)) : undefined;
-      const read = { key, own, result: kept?.length === 0 ? null : (kept ?? result) };
+      const committed = Array.isArray(result) ? result.filter((each) => !isDirty(each)) : undefined;
+      const read = { key, own, result: committed?.length === 0 ? null : (committed ?? result) };
       const writesKey = writesOf(transaction).some((part) => part[1] === key);
       const writes = (writesKey ? log.slice(0, index) : log).flatMap(writesOf);
       return (own.length > 0 ? [writes] : prefixes(writes)).some((parts) => returns(read, parts));

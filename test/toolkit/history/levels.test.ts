@@ -17,30 +17,34 @@ import type { Part } from './transactionOracle.ts';
  * return any value written to its key, including the transaction's own later writes and those of
  * failed or unanswered transactions. Half of the histories also have deletes.
  */
-function anything(random: Random): Operation[] {
+function randomHistory(random: Random): Operation[] {
   const written = new Map<string, unknown[]>();
   const deletes = random(2) === 0;
-  const plans = Array.from({ length: 1 + random(4) }, (_, name) =>
+  const plans = Array.from({ length: 1 + random(4) }, (_, id) =>
     Array.from({ length: 1 + random(4) }, (_part, at): Part => {
       const key = random(3) === 0 ? 'y' : 'x';
       const all = written.get(key) ?? [null];
       written.set(key, all);
       if (random(2) === 0) return ['r', key, null];
       if (deletes && random(3) === 0) return ['w', key, null];
-      all.push(`${name}.${at}`);
-      return ['w', key, `${name}.${at}`];
+      all.push(`${id}.${at}`);
+      return ['w', key, `${id}.${at}`];
     }),
   );
   const clocks = [0, 0];
-  return plans.map((value, name) => {
+  return plans.map((value, id) => {
     const status = (['fail', 'info'] as (Status | undefined)[])[random(16)] ?? 'ok';
     const process = random(2);
     const invoke = (clocks[process] as number) + random(10);
     const end = invoke + 1 + random(20);
     clocks[process] = end;
     return {
-      ...{ process: status === 'info' ? `lost ${name}` : process, op: 'txn', key: null, value },
-      ...{ result: status === 'ok' ? pickReadResults(value, written, random) : null, status, invoke },
+      ...{ process: status === 'info' ? `lost ${id}` : process, op: 'txn', key: null, value },
+      ...{
+        result: status === 'ok' ? pickReadResults(value, written, random) : null,
+        status,
+        invoke,
+      },
       return: status === 'info' ? null : end,
     };
   });
@@ -50,17 +54,22 @@ function anything(random: Random): Operation[] {
  * Picks the results of a transaction's reads. A read usually repeats what the transaction last read
  * or wrote, because other histories violate every level.
  */
-function pickReadResults(parts: readonly Part[], written: Map<string, unknown[]>, random: Random): unknown[] {
-  const before = new Map<string, unknown>();
+function pickReadResults(
+  parts: readonly Part[],
+  written: Map<string, unknown[]>,
+  random: Random,
+): unknown[] {
+  const lastValues = new Map<string, unknown>();
   return parts.flatMap(([kind, key, value]) => {
     if (kind === 'w') {
-      before.set(key, value);
+      lastValues.set(key, value);
       return [];
     }
     const all = written.get(key) as unknown[];
-    const now = before.has(key) && random(8) > 0 ? before.get(key) : all[random(all.length)];
-    before.set(key, now);
-    return [now];
+    const result =
+      lastValues.has(key) && random(8) > 0 ? lastValues.get(key) : all[random(all.length)];
+    lastValues.set(key, result);
+    return [result];
   });
 }
 
@@ -84,26 +93,29 @@ describe('isolation levels against their definitions', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 500;
   const seed = Date.now() & 0x7fffffff;
 
-  it.each(levels)('%s: gives the same verdict for any accesses of a transaction to one key', (level) => {
-    const counts = { ok: 0, violation: 0 };
-    for (let case_ = 0; case_ < runs; case_ += 1) {
-      const history = anything(randomFrom(seed + case_));
-      const expected = allows(history, level) ? 'ok' : 'violation';
-      counts[expected] += 1;
-      const { verdict } = checkTransactions(history, level);
-      expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).toBe(expected);
-    }
-    expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 10);
-  });
+  it.each(levels)(
+    '%s: gives the same verdict for any accesses of a transaction to one key',
+    (level) => {
+      const counts = { ok: 0, violation: 0 };
+      for (let run = 0; run < runs; run += 1) {
+        const history = randomHistory(randomFrom(seed + run));
+        const expected = allows(history, level) ? 'ok' : 'violation';
+        counts[expected] += 1;
+        const { verdict } = checkTransactions(history, level);
+        expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
+      }
+      expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 10);
+    },
+  );
 
   it('the dependency-graph oracle agrees with the oracles that simulate a store', () => {
-    for (let case_ = 0; case_ < 300; case_ += 1) {
-      const history = anything(randomFrom(seed + case_)).filter(({ status }) => status === 'ok');
-      const shown = `seed ${seed + case_} ${JSON.stringify(history)}`;
+    for (let run = 0; run < 300; run += 1) {
+      const history = randomHistory(randomFrom(seed + run)).filter(({ status }) => status === 'ok');
+      const context = `seed ${seed + run} ${JSON.stringify(history)}`;
       const allowed = (level: IsolationLevel): boolean => adyaAllows(history, level);
-      expect(allowed('serializable'), shown).toBe(serialOrderExists(history));
-      expect(allowed('strict-serializable'), shown).toBe(serialOrderExists(history, endedBefore));
-      expect(allowed('snapshot-isolation'), shown).toBe(snapshotOrderExists(history));
+      expect(allowed('serializable'), context).toBe(serialOrderExists(history));
+      expect(allowed('strict-serializable'), context).toBe(serialOrderExists(history, endedBefore));
+      expect(allowed('snapshot-isolation'), context).toBe(snapshotOrderExists(history));
     }
   });
 });
@@ -117,9 +129,9 @@ describe('checkTransactions', () => {
     const history = [txn(1, 0, [['w', 'x', 1]], []), txn(1, 5, [['r', 'x', null]], [null])];
 
     expect(checkTransactions(history, 'serializable').verdict).toBe('ok');
-    const found = checkTransactions(history, 'strong-session-snapshot-isolation');
-    expect(found.anomalies.map(({ anomaly }) => anomaly)).toEqual(['G-single-process']);
-    expect(found.reason).toContain('was followed in its process by');
+    const result = checkTransactions(history, 'strong-session-snapshot-isolation');
+    expect(result.anomalies.map(({ anomaly }) => anomaly)).toEqual(['G-single-process']);
+    expect(result.reason).toContain('was followed in its process by');
   });
 
   it('treats a delete of unknown outcome as applied if null was read, and otherwise as not applied', () => {
@@ -175,10 +187,10 @@ describe('checkTransactions', () => {
 
   it('accepts a value that is written again after its transaction failed', () => {
     const failed = { ...txn(1, 0, [['w', 'x', 1]], []), status: 'fail' as const };
-    const again = txn(1, 10, [['w', 'x', 1]], []);
+    const retry = txn(1, 10, [['w', 'x', 1]], []);
     const reader = txn(2, 20, [['r', 'x', null]], [1]);
 
-    expect(checkTransactions([failed, again, reader], 'strict-serializable').verdict).toBe('ok');
+    expect(checkTransactions([failed, retry, reader], 'strict-serializable').verdict).toBe('ok');
     expect(checkTransactions([failed, reader], 'read-committed').anomalies).toHaveLength(1);
   });
 });

@@ -9,7 +9,7 @@ import type { Part } from './transactionOracle.ts';
 type List = readonly string[];
 
 /** Removes one element of the list, or swaps two adjacent elements. */
-function damaged(list: List, random: Random): List {
+function corruptList(list: List, random: Random): List {
   if (list.length === 0) return list;
   const at = random(list.length);
   const rest = list.toSpliced(at, 1);
@@ -20,28 +20,28 @@ function damaged(list: List, random: Random): List {
  * A random history of list appends and reads on snapshots that are sometimes stale. Some reads are
  * corrupted.
  */
-function lists(random: Random): Operation[] {
+function randomListHistory(random: Random): Operation[] {
   const stores: Map<string, List>[] = [new Map()];
-  return Array.from({ length: 2 + random(4) }, (_, name) => {
-    const late = random(2) === 0 ? 0 : random(stores.length);
-    const view = new Map(stores[stores.length - 1 - late]);
+  return Array.from({ length: 2 + random(4) }, (_, id) => {
+    const lag = random(2) === 0 ? 0 : random(stores.length);
+    const view = new Map(stores[stores.length - 1 - lag]);
     const after = new Map(stores.at(-1));
     const result: List[] = [];
     const value = Array.from({ length: 1 + random(3) }, (_part, at): Part => {
       const key = random(2) === 0 ? 'x' : 'y';
-      const there = view.get(key) ?? [];
+      const list = view.get(key) ?? [];
       if (random(2) === 0) {
-        result.push(random(8) === 0 ? damaged(there, random) : there);
+        result.push(random(8) === 0 ? corruptList(list, random) : list);
         return ['r', key, null];
       }
-      view.set(key, [...there, `${name}.${at}`]);
-      after.set(key, [...(after.get(key) ?? []), `${name}.${at}`]);
-      return ['append', key, `${name}.${at}`];
+      view.set(key, [...list, `${id}.${at}`]);
+      after.set(key, [...(after.get(key) ?? []), `${id}.${at}`]);
+      return ['append', key, `${id}.${at}`];
     });
     stores.push(after);
-    const invoke = 10 * name + random(8);
-    const common = { process: name, op: 'txn', key: null, status: 'ok' as const };
-    return { ...common, value, result, invoke, return: 10 * name + 8 + random(20) };
+    const invoke = 10 * id + random(8);
+    const common = { process: id, op: 'txn', key: null, status: 'ok' as const };
+    return { ...common, value, result, invoke, return: 10 * id + 8 + random(20) };
   });
 }
 
@@ -49,21 +49,21 @@ function lists(random: Random): Operation[] {
  * A history in which two transactions each append several elements to one list, and a single
  * corrupted read observes it, so that no other read contradicts that read.
  */
-function readOnce(random: Random): Operation[] {
+function singleReadHistory(random: Random): Operation[] {
   const txn = (process: number, value: Part[], result: List[]): Operation => {
     return { process, op: 'txn', value, result, status: 'ok', invoke: 0, return: 9 };
   };
-  const owns = Array.from({ length: 2 }, (_, name) =>
-    Array.from({ length: 1 + random(3) }, (_element, at) => `${name}.${at}`),
+  const elementsByWriter = Array.from({ length: 2 }, (_, id) =>
+    Array.from({ length: 1 + random(3) }, (_element, at) => `${id}.${at}`),
   );
-  const writers = owns.map((own, name) =>
+  const writers = elementsByWriter.map((elements, id) =>
     txn(
-      name,
-      own.map((each) => ['append', 'x', each]),
+      id,
+      elements.map((each) => ['append', 'x', each]),
       [],
     ),
   );
-  return [...writers, txn(2, [['r', 'x', null]], [damaged(owns.flat(), random)])];
+  return [...writers, txn(2, [['r', 'x', null]], [corruptList(elementsByWriter.flat(), random)])];
 }
 
 const oracles: [IsolationLevel, (history: Operation[]) => boolean][] = [
@@ -76,21 +76,27 @@ describe('transactions that append to lists', () => {
   const runs = process.env['BISIM_LONG'] === '1' ? 40_000 : 1000;
   const seed = Date.now() & 0x7fffffff;
 
-  it.each(oracles)('%s: gives the same verdict as brute force', (level, right) => {
+  it.each(oracles)('%s: gives the same verdict as brute force', (level, oracle) => {
     const counts = { ok: 0, violation: 0 };
-    for (let case_ = 0; case_ < runs; case_ += 1) {
-      const history = (case_ % 4 === 0 ? readOnce : lists)(randomFrom(seed + case_));
-      const expected = right(history) ? 'ok' : 'violation';
+    for (let run = 0; run < runs; run += 1) {
+      const history = (run % 4 === 0 ? singleReadHistory : randomListHistory)(
+        randomFrom(seed + run),
+      );
+      const expected = oracle(history) ? 'ok' : 'violation';
       counts[expected] += 1;
       const { verdict } = checkTransactions(history, level);
-      expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).toBe(expected);
+      expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).toBe(expected);
     }
     expect(Math.min(counts.ok, counts.violation)).toBeGreaterThan(runs / 20);
   });
 
-  const txn = (value: Part[], result: unknown[] = [], more: Partial<Operation> = {}): Operation => {
+  const txn = (
+    value: Part[],
+    result: unknown[] = [],
+    overrides: Partial<Operation> = {},
+  ): Operation => {
     const times = { invoke: 0, return: 9, status: 'ok' as const };
-    return { process: JSON.stringify(value), op: 'txn', value, result, ...times, ...more };
+    return { process: JSON.stringify(value), op: 'txn', value, result, ...times, ...overrides };
   };
   const add = (element: number): Part => ['append', 'x', element];
   const read: Part[] = [['r', 'x', null]];

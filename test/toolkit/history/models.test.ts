@@ -21,8 +21,8 @@ type Call = [op: string, value: unknown, result: unknown, at?: [number, number |
 
 /** Builds a history whose calls do not overlap, unless they specify their own times. */
 function calls(...all: Call[]): Operation[] {
-  return all.map(([op, value, result, at], process) => {
-    const [invoke, end] = at ?? [10 * process, 10 * process + 5];
+  return all.map(([op, value, result, span], process) => {
+    const [invoke, end] = span ?? [10 * process, 10 * process + 5];
     const status = end === null ? 'info' : 'ok';
     return { process, op, key: null, value, result, invoke, return: end, status };
   });
@@ -39,20 +39,20 @@ describe('models', () => {
 
   it('searches the machine that a model compiles, instead of calling its step function', () => {
     const { registers, step, ...rest } = register;
-    let compiled = 0;
-    const own: Model = {
+    let compileCount = 0;
+    const custom: Model = {
       name: 'own',
       operations: rest.operations,
       init: rest.init,
       step,
       compile: (columns, partition) => {
-        compiled++;
+        compileCount++;
         return registerMachine(columns, partition, registers!);
       },
     };
-    expect(verdict(calls(['write', 1, null], ['read', null, 1]), own)).toBe('ok');
-    expect(compiled).toBe(1);
-    expect(verdict(calls(['write', 1, null], ['read', null, 2]), own)).toBe('violation');
+    expect(verdict(calls(['write', 1, null], ['read', null, 1]), custom)).toBe('ok');
+    expect(compileCount).toBe(1);
+    expect(verdict(calls(['write', 1, null], ['read', null, 2]), custom)).toBe('violation');
   });
 
   it('set: members are added and removed, and reads list them in any order', () => {
@@ -63,14 +63,18 @@ describe('models', () => {
   });
 
   it('queue: elements are dequeued in order, and only once', () => {
-    const two: Call[] = [
+    const enqueues: Call[] = [
       ['enqueue', 'a', null],
       ['enqueue', 'b', null],
     ];
-    const take = (result: unknown): Call => ['dequeue', null, result];
-    expect(verdict(calls(...two, take('a'), take('b'), take(null)), queue as Model)).toBe('ok');
-    expect(verdict(calls(...two, take('b')), queue as Model)).toBe('violation');
-    expect(verdict(calls(...two, take('a'), take('a')), queue as Model)).toBe('violation');
+    const dequeue = (result: unknown): Call => ['dequeue', null, result];
+    expect(
+      verdict(calls(...enqueues, dequeue('a'), dequeue('b'), dequeue(null)), queue as Model),
+    ).toBe('ok');
+    expect(verdict(calls(...enqueues, dequeue('b')), queue as Model)).toBe('violation');
+    expect(verdict(calls(...enqueues, dequeue('a'), dequeue('a')), queue as Model)).toBe(
+      'violation',
+    );
   });
 
   it('queue: a dequeue of unknown outcome may have removed an element', () => {
@@ -81,12 +85,12 @@ describe('models', () => {
   });
 
   it('counter: no increment is lost', () => {
-    const up: Call[] = [
+    const increments: Call[] = [
       ['increment', null, null],
       ['add', 4, 5],
     ];
-    expect(verdict(calls(...up, ['read', null, 5]), counter as Model)).toBe('ok');
-    expect(verdict(calls(...up, ['read', null, 4]), counter as Model)).toBe('violation');
+    expect(verdict(calls(...increments, ['read', null, 5]), counter as Model)).toBe('ok');
+    expect(verdict(calls(...increments, ['read', null, 4]), counter as Model)).toBe('violation');
   });
 
   it('bank: accounts may be numbers', () => {
@@ -146,9 +150,9 @@ describe('models', () => {
  * A history of random concurrent calls. Their results are random too, so they may be right, wrong
  * or impossible.
  */
-function guessed(random: Random, draw: (random: Random) => [string, unknown, unknown]) {
+function randomHistory(random: Random, randomCall: (random: Random) => [string, unknown, unknown]) {
   return Array.from({ length: 1 + random(6) }, (_, process): Operation => {
-    const [op, value, result] = draw(random);
+    const [op, value, result] = randomCall(random);
     const invoke = random(30);
     const info = random(8) === 0;
     const end = info ? null : invoke + random(20);
@@ -159,13 +163,13 @@ function guessed(random: Random, draw: (random: Random) => [string, unknown, unk
 
 describe('models against brute force', () => {
   const seed = Date.now() & 0x7fffffff;
-  const byKey =
+  const isLinearizablePerKey =
     <S>(model: Model<S>) =>
     (history: Operation[]): boolean =>
       [0, 1].every((key) => {
         return isLinearizableUnder(
           model,
-          history.filter((o) => o.key === key),
+          history.filter((operation) => operation.key === key),
         );
       });
 
@@ -215,13 +219,13 @@ describe('models against brute force', () => {
         return [['get', 'increment'][random(2)] as string, null, seen];
       },
     ],
-  ])('%s: 3,000 small histories', (_name, model, draw) => {
+  ])('%s: 3,000 small histories', (_name, model, randomCall) => {
     const counts = { ok: 0, violation: 0 };
-    for (let case_ = 0; case_ < 3000; case_ += 1) {
-      const history = guessed(randomFrom(seed + case_), draw);
-      const expected = byKey(model)(history) ? 'ok' : 'violation';
+    for (let run = 0; run < 3000; run += 1) {
+      const history = randomHistory(randomFrom(seed + run), randomCall);
+      const expected = isLinearizablePerKey(model)(history) ? 'ok' : 'violation';
       counts[expected] += 1;
-      expect(verdict(history, model), `seed ${seed + case_} ${JSON.stringify(history)}`).toBe(
+      expect(verdict(history, model), `seed ${seed + run} ${JSON.stringify(history)}`).toBe(
         expected,
       );
     }

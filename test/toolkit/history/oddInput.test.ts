@@ -42,21 +42,23 @@ it.each([
   expect(await report(lines)).toContain(`fields that were not read: "${field}"\n`);
 });
 
-const odd = 'a\n::b\u001b\u009b\u2028';
+const controlText = 'a\n::b\u001b\u009b\u2028';
 const escaped = String.raw`a\n::b\u001b\u009b\u2028`;
 
 it.each([
-  { op: 'get', value: null, result: { [odd]: odd } },
+  { op: 'get', value: null, result: { [controlText]: controlText } },
   { op: 'get', value: null, result: 1, eventual: true },
   { op: 'txn', value: [['r', 'x', null]], result: [1] },
 ])('escapes control characters in a report on $op', async (operation) => {
-  const text = await report([{ ...put, ...operation, process: odd }]);
+  const text = await report([{ ...put, ...operation, process: controlText }]);
   expect(text).toContain(`by ${escaped}`);
   expect(text).not.toMatch(/^::|[\u009b\u2028]/m);
 });
 
 it('escapes control characters in errors', async () => {
-  await expect(report([{ type: 'return', process: odd, status: 'ok' }])).rejects.toThrow(escaped);
+  await expect(report([{ type: 'return', process: controlText, status: 'ok' }])).rejects.toThrow(
+    escaped,
+  );
 });
 
 const transaction = (process: number, steps: string): string =>

@@ -9,20 +9,24 @@ type Store = Readonly<Record<string, string>>;
 const missing = JSON.stringify(null);
 
 export function isLinearizable(history: readonly Operation[]): boolean {
-  const relevant = history.filter((o) => o.status !== 'fail' && o.eventual !== true);
+  const relevant = history.filter(
+    (operation) => operation.status !== 'fail' && operation.eventual !== true,
+  );
   return canFinish(relevant, {});
 }
 
-function canFinish(left: readonly Operation[], store: Store): boolean {
-  if (left.every((o) => o.status === 'info')) return true;
-  return left.some((o) => {
-    const blocked = left.some((p) => p !== o && p.return !== null && p.return < o.invoke);
+function canFinish(remaining: readonly Operation[], store: Store): boolean {
+  if (remaining.every((operation) => operation.status === 'info')) return true;
+  return remaining.some((operation) => {
+    const blocked = remaining.some(
+      (other) => other !== operation && other.return !== null && other.return < operation.invoke,
+    );
     if (blocked) return false;
-    const after = apply(o, store);
+    const after = apply(operation, store);
     return (
       after !== undefined &&
       canFinish(
-        left.filter((p) => p !== o),
+        remaining.filter((other) => other !== operation),
         after,
       )
     );
@@ -32,24 +36,24 @@ function canFinish(left: readonly Operation[], store: Store): boolean {
 /**
  * The store after the operation, or undefined if the operation's result is impossible in `store`.
  */
-function apply(o: Operation, store: Store): Store | undefined {
-  const key = JSON.stringify(o.key);
-  const now = store[key] ?? missing;
-  const known = o.status === 'ok';
+function apply(operation: Operation, store: Store): Store | undefined {
+  const key = JSON.stringify(operation.key);
+  const current = store[key] ?? missing;
+  const hasResult = operation.status === 'ok';
   const write = (value: unknown): Store => ({ ...store, [key]: JSON.stringify(value ?? null) });
-  switch (o.op) {
+  switch (operation.op) {
     case 'get':
-      return known && now !== JSON.stringify(o.result) ? undefined : store;
+      return hasResult && current !== JSON.stringify(operation.result) ? undefined : store;
     case 'put':
-      return write(o.value);
+      return write(operation.value);
     case 'delete':
       return write(null);
     case 'append':
-      return write(((JSON.parse(now) as string | null) ?? '') + String(o.value));
+      return write(((JSON.parse(current) as string | null) ?? '') + String(operation.value));
     default: {
-      const [from, to] = o.value as [unknown, unknown];
-      const swaps = now === JSON.stringify(from);
-      if (known && swaps !== o.result) return undefined;
+      const [from, to] = operation.value as [unknown, unknown];
+      const swaps = current === JSON.stringify(from);
+      if (hasResult && swaps !== operation.result) return undefined;
       return swaps ? write(to) : store;
     }
   }
@@ -57,22 +61,28 @@ function apply(o: Operation, store: Store): Store | undefined {
 
 /** The same brute force for any model: runs every order through the model's step function. */
 export function isLinearizableUnder<S>(model: Model<S>, history: readonly Operation[]): boolean {
-  const finish = (left: readonly Operation[], state: S): boolean => {
-    if (left.every((o) => o.status === 'info')) return true;
-    return left.some((o) => {
-      if (left.some((p) => p !== o && p.return !== null && p.return < o.invoke)) return false;
-      const after = model.step(state, o);
+  const canFinishFrom = (remaining: readonly Operation[], state: S): boolean => {
+    if (remaining.every((operation) => operation.status === 'info')) return true;
+    return remaining.some((operation) => {
+      if (
+        remaining.some(
+          (other) =>
+            other !== operation && other.return !== null && other.return < operation.invoke,
+        )
+      )
+        return false;
+      const after = model.step(state, operation);
       return (
         after !== undefined &&
-        finish(
-          left.filter((p) => p !== o),
+        canFinishFrom(
+          remaining.filter((other) => other !== operation),
           after,
         )
       );
     });
   };
-  return finish(
-    history.filter((o) => o.status !== 'fail'),
+  return canFinishFrom(
+    history.filter((operation) => operation.status !== 'fail'),
     model.init,
   );
 }

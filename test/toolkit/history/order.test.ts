@@ -8,8 +8,8 @@ import { generate, randomFrom } from './generator.ts';
  * one that returned before it was invoked.
  */
 function expectInRealTime(order: readonly Operation[], history: readonly Operation[]): void {
-  const answered = history.filter(({ status }) => status === 'ok');
-  expect(order.filter(({ status }) => status === 'ok')).toHaveLength(answered.length);
+  const completed = history.filter(({ status }) => status === 'ok');
+  expect(order.filter(({ status }) => status === 'ok')).toHaveLength(completed.length);
   expect(new Set(order.map((each) => JSON.stringify(each))).size).toBe(order.length);
   let latest = -Infinity;
   for (const { invoke, return: end } of order) {
@@ -22,22 +22,22 @@ describe('the order that is reported for a valid history', () => {
   it('is legal in the model and respects real time across keys', () => {
     const seed = Date.now() & 0x7fffffff;
     const shape = { clients: 4, operations: 12, keys: 3, values: 3, info: 15, fail: 10, ties: 20 };
-    let legal = 0;
-    for (let case_ = 0; case_ < 2000; case_ += 1) {
+    let validCount = 0;
+    for (let run = 0; run < 2000; run += 1) {
       const kinds = ['get', 'put', 'cas', 'append', 'delete'];
-      const history = generate({ ...shape, kinds }, randomFrom(seed + case_));
+      const history = generate({ ...shape, kinds }, randomFrom(seed + run));
       const { verdict, order = [] } = checkLinearizable(history, kv, { order: true });
       if (verdict !== 'ok') continue;
-      legal += 1;
+      validCount += 1;
       const states = new Map<unknown, unknown>();
       for (const operation of order) {
         const after = kv.step(states.get(operation.key) ?? null, operation);
-        expect(after, `seed ${seed + case_}`).not.toBe(undefined);
+        expect(after, `seed ${seed + run}`).not.toBe(undefined);
         states.set(operation.key, after);
       }
       expectInRealTime(order, history);
     }
-    expect(legal).toBeGreaterThan(100);
+    expect(validCount).toBeGreaterThan(100);
   });
 
   it('is the commit order for transactions', () => {
@@ -45,7 +45,7 @@ describe('the order that is reported for a valid history', () => {
       const times = { invoke: at, return: at + 9, status: 'ok' as const };
       return { process: at, op: 'txn', value, result, ...times };
     };
-    const late = txn(1, [['w', 'x', 1]]);
+    const writer = txn(1, [['w', 'x', 1]]);
     const reader = txn(
       2,
       [
@@ -55,7 +55,10 @@ describe('the order that is reported for a valid history', () => {
       [null],
     );
 
-    expect(checkTransactions([late, reader], 'strict-serializable').order).toEqual([reader, late]);
-    expect(checkTransactions([late, reader], 'snapshot-isolation').order).toHaveLength(2);
+    expect(checkTransactions([writer, reader], 'strict-serializable').order).toEqual([
+      reader,
+      writer,
+    ]);
+    expect(checkTransactions([writer, reader], 'snapshot-isolation').order).toHaveLength(2);
   });
 });

@@ -10,13 +10,13 @@ const entry = fileURLToPath(new URL('../../../conformance/history.ts', import.me
 const folder = mkdtempSync(join(tmpdir(), 'bisim-history-page-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-const blocks = (language: string): string[] =>
+const codeBlocks = (language: string): string[] =>
   [...page.matchAll(new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, 'g'))].map(
     ([, text]) => text ?? '',
   );
 
 describe('docs/bisim/history.md', () => {
-  it.each(blocks('ts').map((text, at) => [at + 1, text]))(
+  it.each(codeBlocks('ts').map((text, at) => [at + 1, text]))(
     'example %i prints the output that its comments show',
     async (at, text) => {
       const expected = [...String(text).matchAll(/console\.log\(.*\); \/\/ (.*)$/gm)].map(
@@ -41,7 +41,7 @@ describe('docs/bisim/history.md', () => {
   it('has a spec that rejects a double allocation', async () => {
     const allocate = (process: number): string =>
       JSON.stringify({ process, op: 'allocate', result: 7, invoke: 0, return: 1, status: 'ok' });
-    writeFileSync(join(folder, 'Pool.tla'), blocks('tla')[0] ?? '');
+    writeFileSync(join(folder, 'Pool.tla'), codeBlocks('tla')[0] ?? '');
     writeFileSync(join(folder, 'Pool.cfg'), 'INIT Init NEXT Next');
     writeFileSync(join(folder, 'pool.jsonl'), [1, 2].map(allocate).join('\n'));
     const { signal } = new AbortController();
@@ -57,7 +57,7 @@ describe('docs/bisim/history.md', () => {
   });
 
   it('shows what the command prints, and the command that reproduces it', async () => {
-    writeFileSync(join(folder, 'run.jsonl'), blocks('jsonl')[0] ?? '');
+    writeFileSync(join(folder, 'run.jsonl'), codeBlocks('jsonl')[0] ?? '');
     const request = {
       files: ['run.jsonl'],
       model: 'kv',
@@ -68,7 +68,7 @@ describe('docs/bisim/history.md', () => {
     const html = 'run.html';
     const outcome = await linearize({ ...request, html, recover: false, cwd: folder, signal });
 
-    expect(outcome.text.replace(/, [\d.]+ s\)/, ')')).toBe(blocks('text')[0]);
+    expect(outcome.text.replace(/, [\d.]+ s\)/, ')')).toBe(codeBlocks('text')[0]);
     expect(page).toContain('bisim linearize run.jsonl --model kv --limit 10s --html run.html');
     expect(readFileSync(join(folder, html), 'utf8')).toContain('run.jsonl: violation');
   });

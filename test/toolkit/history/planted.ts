@@ -10,16 +10,16 @@ const kinds = [
   ['get', 'append'],
 ];
 
-export interface Planted {
+export interface PlantedHistory {
   readonly history: readonly Operation[];
   /**
    * The changed read. Its new result may still be legal, so the history is not always a violation.
    */
-  readonly wrong: Operation;
+  readonly changedRead: Operation;
 }
 
 /** Returns undefined if the generated history has no completed read. */
-export function planted(random: Random): Planted | undefined {
+export function plantWrongRead(random: Random): PlantedHistory | undefined {
   const history = generate(
     {
       ...{ clients: 2 + random(10), operations: [20, 60, 200][random(3)] as number, keys: 1 },
@@ -31,8 +31,13 @@ export function planted(random: Random): Planted | undefined {
   const reads = history.filter(({ op, status }) => op === 'get' && status === 'ok');
   const read = reads[random(reads.length)];
   if (read === undefined) return undefined;
-  const earlier = reads.filter((o) => (o.return as number) < read.invoke).map((o) => o.result);
+  const earlier = reads
+    .filter((operation) => (operation.return as number) < read.invoke)
+    .map((operation) => operation.result);
   const others = [null, 'nowhere', ...earlier.slice(-8)].filter((value) => value !== read.result);
-  const wrong = { ...read, result: others[random(others.length)] };
-  return { history: history.map((o) => (o === read ? wrong : o)), wrong };
+  const changedRead = { ...read, result: others[random(others.length)] };
+  return {
+    history: history.map((operation) => (operation === read ? changedRead : operation)),
+    changedRead,
+  };
 }

@@ -17,7 +17,7 @@ const folder = mkdtempSync(join(tmpdir(), 'bisim-recorder-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 /** Spawns a process that writes and reads its own key as fast as it can. */
-function client(to: string, name: string, count: number) {
+function spawnClient(to: string, name: string, count: number) {
   const entry = fileURLToPath(new URL('../../../dist/conformance/history.js', import.meta.url));
   const program = `
     const { createHistoryRecorder } = await import(${JSON.stringify(entry)});
@@ -39,16 +39,16 @@ function client(to: string, name: string, count: number) {
 describe('createHistoryRecorder', () => {
   it('leaves a readable history when its process is killed, and can append to that file', async () => {
     const to = join(folder, 'killed.jsonl');
-    const child = client(to, 'a', Infinity);
+    const child = spawnClient(to, 'a', Infinity);
     await once(child.stdout, 'data');
     child.kill('SIGKILL');
     await once(child, 'close');
 
     const killed = await readHistoryFile(to, { model: kv, recover: true });
     appendFileSync(to, '{"type":"invoke","process":"a","op":"g');
-    const again = createHistoryRecorder({ to });
-    again.invoke({ process: 'b', op: 'put', key: 'b', value: 1 });
-    again.close();
+    const resumed = createHistoryRecorder({ to });
+    resumed.invoke({ process: 'b', op: 'put', key: 'b', value: 1 });
+    resumed.close();
     const both = await readHistoryFile(to, { model: kv });
 
     expect(killed.count).toBeGreaterThan(1000);
@@ -59,7 +59,7 @@ describe('createHistoryRecorder', () => {
 
   it('lets several processes append to one file, with a common clock', async () => {
     const to = join(folder, 'shared.jsonl');
-    const children = ['a', 'b'].map((name) => client(to, name, 600));
+    const children = ['a', 'b'].map((name) => spawnClient(to, name, 600));
     await Promise.all(children.map((child) => once(child, 'close')));
 
     const columns = await readHistoryFile(to, { model: kv });
@@ -91,7 +91,7 @@ describe('createHistoryRecorder', () => {
     ['a rounded integer', [2 ** 53]],
     ['a map', new Map()],
     ['a function', () => 1],
-  ])('rejects %s, which would not be read back unchanged', (_what, value) => {
+  ])('rejects %s, which would not be read back unchanged', (_name, value) => {
     const lines: string[] = [];
     const recorder = createHistoryRecorder({ to: (line) => lines.push(line) });
     const call = { process: 1, op: 'put', key: 'k', value };
@@ -102,19 +102,24 @@ describe('createHistoryRecorder', () => {
   });
 
   it('stops after a failed write, and rejects a clock that returns a fraction', () => {
-    let full = false;
+    let isDiskFull = false;
     const recorder = createHistoryRecorder({
       to: () => {
-        if (full) throw new Error('no space left');
+        if (isDiskFull) throw new Error('no space left');
       },
     });
     recorder.invoke({ process: 1, op: 'get', key: 'k' });
-    full = true;
+    isDiskFull = true;
     expect(() => recorder.return(1, 'ok', 1)).toThrow('no space left');
-    full = false;
+    isDiskFull = false;
     expect(() => recorder.return(1, 'ok', 1)).toThrow('the recorder stopped');
-    const odd = createHistoryRecorder({ to: () => undefined, clock: () => 1.5 });
-    expect(() => odd.invoke({ process: 1, op: 'get' })).toThrow('the clock returned 1.5');
+    const fractionalClockRecorder = createHistoryRecorder({
+      to: () => undefined,
+      clock: () => 1.5,
+    });
+    expect(() => fractionalClockRecorder.invoke({ process: 1, op: 'get' })).toThrow(
+      'the clock returned 1.5',
+    );
   });
 
   it('does not append to a file whose last timestamp is ahead of its clock', () => {

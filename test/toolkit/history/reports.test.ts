@@ -8,26 +8,26 @@ import {
 import type { Operation } from '../../../conformance/history.ts';
 import { randomFrom } from './generator.ts';
 
-function done(
+function completed(
   process: number,
   [op, value, result]: [string, unknown, unknown],
   [invoke, end]: [number, number],
-  more: Partial<Operation> = {},
+  overrides: Partial<Operation> = {},
 ): Operation {
   const common = { process, op, key: 'k', value, result, invoke, return: end };
-  return { ...common, status: 'ok', ...more };
+  return { ...common, status: 'ok', ...overrides };
 }
 
 const eventual = { eventual: true };
 const writes = [
-  done(1, ['put', 'a', null], [0, 10]),
-  done(1, ['put', 'b', null], [20, 30]),
-  done(2, ['put', 'c', null], [40, 50]),
+  completed(1, ['put', 'a', null], [0, 10]),
+  completed(1, ['put', 'b', null], [20, 30]),
+  completed(2, ['put', 'c', null], [40, 50]),
 ];
 
 describe('checkStaleness', () => {
   it('measures from the time at which the next version was certainly written', () => {
-    const read = done(3, ['get', null, 'a'], [75, 80], eventual);
+    const read = completed(3, ['get', null, 'a'], [75, 80], eventual);
 
     const report = checkStaleness([...writes, read]);
 
@@ -38,12 +38,12 @@ describe('checkStaleness', () => {
   });
 
   it('counts a read that overlaps the next write as fresh', () => {
-    const read = done(3, ['get', null, 'b'], [45, 60], eventual);
+    const read = completed(3, ['get', null, 'b'], [45, 60], eventual);
     expect(checkStaleness([...writes, read]).staleReads).toBe(0);
   });
 
   it('finds a session that does not see its own write', () => {
-    const read = done(1, ['get', null, 'a'], [35, 38], eventual);
+    const read = completed(1, ['get', null, 'a'], [35, 38], eventual);
     const history = [...writes, read];
 
     expect(checkStaleness(history).verdict).toBe('ok');
@@ -55,18 +55,18 @@ describe('checkStaleness', () => {
 
   it('finds a session whose reads go back in time', () => {
     const reads = [
-      done(3, ['get', null, 'c'], [60, 61], eventual),
-      done(3, ['get', null, 'b'], [70, 71], eventual),
+      completed(3, ['get', null, 'c'], [60, 61], eventual),
+      completed(3, ['get', null, 'b'], [70, 71], eventual),
     ];
-    const found = checkStaleness([...writes, ...reads]).broken;
-    expect(found.map((b) => b.guarantee)).toEqual(['monotonic-reads']);
+    const violations = checkStaleness([...writes, ...reads]).broken;
+    expect(violations.map((b) => b.guarantee)).toEqual(['monotonic-reads']);
   });
 
   it('orders concurrent writes only if they have log positions', () => {
     const pair = (positions: [number, number] | undefined): Operation[] => [
-      done(1, ['put', 'x', null], [0, 10], positions && { position: positions[0] }),
-      done(2, ['put', 'y', null], [0, 12], positions && { position: positions[1] }),
-      done(3, ['get', null, 'x'], [20, 21], eventual),
+      completed(1, ['put', 'x', null], [0, 10], positions && { position: positions[0] }),
+      completed(2, ['put', 'y', null], [0, 12], positions && { position: positions[1] }),
+      completed(3, ['get', null, 'x'], [20, 21], eventual),
     ];
     expect(checkStaleness(pair(undefined)).staleReads).toBe(0);
     expect(checkStaleness(pair([5, 6])).worst?.staleness).toBe(8);
@@ -75,11 +75,11 @@ describe('checkStaleness', () => {
 
   it('supports a register with write and read, and rejects operations that create no version', () => {
     const history = [
-      { ...done(1, ['write', 'a', null], [0, 10]), key: null },
-      { ...done(1, ['write', 'b', null], [20, 30]), key: null },
-      { ...done(2, ['read', null, 'a'], [50, 60], eventual), key: null },
+      { ...completed(1, ['write', 'a', null], [0, 10]), key: null },
+      { ...completed(1, ['write', 'b', null], [20, 30]), key: null },
+      { ...completed(2, ['read', null, 'a'], [50, 60], eventual), key: null },
     ];
-    const append = done(1, ['append', 'c', null], [70, 80]);
+    const append = completed(1, ['append', 'c', null], [70, 80]);
 
     expect(checkStaleness(history).worst?.staleness).toBe(20);
     expect(() => checkStaleness([...history, append])).toThrow('operation "append"');
@@ -91,23 +91,23 @@ describe('checkStaleness', () => {
       const random = randomFrom(seed + run);
       const history = Array.from({ length: 12 }, (_, n): Operation => {
         const time = random(40);
-        const at = [time, time + random(20)] as [number, number];
+        const span = [time, time + random(20)] as [number, number];
         if (random(3) > 0) {
           const position = random(2) === 0 ? {} : { position: random(9) };
-          return done(n, ['put', n, null], at, position);
+          return completed(n, ['put', n, null], span, position);
         }
         const seen = random(13);
-        return done(n, ['get', null, seen === 12 ? null : seen], at, eventual);
+        return completed(n, ['get', null, seen === 12 ? null : seen], span, eventual);
       });
       expect(checkStaleness(history).worst?.staleness ?? 0, `seed ${seed + run}`).toBe(
-        Math.max(0, ...history.map((read) => slowStaleness(read, history))),
+        Math.max(0, ...history.map((read) => bruteForceStaleness(read, history))),
       );
     }
   });
 });
 
 /** The staleness of a read, computed from the definition, or 0 if its version is unknown. */
-function slowStaleness(read: Operation, history: readonly Operation[]): number {
+function bruteForceStaleness(read: Operation, history: readonly Operation[]): number {
   if (read.op !== 'get') return 0;
   const writes = history.filter(({ op }) => op === 'put');
   const version = writes.find(
@@ -129,8 +129,8 @@ describe('timelineHtml', () => {
   it('shows the violation, its reason, bands and the command, and escapes HTML', () => {
     const history = [
       ...writes,
-      done(3, ['get', null, '<b>'], [60, 61]),
-      ...Array.from({ length: 1000 }, (_, i) => done(9, ['get', null, 'c'], [59, 60 + i])),
+      completed(3, ['get', null, '<b>'], [60, 61]),
+      ...Array.from({ length: 1000 }, (_, i) => completed(9, ['get', null, 'c'], [59, 60 + i])),
     ];
     const result = checkLinearizable(history, kv);
 
@@ -150,7 +150,7 @@ describe('timelineHtml', () => {
 
   it('shows the start of a valid history', () => {
     const history = Array.from({ length: 900 }, (_, i) =>
-      done(i % 3, ['put', i, null], [10 + 2 * i, 11 + 2 * i]),
+      completed(i % 3, ['put', i, null], [10 + 2 * i, 11 + 2 * i]),
     );
     const html = timelineHtml(history, checkLinearizable(history, kv), { title: 'run 8' });
     expect(html).toContain('(client 0, time 10 to 11)');

@@ -10,9 +10,9 @@ type Version = Operation | null;
 const isWrite = ({ op }: Operation): boolean => op !== 'get';
 const isRead = ({ op, status }: Operation): boolean =>
   status === 'ok' && (op === 'get' || op === 'cas');
-const written = ({ op, value }: Operation): unknown =>
+const writtenValue = ({ op, value }: Operation): unknown =>
   op === 'cas' ? (value as unknown[])[1] : value;
-const seen = ({ op, value, result }: Operation): unknown =>
+const readValue = ({ op, value, result }: Operation): unknown =>
   op === 'cas' ? (value as unknown[])[0] : result;
 
 function isOlder(one: Version, other: Operation): boolean {
@@ -22,12 +22,14 @@ function isOlder(one: Version, other: Operation): boolean {
   return (one.return ?? Infinity) < other.invoke;
 }
 
-function begunWrites(history: readonly Operation[], read: Operation): Version[] {
+function matchingVersions(history: readonly Operation[], read: Operation): Version[] {
   const writes = history.filter(
     (each) =>
-      isWrite(each) && written(each) === seen(read) && each.invoke <= (read.return as number),
+      isWrite(each) &&
+      writtenValue(each) === readValue(read) &&
+      each.invoke <= (read.return as number),
   );
-  return seen(read) === null ? [null, ...writes] : writes;
+  return readValue(read) === null ? [null, ...writes] : writes;
 }
 
 /**
@@ -35,10 +37,12 @@ function begunWrites(history: readonly Operation[], read: Operation): Version[] 
  * in program order, without overlapping.
  */
 function sourcesOf(history: readonly Operation[], read: Operation): Version[] {
-  const own = history
+  const laterInProcess = history
     .slice(history.indexOf(read))
     .filter(({ process }) => process === read.process);
-  return begunWrites(history, read).filter((each) => each === null || !own.includes(each));
+  return matchingVersions(history, read).filter(
+    (each) => each === null || !laterInProcess.includes(each),
+  );
 }
 
 /** For each read, the number of versions that it may have seen. */
@@ -46,16 +50,16 @@ export function sourceCounts(history: readonly Operation[]): number[] {
   return history.filter(isRead).map((read) => sourcesOf(history, read).length);
 }
 
-function orders(writes: readonly Operation[]): Operation[][] {
+function versionOrders(writes: readonly Operation[]): Operation[][] {
   if (writes.length === 0) return [[]];
   return writes.flatMap((first) => {
     const rest = writes.filter((each) => each !== first);
     if (rest.some((each) => isOlder(each, first))) return [];
-    return orders(rest).map((order) => [first, ...order]);
+    return versionOrders(rest).map((order) => [first, ...order]);
   });
 }
 
-function choices(history: readonly Operation[]): Map<Operation, Version>[] {
+function sourceAssignments(history: readonly Operation[]): Map<Operation, Version>[] {
   let all = [new Map<Operation, Version>()];
   for (const read of history.filter(isRead)) {
     const sources = sourcesOf(history, read);
@@ -80,13 +84,13 @@ function pairsOf(
       // A cas is paired with itself, because it reads and then writes.
       if (one.process !== other.process || (one === other && guarantee !== 'writes-follow-reads'))
         return [];
-      const wrote = isWrite(one) && one.status === 'ok' ? one : undefined;
-      const writes = isWrite(other) ? other : undefined;
+      const earlierWrite = isWrite(one) && one.status === 'ok' ? one : undefined;
+      const laterWrite = isWrite(other) ? other : undefined;
       const pairs: Record<SessionGuarantee, Pair> = {
-        'read-your-writes': [wrote, source.get(other)],
+        'read-your-writes': [earlierWrite, source.get(other)],
         'monotonic-reads': [source.get(one), source.get(other)],
-        'monotonic-writes': [wrote, writes],
-        'writes-follow-reads': [source.get(one), writes],
+        'monotonic-writes': [earlierWrite, laterWrite],
+        'writes-follow-reads': [source.get(one), laterWrite],
       };
       return [pairs[guarantee]];
     }),
@@ -97,8 +101,8 @@ export function guaranteesHold(
   history: readonly Operation[],
   guarantees: readonly SessionGuarantee[],
 ): boolean {
-  const all: Version[][] = orders(history.filter(isWrite));
-  return choices(history).some((source) => {
+  const all: Version[][] = versionOrders(history.filter(isWrite));
+  return sourceAssignments(history).some((source) => {
     const pairs = guarantees.flatMap((each) => pairsOf(history, each, source));
     return all.some((order) =>
       pairs.every(
@@ -109,13 +113,13 @@ export function guaranteesHold(
 }
 
 export function worstStaleness(history: readonly Operation[]): number {
-  const answered = history.filter((each) => isWrite(each) && each.status === 'ok');
-  const ofRead = (read: Operation): number[] => {
-    const candidates = begunWrites(history, read).map((version) => {
-      const newer = answered.filter((write) => isOlder(version, write));
+  const completedWrites = history.filter((each) => isWrite(each) && each.status === 'ok');
+  const stalenessOf = (read: Operation): number[] => {
+    const candidates = matchingVersions(history, read).map((version) => {
+      const newer = completedWrites.filter((write) => isOlder(version, write));
       return Math.max(0, ...newer.map((write) => read.invoke - (write.return as number)));
     });
     return candidates.length === 0 ? [] : [Math.min(...candidates)];
   };
-  return Math.max(0, ...history.filter(({ op }) => op === 'get').flatMap(ofRead));
+  return Math.max(0, ...history.filter(({ op }) => op === 'get').flatMap(stalenessOf));
 }

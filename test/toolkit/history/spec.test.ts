@@ -18,8 +18,8 @@ import {
   type Model,
   type Operation,
 } from '../../../conformance/history.ts';
-import { columnTurns } from '../../../conformance/history/columns.ts';
-import { inOneGo } from '../../../conformance/history/turns.ts';
+import { toColumnsYielding } from '../../../conformance/history/columns.ts';
+import { runSync } from '../../../conformance/history/coroutine.ts';
 import { linearizeText } from '../../../conformance/history/why/linearizeText.ts';
 import { corrupt, generate, randomFrom } from './generator.ts';
 
@@ -58,28 +58,28 @@ const verdictOf = (level: Level, history: Operation[], model: Model): string =>
 /** Tries every order, and every choice that the lossy register of the spec can make. */
 function lossyAllows(
   level: Level,
-  left: readonly Operation[],
+  remaining: readonly Operation[],
   cell: unknown,
   pending: readonly unknown[],
 ): boolean {
-  if (left.every(({ status }) => status !== 'ok')) return true;
+  if (remaining.every(({ status }) => status !== 'ok')) return true;
   const precedes = (a: Operation, b: Operation): boolean =>
     a.status === 'ok' &&
     a.return! < b.invoke &&
     (level === 'linearizable' || a.process === b.process);
   const canTake = (next: Operation): boolean => {
-    if (next.status === 'fail' || left.some((other) => precedes(other, next))) return false;
-    const rest = left.filter((other) => other !== next);
+    if (next.status === 'fail' || remaining.some((other) => precedes(other, next))) return false;
+    const rest = remaining.filter((other) => other !== next);
     if (next.op === 'look') return next.result === cell && lossyAllows(level, rest, cell, pending);
     if (next.op === 'post') return lossyAllows(level, rest, cell, [...pending, next.value]);
     return [cell, next.value].some((each) => lossyAllows(level, rest, each, pending));
   };
   return (
-    left.some(canTake) ||
+    remaining.some(canTake) ||
     pending.some((value) =>
       lossyAllows(
         level,
-        left,
+        remaining,
         value,
         pending.filter((each) => each !== value),
       ),
@@ -96,7 +96,7 @@ describe.each(['linearizable', 'sequential'] as const)('%s histories', (level) =
     const histories = Array.from({ length: runs }, make);
     const { model } = await specModel(
       { spec, cwd, ...flags },
-      inOneGo(columnTurns(histories.flat())),
+      runSync(toColumnsYielding(histories.flat())),
     );
     const counts = { ok: 0, violation: 0 };
     for (const history of histories) {

@@ -53,7 +53,7 @@ async function verdict(records: readonly object[]): Promise<string> {
 }
 
 describe('requests and responses that are nested objects', () => {
-  it.each(layouts)('%s', async (_what, pairs) => {
+  it.each(layouts)('%s', async (_name, pairs) => {
     const records = (seen: unknown): object[] =>
       pairs(seen).map(([request, response], at) => {
         return { client: 1, request, response, call: 2 * at, return: 2 * at + 1 };

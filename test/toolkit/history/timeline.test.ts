@@ -11,7 +11,7 @@ import type { TimelineData } from '../../../conformance/history/timeline/data.ts
 import { layOut } from '../../../conformance/history/timeline/layout.ts';
 import { offendersOf, pointsOf } from '../../../conformance/history/timeline/selection.ts';
 import { timelineData } from '../../../conformance/history/timeline/timelineData.ts';
-import { inOneGo } from '../../../conformance/history/turns.ts';
+import { runSync } from '../../../conformance/history/coroutine.ts';
 import { historySection } from '../../../conformance/report/html/articleSections.ts';
 import { corrupt, generate, randomFrom, smallShape } from './generator.ts';
 import { isLinearizable } from './oracle.ts';
@@ -21,7 +21,7 @@ function dataOf(
   options: Parameters<typeof timelineData>[2] = {},
 ): TimelineData {
   const result = checkLinearizable(history, kv);
-  return inOneGo(timelineData(toColumns(history), result, { model: kv, ...options }));
+  return runSync(timelineData(toColumns(history), result, { model: kv, ...options }));
 }
 
 const histories = Array.from({ length: process.env['BISIM_LONG'] ? 10_000 : 300 }, (_, seed) => {
@@ -30,7 +30,7 @@ const histories = Array.from({ length: process.env['BISIM_LONG'] ? 10_000 : 300 
   return seed % 3 === 0 ? history : corrupt(history, random);
 });
 
-const at = (invoke: number, fields: Partial<Operation>): Operation => {
+const operationAtTime = (invoke: number, fields: Partial<Operation>): Operation => {
   return {
     process: invoke,
     op: 'get',
@@ -41,8 +41,8 @@ const at = (invoke: number, fields: Partial<Operation>): Operation => {
     ...fields,
   };
 };
-const put = at(0, { op: 'put', value: 1 });
-const stale = [put, at(2, { result: null })];
+const put = operationAtTime(0, { op: 'put', value: 1 });
+const stale = [put, operationAtTime(2, { result: null })];
 
 describe('timeline data', () => {
   it('has a legal order for every key, complete exactly if brute force finds one', () => {
@@ -51,17 +51,19 @@ describe('timeline data', () => {
       const data = dataOf(history);
       expect(data.notes).toEqual([]);
       data.keys.forEach(({ order }, key) => {
-        const own = history.filter(({ status }, row) => data.key[row] === key && status !== 'fail');
-        expect(order === undefined).toBe(own.length === 0);
+        const keyOperations = history.filter(
+          ({ status }, row) => data.key[row] === key && status !== 'fail',
+        );
+        expect(order === undefined).toBe(keyOperations.length === 0);
         if (order === undefined) return;
-        expect(order.isComplete).toBe(isLinearizable(own));
+        expect(order.isComplete).toBe(isLinearizable(keyOperations));
         const ordered = order.operations.map((row) => history[row]!);
         const states = [kv.init];
-        const rest = new Set(own);
+        const rest = new Set(keyOperations);
         for (const operation of ordered) {
           expect(rest.delete(operation)).toBe(true);
           const skipped = [...rest].filter(
-            (o) => o.status === 'ok' && o.return! < operation.invoke,
+            (each) => each.status === 'ok' && each.return! < operation.invoke,
           );
           expect(skipped).toEqual([]);
           states.push(kv.step(states.at(-1), operation));
@@ -87,7 +89,9 @@ describe('timeline data', () => {
         longestPrefix.placed,
         longestPrefix.state,
       ]);
-      expect(involved.map((row) => invoke[row])).toEqual(operationsInvolved?.map((o) => o.invoke));
+      expect(involved.map((row) => invoke[row])).toEqual(
+        operationsInvolved?.map((each) => each.invoke),
+      );
     }
   });
 
@@ -128,8 +132,8 @@ describe('timeline data', () => {
   });
 
   it('keeps the offending operations of a history that is too long', () => {
-    const others = Array.from({ length: 50 }, (_, i) => at(2 + i, { key: 'other' }));
-    const data = dataOf([put, ...others, at(99, {})], { operationsMax: 10 });
+    const others = Array.from({ length: 50 }, (_, i) => operationAtTime(2 + i, { key: 'other' }));
+    const data = dataOf([put, ...others, operationAtTime(99, {})], { operationsMax: 10 });
     expect(data.involved.map((row) => data.invoke[row])).toEqual([0, 99]);
     expect(data.notes[0]).toMatch(/Only 11 of 52 operations/);
   });
@@ -145,7 +149,7 @@ describe('timeline page', () => {
       describeState: (owner) => `owner ${showValue(owner)}`,
       whyNot: () => 'already locked',
     };
-    const history = [at(0, { op: 'lock' }), at(2, { op: 'lock' })];
+    const history = [operationAtTime(0, { op: 'lock' }), operationAtTime(2, { op: 'lock' })];
     const html = timelineHtml(history, checkLinearizable(history, model), { title: 't', model });
     expect(html).toContain('Cannot come next: already locked');
     expect(html).toContain('<code>owner null</code>, after: <code>owner 0</code>');
@@ -157,7 +161,9 @@ describe('timeline page', () => {
     const file = join(folder, 'history.jsonl');
     writeFileSync(
       file,
-      [put, at(2, { result: '1' })].map((o) => `${JSON.stringify(o)}\n`).join(''),
+      [put, operationAtTime(2, { result: '1' })]
+        .map((each) => `${JSON.stringify(each)}\n`)
+        .join(''),
     );
     const linearizable = await linearizeFile(file, { timeline: {} });
     expect(linearizable.timeline?.match(/class="tl-dot" style/g)).toHaveLength(2);
@@ -172,7 +178,7 @@ describe('timeline page', () => {
 
   it("spends a report's space on failures first", () => {
     const bands = [{ from: 90, to: 99, label: 'x'.repeat(4_000_000) }];
-    const shown = [[put], stale].map((history) => {
+    const results = [[put], stale].map((history) => {
       const result = checkLinearizable(history, kv);
       return {
         ...result,
@@ -180,7 +186,7 @@ describe('timeline page', () => {
         timeline: timelineHtml(history, result, { title: 't', bands }),
       };
     });
-    const [failed, passed] = historySection(shown).pieces;
+    const [failed, passed] = historySection(results).pieces;
     expect(failed?.text).toMatch(/violation[^]*application\/json/);
     expect(passed?.text).toMatch(/tl-bar[^]*This timeline is static/);
     expect(passed?.bytes).toBeLessThan(10_000);

@@ -6,21 +6,21 @@ import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import {
   executablePath,
   launchChromium,
-  noBrowser,
+  noBrowserMessage,
   seriousFindings,
   watchProblems,
 } from '../report/chromium.ts';
 import { fullOutcome } from '../report/pages.ts';
 import { generate, randomFrom } from './generator.ts';
 
-const done = { key: 'k', status: 'ok' } as const;
+const common = { key: 'k', status: 'ok' } as const;
 const stale: Operation[] = [
-  { ...done, process: 1, op: 'put', value: 'a', invoke: 0, return: 1 },
-  { ...done, process: 2, op: 'put', value: 'b', invoke: 5, return: 9000 },
-  { ...done, process: 4, op: 'put', value: 'c', invoke: 6, return: null, status: 'info' },
-  { ...done, process: 1, op: 'put', value: 'd', invoke: 7, return: 8, status: 'fail' },
-  { ...done, process: 3, op: 'get', result: 'a', invoke: 9001, return: 9001 },
-  { ...done, process: 5, op: 'put', key: 'other', value: 1, invoke: 2, return: 3 },
+  { ...common, process: 1, op: 'put', value: 'a', invoke: 0, return: 1 },
+  { ...common, process: 2, op: 'put', value: 'b', invoke: 5, return: 9000 },
+  { ...common, process: 4, op: 'put', value: 'c', invoke: 6, return: null, status: 'info' },
+  { ...common, process: 1, op: 'put', value: 'd', invoke: 7, return: 8, status: 'fail' },
+  { ...common, process: 3, op: 'get', result: 'a', invoke: 9001, return: 9001 },
+  { ...common, process: 5, op: 'put', key: 'other', value: 1, invoke: 2, return: 3 },
 ];
 
 function pageOf(history: Operation[], text = 'run'): string {
@@ -29,7 +29,7 @@ function pageOf(history: Operation[], text = 'run'): string {
 }
 
 describe.skipIf(executablePath === undefined)(
-  `a timeline in a browser (else: ${noBrowser})`,
+  `a timeline in a browser (else: ${noBrowserMessage})`,
   () => {
     let browser: Browser;
     let page: Page;
@@ -63,8 +63,8 @@ describe.skipIf(executablePath === undefined)(
       );
       expect(await page.locator('.tl-clients div').allTextContents()).toEqual(['1', '2', '3', '4']);
       expect(await labels()).toHaveLength(4);
-      const isCut = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
-      expect(await page.evaluate(isCut)).toBe(false);
+      const isAnyLabelClipped = `[...document.querySelectorAll('.tl-bar')].some((bar) => bar.scrollWidth > bar.clientWidth)`;
+      expect(await page.evaluate(isAnyLabelClipped)).toBe(false);
       expect(await page.locator('.tl-plot .tl-dot').count()).toBe(2);
       await page.locator('.tl-bar.tl-info').click();
       expect(await press()).toMatch(/Indeterminate.*Not part of the longest legal order/);
@@ -125,8 +125,8 @@ describe.skipIf(executablePath === undefined)(
 
     it('escapes untrusted text, and keeps the timelines of a report independent', async () => {
       const text = '</script></main><img src=x><!--"&lt;';
-      const odd = [{ ...stale[4]!, process: text, key: text, result: text }];
-      const histories = [pageOf(odd, text), pageOf(stale)].map((timeline) => {
+      const hostile = [{ ...stale[4]!, process: text, key: text, result: text }];
+      const histories = [pageOf(hostile, text), pageOf(stale)].map((timeline) => {
         return { title: 'run', verdict: 'violation', timeline };
       });
       const report = { title: 'report', verdict: 'violation', facts: [], histories } as const;

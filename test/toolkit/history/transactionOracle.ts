@@ -8,28 +8,28 @@ export type Part = [kind: 'r' | 'w' | 'append', key: string, value: unknown];
 
 type Store = ReadonlyMap<string, unknown>;
 
-const partsOf = (o: Operation): Part[] => o.value as Part[];
+const partsOf = (transaction: Operation): Part[] => transaction.value as Part[];
 
 /**
  * The store after the transaction runs alone on `store`, or undefined if one of its reads does not
  * match.
  */
-function runOn(store: Store, o: Operation): Map<string, unknown> | undefined {
+function runOn(store: Store, transaction: Operation): Map<string, unknown> | undefined {
   const after = new Map(store);
-  let read = 0;
-  for (const [kind, key, value] of partsOf(o)) {
+  let readIndex = 0;
+  for (const [kind, key, value] of partsOf(transaction)) {
     if (kind !== 'r') {
-      after.set(key, changed(after.get(key), kind, value));
+      after.set(key, applyWrite(after.get(key), kind, value));
       continue;
     }
-    const seen = (o.result as unknown[])[read] ?? null;
-    read += 1;
+    const seen = (transaction.result as unknown[])[readIndex] ?? null;
+    readIndex += 1;
     if (!isSame(after.get(key) ?? null, seen)) return undefined;
   }
   return after;
 }
 
-const changed = (before: unknown, kind: Part[0], value: unknown): unknown =>
+const applyWrite = (before: unknown, kind: Part[0], value: unknown): unknown =>
   kind === 'w' ? value : [...((before ?? []) as unknown[]), value];
 
 /** Compares lists by their elements. Null equals the empty list. */
@@ -46,12 +46,13 @@ export function serialOrderExists(
   history: readonly Operation[],
   before: (one: Operation, other: Operation) => boolean = () => false,
 ): boolean {
-  const run = (left: readonly Operation[], store: Store): boolean => {
-    if (left.length === 0) return true;
-    return left.some((o) => {
-      if (left.some((p) => p !== o && before(p, o))) return false;
-      const after = runOn(store, o);
-      const rest = left.filter((p) => p !== o);
+  const run = (remaining: readonly Operation[], store: Store): boolean => {
+    if (remaining.length === 0) return true;
+    return remaining.some((transaction) => {
+      if (remaining.some((other) => other !== transaction && before(other, transaction)))
+        return false;
+      const after = runOn(store, transaction);
+      const rest = remaining.filter((other) => other !== transaction);
       return after !== undefined && run(rest, after);
     });
   };
@@ -65,7 +66,7 @@ export const endedBeforeOnAKey = (one: Operation, other: Operation): boolean =>
   endedBefore(one, other) &&
   partsOf(one).some(([, key]) => partsOf(other).some(([, k]) => k === key));
 
-interface Running {
+interface RunningTransaction {
   readonly o: Operation;
   readonly snapshot: Store;
   /** The keys that other transactions have committed since this one started. */
@@ -78,25 +79,30 @@ interface Running {
  * write to a key that it writes.
  */
 export function snapshotOrderExists(history: readonly Operation[]): boolean {
-  const run = (waiting: readonly Operation[], running: readonly Running[], now: Store): boolean => {
+  const run = (
+    waiting: readonly Operation[],
+    running: readonly RunningTransaction[],
+    committed: Store,
+  ): boolean => {
     if (waiting.length === 0 && running.length === 0) return true;
-    const begins = waiting.some((o) => {
-      const begun = { o, snapshot: now, touched: new Set<string>() };
+    const succeedsAfterStart = waiting.some((transaction) => {
+      const started = { o: transaction, snapshot: committed, touched: new Set<string>() };
       return run(
-        waiting.filter((p) => p !== o),
-        [...running, begun],
-        now,
+        waiting.filter((other) => other !== transaction),
+        [...running, started],
+        committed,
       );
     });
-    if (begins) return true;
-    return running.some(({ o, snapshot, touched }) => {
-      if (runOn(snapshot, o) === undefined) return false;
-      const writes = partsOf(o).filter(([kind]) => kind !== 'r');
-      if (writes.some(([, key]) => touched.has(key))) return false;
-      const after = new Map(now);
-      for (const [kind, key, value] of writes) after.set(key, changed(after.get(key), kind, value));
+    if (succeedsAfterStart) return true;
+    return running.some(({ o: transaction, snapshot, touched: changedKeys }) => {
+      if (runOn(snapshot, transaction) === undefined) return false;
+      const writes = partsOf(transaction).filter(([kind]) => kind !== 'r');
+      if (writes.some(([, key]) => changedKeys.has(key))) return false;
+      const after = new Map(committed);
+      for (const [kind, key, value] of writes)
+        after.set(key, applyWrite(after.get(key), kind, value));
       const others = running
-        .filter((each) => each.o !== o)
+        .filter((each) => each.o !== transaction)
         .map((each) => ({
           ...each,
           touched: new Set([...each.touched, ...writes.map(([, key]) => key)]),

@@ -7,15 +7,15 @@ import type { Random } from './generator.ts';
 type Part = [kind: 'r' | 'w', key: string, value: unknown];
 
 /**
- * Builds a transaction. The value of a read part is its result, and `at` holds the invoke and
+ * Builds a transaction. The value of a read part is its result, and `span` holds the invoke and
  * return times.
  */
-function txn(parts: Part[], at: [number, number] = [0, 100], status: Status = 'ok'): Operation {
+function txn(parts: Part[], span: [number, number] = [0, 100], status: Status = 'ok'): Operation {
   return {
-    ...{ process: `p${at[0]}-${JSON.stringify(parts)}`, op: 'txn', key: null, status },
+    ...{ process: `p${span[0]}-${JSON.stringify(parts)}`, op: 'txn', key: null, status },
     value: parts.map(([kind, key, value]) => [kind, key, kind === 'r' ? null : value]),
     result: parts.filter(([kind]) => kind === 'r').map(([, , value]) => value),
-    ...{ invoke: at[0], return: status === 'info' ? null : at[1] },
+    ...{ invoke: span[0], return: status === 'info' ? null : span[1] },
   };
 }
 
@@ -122,12 +122,12 @@ describe('checkTransactions', () => {
  * A random history of transactions that ran serially. With `skew`, some of them read from a stale
  * snapshot.
  */
-function ran(random: Random, skew: boolean): Operation[] {
+function randomHistory(random: Random, skew: boolean): Operation[] {
   const store = new Map<string, unknown>();
-  let old = new Map(store);
+  let staleSnapshot = new Map(store);
   return Array.from({ length: 1 + random(5) }, (_, n) => {
-    const view = skew && random(2) === 0 ? old : store;
-    old = new Map(store);
+    const view = skew && random(2) === 0 ? staleSnapshot : store;
+    staleSnapshot = new Map(store);
     const parts = Array.from({ length: 1 + random(3) }, (_p, m): Part => {
       const key = 'xyz'[random(3)] as string;
       const value = `${n}.${m}`;
@@ -141,22 +141,25 @@ function ran(random: Random, skew: boolean): Operation[] {
 }
 
 /** Whether some serial order explains all reads and, if `strict`, respects real time. */
-function explained(history: Operation[], strict: boolean): boolean {
-  const run = (left: Operation[], store: Map<string, unknown>): boolean =>
-    left.length === 0 ||
-    left.some((o) => {
-      if (strict && left.some((p) => (p.return as number) < o.invoke)) return false;
+function isSerializable(history: Operation[], strict: boolean): boolean {
+  const run = (remaining: Operation[], store: Map<string, unknown>): boolean =>
+    remaining.length === 0 ||
+    remaining.some((transaction) => {
+      if (strict && remaining.some((other) => (other.return as number) < transaction.invoke))
+        return false;
       const after = new Map(store);
-      let read = 0;
-      const legal = (o.value as Part[]).every(([kind, key, value]) => {
+      let readCount = 0;
+      const legal = (transaction.value as Part[]).every(([kind, key, value]) => {
         if (kind === 'w') return after.set(key, value);
-        read += 1;
-        return (after.get(key) ?? null) === ((o.result as unknown[])[read - 1] ?? null);
+        readCount += 1;
+        return (
+          (after.get(key) ?? null) === ((transaction.result as unknown[])[readCount - 1] ?? null)
+        );
       });
       return (
         legal &&
         run(
-          left.filter((p) => p !== o),
+          remaining.filter((other) => other !== transaction),
           after,
         )
       );
@@ -172,15 +175,15 @@ describe('against brute force', () => {
     const seed = Date.now() & 0x7fffffff;
     const counts = { ok: 0, violation: 0, unknown: 0 };
     let violations = 0;
-    for (let case_ = 0; case_ < 5000; case_ += 1) {
-      const random = randomFrom(seed + case_);
-      const history = ran(random, random(2) === 0);
-      const right = explained(history, strict);
+    for (let run = 0; run < 5000; run += 1) {
+      const random = randomFrom(seed + run);
+      const history = randomHistory(random, random(2) === 0);
+      const isValid = isSerializable(history, strict);
       const { verdict } = checkTransactions(history, level);
       counts[verdict] += 1;
-      if (!right) violations += 1;
-      const never = right ? 'violation' : 'ok';
-      expect(verdict, `seed ${seed + case_} ${JSON.stringify(history)}`).not.toBe(never);
+      if (!isValid) violations += 1;
+      const wrongVerdict = isValid ? 'violation' : 'ok';
+      expect(verdict, `seed ${seed + run} ${JSON.stringify(history)}`).not.toBe(wrongVerdict);
     }
     console.log(`transactions, ${level}: seed ${seed}, ${violations} violations, verdicts`, counts);
     expect(counts.violation).toBeGreaterThan(violations / 3);

@@ -7,12 +7,12 @@ const path = join(
   import.meta.dirname,
   '../../../specs/transaction/recorded/MCTransaction-Token.graph',
 );
-const whole = readFileSync(path);
+const original = readFileSync(path);
 const edited = (from: RegExp, to: string): Buffer =>
-  Buffer.from(whole.toString('latin1').replace(from, to), 'latin1');
+  Buffer.from(original.toString('latin1').replace(from, to), 'latin1');
 
 it.each([
-  ['truncated', whole.subarray(0, -1)],
+  ['truncated', original.subarray(0, -1)],
   ['edited to have a different spec hash', edited(/"hash":"/, '"hash":"0')],
 ])('rejects a recording that is %s, and names the file', (_, bytes) => {
   expect(() => readRecording(path, bytes)).toThrow(`${path} is not a recorded graph`);

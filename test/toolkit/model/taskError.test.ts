@@ -14,7 +14,7 @@ afterEach(() => {
   rmSync(folder, { recursive: true, force: true });
 });
 
-const refused = (path: string): Error =>
+const permissionError = (path: string): Error =>
   Object.assign(new Error(`EACCES: permission denied, mkdir '${path}'`), { code: 'EACCES', path });
 
 it.each([
@@ -23,6 +23,9 @@ it.each([
   ['home/.cache/bisimilar', 'Make that file'],
   ['specs', 'Make that file'],
 ])('if %s cannot be written, the advice is: %s', (path, next) => {
-  const told = taskError('check', new Error('no', { cause: refused(join(folder, path)) }));
-  expect(told).toMatchObject({ exit: 'environment', next: expect.stringContaining(next) });
+  const reported = taskError(
+    'check',
+    new Error('no', { cause: permissionError(join(folder, path)) }),
+  );
+  expect(reported).toMatchObject({ exit: 'environment', next: expect.stringContaining(next) });
 });

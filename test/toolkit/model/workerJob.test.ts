@@ -1,17 +1,21 @@
 /** Throws `thrown` in a worker job, and returns the error as the waiting thread receives it. */
 import { MessageChannel } from 'node:worker_threads';
 import { describe, expect, it } from 'vitest';
-import { answering, thrownAgain, type Reply } from '../../../conformance/model/workerJob.ts';
+import {
+  createJobHandler,
+  deserializeError,
+  type Reply,
+} from '../../../conformance/model/workerJob.ts';
 import { UsageError } from '../../../conformance/sources/usageError.ts';
 import { EnvironmentError } from '../../../conformance/tlc/environmentError.ts';
 
-async function crossed(thrown: Error): Promise<Error> {
+async function errorAcrossThreads(thrown: Error): Promise<Error> {
   const { port1, port2 } = new MessageChannel();
-  const run = answering('work', () => Promise.reject(thrown));
+  const run = createJobHandler('work', () => Promise.reject(thrown));
   const reply: Reply<unknown> = await run({ job: 1, port: port2 });
   port1.close();
   if ('answer' in reply) throw new Error('expected the job to fail');
-  return thrownAgain(structuredClone(reply.error));
+  return deserializeError(structuredClone(reply.error));
 }
 
 describe('an error in a worker thread', () => {
@@ -21,20 +25,28 @@ describe('an error in a worker thread', () => {
       new UsageError('bad-trace', 'run:3: no event', 'Record it again.'),
     ]) {
       const { name, code, message, next } = thrown;
-      expect(await crossed(thrown)).toMatchObject({ name, code, message, next });
+      expect(await errorAcrossThreads(thrown)).toMatchObject({ name, code, message, next });
     }
     // ENOSPC is a full disk, and ENOTDIR is a cache folder that is a file.
     for (const code of ['ENOSPC', 'ENOTDIR']) {
       const failed = Object.assign(new Error('write failed'), { code });
-      expect(await crossed(failed)).toMatchObject({ name: 'EnvironmentError', code: 'disk' });
+      expect(await errorAcrossThreads(failed)).toMatchObject({
+        name: 'EnvironmentError',
+        code: 'disk',
+      });
     }
-    expect(await crossed(new Error('odd'))).toMatchObject({ name: 'Error', message: 'odd' });
+    expect(await errorAcrossThreads(new Error('odd'))).toMatchObject({
+      name: 'Error',
+      message: 'odd',
+    });
   });
 
   it('aborts a job that was cancelled before it started', async () => {
     const { port1, port2 } = new MessageChannel();
     port1.postMessage('end');
-    const run = answering('work', (_: number, { signal }) => Promise.resolve(signal.aborted));
+    const run = createJobHandler('work', (_: number, { signal }) =>
+      Promise.resolve(signal.aborted),
+    );
     expect(await run({ job: 1, port: port2 })).toEqual({ answer: true });
     port1.close();
   });

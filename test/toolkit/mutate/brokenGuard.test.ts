@@ -3,11 +3,11 @@
  * action that it violates.
  */
 import { describe, expect, it } from 'vitest';
-import { breachText, brokenGuard } from '../../../conformance/mutate/brokenGuard.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { breachText, findViolatedConjunct } from '../../../conformance/mutate/brokenGuard.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 // The update of the history variable `had` precedes the guard, so it would be the first false
 // conjunct whenever `had` is hidden.
@@ -30,7 +30,13 @@ describe.skipIf(!hasJava)('the diagnosis of a mutant', () => {
   it.each([
     ['a guard', 'forbidden', held, { ...held, holder: '"b"', had: '{"b"}' }, guard],
     ['an effect', 'forbidden', free, { ...held, had: '{"a"}' }, effect(7)],
-    ['a guard that follows an effect on a hidden variable', 'forbidden', held, { holder: '"b"', turn: '"a"' }, guard],
+    [
+      'a guard that follows an effect on a hidden variable',
+      'forbidden',
+      held,
+      { holder: '"b"', turn: '"a"' },
+      guard,
+    ],
     [
       'an effect that follows an effect on a hidden variable',
       'forbidden',
@@ -45,9 +51,9 @@ describe.skipIf(!hasJava)('the diagnosis of a mutant', () => {
     ['the guard, if the code throws on a disabled step', 'threw', held, {}, guard],
     ['absent, if the view is wrong', 'view', free, {}, undefined],
   ] as const)('is %s', async (_, kind, state, after, text) => {
-    const source = { module: await specIn('Lock', lock), cfgText: 'INIT Init\nNEXT Next\n' };
+    const source = { module: await writeModule('Lock', lock), cfgText: 'INIT Init\nNEXT Next\n' };
     const args = [{ name: 'c', value: '"b"' }];
-    const breach = await brokenGuard({ kind, action: 'Take', args, state, after }, source);
+    const breach = await findViolatedConjunct({ kind, action: 'Take', args, state, after }, source);
     expect(breach && breachText(breach)).toBe(text);
   });
 });

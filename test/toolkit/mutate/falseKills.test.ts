@@ -22,11 +22,11 @@ const graph = graphOf({
   next: (state) => [{ on: state['on'] !== true }],
 });
 const facts = { constants: {}, parameterNames: { Press: [] }, boundedLeaves: false };
-const light = (before = ''): string => `${before}
+const lightBinding = (preamble = ''): string => `${preamble}
   export const light = { name: 'light', spec: 'Light.tla', init: () => ({ on: false }),
     view: (s) => s, actions: { Press: (s) => ({ on: !s.on }) } };`;
 
-function written(name: string, text: string): string {
+function writeFile(name: string, text: string): string {
   writeFileSync(join(root, name), text);
   return join(root, name);
 }
@@ -46,19 +46,19 @@ const targetOf = (entry: string, timeoutMs = 60_000) =>
   });
 
 it('rejects code whose unmutated copy fails', async () => {
-  written('limits.json', '{}');
+  writeFile('limits.json', '{}');
   const reads = `import { readFileSync } from 'node:fs'; readFileSync(new URL('./limits.json', import.meta.url));`;
-  const target = targetOf(written('reads.ts', light(reads)));
+  const target = targetOf(writeFile('reads.ts', lightBinding(reads)));
   await expect(judge.assertCopyPasses({ target }, signal)).rejects.toThrow(
     /fails without any mutant.*limits\.json/,
   );
 }, 60_000);
 
-const file = written('light.ts', light());
+const file = writeFile('light.ts', lightBinding());
 
 const jobOf = (mutated: string, probed = '', timeoutMs?: number) => ({
   target: targetOf(file, timeoutMs),
-  mutant: { file, mutated: light(mutated), probed: light(probed) },
+  mutant: { file, mutated: lightBinding(mutated), probed: lightBinding(probed) },
 });
 
 it('counts no kill for a mutant that does not parse, or for a thread that exits after the replay', async () => {
@@ -79,7 +79,7 @@ it('stops a mutant that never returns when the run is interrupted', async () => 
 }, 120_000);
 
 it('loads each copy of a JavaScript module afresh', async () => {
-  const entry = written('plain.mjs', 'export const which = 0;');
+  const entry = writeFile('plain.mjs', 'export const which = 0;');
   const loaded = [];
   for (const which of [1, 2]) {
     const replaced = new Map([[entry, `export const which = ${which};`]]);

@@ -10,7 +10,7 @@ import ts from 'typescript';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { bindingFiles } from '../../../conformance/model/bindingFiles.ts';
 import { codeEdits, codeOperators } from '../../../conformance/mutate/makeMutants.ts';
-import { applyEdit, mutantsOf, sampled } from '../../../conformance/mutate/edit.ts';
+import { applyEdit, mutantsOf, randomSample } from '../../../conformance/mutate/edit.ts';
 import { mutateBinding } from '../../../conformance/mutate/mutateBinding.ts';
 import { runMutate } from '../../../conformance/commands/mutate/runMutate.ts';
 import type { TypescriptParser } from '../../../conformance/mutate/typescriptParser.ts';
@@ -88,7 +88,7 @@ export const gate = {
  * Code that also logs each distinct value. Its mutant logs every step, so its state grows without
  * bound.
  */
-const logging = `
+const loggingCode = `
 export function log(seen: readonly number[], n: number): readonly number[] {
   if (seen.includes(n)) return seen;
   return [...seen, n];
@@ -109,7 +109,7 @@ export const gate = {
 `;
 
 /** The same counter as a service, with mutable state and asynchronous methods. */
-const server = `export class Counter {
+const serverCode = `export class Counter {
   n = 0;
   readonly max: number;
   constructor(max: number) {
@@ -150,9 +150,9 @@ const files: Readonly<Record<string, string>> = {
   '../shared/step.ts':
     'export class Step { readonly size: number; constructor(size: number) { this.size = size; } }\n',
   'test/gate.ts': binding,
-  'src/log.ts': logging,
+  'src/log.ts': loggingCode,
   'test/log.ts': loggingBinding,
-  'src/server.ts': server,
+  'src/server.ts': serverCode,
   'test/server.ts': serverBinding,
 };
 
@@ -176,18 +176,18 @@ const flags = {
 };
 
 async function mutate(
-  more: Partial<Parameters<typeof runMutate>[1]>,
+  overrides: Partial<Parameters<typeof runMutate>[1]>,
   signal = new AbortController().signal,
   path = 'test/gate.ts',
 ): Promise<Outcome & { report: MutateReport; lines: string[] }> {
   const lines: string[] = [];
   const progress = { write: (text: string) => lines.push(text) };
-  const around = { signal, cwd: root, environment: {}, progress };
-  const outcome = await runMutate(path, { ...flags, ...more }, around);
+  const context = { signal, cwd: root, environment: {}, progress };
+  const outcome = await runMutate(path, { ...flags, ...overrides }, context);
   return { ...outcome, report: mutateReportSchema.parse(outcome.report), lines };
 }
 
-const row = ({ mutants }: MutateReport, after: string) => {
+const outcomeOf = ({ mutants }: MutateReport, after: string) => {
   const found = mutants.find((each) => each.after.includes(after));
   if (!found) throw new Error(`no mutant ${after}: ${mutants.map((m) => m.after).join(' | ')}`);
   return [found.operator, found.verdict, found.by];
@@ -203,18 +203,18 @@ describe('mutants of a spec', () => {
         ...['drop-update@specs/Gate.tla:17', 'off-by-one@specs/Gate.tla:20'],
       ],
     });
-    expect(row(report, 'n <= Max')).toEqual(['comparison', 'killed', 'TypeOK']);
-    expect(row(report, "n' = n + 2")).toEqual(['off-by-one', 'killed', 'replay']);
-    expect(row(report, "n' = 1")).toEqual(['off-by-one', 'killed', 'replay']);
+    expect(outcomeOf(report, 'n <= Max')).toEqual(['comparison', 'killed', 'TypeOK']);
+    expect(outcomeOf(report, "n' = n + 2")).toEqual(['off-by-one', 'killed', 'replay']);
+    expect(outcomeOf(report, "n' = 1")).toEqual(['off-by-one', 'killed', 'replay']);
     // Dropping the redundant guard changes no state or step.
     const redundant = report.mutants.filter(
       ({ line, operator }) => line === 11 && operator === 'drop-conjunct',
     );
     expect(redundant.map(({ verdict }) => verdict)).toEqual(['equivalent']);
     // Special is never enabled, so its effect is outside the model's bounds.
-    expect(row(report, "n' = 3")).toEqual(['off-by-one', 'outside', '']);
+    expect(outcomeOf(report, "n' = 3")).toEqual(['off-by-one', 'outside', '']);
     // No property or view mentions the hidden variable.
-    expect(row(report, "noted' = noted")).toEqual(['drop-update', 'hole', '']);
+    expect(outcomeOf(report, "noted' = noted")).toEqual(['drop-update', 'hole', '']);
     expect(report.verdict).toBe('violation');
     expect(exitCode).toBe(1);
     expect(report.score).toBeLessThan(1);
@@ -226,17 +226,17 @@ describe('mutants of a spec', () => {
 });
 
 describe('mutants with a running binding', () => {
-  const judged = async (kind: 'spec' | 'code', only: string[]) => {
+  const runMutants = async (kind: 'spec' | 'code', only: string[]) => {
     const cwd = join(repository, 'test/toolkit/examples/lock');
     const { signal } = new AbortController();
-    const around = { signal, cwd, environment: {}, progress: { write: () => true } };
-    const outcome = await runMutate('binding.ts', { ...flags, [kind]: true, only }, around);
+    const context = { signal, cwd, environment: {}, progress: { write: () => true } };
+    const outcome = await runMutate('binding.ts', { ...flags, [kind]: true, only }, context);
     const { mutants } = mutateReportSchema.parse(outcome.report);
     return mutants.map(({ after, verdict, by }) => [after, verdict, by]);
   };
 
   it('are killed by tours of the mutated model if no property detects them', async () => {
-    expect(await judged('spec', ['drop-conjunct@Lock.tla:49'])).toEqual([
+    expect(await runMutants('spec', ['drop-conjunct@Lock.tla:49'])).toEqual([
       ['/\\ TRUE', 'killed', 'replay'],
     ]);
   }, 180_000);
@@ -247,7 +247,7 @@ describe('mutants with a running binding', () => {
       undefined,
       'test/server.ts',
     );
-    expect(row(report, 'this.n > this.max')).toEqual(['comparison', 'killed', 'replay']);
+    expect(outcomeOf(report, 'this.n > this.max')).toEqual(['comparison', 'killed', 'replay']);
     expect(report.holes).toBe(0);
   }, 180_000);
 });
@@ -257,20 +257,20 @@ describe('mutants of code', () => {
   it('are killed by replay, or are classified as survivors', async () => {
     const only = codeOperators.filter((operator) => operator !== 'drop-statement');
     const { report } = await mutate({ code: true, only });
-    expect(row(report, 's.n <= max')).toEqual(['comparison', 'killed', 'replay']);
-    expect(row(report, 'return { state: { ...s, ...{} }')).toEqual([
+    expect(outcomeOf(report, 's.n <= max')).toEqual(['comparison', 'killed', 'replay']);
+    expect(outcomeOf(report, 'return { state: { ...s, ...{} }')).toEqual([
       'drop-property',
       'killed',
       'replay',
     ]);
-    expect(row(report, 's.n > 0')).toEqual(['comparison', 'killed', 'replay']);
-    expect(row(report, '{ ...s, n: 3 }')).toEqual(['off-by-one', 'outside', '']);
+    expect(outcomeOf(report, 's.n > 0')).toEqual(['comparison', 'killed', 'replay']);
+    expect(outcomeOf(report, '{ ...s, n: 3 }')).toEqual(['off-by-one', 'outside', '']);
     // Instances of the code's own classes are compared by content.
-    expect(row(report, 'i >= 9')).toEqual(['comparison', 'equivalent', '']);
+    expect(outcomeOf(report, 'i >= 9')).toEqual(['comparison', 'equivalent', '']);
     // Initial states form a set, so their order and duplicates do not matter.
-    expect(row(report, 'length: 3')).toEqual(['off-by-one', 'equivalent', '']);
+    expect(outcomeOf(report, 'length: 3')).toEqual(['off-by-one', 'equivalent', '']);
     // Sent messages never reach the view, because the binding drops them.
-    expect(row(report, 'sent: []')).toEqual(['empty-array', 'hole', '']);
+    expect(outcomeOf(report, 'sent: []')).toEqual(['empty-array', 'hole', '']);
   }, 240_000);
 
   it('that never terminate are stopped and count as killed', async () => {
@@ -316,18 +316,18 @@ describe('mutants of code', () => {
 describe('a mutation run', () => {
   it('samples the requested number of mutants, deterministically for a seed', () => {
     const all = Array.from({ length: 100 }, (_, i) => i);
-    expect(sampled(all, 10, 1)).toEqual(sampled(all, 10, 1));
-    expect(sampled(all, 10, 1)).not.toEqual(sampled(all, 10, 2));
-    expect(new Set(sampled(all, 10, 3)).size).toBe(10);
-    expect(sampled(all, 200, 1)).toEqual(all);
+    expect(randomSample(all, 10, 1)).toEqual(randomSample(all, 10, 1));
+    expect(randomSample(all, 10, 1)).not.toEqual(randomSample(all, 10, 2));
+    expect(new Set(randomSample(all, 10, 3)).size).toBe(10);
+    expect(randomSample(all, 200, 1)).toEqual(all);
   });
 
   it('gives each mutant a unique id, and drops duplicates and edits that change nothing', () => {
     const edit = { operator: 'o', file: '/a', inside: '', start: 0, end: 1, replacement: 'b' };
     const edits = [edit, edit, { ...edit, replacement: 'c' }, { ...edit, replacement: 'a' }];
-    const whole = edits.map((each) => ({ ...each, probe: each }));
-    const made = mutantsOf('code', whole, { root: '/', texts: new Map([['/a', 'a']]) });
-    expect(made.map(({ id }) => id)).toEqual(['o@a:1', 'o@a:1#2']);
+    const withProbes = edits.map((each) => ({ ...each, probe: each }));
+    const mutants = mutantsOf('code', withProbes, { root: '/', texts: new Map([['/a', 'a']]) });
+    expect(mutants.map(({ id }) => id)).toEqual(['o@a:1', 'o@a:1#2']);
   });
 
   it('is rejected if there is nothing to mutate, or the unmutated code does not conform', async () => {
@@ -341,9 +341,9 @@ describe('a mutation run', () => {
   }, 180_000);
 
   it('that is interrupted gives no verdict', async () => {
-    const ending = new AbortController();
-    const running = mutate({ spec: true, parallel: 1 }, ending.signal);
-    setImmediate(() => ending.abort());
+    const controller = new AbortController();
+    const running = mutate({ spec: true, parallel: 1 }, controller.signal);
+    setImmediate(() => controller.abort());
     const outcome = await running.catch((error: unknown) => error);
     if (outcome instanceof Error) expect(outcome.message).toMatch(/interrupt/);
     else expect(outcome).toMatchObject({ exitCode: 130, report: { verdict: 'interrupted' } });
@@ -355,16 +355,20 @@ it('does not cache a verdict for code that was edited while its mutants were che
   const bound = await bindingFiles({ path: 'test/gate.ts', from: root });
   const { signal } = new AbortController();
   const shared = join(root, '../shared/step.ts');
-  const judged = async (onStart?: () => void): Promise<boolean[]> => {
+  const runMutants = async (onStart?: () => void): Promise<boolean[]> => {
     const limits = { seed: 1, parallel: 1, timeoutMs: 60_000, memoryMb: 512 };
-    const asked = { spec: false, code: true, only: ['src/gate.ts'], max: 1, cache: true, signal };
-    const report = await mutateBinding(bound, { ...limits, ...asked, ...(onStart && { onStart }) });
+    const request = { spec: false, code: true, only: ['src/gate.ts'], max: 1, cache: true, signal };
+    const report = await mutateBinding(bound, {
+      ...limits,
+      ...request,
+      ...(onStart && { onStart }),
+    });
     return report.mutants.map(({ cached }) => cached);
   };
   const text = readFileSync(shared, 'utf8');
-  expect(await judged(() => writeFileSync(shared, `${text}// edited\n`))).toEqual([false]);
+  expect(await runMutants(() => writeFileSync(shared, `${text}// edited\n`))).toEqual([false]);
   writeFileSync(shared, text);
-  expect(await judged()).toEqual([false]);
-  expect(await judged()).toEqual([true]);
+  expect(await runMutants()).toEqual([false]);
+  expect(await runMutants()).toEqual([true]);
   vi.unstubAllEnvs();
 });

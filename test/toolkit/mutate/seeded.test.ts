@@ -1,6 +1,6 @@
 /** Tests failures of the mutants in mutants.json that must not count as kills. */
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { toyFiles, ToyProject } from '../toyProject.ts';
 
 const [, codeMutant] = toyFiles['specs/mutants.json'];
@@ -20,7 +20,7 @@ describe.skipIf(!hasJava)('a seeded mutant', () => {
       codeMutant,
     ];
     const toy = toyWith({ 'specs/mutants.json': mutants });
-    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await presentJar()).path });
+    const { report } = await toy.verify([], { TLA2TOOLS_JAR: (await testJar()).path });
     expect(report.mutants.list).toMatchObject([
       { verdict: 'error', reason: expect.stringContaining('ParseError') },
       { verdict: 'error', reason: 'replay is inconclusive: it ended its thread' },

@@ -5,16 +5,16 @@ import {
   type CounterexampleInput,
 } from '../../../conformance/prove/counterexample/counterexample.ts';
 import { behaviourText } from '../../../conformance/report/behaviourText.ts';
-import { shownCounterexample } from '../../../conformance/report/proofText.ts';
+import { toCounterexampleView } from '../../../conformance/report/proofText.ts';
 import type { Model, Obligation } from '../../../conformance/smt/translation.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { contentKey } from '../../../conformance/spec/contentKey.ts';
 import { loadSyntax } from '../../../conformance/spec/loadSpec.ts';
 import { spanOf } from '../../../conformance/spec/syntax.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 const spec = String.raw`
 EXTENDS Integers
@@ -42,7 +42,7 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
   let shared: Pick<CounterexampleInput, 'source' | 'input' | 'translation'>;
 
   beforeAll(async () => {
-    const source = { module: await specIn('Steps', spec) };
+    const source = { module: await writeModule('Steps', spec) };
     const syntax = await loadSyntax(source, await contentKey(source));
     const named = (name: string) => ({ name, span: syntax.named(name)!.span });
     const lemmas = syntax.operands(syntax.named('Inv')!.body!).map((each, i) => ({
@@ -76,7 +76,7 @@ describe.skipIf(!hasJava)('confirmCounterexample', () => {
     async (after) => {
       const found = await confirm(copy, { before: { x: 3, y: 0 }, after });
       expect(found.overrides).toEqual({ Amount: 'Few' });
-      expect(behaviourText(shownCounterexample(found)).split('\n')).toEqual([
+      expect(behaviourText(toCounterexampleView(found)).split('\n')).toEqual([
         'Copy does not preserve Avoids: y # k is false for k = 3 (Steps.tla:14:49)',
         'Constants: Max = 9',
         'State 1 is unreachable: add a lemma that excludes it.',

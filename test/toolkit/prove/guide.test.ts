@@ -3,13 +3,13 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { refuseOldBuild } from '../toyProject.ts';
+import { assertBuildIsFresh } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const page = readFileSync(join(repository, 'docs/bisim/proofs.md'), 'utf8');
-const { folder } = writtenSpecs();
+const { folder } = createSpecFolder();
 
 const blocks = (language: string): string[] =>
   [...page.matchAll(/^```(\w+)\n([^]*?)^```/gm)].filter((m) => m[1] === language).map((m) => m[2]!);
@@ -17,7 +17,7 @@ const blocks = (language: string): string[] =>
 it.skipIf(!hasJava)(
   'the proof guide leads from a counterexample to a proof',
   () => {
-    refuseOldBuild();
+    assertBuildIsFresh();
     const npx =
       'npx() { local code=0; "$NODE" "$CLI" "${@:2}" || code=$?; echo "status $code"; return $code; }';
     const env = {

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it, onTestFinished } from 'vitest';
 import { decide } from '../../../conformance/prove/portfolio.ts';
-import { Answers } from '../../../conformance/prove/solver/answers.ts';
+import { AnswerCache } from '../../../conformance/prove/solver/answerCache.ts';
 import { Solver, openSolver } from '../../../conformance/prove/solver/solver.ts';
 import { SolverFailure } from '../../../conformance/prove/solver/solverProcess.ts';
 import { strategyCount } from '../../../conformance/prove/solver/strategies.ts';
@@ -108,16 +108,17 @@ describe('cached answers', () => {
     'unsupported\nunsat\nbisim-end-of-reply\n',
   ])('never come from the broken reply %j', async (output) => {
     const cache = emptyCache();
-    const answers = new Answers(brokenSolver(output), cache);
+    const answers = new AnswerCache(brokenSolver(output), cache);
     expect(await answers.check(positive, settings)).toBe('unknown');
     expect(answers.failures.size).toBe(1);
-    expect(await new Answers(wasm, cache).check(positive, settings)).toBe('sat');
+    expect(await new AnswerCache(wasm, cache).check(positive, settings)).toBe('sat');
   });
 
   it('apply only to the same script, limit and version', async () => {
     const cache = emptyCache();
-    await new Answers(wasm, cache).check(contradiction, settings);
-    const cached = (version?: string): Answers => new Answers(brokenSolver('', version), cache);
+    await new AnswerCache(wasm, cache).check(contradiction, settings);
+    const cached = (version?: string): AnswerCache =>
+      new AnswerCache(brokenSolver('', version), cache);
     expect(await cached().check(contradiction, settings)).toBe('unsat');
     expect(await cached().check(positive, settings)).toBe('unknown');
     expect(await cached().check(contradiction, { rlimit: 1 })).toBe('unknown');
@@ -128,6 +129,6 @@ describe('cached answers', () => {
 it('does not treat a model found under fewer hypotheses as a counterexample', async () => {
   const query = { script: (lemmas) => (lemmas ? positive : contradiction) } as Query;
   const fewer = { ...settings, lemmas: [] };
-  expect(await decide(query, [fewer], new Answers(wasm))).toBe('unknown');
-  expect(await decide(query, [fewer, settings], new Answers(wasm))).toBe('unsat');
+  expect(await decide(query, [fewer], new AnswerCache(wasm))).toBe('unknown');
+  expect(await decide(query, [fewer, settings], new AnswerCache(wasm))).toBe('unsat');
 });

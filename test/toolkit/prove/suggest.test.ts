@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { orderRules } from '../../../conformance/engine/readProgram.ts';
-import { runYielding } from '../../../conformance/engine/turns.ts';
+import { runYielding } from '../../../conformance/engine/runYielding.ts';
 import { prove } from '../../../conformance/prove/prove.ts';
 import type { ProofRequest } from '../../../conformance/prove/request.ts';
 import { openSolver, type Solver } from '../../../conformance/prove/solver/solver.ts';
@@ -14,10 +14,10 @@ import { Random } from '../../../conformance/runtime/random.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { contentKey } from '../../../conformance/spec/contentKey.ts';
 import { loadSyntax } from '../../../conformance/spec/loadSpec.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 const limits = { timeoutMs: 60_000, memoryMb: 512, signal: new AbortController().signal };
 
@@ -46,7 +46,7 @@ describe.skipIf(!hasJava)('suggest', () => {
   let base: ProofRequest;
 
   beforeAll(async () => {
-    const source = { module: await specIn('Counters', spec) };
+    const source = { module: await writeModule('Counters', spec) };
     const syntax = await loadSyntax(source, await contentKey(source));
     const cfg = parseCfg('INIT Init NEXT Follow CONSTANT Max = 5');
     base = {

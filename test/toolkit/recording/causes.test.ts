@@ -15,11 +15,11 @@ const names = ['ann', 'bob', 'cy'] as const;
 type Line = Readonly<Record<string, unknown>>;
 
 async function causesIn(files: readonly string[]): Promise<Cause[][][]> {
-  const read = files.map((file) => readRecording(file, { name: file, modelValues: new Set() }));
-  return causesOf(await Promise.all(read));
+  const parsed = files.map((file) => readRecording(file, { name: file, modelValues: new Set() }));
+  return causesOf(await Promise.all(parsed));
 }
 
-function recorded(
+function causesOfRun(
   run: string,
   act: (one: Recorder, two: Recorder, three: Recorder) => void,
 ): Promise<Cause[][][]> {
@@ -32,23 +32,23 @@ function recorded(
   return causesIn(files);
 }
 
-const written = (
+const causesOfLines = (
   run: string,
   all: readonly (readonly Line[])[],
-  began: Line = { clock: 0 },
+  headerFields: Line = { clock: 0 },
 ): Promise<Cause[][][]> =>
   causesIn(
     all.map((lines, i) => {
-      const header = { bisim: 'trace', version: 1, process: names[i], run, ...began };
+      const header = { bisim: 'trace', version: 1, process: names[i], run, ...headerFields };
       return recordings.write(`${run}-${i}`, [header, ...lines]);
     }),
   );
 
-const at = (recording: number, count: number) => ({ recording, count });
+const cause = (recording: number, count: number) => ({ recording, count });
 
 describe('the causes of an event', () => {
   it('are the earlier events of a message’s named sender, listed once per event', async () => {
-    const [ann, bob, cy] = await recorded('named', (one, two, three) => {
+    const [ann, bob, cy] = await causesOfRun('named', (one, two, three) => {
       for (let i = 0; i < 3; i++) two.record('Work');
       one.record('Ask');
       two.receive(one.send(), 'ann');
@@ -59,17 +59,17 @@ describe('the causes of an event', () => {
       three.record('Work');
     });
     expect([ann, cy]).toEqual([[[]], [[]]]);
-    expect(bob).toEqual([[], [], [], [[at(0, 1)]], []]);
+    expect(bob).toEqual([[], [], [], [[cause(0, 1)]], []]);
   });
 
   it('are a choice of alternatives if a message does not name its sender', async () => {
-    const [, , cy] = await recorded('unnamed', (one, two, three) => {
+    const [, , cy] = await causesOfRun('unnamed', (one, two, three) => {
       one.record('Ask');
       two.record('Ask');
       three.receive(one.send());
       three.record('Answer');
     });
-    expect(cy).toEqual([[[at(0, 1), at(1, 1)]]]);
+    expect(cy).toEqual([[[cause(0, 1), cause(1, 1)]]]);
   });
 
   it('exclude events that the sender recorded after it restarted', async () => {
@@ -84,11 +84,11 @@ describe('the causes of an event', () => {
     cy.receive(ann.send(), 'ann');
     cy.record('Answer');
     ann.close();
-    const again = recorderOf(0);
-    again.record('Begin');
-    for (const recorder of [again, bob, cy]) recorder.close();
+    const restarted = recorderOf(0);
+    restarted.record('Begin');
+    for (const recorder of [restarted, bob, cy]) recorder.close();
     const [, , causes] = await causesIn(files);
-    expect(causes).toEqual([[[at(0, 1)], [at(1, 5)]]]);
+    expect(causes).toEqual([[[cause(0, 1)], [cause(1, 5)]]]);
   });
 
   it('include the events of another recorder that shares the clock', async () => {
@@ -102,14 +102,18 @@ describe('the causes of an event', () => {
     one.record('D');
     for (const recorder of [one, two]) recorder.close();
     expect(await causesIn(files)).toEqual([
-      [[], [[at(1, 2)]]],
-      [[[at(0, 1)]], []],
+      [[], [[cause(1, 2)]]],
+      [[[cause(0, 1)]], []],
     ]);
   });
 
   it('are inferred from clock jumps if the recorder did not log received messages', async () => {
     const lines = [[{ clock: 1 }, { clock: 2 }], [{ clock: 3 }, { clock: 4 }], [{ clock: 5 }]];
-    expect(await written('jump', lines)).toEqual([[[], []], [[[at(0, 2)]], []], [[[at(1, 2)]]]]);
+    expect(await causesOfLines('jump', lines)).toEqual([
+      [[], []],
+      [[[cause(0, 2)]], []],
+      [[[cause(1, 2)]]],
+    ]);
   });
 
   it('are not inferred from the counters of other programs, which may be read after the step', async () => {
@@ -117,7 +121,7 @@ describe('the causes of an event', () => {
       [{ clock: 1 }, { clock: 2 }, { clock: 5 }],
       [{ clock: 3 }, { clock: 4 }],
     ];
-    expect(await written('counter', lines, {})).toEqual([
+    expect(await causesOfLines('counter', lines, {})).toEqual([
       [[], [], []],
       [[], []],
     ]);
@@ -128,36 +132,38 @@ describe('the causes of an event', () => {
       [{ clock: 1000 }, { clock: 1010 }],
       [{ clock: 1001 }, { clock: 1011 }],
     ];
-    expect(await written('times', lines)).toEqual([
+    expect(await causesOfLines('times', lines)).toEqual([
       [[], []],
       [[], []],
     ]);
   });
 
   it('are inferred from a clock that was received as a string', async () => {
-    const [, bob] = await recorded('text', (one, two) => {
+    const [, bob] = await causesOfRun('text', (one, two) => {
       one.record('Ask');
       two.receive(String(one.send()), 'ann');
       two.record('Answer');
     });
-    expect(bob).toEqual([[[at(0, 1)]]]);
+    expect(bob).toEqual([[[cause(0, 1)]]]);
   });
 
   it('are unaffected by another recording that has timestamps', async () => {
     const lines = [[{ clock: 1 }], [{ clock: 2, heard: [1] }], [{ clock: 9, begin: 1, end: 2 }]];
-    expect((await written('mixed', lines))[1]).toEqual([[[at(0, 1)]]]);
+    expect((await causesOfLines('mixed', lines))[1]).toEqual([[[cause(0, 1)]]]);
   });
 
   it('are the events of the sender in a file with several processes', async () => {
     const several = [{ clock: 1 }, { clock: 2, process: 'dan' }, { clock: 3 }];
     const lines = [several, [{ clock: 5, heardFrom: { dan: 4 } }]];
-    expect((await written('several', lines))[1]).toEqual([[[at(0, 2)]]]);
+    expect((await causesOfLines('several', lines))[1]).toEqual([[[cause(0, 2)]]]);
   });
 
   it('must precede the event, or the recording is rejected', async () => {
     const later = [{ clock: 1, heard: [1] }];
-    await expect(written('later', [later])).rejects.toThrow('expected a list of clocks before 1');
+    await expect(causesOfLines('later', [later])).rejects.toThrow(
+      'expected a list of clocks before 1',
+    );
     const named = [{ clock: 1, heardFrom: { bob: 7 } }];
-    await expect(written('named later', [named])).rejects.toThrow('expected clocks before 1');
+    await expect(causesOfLines('named later', [named])).rejects.toThrow('expected clocks before 1');
   });
 });

@@ -5,7 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, it } from 'vitest';
 import { MappedReader } from '../../../conformance/recording/mappedReader.ts';
 import type { MergedTrace } from '../../../conformance/recording/mergeRecordings.ts';
-import { readTraces, type ReadTraces } from '../../../conformance/validate/readTraces.ts';
+import { readTraces, type LoadedTraces } from '../../../conformance/validate/readTraces.ts';
 import { ToyProject } from '../toyProject.ts';
 
 const toy = new ToyProject();
@@ -15,7 +15,7 @@ function read(
   logs: Record<string, string | Buffer>,
   mapping?: string,
   map = 'map.ts',
-): Promise<ReadTraces> {
+): Promise<LoadedTraces> {
   for (const [name, content] of Object.entries({ ...logs, [map]: mapping ?? '' }))
     writeFileSync(join(toy.root, name), content);
   const options = { from: toy.root, modelValues: new Set<string>(), constants: ['Acceptors'] };
@@ -110,8 +110,8 @@ describe('a mapping', () => {
     const map = (text: string): undefined => {
       while (text === 'endless');
     };
-    const o = { name: 'log', modelValues: new Set<string>(), lineMsMax: 500 };
-    const reader = new MappedReader({ path: 'map.ts', map }, o);
+    const options = { name: 'log', modelValues: new Set<string>(), lineMsMax: 500 };
+    const reader = new MappedReader({ path: 'map.ts', map }, options);
     expect(() => reader.lines(['a', 'endless', 'b'])).toThrow('log:2: the mapping did not return');
   });
 

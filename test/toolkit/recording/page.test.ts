@@ -7,14 +7,15 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { exampleFiles } from '../../../conformance/commands/init/exampleFiles.ts';
-import { commandHere } from '../commandHere.ts';
+import { runInProcess } from '../runInProcess.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { ToyProject } from '../toyProject.ts';
 
 const page = readFileSync(new URL('../../../docs/bisim/recordings.md', import.meta.url), 'utf8');
-const blocks = (language: string): string[] =>
+const codeBlocks = (language: string): string[] =>
   [...page.matchAll(new RegExp(`\`\`\`${language}\n([^]*?)\`\`\``, 'g'))].map(([, text]) => text!);
-const isThere = (command: string, arg: string): boolean => spawnSync(command, [arg]).status === 0;
+const isInstalled = (command: string, arg: string): boolean =>
+  spawnSync(command, [arg]).status === 0;
 
 let toy: ToyProject;
 beforeAll(() => {
@@ -31,13 +32,13 @@ const languages = [
 
 describe.each(languages)('the writer in $language', ({ language, file, command, version }) => {
   const [program, ...args] = command;
-  const [writer = '', use = ''] = blocks(language);
+  const [writer = '', usage = ''] = codeBlocks(language);
 
   it('has at most 30 lines', () => {
     expect(writer.trimEnd().split('\n').length).toBeLessThanOrEqual(30);
   });
 
-  it.skipIf(!hasJava || !isThere(program, version))(
+  it.skipIf(!hasJava || !isInstalled(program, version))(
     `writes a run that the spec allows, and one that it does not (needs ${program} and Java)`,
     async () => {
       const name = file.replace(/\..*/, '');
@@ -47,15 +48,15 @@ describe.each(languages)('the writer in $language', ({ language, file, command, 
         toy.write({ [file]: text });
         execFileSync(program, [...args, file], { cwd: toy.root, stdio: 'pipe' });
       };
-      run(`${writer}\n${use}`);
-      const good = await commandHere(toy, validate);
+      run(`${writer}\n${usage}`);
+      const good = await runInProcess(toy, validate);
       expect(JSON.parse(good.stdout), good.stderr).toMatchObject({
         verdict: 'ok',
         hidden: ['line'],
         traces: [{ name: recording, verdict: 'accepted', events: 3 }],
       });
-      run(`${writer}\n${use.replace('"Ask"', '"GiveBack"')}`);
-      const bad = await commandHere(toy, validate);
+      run(`${writer}\n${usage.replace('"Ask"', '"GiveBack"')}`);
+      const bad = await runInProcess(toy, validate);
       expect(JSON.parse(bad.stdout), bad.stderr).toMatchObject({
         verdict: 'violation',
         traces: [{ matched: 0, rejection: { falseGuard: { text: 'holder = c' } } }],

@@ -128,17 +128,17 @@ describe('createRecorder', () => {
     expect(linesOf(file).slice(1)).toMatchObject([{ action: 'A' }, { bisim: 'stopped' }]);
 
     mkdirSync(recordings.path('folder'));
-    const nowhere = createRecorder({ file: recordings.path('folder'), process: 'p' });
-    nowhere.record('A');
-    nowhere.close();
-    expect(nowhere.error?.message).toContain('EISDIR');
-    const asked = {
+    const unwritable = createRecorder({ file: recordings.path('folder'), process: 'p' });
+    unwritable.record('A');
+    unwritable.close();
+    expect(unwritable.error?.message).toContain('EISDIR');
+    const rethrowing = {
       onError: (error: Error): never => {
         throw error;
       },
     };
     expect(() =>
-      createRecorder({ file: recordings.path('folder'), process: 'p', ...asked }),
+      createRecorder({ file: recordings.path('folder'), process: 'p', ...rethrowing }),
     ).toThrow('EISDIR');
   });
 
@@ -198,7 +198,7 @@ describe('createRecorder', () => {
   });
 });
 
-const names = fc.oneof(
+const fieldNames = fc.oneof(
   fc.string(),
   fc.constantFrom('#set', '#map', '__proto__', 'constructor', 'a'),
 );
@@ -212,7 +212,7 @@ const { value } = fc.letrec<{ value: TlaValue }>((tie) => ({
     fc.array(tie('value'), { maxLength: 4 }),
     fc.array(tie('value'), { maxLength: 4 }).map((all) => new Set(all)),
     fc.array(fc.tuple(tie('value'), tie('value')), { maxLength: 3 }).map((all) => new Map(all)),
-    fc.dictionary(names, tie('value'), { maxKeys: 4 }),
+    fc.dictionary(fieldNames, tie('value'), { maxKeys: 4 }),
   ),
 }));
 
@@ -223,7 +223,7 @@ describe('values in recordings', () => {
     ['a set', (inner) => new Set([inner])],
     ['a function', (inner) => new Map([[1, inner]])],
     ['a record that is written as a function', (inner) => ({ '#odd': inner })],
-  ])('are read only once if they form a cycle through %s', (_, holding) => {
+  ])('are read only once if they form a cycle through %s', (_, wrap) => {
     let reads = 0;
     const cyclic = {
       get large(): number {
@@ -231,7 +231,7 @@ describe('values in recordings', () => {
       },
       again: 0 as TlaValue,
     };
-    cyclic.again = holding(cyclic);
+    cyclic.again = wrap(cyclic);
     expect(() => encodeValue(cyclic, 'x')).toThrow(/x\.again.* is in a cycle/);
     expect(reads).toBe(1);
   });
@@ -243,11 +243,11 @@ describe('values in recordings', () => {
     expect(() => encodeValue(deep, 'x')).toThrow(/nested too deep/);
   });
 
-  test.prop([value])('round-trip through encoding and decoding', (given) => {
+  test.prop([value])('round-trip through encoding and decoding', (original) => {
     const table = new ValueTable();
-    const encoded = JSON.parse(JSON.stringify(encodeValue(given, 'x'))) as unknown;
-    const back = decodeValue(encoded, 'x', { modelValues: new Set() });
-    expect(same(table, back)).toEqual(same(table, given));
+    const encoded = JSON.parse(JSON.stringify(encodeValue(original, 'x'))) as unknown;
+    const decoded = decodeValue(encoded, 'x', { modelValues: new Set() });
+    expect(idOrErrorCode(table, decoded)).toEqual(idOrErrorCode(table, original));
   });
 
   test.prop([fc.json()])('decode to a value or throw BadValueError, for any JSON', (json) => {
@@ -264,16 +264,16 @@ describe('values in recordings', () => {
  * The interned id of a value, or the error code if it has none, such as for a Map with a duplicate
  * key.
  */
-function same(table: ValueTable, given: TlaValue): unknown {
+function idOrErrorCode(table: ValueTable, input: TlaValue): unknown {
   try {
-    return table.intern(given);
+    return table.intern(input);
   } catch (error) {
     return (error as { code?: string }).code;
   }
 }
 
 describe('readRecording', () => {
-  const refused = async (text: string): Promise<string> => {
+  const rejectionOf = async (text: string): Promise<string> => {
     const file = recordings.path('refused');
     writeFileSync(file, text);
     const error: unknown = await read(file).then(
@@ -283,66 +283,72 @@ describe('readRecording', () => {
     expect(error).toBeInstanceOf(UsageError);
     return (error as Error).message;
   };
-  const head = `${JSON.stringify(header)}\n`;
+  const headerLine = `${JSON.stringify(header)}\n`;
 
   it('rejects a malformed recording, with the line number', async () => {
-    expect(await refused('')).toBe('run:1: the file is empty: not a recording');
-    expect(await refused('noise\n')).toContain('run:1: not one JSON value');
-    expect(await refused('noise')).toContain('run:1: there is no header line');
-    expect(await refused('{"clock":1,"action":"A"}\n')).toContain('no header line');
-    expect(await refused(`${head}[1]\n`)).toBe('run:2: not a JSON object');
-    expect(await refused(`${head}{"clock":1,"action":""}\n`)).toContain('run:2: the action is ""');
-    expect(await refused(`${head}{"clock":1,"action":"A","args":3}\n`)).toContain(
+    expect(await rejectionOf('')).toBe('run:1: the file is empty: not a recording');
+    expect(await rejectionOf('noise\n')).toContain('run:1: not one JSON value');
+    expect(await rejectionOf('noise')).toContain('run:1: there is no header line');
+    expect(await rejectionOf('{"clock":1,"action":"A"}\n')).toContain('no header line');
+    expect(await rejectionOf(`${headerLine}[1]\n`)).toBe('run:2: not a JSON object');
+    expect(await rejectionOf(`${headerLine}{"clock":1,"action":""}\n`)).toContain(
+      'run:2: the action is ""',
+    );
+    expect(await rejectionOf(`${headerLine}{"clock":1,"action":"A","args":3}\n`)).toContain(
       'args must be an object',
     );
-    expect(await refused(`${head}{"clock":2,"action":"A"}\n{"clock":2,"action":"A"}\n`)).toContain(
-      'run:3: the clock goes from 2 to 2',
-    );
-    expect(await refused(`${head}oops\n{"clock":2,"action":"A"}\n`)).toContain(
+    expect(
+      await rejectionOf(`${headerLine}{"clock":2,"action":"A"}\n{"clock":2,"action":"A"}\n`),
+    ).toContain('run:3: the clock goes from 2 to 2');
+    expect(await rejectionOf(`${headerLine}oops\n{"clock":2,"action":"A"}\n`)).toContain(
       'run:2: not one JSON',
     );
-    expect(await refused(`${head.replace('1', '9')}`)).toContain('unsupported recording version 9');
+    expect(await rejectionOf(`${headerLine.replace('1', '9')}`)).toContain(
+      'unsupported recording version 9',
+    );
   });
 
   it('rejects integers outside the range of TLC, with line and variable', async () => {
     const line = (changed: string): string =>
-      `${head}{"clock":1,"action":"A","changed":${changed}}\n`;
-    expect(await refused(line('{"t":2147483648}'))).toContain(
+      `${headerLine}{"clock":1,"action":"A","changed":${changed}}\n`;
+    expect(await rejectionOf(line('{"t":2147483648}'))).toContain(
       "run:2: t is 2147483648: TLC's integers are limited to ±2147483647",
     );
-    expect(await refused(line('{"t":[0,{"#bigint":"-99999999999999999999"}]}'))).toContain(
+    expect(await rejectionOf(line('{"t":[0,{"#bigint":"-99999999999999999999"}]}'))).toContain(
       't[1] is -9999',
     );
-    expect(await refused(line('{"t":{"a":1.5}}'))).toContain('t.a is 1.5, which is not an integer');
-    expect(await refused(line('{"t":null}'))).toContain('t is null');
+    expect(await rejectionOf(line('{"t":{"a":1.5}}'))).toContain(
+      't.a is 1.5, which is not an integer',
+    );
+    expect(await rejectionOf(line('{"t":null}'))).toContain('t is null');
   });
 
-  const whole = [
+  const validLines = [
     { ...header, state: { x: 1 } },
     { clock: 1, action: ['A', 'B'], args: [{ a: { '#set': [1] } }, {}], changed: {} },
     { clock: 2, action: 'A', changed: { x: { '#change': [{ at: ['r'], put: { '#tup': [] } }] } } },
   ];
-  const text = whole.map((line) => `${JSON.stringify(line)}\n`).join('');
-  const spoil = fc.record({
+  const text = validLines.map((line) => `${JSON.stringify(line)}\n`).join('');
+  const corruption = fc.record({
     at: fc.nat(text.length),
     cut: fc.nat(12),
     put: fc.oneof(fc.string(), fc.constantFrom('\n', '"#set":', '{', ']', 'null', '-1', '1e400')),
   });
   const runs = process.env['BISIM_LONG'] === '1' ? 1_000_000 : 500;
 
-  test.prop([fc.array(spoil, { maxLength: 4 })], { numRuns: runs })(
+  test.prop([fc.array(corruption, { maxLength: 4 })], { numRuns: runs })(
     'returns events or throws a usage error, however the bytes are corrupted',
     (changes) => {
-      let spoilt = text;
+      let corrupted = text;
       for (const { at, cut, put } of changes) {
-        spoilt = spoilt.slice(0, at) + put + spoilt.slice(at + cut);
+        corrupted = corrupted.slice(0, at) + put + corrupted.slice(at + cut);
       }
       const reader = new EventReader({ name: 'run', modelValues });
-      const lines = spoilt.split('\n');
+      const lines = corrupted.split('\n');
       const last = lines.pop() ?? '';
       try {
         for (const line of lines) reader.line(line);
-        if (last !== '') reader.last(last);
+        if (last !== '') reader.readLastLine(last);
         reader.end();
         expect(reader.recording().events.length).toBeLessThanOrEqual(lines.length);
       } catch (error) {
@@ -354,7 +360,7 @@ describe('readRecording', () => {
 
   it('skips a torn last line, and reports it', async () => {
     const file = recordings.path('torn');
-    writeFileSync(file, `${head}{"clock":1,"action":"A"}\n{"clock":2,"act`);
+    writeFileSync(file, `${headerLine}{"clock":1,"action":"A"}\n{"clock":2,"act`);
     const { events, notes } = await read(file);
     expect(events).toHaveLength(1);
     expect(notes).toEqual(['run:3: skipped a truncated line, probably left by a crash']);

@@ -9,20 +9,23 @@ import { historyOf } from '../../../conformance/history/operation.ts';
 import type { Binding } from '../../../conformance/binding/binding.ts';
 import { BehaviourRunner, runBehaviour } from '../../../conformance/replay/library.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
-import { parameterNames, voting, votingGraph, withAcceptor, type World } from './voting.ts';
+import { parameterNames, voting, votingGraph, withAcceptor, type VotingState } from './voting.ts';
 
 const graph = votingGraph();
 const options = { constants: {}, parameterNames };
 const tours = [...edgeTours(graph, { maxLength: 12, seed: 1 })].map((path) => traceOf(graph, path));
 
-function failing(rest: Partial<Binding<World>>, actions: Partial<Binding<World>['actions']> = {}) {
-  const binding = { ...voting, ...rest, actions: { ...voting.actions, ...actions } };
-  const runner = new BehaviourRunner(graph, binding as Binding<World>, options);
+function failingTours(
+  overrides: Partial<Binding<VotingState>>,
+  actions: Partial<Binding<VotingState>['actions']> = {},
+) {
+  const binding = { ...voting, ...overrides, actions: { ...voting.actions, ...actions } };
+  const runner = new BehaviourRunner(graph, binding as Binding<VotingState>, options);
   return tours.map((trace) => runner.run(trace)).filter(({ verdict }) => verdict === 'violation');
 }
 
 /** Propose(1), Vote(a1), Forget(a1). */
-const short = traceOf(graph, {
+const shortTrace = traceOf(graph, {
   start: graph.initial[0]!,
   edges: pathOf(['Propose', 1], ['Vote', 'a1'], ['Forget', 'a1']),
 });
@@ -51,7 +54,7 @@ describe('a behaviour on correct code', () => {
   });
 
   it('returns the history that its clients saw', () => {
-    const result = runBehaviour(short, voting, options);
+    const result = runBehaviour(shortTrace, voting, options);
     expect(result.events).toEqual([
       { type: 'invoke', process: 'a1', op: 'write', key: 'k', value: 1 },
       { type: 'return', process: 'a1', status: 'ok', result: null },
@@ -60,11 +63,14 @@ describe('a behaviour on correct code', () => {
   });
 
   it('needs no labels, or only action names, if it is given the labels to try', () => {
-    const bare: Trace = { ...short, labels: [undefined, undefined, undefined] };
-    const named: Trace = { ...short, labels: short.labels.map((l) => ({ ...l!, args: [] })) };
+    const bare: Trace = { ...shortTrace, labels: [undefined, undefined, undefined] };
+    const named: Trace = {
+      ...shortTrace,
+      labels: shortTrace.labels.map((l) => ({ ...l!, args: [] })),
+    };
     for (const trace of [bare, named]) {
-      const told = { ...options, labels: graph.labels };
-      expect(runBehaviour(trace, voting, told)).toMatchObject({ verdict: 'ok', steps: 3 });
+      const withLabels = { ...options, labels: graph.labels };
+      expect(runBehaviour(trace, voting, withLabels)).toMatchObject({ verdict: 'ok', steps: 3 });
       expect(() => runBehaviour(trace, voting, options)).toThrow(
         expect.objectContaining({ code: 'unlabelled-step' }),
       );
@@ -74,7 +80,7 @@ describe('a behaviour on correct code', () => {
 
 describe('tours that resume from a shared prefix', () => {
   const paths = [...edgeTours(graph, { maxLength: 12, seed: 1 })];
-  const forgetsTooLittle = (s: World, { a }: { a: string }) =>
+  const forgetsTooLittle = (s: VotingState, { a }: { a: string }) =>
     withAcceptor(s, a, { votes: s.acceptors[a]!.votes.slice(1) });
 
   it.each([
@@ -82,30 +88,30 @@ describe('tours that resume from a shared prefix', () => {
     ['wrong', { Forget: forgetsTooLittle }],
   ])('give the same results on %s code in fewer steps', (kind, actions) => {
     let views = 0;
-    const view = (s: World) => ((views += 1), voting.view(s));
+    const view = (s: VotingState) => ((views += 1), voting.view(s));
     const binding = { ...voting, view, actions: { ...voting.actions, ...actions } };
     const runner = new BehaviourRunner(graph, binding, options);
-    const whole = tours.map((trace) => runner.run(trace));
-    const viewsOfWhole = views;
-    expect(paths.map((path) => runner.runTour(graph, path))).toEqual(whole);
-    expect(whole.some(({ verdict }) => verdict === 'violation')).toBe(kind === 'wrong');
-    expect(views - viewsOfWhole).toBeLessThan(viewsOfWhole);
+    const fullRuns = tours.map((trace) => runner.run(trace));
+    const viewsInFullRuns = views;
+    expect(paths.map((path) => runner.runTour(graph, path))).toEqual(fullRuns);
+    expect(fullRuns.some(({ verdict }) => verdict === 'violation')).toBe(kind === 'wrong');
+    expect(views - viewsInFullRuns).toBeLessThan(viewsInFullRuns);
   });
 });
 
 describe('a behaviour on buggy code', () => {
   it('fails at the step where the code diverges, with the path and the difference', () => {
-    const found = failing(
+    const violations = failingTours(
       {},
       {
-        Forget: (s: World, { a }: { a: string }) =>
+        Forget: (s: VotingState, { a }: { a: string }) =>
           s.acceptors[a]!.votes.length === 2
             ? withAcceptor(s, a, { votes: [1] })
             : withAcceptor(s, a, { votes: [] }),
       },
     );
-    expect(found.length).toBeGreaterThan(0);
-    const [{ failure, steps } = {}] = found;
+    expect(violations.length).toBeGreaterThan(0);
+    const [{ failure, steps } = {}] = violations;
     expect(failure).toMatchObject({ kind: 'missing', action: 'Forget', step: steps! + 1 });
     expect(failure?.path?.length).toBe(steps);
     expect(failure?.differences).toMatchObject([{ variable: 'votes' }]);
@@ -113,60 +119,66 @@ describe('a behaviour on buggy code', () => {
   });
 
   it('fails if the code cannot take the step', () => {
-    const [violation] = failing({}, { Forget: () => undefined });
+    const [violation] = failingTours({}, { Forget: () => undefined });
     expect(violation?.failure?.summary).toContain('it is not enabled in the code');
   });
 
   it('finds a bug that depends on extra state in the code, which decoding would reset', () => {
-    type Tired = World & { forgotten?: number };
-    const found = failing(
+    type WorldWithCounter = VotingState & { forgotten?: number };
+    const violations = failingTours(
       {},
       {
-        Forget: (s: Tired, { a }: { a: string }) =>
+        Forget: (s: WorldWithCounter, { a }: { a: string }) =>
           (s.forgotten ?? 0) >= 2 || s.acceptors[a]!.votes.length === 0
             ? undefined
             : ({
                 ...withAcceptor(s, a, { votes: [] }),
                 forgotten: (s.forgotten ?? 0) + 1,
-              } as Tired),
+              } as WorldWithCounter),
       },
     );
-    expect(found.length).toBeGreaterThan(0);
+    expect(violations.length).toBeGreaterThan(0);
   });
 
   it('fails if the code starts in the wrong state, throws, or mutates its state', () => {
-    const start = withAcceptor(voting.init({}) as World, 'a1', { promised: 1 });
-    const fails = () => {
+    const start = withAcceptor(voting.init({}) as VotingState, 'a1', { promised: 1 });
+    const throwError = () => {
       throw new Error('broken');
     };
-    expect(failing({ init: () => start })[0]?.failure).toMatchObject({ kind: 'init', step: 0 });
-    expect(failing({ init: fails })[0]?.failure).toMatchObject({ kind: 'threw' });
-    expect(failing({ history: fails })[0]?.failure).toMatchObject({ kind: 'threw', step: 1 });
-    expect(failing({}, { Vote: fails })[0]?.failure).toMatchObject({
+    expect(failingTours({ init: () => start })[0]?.failure).toMatchObject({
+      kind: 'init',
+      step: 0,
+    });
+    expect(failingTours({ init: throwError })[0]?.failure).toMatchObject({ kind: 'threw' });
+    expect(failingTours({ history: throwError })[0]?.failure).toMatchObject({
+      kind: 'threw',
+      step: 1,
+    });
+    expect(failingTours({}, { Vote: throwError })[0]?.failure).toMatchObject({
       kind: 'threw',
       action: 'Vote',
     });
-    const push = (s: World) => {
+    const push = (s: VotingState) => {
       (s.msgs as unknown[]).push(1);
       return s;
     };
-    expect(failing({}, { Propose: push })[0]?.failure).toMatchObject({ kind: 'mutated' });
-    const half = (s: World) => ({ ...voting.view(s), promised: 0.5 });
-    expect(failing({ view: half })[0]?.failure).toMatchObject({ kind: 'view' });
+    expect(failingTours({}, { Propose: push })[0]?.failure).toMatchObject({ kind: 'mutated' });
+    const fractionalView = (s: VotingState) => ({ ...voting.view(s), promised: 0.5 });
+    expect(failingTours({ view: fractionalView })[0]?.failure).toMatchObject({ kind: 'view' });
   });
 
   it('fails if it has no states', () => {
-    const empty = { ...short, length: 0, states: new Int32Array(0), labels: [] };
+    const empty = { ...shortTrace, length: 0, states: new Int32Array(0), labels: [] };
     expect(runBehaviour(empty, voting, options).failure).toMatchObject({ kind: 'empty' });
   });
 
   it('is rejected if the binding does not match the spec', () => {
     const { Forget: _, ...actions } = voting.actions;
-    expect(() => runBehaviour(short, { ...voting, actions }, options)).toThrow(
+    expect(() => runBehaviour(shortTrace, { ...voting, actions }, options)).toThrow(
       expect.objectContaining({ code: 'missing-action' }),
     );
-    const view = (s: World) => ({ ...voting.view(s), more: 1 });
-    expect(() => runBehaviour(short, { ...voting, view }, options)).toThrow(
+    const view = (s: VotingState) => ({ ...voting.view(s), more: 1 });
+    expect(() => runBehaviour(shortTrace, { ...voting, view }, options)).toThrow(
       expect.objectContaining({ code: 'unknown-variable' }),
     );
   });

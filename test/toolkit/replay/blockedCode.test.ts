@@ -7,7 +7,13 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { hasJava } from '../tlcPresent.ts';
-import { ended, externalToolkit, refuseOldBuild, toyFiles, toyModel } from '../toyProject.ts';
+import {
+  waitForExit,
+  externalToolkit,
+  assertBuildIsFresh,
+  toyFiles,
+  toyModel,
+} from '../toyProject.ts';
 import { ToyProject } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
@@ -32,7 +38,7 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
   const cfg = ['--config', 'specs/MCRegister.cfg'];
 
   beforeAll(async () => {
-    refuseOldBuild();
+    assertBuildIsFresh();
     toy = new ToyProject({ 'specs/models.json': { models: [toyModel] } });
     // Caches the graph, so that a short time limit does not apply to TLC.
     expect((await toy.verify()).exitCode).toBe(0);
@@ -65,20 +71,23 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     ['verify', 'action', []],
     ['verify', 'load', []],
     ['mutate', 'view', ['test/register.ts', ...cfg, '--spec', '--max', '1']],
-  ] as const)('does not prevent Ctrl-C from stopping %s while it is blocked in %s', async (command, where, args) => {
-    const marker = join(toy.root, 'blocked');
-    rmSync(marker, { force: true });
-    toy.write({ 'test/register.ts': blocking[where], 'bisim.config.ts': config(600_000) });
-    const child = toy.start([command, ...args]);
-    const result = ended(child);
-    try {
-      await vi.waitUntil(() => existsSync(marker) || child.exitCode !== null, 150_000);
-    } finally {
-      child.kill('SIGINT');
-    }
-    const { exitCode } = await result;
-    expect(exitCode ?? child.signalCode).toBe(where === 'load' ? 'SIGINT' : 130);
-  });
+  ] as const)(
+    'does not prevent Ctrl-C from stopping %s while it is blocked in %s',
+    async (command, where, args) => {
+      const marker = join(toy.root, 'blocked');
+      rmSync(marker, { force: true });
+      toy.write({ 'test/register.ts': blocking[where], 'bisim.config.ts': config(600_000) });
+      const child = toy.start([command, ...args]);
+      const result = waitForExit(child);
+      try {
+        await vi.waitUntil(() => existsSync(marker) || child.exitCode !== null, 150_000);
+      } finally {
+        child.kill('SIGINT');
+      }
+      const { exitCode } = await result;
+      expect(exitCode ?? child.signalCode).toBe(where === 'load' ? 'SIGINT' : 130);
+    },
+  );
 
   it('fails its Vitest suite, and lets the next suite run', async () => {
     mkdirSync(join(toy.root, 'node_modules'));
@@ -103,7 +112,9 @@ describe.skipIf(!hasJava)('code that blocks its thread', () => {
     });
     const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
     const env = { ...process.env, NO_COLOR: '1', BISIM_CACHE: toy.cache };
-    const { stdout, exitCode } = await ended(spawn(process.execPath, args, { cwd: toy.root, env }));
+    const { stdout, exitCode } = await waitForExit(
+      spawn(process.execPath, args, { cwd: toy.root, env }),
+    );
     expect(stdout).toMatch(/× .*pure conforms .*\n.*\(last started: Apply\)/);
     expect(stdout).not.toMatch(/✓ .*pure conforms .* edges/);
     expect(stdout).toMatch(/× .*running conforms .*\n.*\(last started: Invoke\)/);

@@ -10,10 +10,10 @@ import {
   replayBinding,
   type ReplayBindingOptions,
 } from '../../../conformance/replay/replayBinding.ts';
-import { surroundings } from '../../../conformance/model/surroundings.ts';
+import { environmentHash } from '../../../conformance/model/environmentHash.ts';
 import config from '../../../bisim.config.ts';
 import { codeClosure } from '../../../conformance/sources/codeClosure.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 import { toyFiles, ToyProject } from '../toyProject.ts';
 
 let toy: ToyProject;
@@ -32,7 +32,7 @@ const files = {
 beforeAll(async () => {
   toy = new ToyProject(files);
   // Without this, the separate cache would download the TLC jar again.
-  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
 afterAll(() => {
@@ -46,8 +46,8 @@ async function run(options: ReplayBindingOptions = {}) {
   return { verdict: report.verdict, cached: report.cached };
 }
 
-const fresh = { verdict: 'ok', cached: false };
-const known = { verdict: 'ok', cached: true };
+const freshPass = { verdict: 'ok', cached: false };
+const cachedPass = { verdict: 'ok', cached: true };
 
 describe.skipIf(!hasJava)('a replay that passed before', () => {
   it('is run again if the code, its imports, a package, Node or the seed changed', async () => {
@@ -57,24 +57,24 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
       'src/deep.ts': 'export const most = 2;\n',
       'package-lock.json': '{"packages":{}}',
     };
-    expect(await run()).toEqual(fresh);
-    expect(await run()).toEqual(known);
+    expect(await run()).toEqual(freshPass);
+    expect(await run()).toEqual(cachedPass);
     for (const [name, text] of Object.entries(changes)) {
       toy.write({ [name]: text });
-      expect(await run(), name).toEqual(fresh);
+      expect(await run(), name).toEqual(freshPass);
     }
-    expect(await run({ seed: 2 })).toEqual(fresh);
+    expect(await run({ seed: 2 })).toEqual(freshPass);
     const { version } = process;
     Object.defineProperty(process, 'version', { value: 'v0.0.0', configurable: true });
     try {
-      expect(await run()).toEqual(fresh);
+      expect(await run()).toEqual(freshPass);
     } finally {
       Object.defineProperty(process, 'version', { value: version, configurable: true });
     }
     toy.write({ ...files, 'package-lock.json': '{}' });
-    expect(await run()).toEqual(known);
+    expect(await run()).toEqual(cachedPass);
     toy.write({ 'src/limits.json': '{"most":2}' });
-    expect(await run()).toEqual(fresh);
+    expect(await run()).toEqual(freshPass);
   });
 
   it('is not reused after a bug is introduced into the code', async () => {
@@ -92,7 +92,7 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
     for (const options of [{}, simulation]) {
       toy.write({ 'specs/Register.tla': spec });
       await run(options);
-      expect(await run(options)).toEqual(known);
+      expect(await run(options)).toEqual(cachedPass);
       toy.write({
         'specs/Register.tla': spec.replace(
           'Answer(c) == call[c] = "applied"',
@@ -104,13 +104,13 @@ describe.skipIf(!hasJava)('a replay that passed before', () => {
     toy.write({ 'specs/Register.tla': spec });
     const cfg = toyFiles['specs/MCRegister.cfg'];
     toy.write({ 'specs/MCRegister.cfg': cfg.replace('{"c1", "c2"}', '{"c1"}') });
-    expect(await run()).toEqual(fresh);
+    expect(await run()).toEqual(freshPass);
     toy.write({ 'specs/MCRegister.cfg': cfg });
   });
 });
 
 describe('opaque code, whose inputs may change undetected,', () => {
-  const opaque = (text: string): string | undefined => {
+  const opaqueReason = (text: string): string | undefined => {
     writeFileSync(join(toy.root, 'src/entry.ts'), text);
     return codeClosure(join(toy.root, 'src/entry.ts')).opaque;
   };
@@ -140,7 +140,7 @@ describe('opaque code, whose inputs may change undetected,', () => {
       'const dice = Math.random();',
       "import { randomUUID } from 'node:crypto';",
     ])
-      expect(opaque(text), text).toBeDefined();
+      expect(opaqueReason(text), text).toBeDefined();
     for (const text of [
       "import { most } from './deep.ts';",
       "const { most } = await import('./deep.ts');",
@@ -150,7 +150,7 @@ describe('opaque code, whose inputs may change undetected,', () => {
       "type Ends = Pick<Range, 'from' | 'until'>;",
       'const then = new Date(0); const done = queue.process(job);',
     ])
-      expect(opaque(text), text).toBeUndefined();
+      expect(opaqueReason(text), text).toBeUndefined();
   });
 
   // Otherwise `npm run verify` would replay every graph again although nothing has changed.
@@ -176,7 +176,7 @@ describe('opaque code, whose inputs may change undetected,', () => {
   });
 
   it('excludes a reinstalled or patched package, because that changes the environment hash', () => {
-    const seen = new Set([surroundings(toy.root)]);
+    const hashes = new Set([environmentHash(toy.root)]);
     const names = [
       'node_modules/.package-lock.json',
       'node_modules/.pnpm/lock.yaml',
@@ -185,10 +185,10 @@ describe('opaque code, whose inputs may change undetected,', () => {
     for (const name of names) {
       for (const text of ['1', '2']) {
         toy.write({ [name]: text });
-        seen.add(surroundings(toy.root));
+        hashes.add(environmentHash(toy.root));
       }
     }
-    expect(seen.size).toBe(7);
+    expect(hashes.size).toBe(7);
   });
 
   it('includes a linked package, but not one that is in the lockfile', () => {
@@ -196,18 +196,18 @@ describe('opaque code, whose inputs may change undetected,', () => {
     mkdirSync(join(packages, '@held/fast'), { recursive: true });
     mkdirSync(join(toy.root, 'packages/member'), { recursive: true });
     symlinkSync(join(toy.root, 'packages/member'), join(packages, 'member'));
-    expect(opaque("import { a } from '@held/fast/deep.js';")).toBeUndefined();
-    expect(opaque("import { a } from 'member';")).toContain('not in a lockfile');
-    expect(opaque("import { a } from 'member/deep.js';")).toContain('not in a lockfile');
+    expect(opaqueReason("import { a } from '@held/fast/deep.js';")).toBeUndefined();
+    expect(opaqueReason("import { a } from 'member';")).toContain('not in a lockfile');
+    expect(opaqueReason("import { a } from 'member/deep.js';")).toContain('not in a lockfile');
   });
 
   it('includes a running binding that imports a package, which may contact a server', async () => {
     const running = `import { ask } from '@held/fast';
       export const b = { name: 'b', spec: 'specs/Register.tla', model: 'specs/MCRegister.cfg',
         start: () => ask, observe: () => ({}), actions: {} };`;
-    const held = join(toy.root, 'node_modules/@held/fast');
-    writeFileSync(join(held, 'package.json'), '{"name":"@held/fast","type":"module"}');
-    writeFileSync(join(held, 'index.js'), 'export const ask = 1;');
+    const packageFolder = join(toy.root, 'node_modules/@held/fast');
+    writeFileSync(join(packageFolder, 'package.json'), '{"name":"@held/fast","type":"module"}');
+    writeFileSync(join(packageFolder, 'index.js'), 'export const ask = 1;');
     toy.write({ 'test/b.ts': running });
     const { closure } = await bindingFiles({ path: 'test/b.ts', from: toy.root });
     expect(closure.opaque).toContain('@held/fast');

@@ -1,6 +1,6 @@
 /** Tests that failures from the same bug are grouped into one cause. */
 import { expect, it } from 'vitest';
-import { byCause, causesFirst } from '../../../conformance/replay/causes.ts';
+import { groupByCause, causesFirst } from '../../../conformance/replay/causes.ts';
 
 const failure = (kind: string, action: string, steps: number, summary = kind) => ({
   ...{ kind, action, summary },
@@ -12,7 +12,7 @@ it('groups the forbidden and missing steps of an action, shortest first, and gro
   const other = failure('missing', 'Ask', 2);
   const errors = ['Ask', 'Grant'].map((action) => failure('threw', action, 1, 'no holder'));
   const all = [far, near, other, ...errors];
-  const causes = byCause(all);
+  const causes = groupByCause(all);
   expect(causes.map(({ first }) => first)).toEqual([near, other, errors[0]]);
   expect(causes.map(({ failures }) => failures.length)).toEqual([2, 1, 2]);
   expect(causesFirst(all)).toEqual([near, other, errors[0], far, errors[1]]);

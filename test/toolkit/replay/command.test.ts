@@ -12,9 +12,9 @@ import {
   replayReportSchema,
 } from '../../../conformance/report/schemas/replayReport.ts';
 import { taskError } from '../../../conformance/model/taskError.ts';
-import { commandHere } from '../commandHere.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { type CliResult, refuseOldBuild, toyFiles, ToyProject } from '../toyProject.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { type CliResult, assertBuildIsFresh, toyFiles, ToyProject } from '../toyProject.ts';
 
 const running = `import { answer, apply, invoke } from '../src/register.ts';
 type Args = { c: string };
@@ -46,18 +46,18 @@ const pure = toyFiles['test/register.ts'].replace(
 );
 const code = toyFiles['src/register.ts'];
 /** A binding that refuses Apply after it has answered twice. */
-const tired = running.replace(
+const failsAfterTwoAnswers = running.replace(
   'if (next === undefined) return false;',
   'if (next === undefined || (name === apply && s.answered > 1)) return false;',
 );
 
 let toy: ToyProject;
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   toy = new ToyProject({
     'test/register.ts': pure,
     'test/running.ts': running,
-    'test/tired.ts': tired,
+    'test/tired.ts': failsAfterTwoAnswers,
     'src/lossy.ts': code.replace(', value: c }', ' }'),
     'test/lossy.ts': pure.replaceAll('register.ts', 'lossy.ts'),
     'src/lax.ts': code.replace("s.call[c] === 'applied' ?", "s.call[c] !== 'open' ?"),
@@ -70,7 +70,7 @@ beforeAll(async () => {
       ),
   });
   // Without this, the separate cache would download the TLC jar again.
-  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
 afterAll(() => {
@@ -125,8 +125,9 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   }
 
   it('splits tours into shards and threads that together cover every edge', async () => {
-    const whole = (await replay('test/running.ts', '--mode', 'tours', '--parallel', '2')).report;
-    expect(whole).toMatchObject({ verdict: 'ok', replayed: whole.edges });
+    const unsharded = (await replay('test/running.ts', '--mode', 'tours', '--parallel', '2'))
+      .report;
+    expect(unsharded).toMatchObject({ verdict: 'ok', replayed: unsharded.edges });
     const bound = await bindingFiles({ path: 'test/running.ts', from: toy.root });
     const taken = new Set<number>();
     let paths = 0;
@@ -136,9 +137,9 @@ describe.skipIf(!hasJava)('bisim replay', () => {
       part.taken!.forEach((one, edge) => one === 1 && taken.add(edge));
       paths += part.report.paths;
     }
-    expect([paths, taken.size]).toEqual([whole.paths, whole.edges]);
-    const none = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
-    expect(await inProcess('test/running.ts', none)).toMatchObject({
+    expect([paths, taken.size]).toEqual([unsharded.paths, unsharded.edges]);
+    const emptyShard = { mode: 'tours', shard: { index: 999, count: 1000 } } as const;
+    expect(await inProcess('test/running.ts', emptyShard)).toMatchObject({
       verdict: 'violation',
       failures: [{ kind: 'empty' }],
     });
@@ -151,9 +152,9 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     ['a bug that appears only after two answers', 'test/tired.ts', 'missing'],
   ] as const) {
     it(`finds ${name}, and saves a trace that reproduces the failure`, async () => {
-      const found = await inProcess(binding, { save: `kept/${kind} 'of' ${name}` });
-      expect(found.verdict).toBe('violation');
-      const failure = found.failures.find((each) => each.kind === kind)!;
+      const report = await inProcess(binding, { save: `kept/${kind} 'of' ${name}` });
+      expect(report.verdict).toBe('violation');
+      const failure = report.failures.find((each) => each.kind === kind)!;
       expect(failure.saved).toMatch(/register-[0-9a-f]{12}\.itf\.json$/);
       expect(failure.repeat).toContain('--trace');
       expect(failure.enabled?.length).toBeGreaterThan(0);
@@ -168,12 +169,12 @@ describe.skipIf(!hasJava)('bisim replay', () => {
         '#meta': { format: string };
       };
       expect(meta.format).toBe('ITF');
-      const again = await inProcess(binding, { traces: [failure.saved!] });
-      expect(again).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
-      expect(again.failures[0]).toMatchObject({ kind, action: failure.action });
-      const right = found.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
-      const mended = await inProcess(right, { traces: [failure.saved!] });
-      expect([mended.verdict, mended.failures]).toEqual(['ok', []]);
+      const rerun = await inProcess(binding, { traces: [failure.saved!] });
+      expect(rerun).toMatchObject({ verdict: 'violation', mode: 'trace', paths: 1 });
+      expect(rerun.failures[0]).toMatchObject({ kind, action: failure.action });
+      const correctBinding = report.subject === 'running' ? 'test/running.ts' : 'test/register.ts';
+      const fixed = await inProcess(correctBinding, { traces: [failure.saved!] });
+      expect([fixed.verdict, fixed.failures]).toEqual(['ok', []]);
     });
   }
 
@@ -208,16 +209,16 @@ describe.skipIf(!hasJava)('bisim replay', () => {
   );
 
   it('reproduces a saved failure with the command that it prints', async () => {
-    const found = await inProcess('test/lossy.ts', { save: 'printed' });
-    const { kind, action, repeat } = found.failures[0]!;
-    const [verb, ...words] = repeat
+    const report = await inProcess('test/lossy.ts', { save: 'printed' });
+    const { kind, action, repeat } = report.failures[0]!;
+    const [command, ...words] = repeat
       .replaceAll(relative(process.cwd(), toy.root) + '/', '')
       .split(' ')
       .slice(1);
-    expect(verb).toBe('replay');
-    const again = await replay(...words);
-    expect(again.exitCode).toBe(1);
-    expect(again.report.failures[0]).toMatchObject({ kind, action });
+    expect(command).toBe('replay');
+    const rerun = await replay(...words);
+    expect(rerun.exitCode).toBe(1);
+    expect(rerun.report.failures[0]).toMatchObject({ kind, action });
   });
 
   it('shrinks a failure that occurs late in a long walk', async () => {
@@ -256,9 +257,9 @@ describe.skipIf(!hasJava)('bisim replay', () => {
     const loops = await replay('test/loop.ts', '--timeout', '5');
     expect([loops.exitCode, loops.report.verdict]).toEqual([4, 'unknown']);
     expect(loops.report.reason).toMatch(/was still blocking its thread .*\(last started: \w+\)$/);
-    const strays = await replay('test/stray.ts');
-    expect(strays.exitCode).toBe(1);
-    expect(strays.report.failures.at(-1)!.summary).toContain(
+    const uncaught = await replay('test/stray.ts');
+    expect(uncaught.exitCode).toBe(1);
+    expect(uncaught.report.failures.at(-1)!.summary).toContain(
       'uncaught exception in the code under test: stray',
     );
   });
@@ -272,10 +273,10 @@ describe.skipIf(!hasJava)('bisim replay', () => {
       'noise.itf.json': '{"vars": what',
       'folder.itf.json/x': '',
     });
-    const wrong = ['empty', 'none', 'other', 'noise', 'folder', 'missing'];
-    const exits = wrong.map(async (name) => {
-      const ran = inProcess('test/register.ts', { traces: [`${name}.itf.json`] });
-      const error = await ran.then(
+    const badInputs = ['empty', 'none', 'other', 'noise', 'folder', 'missing'];
+    const exits = badInputs.map(async (name) => {
+      const pending = inProcess('test/register.ts', { traces: [`${name}.itf.json`] });
+      const error = await pending.then(
         () => undefined,
         (thrown: unknown) => taskError('replay', thrown),
       );
@@ -294,17 +295,17 @@ describe.skipIf(!hasJava)('bisim replay', () => {
 });
 
 describe('bisim replay with bad input', () => {
-  const wrong: readonly (readonly [string, readonly string[]])[] = [
+  const badInputs: readonly (readonly [string, readonly string[]])[] = [
     ['a missing file', ['test/none.ts']],
     ['a file without a binding', ['src/register.ts']],
     ['a shard that is out of range', ['test/register.ts', '--shard', '3/2']],
     ['a trace in another mode', ['test/register.ts', '--mode', 'walk', '--trace', 'x']],
     ['a binding that throws', ['test/throws.ts']],
   ];
-  for (const [name, args] of wrong) {
+  for (const [name, args] of badInputs) {
     it(`exits with 2 on ${name}`, async () => {
       toy.write({ 'test/throws.ts': "throw new Error('no');" });
-      const { exitCode, stdout, stderr } = await commandHere(toy, ['replay', ...args]);
+      const { exitCode, stdout, stderr } = await runInProcess(toy, ['replay', ...args]);
       expect([exitCode, stdout]).toEqual([2, '']);
       expect(stderr).not.toMatch(/^\s+at /m);
     });

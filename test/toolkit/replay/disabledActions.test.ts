@@ -11,7 +11,7 @@ import type { Failure } from '../../../conformance/replay/failure.ts';
 import { replayRunning, walkRunning } from '../../../conformance/replay/library.ts';
 import { caseRunner } from '../../../conformance/replay/failingCase.ts';
 
-const given = {
+const baseOptions = {
   constants: {},
   boundedLeaves: false,
   parameterNames: { TryLock: [], Unlock: [], Busy: [] },
@@ -50,12 +50,14 @@ function gate(whenHeld: unknown): RunningBinding<{ locked: boolean }> {
 const modes: Record<string, (whenHeld: unknown) => Promise<Failure | undefined>> = {
   tours: async (whenHeld) => {
     const paths = edgeTours(graph, { maxLength: 10 });
-    return (await replayRunning(graph, gate(whenHeld), { ...given, paths })).failed[0]?.failure;
+    return (await replayRunning(graph, gate(whenHeld), { ...baseOptions, paths })).failed[0]
+      ?.failure;
   },
   walks: async (whenHeld) =>
-    (await walkRunning(graph, gate(whenHeld), { ...given, seed: 1, steps: 20 })).failed[0]?.failure,
+    (await walkRunning(graph, gate(whenHeld), { ...baseOptions, seed: 1, steps: 20 })).failed[0]
+      ?.failure,
   'a shrunk case': (whenHeld) =>
-    caseRunner({ graph, binding: gate(whenHeld), options: given })({
+    caseRunner({ graph, binding: gate(whenHeld), options: baseOptions })({
       start: 0,
       edges: [0],
       probe: 0,

@@ -5,7 +5,7 @@ import { rowDifferences } from '../../../conformance/value/rowDifference.ts';
 import { replayGraph } from '../../../conformance/replay/library.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
-import { parameterNames, voting, votingGraph, type World } from './voting.ts';
+import { parameterNames, voting, votingGraph, type VotingState } from './voting.ts';
 
 const options = { constants: {}, parameterNames, boundedLeaves: false };
 
@@ -14,12 +14,12 @@ const forgetful = {
   ...voting,
   actions: {
     ...voting.actions,
-    Forget: (s: World, { a }: { a: string }) =>
+    Forget: (s: VotingState, { a }: { a: string }) =>
       s.acceptors[a]!.votes.length === 0
         ? undefined
         : { ...s, acceptors: { ...s.acceptors, [a]: { promised: 0, votes: [] } } },
   },
-} as Binding<World>;
+} as Binding<VotingState>;
 
 describe('a failure', () => {
   const result = replayGraph(votingGraph(), forgetful, options);

@@ -12,12 +12,12 @@ import { activityCells, withActivity } from '../../../conformance/replay/timeLim
 
 const clients = ['ann', 'bob'];
 const nobody = 'nobody';
-const each = (action: string) => clients.map((c) => ({ action, args: [c] }));
+const labelsFor = (action: string) => clients.map((c) => ({ action, args: [c] }));
 
 /** Refusals are counted modulo 3, so that each refusal changes the state. */
 const graph = graphOf({
   initial: [{ client: nobody, refused: 0 }],
-  labels: [...each('Accept'), ...each('Refuse'), { action: 'Leave', args: [] }],
+  labels: [...labelsFor('Accept'), ...labelsFor('Refuse'), { action: 'Leave', args: [] }],
   next: ({ client, refused }, { action, args }) => {
     if (action === 'Leave') return client === nobody ? [] : [{ client: nobody, refused: refused! }];
     if (action === 'Accept')
@@ -40,11 +40,11 @@ class Desk {
   }
 }
 
-function desk(make: () => Desk): RunningBinding<Desk> {
+function deskBinding(make: () => Desk): RunningBinding<Desk> {
   const request = async (s: Desk, { c }: { c: string }) => {
-    const was = s.refused;
+    const refusedBefore = s.refused;
     const accepted = await s.request(c);
-    return outcome(accepted && s.refused === was ? 'Accept' : 'Refuse');
+    return outcome(accepted && s.refused === refusedBefore ? 'Accept' : 'Refuse');
   };
   const leave = (s: Desk): boolean => {
     if (s.client === nobody) return false;
@@ -58,27 +58,30 @@ function desk(make: () => Desk): RunningBinding<Desk> {
   };
 }
 
-const given = { constants: {}, parameterNames: { Accept: ['c'], Refuse: ['c'], Leave: [] } };
+const baseOptions = { constants: {}, parameterNames: { Accept: ['c'], Refuse: ['c'], Leave: [] } };
 
 describe('two outcomes of one call', () => {
   it.each([
     ['with the plain binding', (binding: RunningBinding<Desk>) => binding],
     // The CLI's worker threads wrap the binding like this.
-    ['with activity tracking', (binding: RunningBinding<Desk>) => withActivity(binding, activityCells())],
-  ])('each count as the action that the call reported, %s', async (_how, bound) => {
-    const binding = bound(desk(() => new Desk()));
+    [
+      'with activity tracking',
+      (binding: RunningBinding<Desk>) => withActivity(binding, activityCells()),
+    ],
+  ])('each count as the action that the call reported, %s', async (_name, wrap) => {
+    const binding = wrap(deskBinding(() => new Desk()));
     const paths = edgeTours(graph, { maxLength: 20 });
-    const result = await replayRunning(graph, binding, { ...given, paths });
+    const result = await replayRunning(graph, binding, { ...baseOptions, paths });
     expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
     expect(result.coverage.replayed).toBe(graph.edgeCount);
-    const walked = await walkRunning(graph, binding, { ...given, seed: 1, steps: 200 });
+    const walked = await walkRunning(graph, binding, { ...baseOptions, seed: 1, steps: 200 });
     expect(walked.verdict).toBe('ok');
   });
 
   it('fail if the model does not allow the reported one', async () => {
-    const binding = desk(() => Object.assign(new Desk(), { isGreedy: true }));
+    const binding = deskBinding(() => Object.assign(new Desk(), { isGreedy: true }));
     const paths = edgeTours(graph, { maxLength: 20 });
-    const { failed } = await replayRunning(graph, binding, { ...given, paths });
+    const { failed } = await replayRunning(graph, binding, { ...baseOptions, paths });
     expect(failed[0]!.failure).toMatchObject({ kind: 'forbidden', action: 'Accept' });
   });
 });

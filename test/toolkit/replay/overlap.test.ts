@@ -15,7 +15,7 @@ import { runOverlaps } from '../../../conformance/replay/overlap/overlapPhase.ts
 import { EdgeCoverage } from '../../../conformance/replay/coverage.ts';
 import { runStrategies } from '../../../conformance/replay/strategies.ts';
 import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
-import { shownFailure } from '../../../conformance/replay/shownFailure.ts';
+import { failureView } from '../../../conformance/replay/failureView.ts';
 import type { Runtime } from '../../../conformance/runtime/runtime.ts';
 
 interface Model {
@@ -24,7 +24,7 @@ interface Model {
 }
 
 const seeds = [1, 2, 3, 4, 5];
-const each = (action: string) => ['a', 'b', 'c'].map((c) => ({ action, args: [c] }));
+const labelsFor = (action: string) => ['a', 'b', 'c'].map((c) => ({ action, args: [c] }));
 
 function contextOf<S>({ graph, parameterNames }: Model, binding: RunningBinding<S>, seed: number) {
   return {
@@ -47,7 +47,7 @@ const lockModel: Model = {
   parameterNames: { Acquire: ['c'], Release: ['c'] },
   graph: graphOf({
     initial: [{ holder: '' }],
-    labels: [...each('Acquire'), ...each('Release')],
+    labels: [...labelsFor('Acquire'), ...labelsFor('Release')],
     next: ({ holder }, { action, args: [c] }) => {
       if (action === 'Acquire') return holder === '' ? [{ holder: c! }] : [];
       return holder === c ? [{ holder: '' }] : [];
@@ -63,7 +63,7 @@ interface Lock {
 
 const lock = (
   acquire: (s: Lock, c: string) => unknown,
-  more: Partial<RunningBinding<Lock>> = {},
+  overrides: Partial<RunningBinding<Lock>> = {},
 ): RunningBinding<Lock> => ({
   name: 'lock',
   spec: 'Lock.tla',
@@ -73,7 +73,7 @@ const lock = (
     Release: (s, { c }: { c: string }) => s.holder === c && (s.holder = ''),
   },
   observe: ({ holder }) => ({ holder }),
-  ...more,
+  ...overrides,
 });
 
 async function checkThenAct(s: Lock, c: string): Promise<boolean> {
@@ -92,7 +92,7 @@ describe('a lock', () => {
     expect(failure.summary).toContain('no order of them in the model gives these results');
     expect(failure.overlap?.calls.map(({ result }) => result)).toEqual(['taken', 'taken']);
     expect(failure.text).toMatch(/Acquire\("."\), then Acquire\("."\) refused/);
-    const { steps } = shownFailure(failure, { title: '', repeat: '' });
+    const { steps } = failureView(failure, { title: '', repeat: '' });
     expect(steps.at(-1)?.action).toMatch(/^Acquire\("."\) \|\| Acquire\("."\)$/);
   });
 
@@ -108,7 +108,7 @@ describe('a lock', () => {
   });
 
   it('is overlapped only on request if it opens sockets', async () => {
-    const overSockets = (more = {}) =>
+    const overSockets = (overrides = {}) =>
       lock(checkThenAct, {
         start: async (_constants, _initial, runtime) => {
           const server = createServer();
@@ -116,7 +116,7 @@ describe('a lock', () => {
           server.close();
           return { holder: '', contenders: 0, runtime };
         },
-        ...more,
+        ...overrides,
       });
     const { verdict, warning } = await runStrategies(contextOf(lockModel, overSockets(), 1));
     expect([verdict, warning]).toEqual(['ok', [expect.stringContaining('were not overlapped')]]);
@@ -144,7 +144,7 @@ describe('a lock', () => {
   it.each([
     ['blocks', () => new Promise(() => undefined)],
     ['throws', () => Promise.reject(new Error('already locked'))],
-  ])('may have a loser that %s', async (_how, lose) => {
+  ])('may have a loser that %s', async (_name, lose) => {
     let running = 0;
     const binding = lock(
       (s, c) => s.holder === '' && turn().then(() => (s.holder === '' ? (s.holder = c) : lose())),
@@ -219,7 +219,7 @@ interface Counter {
 /** The bound is the model's, so the binding enforces it. */
 const counter = (
   increment: (s: Counter) => unknown,
-  more: Partial<RunningBinding<Counter>> = {},
+  overrides: Partial<RunningBinding<Counter>> = {},
   action = 'Increment',
 ): RunningBinding<Counter> => ({
   name: 'counter',
@@ -227,7 +227,7 @@ const counter = (
   start: (_constants, _initial, runtime) => ({ n: 0, busy: 0, runtime }),
   actions: { [action]: (s) => s.n < limit && increment(s) },
   observe: ({ n }) => ({ n }),
-  ...more,
+  ...overrides,
 });
 
 async function readThenWrite(s: Counter): Promise<void> {
@@ -323,7 +323,7 @@ it('accepts a late write that turns one legal result into another', async () => 
     parameterNames: { Write: ['c'], Never: [] },
     graph: graphOf({
       initial: [{ value: '' }],
-      labels: [...each('Write').slice(0, 2), { action: 'Never', args: [] }],
+      labels: [...labelsFor('Write').slice(0, 2), { action: 'Never', args: [] }],
       next: (_state, { action, args: [c] }) => (action === 'Write' ? [{ value: c! }] : []),
     }),
   };
@@ -347,12 +347,12 @@ describe('a ticket', () => {
     parameterNames: { Redeem: ['c'], Cancel: [] },
     graph: graphOf({
       initial: [{ used: false }],
-      labels: [...each('Redeem').slice(0, clients), { action: 'Cancel', args: [] }],
+      labels: [...labelsFor('Redeem').slice(0, clients), { action: 'Cancel', args: [] }],
       next: ({ used }) => (used === true ? [] : [{ used: true }]),
     }),
   });
   /** Creates an action that checks, awaits, acts and returns nothing. */
-  const use = () => async (s: { used: boolean }) => {
+  const useTicket = () => async (s: { used: boolean }) => {
     if (s.used) return false;
     await turn();
     s.used = true;
@@ -361,7 +361,7 @@ describe('a ticket', () => {
   const ticket = (overlap: RunningBinding<unknown>['overlap'] & object) => ({
     ...{ name: 'ticket', spec: 'Ticket.tla', overlap },
     start: () => ({ used: false }),
-    actions: { Redeem: use(), Cancel: use() },
+    actions: { Redeem: useTicket(), Cancel: useTicket() },
     observe: ({ used }: { used: boolean }) => ({ used }),
   });
 

@@ -31,7 +31,7 @@ const stuck: Binding<Light> = {
       s.last === side && s.on && side === 'right' ? undefined : { on: !s.on, last: side },
   },
 };
-const right: Binding<Light> = {
+const correct: Binding<Light> = {
   ...stuck,
   actions: { Press: (s, { side }: { side: string }) => ({ on: !s.on, last: side }) },
 };
@@ -41,20 +41,20 @@ describe('pairs of a model state and a code state', () => {
   it('find a path-dependent bug that one code state per node would miss', () => {
     const decode = ({ on }: { on: boolean }) => ({ on, last: 'left' });
     expect(replayGraph(graph, { ...stuck, decode }, options).verdict).toBe('ok');
-    const found = replayGraph(graph, stuck, options);
-    expect(found.failureCounts).toEqual([{ kind: 'missing', action: 'Press', count: 1 }]);
-    expect(found.failures[0]?.path?.map(({ label }) => label)).toEqual(['Press("right")']);
-    expect(found.replayed).toBe(found.edges);
+    const result = replayGraph(graph, stuck, options);
+    expect(result.failureCounts).toEqual([{ kind: 'missing', action: 'Press', count: 1 }]);
+    expect(result.failures[0]?.path?.map(({ label }) => label)).toEqual(['Press("right")']);
+    expect(result.replayed).toBe(result.edges);
   });
 
   it('are each explored once for correct code', () => {
-    const result = replayGraph(graph, right, options);
+    const result = replayGraph(graph, correct, options);
     expect(result).toMatchObject({ verdict: 'ok', nodes: 2, edges: 4, replayed: 4, pairs: 4 });
   });
 
   it('give no verdict if their number exceeds the limit', () => {
     const counting: Binding<Light> = {
-      ...right,
+      ...correct,
       actions: {
         Press: (s, { side }: { side: string }) => ({
           on: !s.on,
@@ -71,17 +71,17 @@ describe('pairs of a model state and a code state', () => {
   });
 
   it('need a key if the code state cannot be serialized', () => {
-    const odd: Binding<Light & { f: () => void }> = {
-      ...(right as unknown as Binding<Light & { f: () => void }>),
+    const unserializable: Binding<Light & { f: () => void }> = {
+      ...(correct as unknown as Binding<Light & { f: () => void }>),
       init: () => ({ on: false, last: 'left', f: () => undefined }),
     };
-    expect(replayGraph(graph, odd, options).failures[0]?.summary).toContain(
+    expect(replayGraph(graph, unserializable, options).failures[0]?.summary).toContain(
       'give the binding a `key`',
     );
   });
 
   it('show the choices on the path to a failure', () => {
-    const chooses: Binding<Light> = {
+    const withChoices: Binding<Light> = {
       ...stuck,
       choices: { Press: () => ['firm'] },
       actions: {
@@ -91,6 +91,6 @@ describe('pairs of a model state and a code state', () => {
             : { on: !s.on, last: side },
       },
     };
-    expect(replayGraph(graph, chooses, options).failures[0]?.path?.[0]?.choice).toBe('"firm"');
+    expect(replayGraph(graph, withChoices, options).failures[0]?.path?.[0]?.choice).toBe('"firm"');
   });
 });

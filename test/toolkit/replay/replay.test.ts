@@ -18,25 +18,25 @@ import {
   votingGraph,
   votingModel,
   withAcceptor,
-  type World,
+  type VotingState,
 } from './voting.ts';
 
 const options = { constants: {}, parameterNames, boundedLeaves: false };
 
-function planted(
-  actions: Partial<Binding<World>['actions']>,
-  rest: Partial<Binding<World>> = {},
-  more: Partial<ReplayOptions> = {},
+function replayWith(
+  actions: Partial<Binding<VotingState>['actions']>,
+  bindingOverrides: Partial<Binding<VotingState>> = {},
+  optionOverrides: Partial<ReplayOptions> = {},
 ) {
   const binding = {
     ...voting,
-    ...rest,
+    ...bindingOverrides,
     actions: { ...voting.actions, ...actions },
-  } as Binding<World>;
-  return replayGraph(votingGraph(), binding, { ...options, ...more });
+  } as Binding<VotingState>;
+  return replayGraph(votingGraph(), binding, { ...options, ...optionOverrides });
 }
 
-const kinds = (result: ReturnType<typeof planted>) =>
+const failureKinds = (result: ReturnType<typeof replayWith>) =>
   result.failureCounts.map(({ kind, action }) =>
     action === undefined ? kind : `${kind} ${action}`,
   );
@@ -67,10 +67,10 @@ describe('replay of correct code', () => {
 
   // A shard that gets no state has checked nothing, whatever the other shards did.
   it('counts each state in exactly one shard, and none in an empty shard', () => {
-    const shares = [0, 1, 2].map((index) => ({ index, count: 3 }));
+    const shards = [0, 1, 2].map((index) => ({ index, count: 3 }));
     const run = (shard: { index: number; count: number }) =>
       replayGraph(votingGraph(), voting, { ...options, shard });
-    const parts = shares.map(run);
+    const parts = shards.map(run);
     expect(parts.map(({ pairs }) => pairs)).toEqual([19, 18, 18]);
     expect(parts.reduce((sum, { replayed }) => sum + replayed, 0)).toBe(128);
     expect(run({ index: 99, count: 100 }).pairs).toBe(0);
@@ -81,7 +81,7 @@ describe('replay of correct code', () => {
 
   it('also covers every edge by pairs, with or without a key', () => {
     const { decode: _, ...binding } = voting;
-    const keyed = { ...binding, key: (s: World) => JSON.stringify(s) };
+    const keyed = { ...binding, key: (s: VotingState) => JSON.stringify(s) };
     for (const subject of [binding, keyed]) {
       const result = replayGraph(votingGraph(), subject, options);
       expect(result).toMatchObject({ verdict: 'ok', edges: 128, replayed: 128 });
@@ -90,38 +90,38 @@ describe('replay of correct code', () => {
   });
 
   it('accepts a duplicate result, and several results from one call', () => {
-    const twice = { choices: { Vote: (s: World) => [...s.msgs, ...s.msgs] } };
-    expect(planted({}, twice).verdict).toBe('ok');
-    const allVotes = (s: World, { a }: { a: string }) =>
+    const duplicateChoices = { choices: { Vote: (s: VotingState) => [...s.msgs, ...s.msgs] } };
+    expect(replayWith({}, duplicateChoices).verdict).toBe('ok');
+    const allVotes = (s: VotingState, { a }: { a: string }) =>
       s.msgs
         .filter((m) => m.bal > s.acceptors[a]!.promised)
         .map((m) =>
           withAcceptor(s, a, { promised: m.bal, votes: [...s.acceptors[a]!.votes, m.bal] }),
         );
-    expect(planted({ Vote: allVotes }, { choices: {} }).verdict).toBe('ok');
+    expect(replayWith({ Vote: allVotes }, { choices: {} }).verdict).toBe('ok');
   });
 
   it('accepts a view that omits variables which are declared hidden', () => {
-    const { msgs: _, ...seen } = voting.view(voting.init({}) as World);
-    expect(Object.keys(seen)).toEqual(['promised', 'votes']);
-    const view = (s: World) => {
+    const { msgs: _, ...visible } = voting.view(voting.init({}) as VotingState);
+    expect(Object.keys(visible)).toEqual(['promised', 'votes']);
+    const view = (s: VotingState) => {
       const { msgs: __, ...rest } = voting.view(s);
       return rest;
     };
-    expect(planted({}, { view, hidden: ['msgs'] }).verdict).toBe('ok');
+    expect(replayWith({}, { view, hidden: ['msgs'] }).verdict).toBe('ok');
   });
 });
 
 describe('replay of code with a seeded bug', () => {
   it('reports a wrong successor as both forbidden and missing, and shows the part that differs', () => {
-    const result = planted({
+    const result = replayWith({
       Vote: (s, { a }: { a: string }, m: Proposal) =>
         m.bal <= s.acceptors[a]!.promised
           ? undefined
           : withAcceptor(s, a, { promised: m.bal, votes: [m.bal] }),
     });
     expect(result.verdict).toBe('violation');
-    expect(kinds(result)).toEqual(['forbidden Vote', 'missing Vote']);
+    expect(failureKinds(result)).toEqual(['forbidden Vote', 'missing Vote']);
     const [failure] = result.failures;
     expect(failure?.differences).toEqual([
       {
@@ -141,51 +141,54 @@ describe('replay of code with a seeded bug', () => {
   });
 
   it('reports a missing guard as a forbidden step', () => {
-    const result = planted({
+    const result = replayWith({
       Propose: (s, { b }: { b: number }) => ({
         ...s,
         msgs: [...s.msgs, { type: 'propose', bal: b }],
       }),
     });
-    expect(kinds(result)).toEqual(['forbidden Propose']);
+    expect(failureKinds(result)).toEqual(['forbidden Propose']);
     expect(result.failures[0]?.summary).toBe('the code can do Propose(1) here, the model cannot');
     expect(result.replayed).toBe(result.edges);
   });
 
   it('reports a guard that is too strong as a missing step, with a shortest path', () => {
-    const result = planted({
+    const result = replayWith({
       Vote: (s, { a }: { a: string }, m: Proposal) =>
         m.bal === s.acceptors[a]!.promised + 1
           ? voting.actions['Vote']?.(s, { a }, m, {})
           : undefined,
     });
-    expect(kinds(result)).toEqual(['missing Vote']);
+    expect(failureKinds(result)).toEqual(['missing Vote']);
     expect(result.failures[0]?.path?.map(({ label }) => label)).toEqual(['Propose(2)']);
     expect(result.replayed).toBeLessThan(result.edges);
     expect(result.uncovered[0]).toMatchObject({ label: 'Vote("a1")' });
   });
 
   it('catches swapped acceptors, and names the model step that the result matches', () => {
-    const other = { a1: 'a2', a2: 'a1' } as Record<string, string>;
-    const result = planted({
+    const otherAcceptor = { a1: 'a2', a2: 'a1' } as Record<string, string>;
+    const result = replayWith({
       Vote: (s, { a }: { a: string }, m: Proposal) =>
-        voting.actions['Vote']?.(s, { a: other[a]! }, m, {}),
+        voting.actions['Vote']?.(s, { a: otherAcceptor[a]! }, m, {}),
     });
-    expect(kinds(result)).toEqual(['forbidden Vote', 'missing Vote']);
+    expect(failureKinds(result)).toEqual(['forbidden Vote', 'missing Vote']);
     expect(result.failures[0]?.alike).toEqual(['Vote("a2")']);
   });
 
   it('catches a step whose label is on no edge of the graph', () => {
     const labels = [...votingModel.labels, ...labelsOf('Crash', acceptors)];
     const names = { ...parameterNames, Crash: ['a'] };
-    const crash = (s: World, { a }: { a: string }) =>
+    const crash = (s: VotingState, { a }: { a: string }) =>
       s.acceptors[a]!.promised === 2 ? withAcceptor(s, a, { promised: 0 }) : undefined;
-    const binding = { ...voting, actions: { ...voting.actions, Crash: crash } } as Binding<World>;
+    const binding = {
+      ...voting,
+      actions: { ...voting.actions, Crash: crash },
+    } as Binding<VotingState>;
     const next: typeof votingModel.next = (state, label) =>
       label.action === 'Crash' ? [] : votingModel.next(state, label);
     const graph = graphOf({ ...votingModel, labels, next });
     const result = replayGraph(graph, binding, { ...options, parameterNames: names });
-    expect(kinds(result)).toEqual(['forbidden Crash']);
+    expect(failureKinds(result)).toEqual(['forbidden Crash']);
     expect(result.perAction).toContainEqual({ action: 'Crash', edges: 0, replayed: 0 });
   });
 
@@ -195,48 +198,52 @@ describe('replay of code with a seeded bug', () => {
       next: (state: Model, label: (typeof votingModel.labels)[number]) =>
         label.action === 'Forget' ? [state] : votingModel.next(state, label),
     };
-    const same = { ...voting, actions: { ...voting.actions, Forget: (s: World) => s } };
-    expect(replayGraph(graphOf(stutter), same, options).verdict).toBe('ok');
-    expect(kinds(replayGraph(votingGraph(), same, options))).toEqual([
+    const stuttering = { ...voting, actions: { ...voting.actions, Forget: (s: VotingState) => s } };
+    expect(replayGraph(graphOf(stutter), stuttering, options).verdict).toBe('ok');
+    expect(failureKinds(replayGraph(votingGraph(), stuttering, options))).toEqual([
       'forbidden Forget',
       'missing Forget',
     ]);
-    const never = { ...voting, actions: { ...voting.actions, Forget: () => undefined } };
-    expect(kinds(replayGraph(graphOf(stutter), never, options))).toEqual(['missing Forget']);
+    const disabled = { ...voting, actions: { ...voting.actions, Forget: () => undefined } };
+    expect(failureKinds(replayGraph(graphOf(stutter), disabled, options))).toEqual([
+      'missing Forget',
+    ]);
   });
 
   it('catches both extra and missing initial states', () => {
-    const start = voting.init({}) as World;
+    const start = voting.init({}) as VotingState;
     const voted = withAcceptor(start, 'a1', { promised: 1 });
-    expect(planted({}, { init: () => [start, voted] }).failures[0]).toMatchObject({
+    expect(replayWith({}, { init: () => [start, voted] }).failures[0]).toMatchObject({
       kind: 'init',
       differences: [
         { variable: 'promised', parts: [{ at: 'promised.a1', code: '1', model: '0' }] },
       ],
     });
-    expect(planted({}, { init: () => [] }).failures[0]).toMatchObject({ kind: 'init' });
-    expect(planted({}, { init: () => voted }).failureCount).toBe(2);
-    expect(planted({}, { init: () => voted }, { pairs: true }).verdict).toBe('violation');
+    expect(replayWith({}, { init: () => [] }).failures[0]).toMatchObject({ kind: 'init' });
+    expect(replayWith({}, { init: () => voted }).failureCount).toBe(2);
+    expect(replayWith({}, { init: () => voted }, { pairs: true }).verdict).toBe('violation');
   });
 
   it('catches a lossy decode, and a view that is not a TLA+ value', () => {
     const lossy = { decode: (m: Model) => ({ ...voting.decode!(m, {}), msgs: [] }) };
-    expect(planted({}, lossy).failures[0]).toMatchObject({
+    expect(replayWith({}, lossy).failures[0]).toMatchObject({
       kind: 'view',
       differences: [{ variable: 'msgs' }],
     });
-    const half = { view: (s: World) => ({ ...voting.view(s), promised: s.msgs.length / 2 }) };
-    expect(planted({}, half).failures.some(({ summary }) => summary.includes('promised: '))).toBe(
-      true,
-    );
+    const fractional = {
+      view: (s: VotingState) => ({ ...voting.view(s), promised: s.msgs.length / 2 }),
+    };
+    expect(
+      replayWith({}, fractional).failures.some(({ summary }) => summary.includes('promised: ')),
+    ).toBe(true);
   });
 
   it('catches the removal or redirection of any single edge of the graph', () => {
     const graph = votingGraph();
     for (let edge = 0; edge < graph.edgeCount; edge += 1) {
       const label = graph.labels[graph.edgeLabel[edge]!]!.action;
-      const gone = replayGraph(without(graph, edge), voting, options);
-      expect(kinds(gone)).toContain(`forbidden ${label}`);
+      const result = replayGraph(withoutEdge(graph, edge), voting, options);
+      expect(failureKinds(result)).toContain(`forbidden ${label}`);
       const edgeTarget = graph.edgeTarget.slice();
       edgeTarget[edge] = (edgeTarget[edge]! + 1) % graph.nodeCount;
       expect(replayGraph({ ...graph, edgeTarget }, voting, options).verdict).toBe('violation');
@@ -244,13 +251,13 @@ describe('replay of code with a seeded bug', () => {
   });
 });
 
-function without(graph: StateGraph, edge: number): StateGraph {
-  const rest = (all: Int32Array) => all.filter((_, i) => i !== edge);
+function withoutEdge(graph: StateGraph, edge: number): StateGraph {
+  const dropEdge = (all: Int32Array) => all.filter((_, i) => i !== edge);
   return {
     ...graph,
     edgeOffset: graph.edgeOffset.map((offset) => (offset > edge ? offset - 1 : offset)),
-    edgeTarget: rest(graph.edgeTarget),
-    edgeLabel: rest(graph.edgeLabel),
+    edgeTarget: dropEdge(graph.edgeTarget),
+    edgeLabel: dropEdge(graph.edgeLabel),
     edgeCount: graph.edgeCount - 1,
   };
 }
@@ -270,7 +277,7 @@ describe('bounds', () => {
   });
 
   it('treats a node without edges as a dead end if the cfg has no bound', () => {
-    expect(kinds(replayGraph(bounded, voting, options))).toContain('forbidden Vote');
+    expect(failureKinds(replayGraph(bounded, voting, options))).toContain('forbidden Vote');
   });
 
   it('still compares the states at the bound', () => {
@@ -279,6 +286,6 @@ describe('bounds', () => {
       { ...voting, decode: (m) => ({ ...voting.decode!(m, {}), msgs: [] }) },
       { ...options, boundedLeaves: true },
     );
-    expect(kinds(result)).toContain('view');
+    expect(failureKinds(result)).toContain('view');
   });
 });

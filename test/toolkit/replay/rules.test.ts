@@ -13,38 +13,38 @@ import {
   voting,
   votingGraph,
   withAcceptor,
-  type World,
+  type VotingState,
 } from './voting.ts';
 
 const options = { constants: {}, parameterNames, boundedLeaves: false };
 
-function planted(
-  actions: Partial<Binding<World>['actions']>,
-  rest: Partial<Binding<World>> = {},
-  more: Partial<ReplayOptions> = {},
+function replayWith(
+  actions: Partial<Binding<VotingState>['actions']>,
+  bindingOverrides: Partial<Binding<VotingState>> = {},
+  optionOverrides: Partial<ReplayOptions> = {},
 ) {
   const binding = {
     ...voting,
-    ...rest,
+    ...bindingOverrides,
     actions: { ...voting.actions, ...actions },
-  } as Binding<World>;
-  return replayGraph(votingGraph(), binding, { ...options, ...more });
+  } as Binding<VotingState>;
+  return replayGraph(votingGraph(), binding, { ...options, ...optionOverrides });
 }
 
-const kinds = (result: ReturnType<typeof planted>) =>
+const failureKinds = (result: ReturnType<typeof replayWith>) =>
   result.failureCounts.map(({ kind, action }) =>
     action === undefined ? kind : `${kind} ${action}`,
   );
 
 describe('replay of code that breaks the rules', () => {
   it('reports an action that throws, with its path, and continues', () => {
-    const result = planted({
+    const result = replayWith({
       Forget: (s, { a }: { a: string }) => {
         if (s.acceptors[a]!.promised === 2) throw new RangeError('no such ballot');
         return voting.actions['Forget']?.(s, { a }, undefined, {});
       },
     });
-    expect(kinds(result)).toEqual(['threw Forget']);
+    expect(failureKinds(result)).toEqual(['threw Forget']);
     const [failure] = result.failures;
     expect(failure?.error?.message).toBe('no such ballot');
     expect(failure?.error?.stack).toContain('replay/rules.test.ts');
@@ -54,50 +54,58 @@ describe('replay of code that breaks the rules', () => {
   });
 
   it('reports an exception from any other function of the binding', () => {
-    const fails = () => {
+    const throwError = () => {
       throw new Error('broken');
     };
     for (const rest of [
-      { init: fails },
-      { decode: fails },
-      { view: fails },
-      { choices: { Vote: fails } },
+      { init: throwError },
+      { decode: throwError },
+      { view: throwError },
+      { choices: { Vote: throwError } },
     ]) {
-      const result = planted({}, rest);
+      const result = replayWith({}, rest);
       expect(result.failures.map(({ kind }) => kind)).toContain('threw');
     }
-    expect(planted({}, { key: fails }, { pairs: true }).failures[0]?.summary).toContain('key of');
+    expect(replayWith({}, { key: throwError }, { pairs: true }).failures[0]?.summary).toContain(
+      'key of',
+    );
   });
 
   it('detects an action that mutates its input state', () => {
-    const push = planted({
+    const push = replayWith({
       Propose: (s, { b }: { b: number }) => {
         if (s.msgs.some((m) => m.bal === b)) return undefined;
         (s.msgs as Proposal[]).push({ type: 'propose', bal: b });
         return s;
       },
     });
-    expect(kinds(push)).toEqual(['mutated Propose']);
-    const assign = planted({
+    expect(failureKinds(push)).toEqual(['mutated Propose']);
+    const assign = replayWith({
       Forget: (s, { a }: { a: string }) => {
         Object.assign(s.acceptors[a]!, { votes: [] });
         return s;
       },
     });
-    expect(kinds(assign)).toContain('mutated Forget');
+    expect(failureKinds(assign)).toContain('mutated Forget');
   });
 
   it('detects mutated Sets, model values and typed arrays, both with decoded states and with pairs', () => {
-    type Odd = World & { readonly seen: Set<number>; readonly bytes: Uint8Array };
-    const odd = (change: (s: Odd, m: { votes?: unknown }) => void): Binding<Odd> => {
-      const extend = (s: World): Odd => ({ ...s, seen: new Set([1]), bytes: new Uint8Array(2) });
+    type ExtendedWorld = VotingState & { readonly seen: Set<number>; readonly bytes: Uint8Array };
+    const mutatingBinding = (
+      change: (s: ExtendedWorld, m: { votes?: unknown }) => void,
+    ): Binding<ExtendedWorld> => {
+      const extend = (s: VotingState): ExtendedWorld => ({
+        ...s,
+        seen: new Set([1]),
+        bytes: new Uint8Array(2),
+      });
       return {
-        ...(voting as unknown as Binding<Odd>),
-        init: () => extend(voting.init({}) as World),
+        ...(voting as unknown as Binding<ExtendedWorld>),
+        init: () => extend(voting.init({}) as VotingState),
         decode: (m) => extend(voting.decode!(m, {})),
         actions: {
           ...voting.actions,
-          Forget: (s: Odd, { a }: { a: string }) => {
+          Forget: (s: ExtendedWorld, { a }: { a: string }) => {
             if (s.acceptors[a]!.votes.length === 0) return undefined;
             change(s, {});
             return { ...s, ...withAcceptor(s, a, { votes: [] }) };
@@ -106,80 +114,84 @@ describe('replay of code that breaks the rules', () => {
       };
     };
     for (const pairs of [false, true]) {
-      const o = { ...options, pairs };
+      const replayOptions = { ...options, pairs };
       expect(
         replayGraph(
           votingGraph(),
-          odd(() => undefined),
-          o,
+          mutatingBinding(() => undefined),
+          replayOptions,
         ).verdict,
       ).toBe('ok');
       const set = replayGraph(
         votingGraph(),
-        odd((s) => s.seen.add(2)),
-        o,
+        mutatingBinding((s) => s.seen.add(2)),
+        replayOptions,
       );
-      expect(kinds(set)).toContain('mutated Forget');
+      expect(failureKinds(set)).toContain('mutated Forget');
       const bytes = replayGraph(
         votingGraph(),
-        odd((s) => (s.bytes[0]! += 1)),
-        o,
+        mutatingBinding((s) => (s.bytes[0]! += 1)),
+        replayOptions,
       );
-      expect(kinds(bytes)).toContain('mutated');
+      expect(failureKinds(bytes)).toContain('mutated');
     }
-    const model = planted({}, {
+    const model = replayWith({}, {
       decode: (m: { msgs: Set<unknown> }) => {
         m.msgs.add(1);
         return voting.decode!(m as unknown as Model, {});
       },
-    } as unknown as Partial<Binding<World>>);
-    expect(kinds(model)).toEqual(['mutated']);
+    } as unknown as Partial<Binding<VotingState>>);
+    expect(failureKinds(model)).toEqual(['mutated']);
   });
 
   it('detects results that depend on more than the state and the arguments', () => {
     let calls = 0;
-    const result = planted({
+    const result = replayWith({
       Propose: (s, { b }: { b: number }) => {
         calls += 1;
         return calls % 3 === 0 ? undefined : voting.actions['Propose']?.(s, { b }, undefined, {});
       },
     });
-    expect(kinds(result)).toContain('unstable Propose');
+    expect(failureKinds(result)).toContain('unstable Propose');
   });
 });
 
 describe('a graph or binding that cannot be replayed', () => {
-  const refused = (rest: Partial<Binding<World>>) => () =>
+  const replaying = (rest: Partial<Binding<VotingState>>) => () =>
     replayGraph(votingGraph(), { ...voting, ...rest }, options);
-  const { Forget: _, ...fewer } = voting.actions;
+  const { Forget: _, ...fewerActions } = voting.actions;
 
   it('is rejected if actions are missing or unknown, with both lists', () => {
-    expect(refused({ actions: fewer })).toThrow(
+    expect(replaying({ actions: fewerActions })).toThrow(
       /lacks Forget. The spec has: Forget, Propose, Vote. The binding has: Propose, Vote./,
     );
     const extraActions = { ...voting.actions, Fly: () => undefined };
-    expect(refused({ actions: extraActions })).toThrow(expect.objectContaining({ code: 'unknown-action' }));
-    expect(refused({ choices: { Fly: () => [] } })).toThrow(
+    expect(replaying({ actions: extraActions })).toThrow(
+      expect.objectContaining({ code: 'unknown-action' }),
+    );
+    expect(replaying({ choices: { Fly: () => [] } })).toThrow(
       expect.objectContaining({ code: 'unknown-choices' }),
     );
   });
 
   it('is rejected if its view has missing or extra variables', () => {
-    const view = (s: World) => {
+    const view = (s: VotingState) => {
       const { msgs: __, ...rest } = voting.view(s);
       return rest;
     };
-    expect(refused({ view })).toThrow(expect.objectContaining({ code: 'missing-variable' }));
-    const wide = (s: World) => ({ ...voting.view(s), clock: 0 });
-    expect(refused({ view: wide })).toThrow(expect.objectContaining({ code: 'unknown-variable' }));
-    expect(refused({ hidden: ['clock'] })).toThrow(
+    expect(replaying({ view })).toThrow(expect.objectContaining({ code: 'missing-variable' }));
+    const viewWithExtraVariable = (s: VotingState) => ({ ...voting.view(s), clock: 0 });
+    expect(replaying({ view: viewWithExtraVariable })).toThrow(
+      expect.objectContaining({ code: 'unknown-variable' }),
+    );
+    expect(replaying({ hidden: ['clock'] })).toThrow(
       expect.objectContaining({ code: 'unknown-hidden-variable' }),
     );
   });
 
   it('is rejected if parameter names do not match the labels', () => {
-    const wrong = { ...options, parameterNames: { ...parameterNames, Vote: [] } };
-    expect(() => replayGraph(votingGraph(), voting, wrong)).toThrow(
+    const mismatched = { ...options, parameterNames: { ...parameterNames, Vote: [] } };
+    expect(() => replayGraph(votingGraph(), voting, mismatched)).toThrow(
       expect.objectContaining({ code: 'parameters', name: 'BindingError' }),
     );
   });

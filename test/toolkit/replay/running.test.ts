@@ -5,7 +5,7 @@
 import { setImmediate } from 'node:timers/promises';
 import { describe, expect, it } from 'vitest';
 import { coverTours } from '../../../conformance/graph/coverTours.ts';
-import { inWhole, withoutLabels } from '../../../conformance/graph/subgraph.ts';
+import { toFullGraphPath, withoutLabels } from '../../../conformance/graph/subgraph.ts';
 import { edgeTours, shortestPath } from '../../../conformance/graph/tour.ts';
 import { traceOf } from '../../../conformance/replay/pure/behaviours.ts';
 import { replayRunning, walkRunning } from '../../../conformance/replay/library.ts';
@@ -16,15 +16,15 @@ import { parameterNames, type Proposal, votingGraph } from './voting.ts';
 import { runningVoting, VotingServer, type VotingSubject } from './runningVoting.ts';
 
 const graph = votingGraph();
-const given = { constants: {}, parameterNames };
+const baseOptions = { constants: {}, parameterNames };
 const tours = () => edgeTours(graph, { maxLength: 30 });
 
-function replay(binding: VotingSubject, more: Partial<RunnerOptions> = {}) {
-  return replayRunning(graph, binding, { ...given, paths: tours(), ...more });
+function replay(binding: VotingSubject, overrides: Partial<RunnerOptions> = {}) {
+  return replayRunning(graph, binding, { ...baseOptions, paths: tours(), ...overrides });
 }
 
-async function firstFailure(binding: VotingSubject, more: Partial<RunnerOptions> = {}) {
-  const result = await replay(binding, more);
+async function firstFailure(binding: VotingSubject, overrides: Partial<RunnerOptions> = {}) {
+  const result = await replay(binding, overrides);
   expect(result.verdict).toBe('violation');
   return result.failed[0]!.failure;
 }
@@ -36,19 +36,19 @@ function withBug(methods: Partial<VotingServer>): () => VotingServer {
 
 describe('a correct running subject', () => {
   it('covers every edge, and is stopped exactly once', async () => {
-    const made: VotingServer[] = [];
+    const servers: VotingServer[] = [];
     const result = await replay(
       runningVoting(() => {
-        made.push(new VotingServer());
-        return made.at(-1)!;
+        servers.push(new VotingServer());
+        return servers.at(-1)!;
       }),
     );
     expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
     expect(result).toMatchObject({ verdict: 'ok', diverged: 0 });
     expect(result.coverage.replayed).toBe(graph.edgeCount);
     expect(result.steps).toBeGreaterThanOrEqual(graph.edgeCount);
-    expect(made.length).toBeGreaterThanOrEqual(result.paths);
-    expect(made.every(({ stopped }) => stopped === 1)).toBe(true);
+    expect(servers.length).toBeGreaterThanOrEqual(result.paths);
+    expect(servers.every(({ stopped }) => stopped === 1)).toBe(true);
   });
 
   it('reaches every state with state tours, and every pair of edges with path tours', async () => {
@@ -60,13 +60,13 @@ describe('a correct running subject', () => {
     const pairs = new Set<string>();
     for (const { edges } of coverTours(graph, { coverage: 'path' }))
       edges.forEach((edge, i) => i > 0 && pairs.add(`${edges[i - 1]} ${edge}`));
-    const wanted = Array.from(graph.edgeTarget, (node, edge) =>
+    const expectedPairs = Array.from(graph.edgeTarget, (node, edge) =>
       Array.from(
         { length: graph.edgeOffset[node + 1]! - graph.edgeOffset[node]! },
         (_, i) => `${edge} ${graph.edgeOffset[node]! + i}`,
       ),
     ).flat();
-    expect(wanted.filter((pair) => !pairs.has(pair))).toEqual([]);
+    expect(expectedPairs.filter((pair) => !pairs.has(pair))).toEqual([]);
     const result = await replay(runningVoting(), { lanes: 4 });
     expect(result.verdict).toBe('ok');
   });
@@ -79,14 +79,14 @@ describe('a correct running subject', () => {
         void setImmediate().then(() => waiting.pop()?.());
       });
     };
-    class Slow extends VotingServer {
+    class SlowServer extends VotingServer {
       override async forget(a: string): Promise<boolean> {
         await answerLastFirst();
         return super.forget(a);
       }
     }
     const result = await replay(
-      runningVoting(() => new Slow()),
+      runningVoting(() => new SlowServer()),
       { lanes: 32 },
     );
     expect(result).toMatchObject({ verdict: 'ok' });
@@ -97,10 +97,14 @@ describe('a correct running subject', () => {
     const { actions } = runningVoting();
     const { Forget: _, ...rest } = actions;
     const binding = runningVoting(undefined, { actions: rest, ignored: ['Forget'] });
-    const left = Uint8Array.from(graph.labels, ({ action }) => Number(action === 'Forget'));
-    const part = withoutLabels(graph, left);
-    const paths = [...edgeTours(part.graph, { maxLength: 30 })].map((path) => inWhole(part, path));
-    const result = await replayRunning(graph, binding, { ...given, paths });
+    const ignoredLabels = Uint8Array.from(graph.labels, ({ action }) =>
+      Number(action === 'Forget'),
+    );
+    const part = withoutLabels(graph, ignoredLabels);
+    const paths = [...edgeTours(part.graph, { maxLength: 30 })].map((path) =>
+      toFullGraphPath(part, path),
+    );
+    const result = await replayRunning(graph, binding, { ...baseOptions, paths });
     expect(result.verdict).toBe('ok');
     const forget = result.perAction.find(({ action }) => action === 'Forget')!;
     expect(forget).toMatchObject({ ignored: true, replayed: 0 });
@@ -153,40 +157,40 @@ describe('a buggy running subject', () => {
   it('fails if it refuses a step but still changes its state', async () => {
     const forget = async function (this: VotingServer, a: string): Promise<boolean> {
       this.promised[a] = Math.max(this.promised[a]!, this.votes[a]!.length === 0 ? 2 : 0);
-      const had = this.votes[a]!.length > 0;
+      const hadVotes = this.votes[a]!.length > 0;
       this.votes[a] = [];
-      return Promise.resolve(had);
+      return Promise.resolve(hadVotes);
     };
     const failure = await firstFailure(runningVoting(withBug({ forget })));
     expect(failure).toMatchObject({ kind: 'mutated', action: 'Forget' });
   });
 
   it('fails only on some paths if the bug depends on state that the model lacks', async () => {
-    class Tired extends VotingServer {
+    class ForgetsOnlyTwice extends VotingServer {
       forgotten = 0;
       override async forget(a: string): Promise<boolean> {
         if (this.forgotten >= 2) return false;
-        const did = await super.forget(a);
-        if (did) this.forgotten += 1;
-        return did;
+        const didForget = await super.forget(a);
+        if (didForget) this.forgotten += 1;
+        return didForget;
       }
     }
-    const failure = await firstFailure(runningVoting(() => new Tired()));
+    const failure = await firstFailure(runningVoting(() => new ForgetsOnlyTwice()));
     expect(failure).toMatchObject({ kind: 'missing', action: 'Forget' });
     expect(failure.path!.filter(({ action }) => action === 'Forget').length).toBe(2);
-    const [near] = failure.failing!.edges.slice(-1);
-    const short = shortestPath(graph, graph.edgeTarget[near!]!);
-    const alone = await replay(
-      runningVoting(() => new Tired()),
+    const [lastEdge] = failure.failing!.edges.slice(-1);
+    const shortest = shortestPath(graph, graph.edgeTarget[lastEdge!]!);
+    const toursResult = await replay(
+      runningVoting(() => new ForgetsOnlyTwice()),
       { offers: false },
     );
-    expect(alone.verdict).toBe('violation');
+    expect(toursResult.verdict).toBe('violation');
     expect(
       (
         await replayRunning(
           graph,
-          runningVoting(() => new Tired()),
-          { ...given, paths: [short], offers: false },
+          runningVoting(() => new ForgetsOnlyTwice()),
+          { ...baseOptions, paths: [shortest], offers: false },
         )
       ).verdict,
     ).toBe('ok');
@@ -230,7 +234,7 @@ describe('a buggy running subject', () => {
     const broken = (): never => {
       throw new Error('broken');
     };
-    for (const [change, what] of [
+    for (const [change, message] of [
       [{ start: broken }, 'start of the binding threw: broken'],
       [{ observe: broken }, 'observe of the binding threw: broken'],
       [{ stop: () => Promise.reject(new Error('broken')) }, 'stop of the binding threw: broken'],
@@ -239,37 +243,39 @@ describe('a buggy running subject', () => {
       [{ history: broken }, 'history of the binding threw: broken'],
     ] as const) {
       const failure = await firstFailure(runningVoting(undefined, change), { maxFailures: 1 });
-      expect(failure.summary).toContain(what);
+      expect(failure.summary).toContain(message);
     }
     const vote = runningVoting(withBug({ vote: broken }));
     expect(await firstFailure(vote)).toMatchObject({ kind: 'threw', action: 'Vote' });
   });
 
   it('fails if it starts in the wrong state, or its view is not a TLA+ value', async () => {
-    const elsewhere = withBug({ promised: { a1: 1, a2: 0 } });
-    expect(await firstFailure(runningVoting(elsewhere))).toMatchObject({ kind: 'init' });
-    const half = withBug({ promised: { a1: 0.5, a2: 0 } });
-    expect(await firstFailure(runningVoting(half))).toMatchObject({ kind: 'view' });
+    const wrongStart = withBug({ promised: { a1: 1, a2: 0 } });
+    expect(await firstFailure(runningVoting(wrongStart))).toMatchObject({ kind: 'init' });
+    const fractional = withBug({ promised: { a1: 0.5, a2: 0 } });
+    expect(await firstFailure(runningVoting(fractional))).toMatchObject({ kind: 'view' });
   });
 
   it('fails if there are no paths, and is undecided if the run was aborted', async () => {
-    const none = await replayRunning(graph, runningVoting(), { ...given, paths: [] });
-    expect(none.failed[0]!.failure).toMatchObject({ kind: 'empty' });
-    const ending = new AbortController();
+    const noPaths = await replayRunning(graph, runningVoting(), { ...baseOptions, paths: [] });
+    expect(noPaths.failed[0]!.failure).toMatchObject({ kind: 'empty' });
+    const controller = new AbortController();
     const binding = runningVoting(undefined, {
       start: () => {
-        ending.abort();
+        controller.abort();
         return new Promise(() => undefined);
       },
     });
-    const ended = await replay(binding, { signal: ending.signal });
-    expect(ended).toMatchObject({ verdict: 'unknown' });
+    const aborted = await replay(binding, { signal: controller.signal });
+    expect(aborted).toMatchObject({ verdict: 'unknown' });
   });
 
   it('is rejected if the binding does not match the spec', async () => {
     const { Forget: _, ...actions } = runningVoting().actions;
-    const refused = { code: 'missing-action' };
-    await expect(replay(runningVoting(undefined, { actions }))).rejects.toMatchObject(refused);
+    const missingAction = { code: 'missing-action' };
+    await expect(replay(runningVoting(undefined, { actions }))).rejects.toMatchObject(
+      missingAction,
+    );
     await expect(replay(runningVoting(undefined, { ignored: ['Sleep'] }))).rejects.toMatchObject({
       code: 'unknown-ignored-action',
     });
@@ -309,8 +315,8 @@ describe('hidden variables', () => {
 });
 
 describe('walks in lockstep', () => {
-  const walk = (binding: VotingSubject, more: object = {}) =>
-    walkRunning(graph, binding, { ...given, seed: 1, steps: 2_000, depth: 60, ...more });
+  const walk = (binding: VotingSubject, overrides: object = {}) =>
+    walkRunning(graph, binding, { ...baseOptions, seed: 1, steps: 2_000, depth: 60, ...overrides });
 
   it('cover nearly every edge of correct code, deterministically for a seed', async () => {
     const [one, same, other] = [
@@ -327,18 +333,20 @@ describe('walks in lockstep', () => {
 
   it('find a forbidden choice that tours of the model never make', async () => {
     const fake: Proposal = { type: 'propose', bal: 2 };
-    class Credulous extends VotingServer {
+    class CountingServer extends VotingServer {
       forgotten = 0;
       override async forget(a: string): Promise<boolean> {
         this.forgotten += 1;
         return super.forget(a);
       }
     }
-    const make = () => new Credulous();
+    const make = () => new CountingServer();
     const binding = runningVoting(make, {
       choices: {
         Vote: (s) =>
-          (s as Credulous).forgotten > 3 && s.msgs.length === 1 ? [...s.msgs, fake] : [...s.msgs],
+          (s as CountingServer).forgotten > 3 && s.msgs.length === 1
+            ? [...s.msgs, fake]
+            : [...s.msgs],
       },
     });
     expect((await replay(binding)).verdict).toBe('ok');
@@ -349,21 +357,24 @@ describe('walks in lockstep', () => {
 
 describe('replay of traces', () => {
   const traces = () => [...tours()].slice(0, 20).map((path) => traceOf(graph, path));
-  const follow = (binding: CodeBinding, some: readonly Trace[]) => {
-    const driver = driverFor(graph, binding, { ...given, labels: graph.labels });
-    return runPaths(driver, given, some, (trace) => driver.followTrace(trace));
+  const follow = (binding: CodeBinding, selected: readonly Trace[]) => {
+    const driver = driverFor(graph, binding, { ...baseOptions, labels: graph.labels });
+    return runPaths(driver, baseOptions, selected, (trace) => driver.followTrace(trace));
   };
 
   it('passes correct code, even without labels, and fails buggy code', async () => {
-    const bare = traces().map((trace) => ({ ...trace, labels: trace.labels.map(() => undefined) }));
-    for (const each of [traces(), bare]) {
+    const unlabelled = traces().map((trace) => ({
+      ...trace,
+      labels: trace.labels.map(() => undefined),
+    }));
+    for (const each of [traces(), unlabelled]) {
       const result = await follow(runningVoting(), each);
       expect(result.failed.map(({ failure }) => failure.text)).toEqual([]);
       expect(result).toMatchObject({ verdict: 'ok', paths: each.length });
     }
     const propose = (): Promise<boolean> => Promise.resolve(false);
-    const wrong = runningVoting(withBug({ propose }));
-    const result = await follow(wrong, traces());
+    const buggy = runningVoting(withBug({ propose }));
+    const result = await follow(buggy, traces());
     expect(result.failed[0]!.failure).toMatchObject({ kind: 'missing', action: 'Propose' });
   });
 

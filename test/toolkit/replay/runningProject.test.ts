@@ -6,7 +6,7 @@ import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { unknownFields } from '../../../conformance/binding/fields.ts';
+import { unknownFieldWarnings } from '../../../conformance/binding/fields.ts';
 import type { RunningBinding } from '../../../conformance/binding/runningBinding.ts';
 import { bindingFiles, type BoundModel } from '../../../conformance/model/bindingFiles.ts';
 import {
@@ -14,8 +14,8 @@ import {
   type ReplayBindingOptions,
 } from '../../../conformance/replay/replayBinding.ts';
 import type { ReplayReport } from '../../../conformance/report/schemas/replayReport.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { ended, externalToolkit, refuseOldBuild, ToyProject } from '../toyProject.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { waitForExit, externalToolkit, assertBuildIsFresh, ToyProject } from '../toyProject.ts';
 
 const spec = String.raw`---- MODULE Seats ----
 EXTENDS Naturals
@@ -47,7 +47,7 @@ interface Hall {
 let toy: ToyProject;
 let bound: BoundModel;
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   const mutant = { id: 'overbook', title: 'a fourth seat', file: 'test/seats.ts' };
   const patch = { find: '=== 3', replace: '=== 4', property: 'replay' };
   toy = new ToyProject({
@@ -62,7 +62,7 @@ beforeAll(async () => {
     'test/seats.ts': source(),
     'test/late.ts': source(lateBug),
   });
-  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
   bound = await bindingFiles({ path: 'test/seats.ts', from: toy.root });
 });
@@ -73,10 +73,10 @@ afterAll(() => {
 
 let variants = 0;
 async function replay(
-  change: Partial<RunningBinding<Hall>>,
+  overrides: Partial<RunningBinding<Hall>>,
   options: ReplayBindingOptions = {},
 ): Promise<ReplayReport> {
-  const binding = { ...bound.binding, ...change } as RunningBinding<unknown>;
+  const binding = { ...bound.binding, ...overrides } as RunningBinding<unknown>;
   const variant = { ...bound, binding, hash: `variant ${(variants += 1)}` };
   return (await replayBinding(variant, { here: true, steps: 100, ...options })).report;
 }
@@ -85,7 +85,7 @@ const withSeat = (Seat: (hall: Hall) => unknown): Partial<RunningBinding<Hall>> 
   actions: { ...(bound.binding as RunningBinding<Hall>).actions, Seat },
 });
 
-async function command(fault: string): Promise<ReplayReport & { stderr: string }> {
+async function replayWithFault(fault: string): Promise<ReplayReport & { stderr: string }> {
   toy.write({ 'test/faulty.ts': `console.log('loaded');\n${source(fault)}` });
   const { stdout, stderr } = await toy.run(['replay', 'test/faulty.ts', '--json', '--steps', '20']);
   return { ...(JSON.parse(stdout) as ReplayReport), stderr };
@@ -95,19 +95,22 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   it.each([
     [undefined, 1],
     [3, 3],
-  ])('with subjects set to %s has %i alive at once, and is closed once', async (subjects, expected) => {
-    let [alive, most, closes] = [0, 0, 0];
-    const report = await replay({
-      ...(subjects !== undefined && { subjects }),
-      start: () => {
-        most = Math.max(most, (alive += 1));
-        return Promise.resolve({ taken: new Set(), clears: 0 });
-      },
-      stop: () => (alive -= 1),
-      close: () => (closes += 1),
-    });
-    expect([report.verdict, most, alive, closes]).toEqual(['ok', expected, 0, 1]);
-  });
+  ])(
+    'with subjects set to %s has %i alive at once, and is closed once',
+    async (subjects, expected) => {
+      let [alive, maxAlive, closes] = [0, 0, 0];
+      const report = await replay({
+        ...(subjects !== undefined && { subjects }),
+        start: () => {
+          maxAlive = Math.max(maxAlive, (alive += 1));
+          return Promise.resolve({ taken: new Set(), clears: 0 });
+        },
+        stop: () => (alive -= 1),
+        close: () => (closes += 1),
+      });
+      expect([report.verdict, maxAlive, alive, closes]).toEqual(['ok', expected, 0, 1]);
+    },
+  );
 
   it('may choose among the results of the model only if it declares that it refines it', async () => {
     expect(await replay({}, { mode: 'tours' })).toMatchObject({
@@ -155,8 +158,8 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
   it('is walked by verify for the number of steps in models.json', async () => {
     const row = { model: 'Seats', cfg: 'Seats.cfg', mode: 'check', replay: true };
     const exitCodes = [];
-    const tires = 'if ((seated += 1) > 300) s.taken.add(9);';
-    toy.write({ 'test/seats.ts': `let seated = 0;\n${source(tires)}` });
+    const failsAfter300Seats = 'if ((seated += 1) > 300) s.taken.add(9);';
+    toy.write({ 'test/seats.ts': `let seated = 0;\n${source(failsAfter300Seats)}` });
     for (const steps of [5, 2_000]) {
       toy.write({ 'specs/models.json': { models: [{ ...row, steps }] } });
       exitCodes.push((await toy.verify()).exitCode);
@@ -167,14 +170,14 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
 
   it('prints to stderr, and has a late background error traced to its steps', async () => {
     const fault = "if (s.taken.size === 2) setTimeout(() => { throw new Error('late'); }, 1);";
-    const { failures, stderr } = await command(`console.log('seated'); ${fault}`);
+    const { failures, stderr } = await replayWithFault(`console.log('seated'); ${fault}`);
     expect(stderr).toMatch(/loaded[^]*seated/);
     expect(failures[0]?.summary).toContain('uncaught exception in the code under test: late');
     expect(failures[0]?.path?.map(({ label }) => label)).toEqual(['Seat', 'Seat']);
   });
 
   it('fails at the step that calls process.exit', async () => {
-    const { failures } = await command('if (s.taken.size === 2) process.exit(0);');
+    const { failures } = await replayWithFault('if (s.taken.size === 2) process.exit(0);');
     expect(failures[0]).toMatchObject({ kind: 'threw', action: 'Seat', path: [{ label: 'Seat' }] });
   });
 
@@ -195,7 +198,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
     });
     const args = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=verbose'];
     const env = { ...process.env, NO_COLOR: '1' };
-    const { stdout } = await ended(spawn(process.execPath, args, { cwd: toy.root, env }));
+    const { stdout } = await waitForExit(spawn(process.execPath, args, { cwd: toy.root, env }));
     expect(stdout).toMatch(/✓ .*seats conforms .* tours of the state graph conform/);
     expect(stdout).toMatch(/× .*seats conforms .* random walks conform/);
     expect(stdout).toMatch(/× .*stuck conforms .* takes every action.*\n.*Clear: never taken/);
@@ -206,7 +209,7 @@ describe.skipIf(!hasJava)('a running binding', { timeout: 120_000 }, () => {
 
 it('warns about fields that a binding does not have', () => {
   const binding = { name: 'b', start: 0, observe: 0, subject: 2, decode: 0, stepMs: 1 };
-  expect(unknownFields(binding)).toEqual([
+  expect(unknownFieldWarnings(binding)).toEqual([
     'binding b has an unknown field `subject`, which is ignored; did you mean `subjects`?',
     'binding b has an unknown field `decode`, which is ignored; it applies only to pure bindings',
   ]);

@@ -41,7 +41,7 @@ export type VotingSubject = RunningBinding<VotingServer>;
 /** A running binding for the servers that `make` creates. */
 export function runningVoting(
   make: () => VotingServer = () => new VotingServer(),
-  change: Partial<VotingSubject> = {},
+  overrides: Partial<VotingSubject> = {},
 ): VotingSubject {
   return defineRunningBinding<VotingServer>({
     name: 'running-voting',
@@ -62,6 +62,6 @@ export function runningVoting(
     stop: (s) => {
       s.stopped += 1;
     },
-    ...change,
+    ...overrides,
   });
 }

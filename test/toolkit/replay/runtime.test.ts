@@ -13,7 +13,7 @@ const hour = 3_600_000;
 const seeds = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 const sleep = (ms: number): Promise<void> => new Promise((done) => setTimeout(done, ms));
 
-async function inside<T>(body: (runtime: Runtime) => T | Promise<T>, seed = 1): Promise<T> {
+async function inRuntime<T>(body: (runtime: Runtime) => T | Promise<T>, seed = 1): Promise<T> {
   const runtime = new SubjectRuntime(new Random(seed));
   try {
     const result = await runtime.run(() => body(runtime.api));
@@ -34,7 +34,7 @@ describe('virtual time', () => {
       process.hrtime()[0] * 1000,
       process.uptime() * 1000,
     ];
-    const elapsed = await inside(async (runtime) => {
+    const elapsed = await inRuntime(async (runtime) => {
       const before = read();
       await runtime.advance(hour);
       return read().map((now, i) => now - before[i]!);
@@ -43,7 +43,7 @@ describe('virtual time', () => {
   });
 
   it('finishes the effects of one timer before it fires the next', async () => {
-    const log = await inside(async (runtime) => {
+    const log = await inRuntime(async (runtime) => {
       const events: string[] = [];
       setTimeout(() => events.push('30'), 30);
       setTimeout(() => events.push('31'), 31);
@@ -60,7 +60,7 @@ describe('virtual time', () => {
   });
 
   it('skips ahead while a call waits, whichever API it waits with', async () => {
-    const elapsed = await inside(async () => {
+    const elapsed = await inRuntime(async () => {
       const before = Date.now();
       await sleep(hour);
       await timerPromises.setTimeout(hour);
@@ -74,7 +74,7 @@ describe('virtual time', () => {
   });
 
   it('does not let a timeout overtake a real file operation', async () => {
-    const winner = await inside(() =>
+    const winner = await inRuntime(() =>
       Promise.race([readFile(import.meta.filename).then(() => 'file'), sleep(1)]),
     );
     expect(winner).toBe('file');
@@ -82,7 +82,7 @@ describe('virtual time', () => {
 
   it('is separate for each subject, and real outside them', async () => {
     const advanced = (ms: number) =>
-      inside(async (runtime) => {
+      inRuntime(async (runtime) => {
         const before = Date.now();
         await runtime.advance(ms);
         return Date.now() - before;
@@ -96,16 +96,16 @@ describe('virtual time', () => {
   it("keeps the caller's AsyncLocalStorage in timers", async () => {
     const storage = new AsyncLocalStorage<string>();
     const read = () => new Promise((done) => setTimeout(() => done(storage.getStore()), 5));
-    expect(await inside(() => storage.run('request', read))).toBe('request');
+    expect(await inRuntime(() => storage.run('request', read))).toBe('request');
   });
 
   it('reports an exception from a timer, and rejects a negative duration', async () => {
-    const throwing = inside((runtime) => {
+    const throwing = inRuntime((runtime) => {
       setTimeout(() => JSON.parse('{') as unknown, 5);
       return runtime.advance(5);
     });
     await expect(throwing).rejects.toThrow(SyntaxError);
-    await expect(inside((runtime) => runtime.advance(-1))).rejects.toThrow('non-negative');
+    await expect(inRuntime((runtime) => runtime.advance(-1))).rejects.toThrow('non-negative');
   });
 
   it('settles although the subject polls forever, and stops the polling', async () => {
@@ -114,7 +114,7 @@ describe('virtual time', () => {
       polls += 1;
       setImmediate(poll);
     };
-    await inside(poll);
+    await inRuntime(poll);
     const atClose = polls;
     await sleep(2);
     expect(polls).toBe(atClose);
@@ -123,14 +123,18 @@ describe('virtual time', () => {
 
 describe('the seed', () => {
   it('decides all randomness', async () => {
-    const draw = () => [
+    const sampleRandomness = () => [
       Math.random(),
       crypto.randomUUID(),
       globalThis.crypto.randomUUID(),
       crypto.randomBytes(8).toString('hex'),
       globalThis.crypto.getRandomValues(new Uint32Array(2)).join(),
     ];
-    const [first, again, other] = [await inside(draw), await inside(draw), await inside(draw, 2)];
+    const [first, again, other] = [
+      await inRuntime(sampleRandomness),
+      await inRuntime(sampleRandomness),
+      await inRuntime(sampleRandomness, 2),
+    ];
     expect(again).toEqual(first);
     for (const [i, value] of other.entries()) expect(value).not.toBe(first[i]);
     expect(crypto.randomUUID()).not.toBe(crypto.randomUUID());
@@ -138,7 +142,7 @@ describe('the seed', () => {
 
   it('decides the order in which interleaved operations take effect', async () => {
     const order = (seed: number) =>
-      inside(async (runtime) => {
+      inRuntime(async (runtime) => {
         const log: string[] = [];
         const store = runtime.interleave({ put: (key: string) => Promise.resolve(log.push(key)) });
         await Promise.all(['a', 'b', 'c'].map((key) => store.put(key)));
@@ -152,7 +156,7 @@ describe('the seed', () => {
 
 describe('the network', () => {
   it('holds packets until they are delivered, dropped or duplicated', () =>
-    inside((runtime) => {
+    inRuntime((runtime) => {
       const network = runtime.network<string>();
       const replies: string[] = [];
       network.listen('b', (body, reply, from) => reply(`${body} from ${from}`));
@@ -169,7 +173,7 @@ describe('the network', () => {
 
   const sent = Array.from({ length: 100 }, (_, i) => i);
   const received = (faults: NetworkFaults) =>
-    inside(async (runtime) => {
+    inRuntime(async (runtime) => {
       const network = runtime.network<number>(faults);
       const bodies: number[] = [];
       network.listen('b', (body) => bodies.push(body));

@@ -12,7 +12,7 @@ import { caseRunner, probeOf, shrinkCase } from '../../../conformance/replay/fai
 import { runShard } from '../../../conformance/replay/shards/runShard.ts';
 import type { ReplaySettings } from '../../../conformance/replay/shards/shard.ts';
 import { runningVoting, VotingServer } from './runningVoting.ts';
-import { parameterNames, voting, votingGraph, withAcceptor, type World } from './voting.ts';
+import { parameterNames, voting, votingGraph, withAcceptor, type VotingState } from './voting.ts';
 import { packGraph, unpackGraph } from '../../../conformance/replay/shards/packedTraces.ts';
 
 const graph = votingGraph();
@@ -23,12 +23,12 @@ const forgetful = {
   ...voting,
   actions: {
     ...voting.actions,
-    Forget: (s: World, { a }: { a: string }) =>
+    Forget: (s: VotingState, { a }: { a: string }) =>
       s.acceptors[a]!.votes.length === 0
         ? undefined
         : withAcceptor(s, a, { promised: 0, votes: [] }),
   },
-} as Binding<World>;
+} as Binding<VotingState>;
 
 function edgeFrom(node: number, action: string, arg: unknown): number {
   for (let edge = graph.edgeOffset[node]!; edge < graph.edgeOffset[node + 1]!; edge += 1) {
@@ -38,7 +38,7 @@ function edgeFrom(node: number, action: string, arg: unknown): number {
   throw new Error(`no ${action}`);
 }
 
-function share(binding: unknown, mode: ReplaySettings['mode']) {
+function replayInOneShard(binding: unknown, mode: ReplaySettings['mode']) {
   const settings: ReplaySettings = {
     ...{ mode, coverage: 'edge', inRow: 2, seed: 1, steps: 100, depth: 20 },
     ...{ offers: true, maxFailures: 10 },
@@ -68,29 +68,31 @@ describe('a failing case', () => {
     const run = caseRunner({ graph, binding: forgetful, options: facts });
     const failure = (await run({ start, edges }))!;
     expect(failure.summary).toContain('Forget("a1") reaches a state that the code\'s does not');
-    const small = await shrinkCase(graph, { failure, failing: { start, edges } }, run);
-    const labels = small!.failing.edges.map((edge) => graph.labels[graph.edgeLabel[edge]!]!.action);
+    const shrunk = await shrinkCase(graph, { failure, failing: { start, edges } }, run);
+    const labels = shrunk!.failing.edges.map(
+      (edge) => graph.labels[graph.edgeLabel[edge]!]!.action,
+    );
     expect(labels).toEqual(['Propose', 'Vote', 'Forget']);
-    expect(edgeSource(graph, small!.failing.edges[0]!)).toBe(start);
+    expect(edgeSource(graph, shrunk!.failing.edges[0]!)).toBe(start);
   });
 
   it('is reported once, even if several failures shrink to it', async () => {
-    const { failures, failureCount } = await share(forgetful, 'edges');
+    const { failures, failureCount } = await replayInOneShard(forgetful, 'edges');
     const texts = failures.map(({ failure }) => failure.text);
     expect(new Set(texts).size).toBe(texts.length);
     expect(failureCount).toBeGreaterThan(texts.length);
   });
 
   it('shows the choice in TLA+ syntax, and the model’s successor', async () => {
-    const slow = {
+    const losesVotes = {
       ...voting,
       actions: {
         ...voting.actions,
-        Vote: (s: World, { a }: { a: string }, m: { bal: number }) =>
+        Vote: (s: VotingState, { a }: { a: string }, m: { bal: number }) =>
           m.bal > s.acceptors[a]!.promised ? withAcceptor(s, a, { promised: m.bal }) : undefined,
       },
     };
-    const { failures } = await share(slow, 'edges');
+    const { failures } = await replayInOneShard(losesVotes, 'edges');
     const forbidden = failures.find(({ failure }) => failure.kind === 'forbidden')!.failure;
     expect(forbidden.choice).toBe('[bal |-> 1, type |-> "propose"]');
     expect(forbidden.comparedWith).toBe('the nearest of its successors');
@@ -110,7 +112,7 @@ describe('a subject that is hard to catch', () => {
         },
       }),
     );
-    const { failures } = await share(early, 'tours');
+    const { failures } = await replayInOneShard(early, 'tours');
     expect(failures[0]!.failure.summary).toContain("has no effect, but the model's does");
     expect(failures[0]!.steps).toBe(2);
     expect(failures[0]!.trace).toContain('"ITF"');
@@ -118,7 +120,7 @@ describe('a subject that is hard to catch', () => {
 
   it('fails intermittently: the failure says so, and no trace is saved', async () => {
     let votes = 0;
-    const moody = runningVoting(() =>
+    const flaky = runningVoting(() =>
       Object.assign(new VotingServer(), {
         vote(this: VotingServer, ...args: Parameters<VotingServer['vote']>): Promise<boolean> {
           const [a, { bal }] = args;
@@ -128,7 +130,7 @@ describe('a subject that is hard to catch', () => {
         },
       }),
     );
-    const { failures } = await share(moody, 'tours');
+    const { failures } = await replayInOneShard(flaky, 'tours');
     expect(failures[0]!.failure.text).toContain('the failure did not reproduce in isolation');
     expect(failures[0]!.trace).toBeUndefined();
   });
@@ -139,7 +141,7 @@ describe('a subject that is hard to catch', () => {
       ...voting,
       actions: {
         ...voting.actions,
-        Propose: (s: World, args: { b: number }) => {
+        Propose: (s: VotingState, args: { b: number }) => {
           calls[args.b]! += 1;
           return calls[args.b]! % 2 === 0
             ? undefined
@@ -147,7 +149,7 @@ describe('a subject that is hard to catch', () => {
         },
       },
     };
-    const { failures } = await share(toggling, 'edges');
+    const { failures } = await replayInOneShard(toggling, 'edges');
     expect(new Set(failures.map(({ failure }) => failure.kind))).toEqual(new Set(['unstable']));
   });
 });
@@ -162,7 +164,7 @@ describe('a failing case of running code with hidden variables', () => {
       return s['shown'] === s['side'] ? [] : [{ ...s, shown: s['side']! }];
     },
   });
-  const showing = (side: number) =>
+  const coinBinding = (side: number) =>
     ({
       name: 'coin',
       spec: 'Coin.tla',
@@ -176,13 +178,13 @@ describe('a failing case of running code with hidden variables', () => {
   const run = (side: number) =>
     caseRunner({
       graph: coin,
-      binding: showing(side),
+      binding: coinBinding(side),
       options: { ...facts, parameterNames: { Toss: [], Reveal: [] } },
     })(failing);
 
   it('passes if any state that looks the same allows the step', async () => {
     expect([await run(1), await run(2)]).toEqual([undefined, undefined]);
-    expect(probeOf(coin, failing, showing(1))!.allowed).toHaveLength(2);
+    expect(probeOf(coin, failing, coinBinding(1))!.allowed).toHaveLength(2);
   });
 
   it('shows changes to hidden variables as the model’s', async () => {

@@ -5,7 +5,7 @@
 import { spawn } from 'node:child_process';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { edgeTours, replayGraph, replayRunning, walkRunning } from '../../../conformance/index.ts';
-import { ended, refuseOldBuild } from '../toyProject.ts';
+import { waitForExit, assertBuildIsFresh } from '../toyProject.ts';
 import { runningVoting } from './runningVoting.ts';
 import { parameterNames, voting, votingGraph } from './voting.ts';
 
@@ -53,7 +53,7 @@ const script = (call: string, off: string): string => `import * as bisim from '$
   }`;
 
 describe('code that blocks the calling thread', () => {
-  beforeAll(refuseOldBuild);
+  beforeAll(assertBuildIsFresh);
 
   const afterAwait = 'async () => { await new Promise((resolve) => setTimeout(resolve)); spin(); }';
   it.concurrent.each([
@@ -70,7 +70,7 @@ describe('code that blocks the calling thread', () => {
   ])('is named by %s, and the next call works', async (call, off, result) => {
     const args = ['--input-type=module', '--eval', script(call, off)];
     const child = spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' });
-    const { stdout, stderr, exitCode } = await ended(child);
+    const { stdout, stderr, exitCode } = await waitForExit(child);
     expect([exitCode, stdout], stderr).toEqual([
       0,
       `ok \n${result} the time limit of 1 s was exceeded, and the code was still blocking its thread when the run was stopped (last started: Off)\nok \n`,
@@ -79,9 +79,9 @@ describe('code that blocks the calling thread', () => {
 });
 
 describe('a script whose binding loops in the callback of a timer', () => {
-  beforeAll(refuseOldBuild);
+  beforeAll(assertBuildIsFresh);
 
-  const run = (loop: string, prelude = ''): ReturnType<typeof ended> => {
+  const run = (loop: string, prelude = ''): ReturnType<typeof waitForExit> => {
     // Without top-level await, because Node reports an unfinished one by itself.
     const source = `import * as bisim from '${library.href}';
       import { AsyncResource } from 'node:async_hooks';
@@ -108,7 +108,7 @@ describe('a script whose binding loops in the callback of a timer', () => {
         console.log('finished');
       });`;
     const args = ['--input-type=module', '--eval', source];
-    return ended(spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' }));
+    return waitForExit(spawn(process.execPath, args, { timeout: 60_000, killSignal: 'SIGKILL' }));
   };
 
   it.concurrent.each([
@@ -134,7 +134,7 @@ describe('a script whose binding loops in the callback of a timer', () => {
 describe('code that is merely slow', () => {
   const graph = votingGraph();
   const options = { constants: {}, parameterNames, boundedLeaves: false, seed: 1, timeoutMs: 20 };
-  const late = { verdict: 'unknown', reason: 'the time limit of 0.02 s was exceeded' };
+  const timedOut = { verdict: 'unknown', reason: 'the time limit of 0.02 s was exceeded' };
   const slowly = <T>(result: T): T => {
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
     return result;
@@ -142,14 +142,14 @@ describe('code that is merely slow', () => {
 
   it.each([false, true])('ends edge replay without a verdict (pairs: %s)', (pairs) => {
     const view: typeof voting.view = (state) => slowly(voting.view(state));
-    expect(replayGraph(graph, { ...voting, view }, { ...options, pairs })).toMatchObject(late);
+    expect(replayGraph(graph, { ...voting, view }, { ...options, pairs })).toMatchObject(timedOut);
   });
 
   it('ends tours and walks without a verdict', async () => {
     const { observe } = runningVoting();
     const binding = runningVoting(undefined, { observe: (server) => slowly(observe(server)) });
     const paths = edgeTours(graph, { maxLength: 30 });
-    expect(await replayRunning(graph, binding, { ...options, paths })).toMatchObject(late);
-    expect(await walkRunning(graph, binding, options)).toMatchObject(late);
+    expect(await replayRunning(graph, binding, { ...options, paths })).toMatchObject(timedOut);
+    expect(await walkRunning(graph, binding, options)).toMatchObject(timedOut);
   });
 });

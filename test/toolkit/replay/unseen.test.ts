@@ -24,12 +24,12 @@ interface Counter {
  * The graph of a counter that counts to 2 and resets. `h` is a hidden variable that the code lacks.
  * `crashes` enables Crash, and `choosesHidden` lets Inc choose `h` freely.
  */
-function counting(more: { crashes?: boolean; choosesHidden?: boolean } = {}): StateGraph {
+function counterGraph(variant: { crashes?: boolean; choosesHidden?: boolean } = {}): StateGraph {
   const next = (s: Model, action: string): Model[] => {
     const n = s['n'] as number;
-    if (action === 'Crash') return more.crashes === true && s['h'] === 0 ? [{ n, h: 1 }] : [];
+    if (action === 'Crash') return variant.crashes === true && s['h'] === 0 ? [{ n, h: 1 }] : [];
     if (action === 'Reset') return n === 2 ? [{ ...s, n: 0 }] : [];
-    const hiddenValues = more.choosesHidden === true ? [0, 1] : [s['h']!];
+    const hiddenValues = variant.choosesHidden === true ? [0, 1] : [s['h']!];
     return n < 2 ? hiddenValues.map((h) => ({ n: n + 1, h })) : [];
   };
   const labels = ['Crash', 'Inc', 'Reset'].flatMap((action) => labelsOf(action));
@@ -38,10 +38,10 @@ function counting(more: { crashes?: boolean; choosesHidden?: boolean } = {}): St
 
 const Inc = (s: Counter): Counter | undefined => (s.n < 2 ? { ...s, n: s.n + 1 } : undefined);
 const Reset = (s: Counter): Counter | undefined => (s.n === 2 ? { ...s, n: 0 } : undefined);
-const counter = (more: object = {}): AnyBinding => ({
+const counter = (overrides: object = {}): AnyBinding => ({
   ...{ name: 'counter', spec: 'Counter.tla', ignored: ['Crash'], hidden: ['h'] },
   ...{ init: () => ({ n: 0 }), view: ({ n }: Counter) => ({ n }), actions: { Inc, Reset } },
-  ...more,
+  ...overrides,
 });
 const options = {
   constants: {},
@@ -59,26 +59,30 @@ describe('states with private fields', () => {
       return this.#laps;
     }
   }
-  type Lapped = Counter & { readonly laps: readonly [Laps] };
-  const lapped = (wrongFrom: number, more: object = {}): AnyBinding =>
+  type CounterWithLaps = Counter & { readonly laps: readonly [Laps] };
+  const bindingWithLaps = (firstBuggyLap: number, overrides: object = {}): AnyBinding =>
     counter({
       init: () => ({ n: 0, laps: [new Laps(0)] }),
       actions: {
-        Inc: (s: Lapped) => (s.laps[0].count < wrongFrom ? Inc(s) : undefined),
-        Reset: (s: Lapped) => Reset(s) && { n: 0, laps: [new Laps(s.laps[0].count + 1)] },
+        Inc: (s: CounterWithLaps) => (s.laps[0].count < firstBuggyLap ? Inc(s) : undefined),
+        Reset: (s: CounterWithLaps) => Reset(s) && { n: 0, laps: [new Laps(s.laps[0].count + 1)] },
       },
-      ...more,
+      ...overrides,
     });
 
   it('are not merged even if they look alike', () => {
-    expect(replayGraph(counting(), lapped(2), options).verdict).toBe('violation');
+    expect(replayGraph(counterGraph(), bindingWithLaps(2), options).verdict).toBe('violation');
   });
 
   it('pass up to a bound, with a warning unless a key removes the bound', () => {
-    const { verdict, warning } = replayGraph(counting(), lapped(Infinity), options);
+    const { verdict, warning } = replayGraph(counterGraph(), bindingWithLaps(Infinity), options);
     expect(verdict).toBe('ok');
     expect(warning).toContain('`key`');
-    const keyed = replayGraph(counting(), lapped(Infinity, { key: () => '' }), options);
+    const keyed = replayGraph(
+      counterGraph(),
+      bindingWithLaps(Infinity, { key: () => '' }),
+      options,
+    );
     expect([keyed.verdict, keyed.pairs, keyed.warning]).toEqual(['ok', 3, undefined]);
   });
 });
@@ -86,9 +90,9 @@ describe('states with private fields', () => {
 it('detects a mutation inside an object that the code has frozen itself', () => {
   const kindsOf = <T>(make: () => T, change: (held: T) => unknown): string[] => {
     const decode = ({ n }: Counter): object => Object.freeze({ n, held: make() });
-    const changing = (s: Counter & { held: T }): Counter | undefined => (change(s.held), Inc(s));
-    const binding = counter({ decode, actions: { Inc: changing, Reset } });
-    return replayGraph(counting(), binding, options).failureCounts.map(({ kind }) => kind);
+    const mutatingInc = (s: Counter & { held: T }): Counter | undefined => (change(s.held), Inc(s));
+    const binding = counter({ decode, actions: { Inc: mutatingInc, Reset } });
+    return replayGraph(counterGraph(), binding, options).failureCounts.map(({ kind }) => kind);
   };
   const frozenSet = (): Set<number> => Object.freeze(new Set<number>());
   expect(
@@ -99,12 +103,12 @@ it('detects a mutation inside an object that the code has frozen itself', () => 
   ).toEqual(['mutated']);
   expect(kindsOf(frozenSet, (held) => held.add(1))).toEqual(['mutated']);
   expect(kindsOf(frozenSet, (held) => held.has(1))).toEqual([]);
-  const word = (): RegExp => /\w+/g;
-  expect(kindsOf(word, (held) => 'a'.match(held))).toEqual([]);
+  const wordPattern = (): RegExp => /\w+/g;
+  expect(kindsOf(wordPattern, (held) => 'a'.match(held))).toEqual([]);
 });
 
 describe('a replay with ignored actions', () => {
-  const graph = counting();
+  const graph = counterGraph();
   const ignoring = (...ignored: string[]): object => ({
     ignored: ['Crash', ...ignored],
     actions: Object.fromEntries(
@@ -114,38 +118,38 @@ describe('a replay with ignored actions', () => {
 
   async function reportOf(
     binding: AnyBinding,
-    given: Pick<ShardJob, 'graph' | 'traces'>,
+    source: Pick<ShardJob, 'graph' | 'traces'>,
     count = 1,
   ) {
-    const mode = given.graph === undefined ? 'trace' : 'edges';
+    const mode = source.graph === undefined ? 'trace' : 'edges';
     const limits = { inRow: 2, seed: 1, steps: 9, depth: 9, maxFailures: 1 };
     const settings = { mode, coverage: 'edge', offers: true, ...limits } as const;
     const tools = { signal: new AbortController().signal, onProgress: () => undefined };
-    const job = { settings, facts: options, ...given };
-    const answers = await Promise.all(
+    const job = { settings, facts: options, ...source };
+    const shardResults = await Promise.all(
       Array.from({ length: count }, (_, index) =>
         runShard({ ...job, shard: { index, count } }, binding, tools),
       ),
     );
     const target = {
       facts: options,
-      ...(given.traces ? { traces: { traces: given.traces } } : { graph }),
+      ...(source.traces ? { traces: { traces: source.traces } } : { graph }),
     };
-    const run = mergeResults(answers, target, { settings, binding });
+    const run = mergeResults(shardResults, target, { settings, binding });
     const bound = { binding, path: '/p/c.ts', files: { cfg: '/p/C.cfg', name: 'C' } } as BoundModel;
-    const about = { shard: { index: 0, count: 1 }, source: null, cached: false, seconds: 0 };
-    return replayReport(run, { bound, settings, ...about });
+    const metadata = { shard: { index: 0, count: 1 }, source: null, cached: false, seconds: 0 };
+    return replayReport(run, { bound, settings, ...metadata });
   }
 
   it('fails if they leave no edge to replay', async () => {
     const empty = { verdict: 'violation', failures: [{ kind: 'empty' }] };
     expect(replayGraph(graph, counter(ignoring('Inc')), options)).toMatchObject(empty);
     const decode = ({ n }: Counter): Counter => ({ n });
-    const given = { graph };
+    const source = { graph };
     expect(
-      await reportOf(counter({ decode, ...ignoring('Inc', 'Reset') }), given, 2),
+      await reportOf(counter({ decode, ...ignoring('Inc', 'Reset') }), source, 2),
     ).toMatchObject(empty);
-    expect(await reportOf(counter({ decode, ...ignoring('Inc') }), given, 2)).toMatchObject({
+    expect(await reportOf(counter({ decode, ...ignoring('Inc') }), source, 2)).toMatchObject({
       verdict: 'ok',
       replayed: 1,
     });
@@ -164,8 +168,8 @@ it.each([
   ['no state has two edges', {}],
   ['the first edge is ignored', { crashes: true }],
   ['edges differ only in hidden variables', { choosesHidden: true }],
-])('rejects both known-bad cases with correct code if %s', (_, more) => {
-  const cases = corruptedGraphs(counting(more), counter(), false);
+])('rejects both known-bad cases with correct code if %s', (_, overrides) => {
+  const cases = corruptedGraphs(counterGraph(overrides), counter(), false);
   const verdicts = cases.map(({ graph }) => replayGraph(graph, counter(), options).verdict);
   expect(verdicts).toEqual(['violation', 'violation']);
 });

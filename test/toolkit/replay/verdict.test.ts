@@ -12,10 +12,10 @@ const passed: ShardResult = {
   knownBad: [{ check: 'replay', what: 'a corrupted tour', rejected: true }],
 };
 
-function verdictOf(...answers: readonly ShardResult[]) {
+function verdictOf(...results: readonly ShardResult[]) {
   const settings = replaySettings({ mode: 'tours' });
   const facts = { constants: {}, parameterNames, boundedLeaves: false };
-  const { verdict, reason = null, failures } = mergeResults(answers, { facts }, { settings });
+  const { verdict, reason = null, failures } = mergeResults(results, { facts }, { settings });
   return { verdict, reason, kinds: failures.map(({ failure }) => failure.kind) };
 }
 
@@ -25,8 +25,8 @@ describe('the verdict of a replay', () => {
   });
 
   it('is a violation if any shard accepted a known-bad case', () => {
-    const blind = { ...passed, knownBad: [{ ...passed.knownBad![0]!, rejected: false }] };
-    const { verdict, reason } = verdictOf(passed, blind);
+    const acceptsKnownBad = { ...passed, knownBad: [{ ...passed.knownBad![0]!, rejected: false }] };
+    const { verdict, reason } = verdictOf(passed, acceptsKnownBad);
     expect(verdict).toBe('violation');
     expect(reason).toBe('self-test failed: the checker accepted a corrupted tour');
   });
@@ -46,7 +46,10 @@ describe('the verdict of a replay', () => {
     const none = { ...passed, paths: 0, steps: 0, knownBad: [] };
     expect(verdictOf(none, none)).toMatchObject({ verdict: 'violation', kinds: ['empty'] });
     expect(verdictOf(passed, none).verdict).toBe('ok');
-    const cut = { ...passed, verdict: 'unknown', reason: 'the time limit passed' } as const;
-    expect(verdictOf(passed, cut)).toMatchObject({ verdict: 'unknown', reason: cut.reason });
+    const timedOut = { ...passed, verdict: 'unknown', reason: 'the time limit passed' } as const;
+    expect(verdictOf(passed, timedOut)).toMatchObject({
+      verdict: 'unknown',
+      reason: timedOut.reason,
+    });
   });
 });

@@ -20,7 +20,7 @@ export interface Acceptor {
   readonly votes: readonly number[];
 }
 
-export interface World {
+export interface VotingState {
   readonly acceptors: Readonly<Record<string, Acceptor>>;
   readonly msgs: readonly Proposal[];
 }
@@ -72,17 +72,17 @@ export const votingModel = {
 
 export const votingGraph = () => graphOf(votingModel);
 
-export function withAcceptor(s: World, a: string, change: Partial<Acceptor>): World {
+export function withAcceptor(s: VotingState, a: string, change: Partial<Acceptor>): VotingState {
   return { ...s, acceptors: { ...s.acceptors, [a]: { ...s.acceptors[a]!, ...change } } };
 }
 
-export function vote(s: World, a: string, m: Proposal): World | undefined {
+export function vote(s: VotingState, a: string, m: Proposal): VotingState | undefined {
   const { promised, votes } = s.acceptors[a]!;
   if (m.bal <= promised) return undefined;
   return withAcceptor(s, a, { promised: m.bal, votes: [...votes, m.bal] });
 }
 
-export const voting = defineBinding<World>({
+export const voting = defineBinding<VotingState>({
   name: 'voting',
   spec: 'Voting.tla',
   init: () => ({

@@ -11,7 +11,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import type { Outcome } from '../../../conformance/report/outcome.ts';
-import { executablePath, launchChromium, noBrowser, seriousFindings } from './chromium.ts';
+import { executablePath, launchChromium, noBrowserMessage, seriousFindings } from './chromium.ts';
 import { fullOutcome } from './pages.ts';
 
 const reports = fileURLToPath(new URL('../../../reports', import.meta.url));
@@ -27,12 +27,12 @@ const sections = [
 ];
 
 describe.skipIf(executablePath === undefined)(
-  `the report in a browser (skipped if ${noBrowser})`,
+  `the report in a browser (skipped if ${noBrowserMessage})`,
   () => {
     const folder = mkdtempSync(join(tmpdir(), 'bisim-browser-'));
     let browser: Browser;
-    const heard: string[] = [];
-    const requested: string[] = [];
+    const pageMessages: string[] = [];
+    const requestedUrls: string[] = [];
 
     beforeAll(async () => {
       browser = await launchChromium();
@@ -42,29 +42,29 @@ describe.skipIf(executablePath === undefined)(
       rmSync(folder, { recursive: true, force: true });
     });
 
-    async function opened(outcome: Outcome, width = 1_280): Promise<Page> {
+    async function openReport(outcome: Outcome, width = 1_280): Promise<Page> {
       const file = join(folder, 'report.html');
       writeFileSync(file, await htmlReport(outcome));
-      heard.length = requested.length = 0;
+      pageMessages.length = requestedUrls.length = 0;
       const page = await browser.newPage({ viewport: { width, height: 900 } });
-      page.on('console', (message) => heard.push(message.text()));
-      page.on('pageerror', (error) => heard.push(String(error)));
+      page.on('console', (message) => pageMessages.push(message.text()));
+      page.on('pageerror', (error) => pageMessages.push(String(error)));
       page.on('dialog', (dialog) => {
-        heard.push(dialog.message());
+        pageMessages.push(dialog.message());
         void dialog.dismiss();
       });
-      page.on('request', (request) => requested.push(request.url()));
+      page.on('request', (request) => requestedUrls.push(request.url()));
       await page.goto(pathToFileURL(file).href);
       return page;
     }
 
     it('shows each section when its link in the navigation bar is clicked', async () => {
-      const page = await opened(fullOutcome());
+      const page = await openReport(fullOutcome());
       for (const id of sections) {
         await page.locator(`nav a[href="#${id}"]`).click();
-        const top = await page.locator(`#${id}`).evaluate((one) => {
+        const top = await page.locator(`#${id}`).evaluate((element) => {
           return (
-            one as unknown as { getBoundingClientRect(): { top: number } }
+            element as unknown as { getBoundingClientRect(): { top: number } }
           ).getBoundingClientRect().top;
         });
         expect(top, id).toBeLessThan(900);
@@ -72,8 +72,8 @@ describe.skipIf(executablePath === undefined)(
       }
       expect(await page.locator('#histories .tl-bar.tl-involved').count()).toBe(2);
       expect(await page.locator('#coverage').innerText()).toMatch(/never reached/);
-      expect(heard).toEqual([]);
-      expect(requested.filter((url) => !/^(file|about):/.test(url))).toEqual([]);
+      expect(pageMessages).toEqual([]);
+      expect(requestedUrls.filter((url) => !/^(file|about):/.test(url))).toEqual([]);
       await page.evaluate('scrollTo(0, 0)');
       mkdirSync(reports, { recursive: true });
       await page.screenshot({ path: join(reports, 'report.png'), fullPage: true });
@@ -81,32 +81,32 @@ describe.skipIf(executablePath === undefined)(
     });
 
     it('steps through a counterexample by button, key and row, and draws its messages', async () => {
-      const page = await opened(fullOutcome());
+      const page = await openReport(fullOutcome());
       const viewer = page.locator('.behaviour').first();
-      const said = (): Promise<string> => viewer.locator('output').innerText();
+      const stepLabel = (): Promise<string> => viewer.locator('output').innerText();
       const detail = (): Promise<string> => viewer.locator('.detail').innerText();
       expect(await viewer.locator('.flight path.arrow').count()).toBe(3);
       expect(await viewer.locator('.lanes span').allInnerTexts()).toEqual(['rm1', 'rm2', 'TM']);
-      expect(await said()).toBe('Step 5 of 5');
+      expect(await stepLabel()).toBe('Step 5 of 5');
       await viewer.getByLabel('Previous step').click();
-      expect(await said()).toBe('Step 4 of 5');
+      expect(await stepLabel()).toBe('Step 4 of 5');
       expect(await detail()).toMatch(/TMCommit[^]*by TM[^]*receives[^]*sends/);
       expect(await viewer.locator('.flight.now').count()).toBe(3);
       await page.keyboard.press('Home');
-      expect(await said()).toBe('Step 1 of 5');
+      expect(await stepLabel()).toBe('Step 1 of 5');
       await page.keyboard.press('ArrowRight');
       expect(await viewer.locator('.detail ins').first().innerText()).toBe('"prepared"');
       await viewer.getByRole('option').nth(2).click();
-      expect(await said()).toBe('Step 3 of 5');
+      expect(await stepLabel()).toBe('Step 3 of 5');
       expect(await viewer.locator('.detail:visible').count()).toBe(1);
       expect(await page.locator('.behaviour .lasso').count()).toBe(1);
       expect(await seriousFindings(page)).toEqual([]);
-      expect(heard).toEqual([]);
+      expect(pageMessages).toEqual([]);
       await page.close();
     });
 
     it('draws a small graph, opens its states, and highlights an action', async () => {
-      const page = await opened(fullOutcome());
+      const page = await openReport(fullOutcome());
       const graph = page.locator('.stategraph').first();
       expect(await graph.locator('svg.graph').isVisible()).toBe(true);
       expect(await graph.locator('svg .state').count()).toBe(3);
@@ -127,12 +127,12 @@ describe.skipIf(executablePath === undefined)(
       expect(await page.locator('.stategraph').nth(1).innerText()).toMatch(
         /402,306[^]*Steps from a state/,
       );
-      expect(heard).toEqual([]);
+      expect(pageMessages).toEqual([]);
       await page.close();
     });
 
     it('filters mutants by verdict and by text', async () => {
-      const page = await opened(fullOutcome());
+      const page = await openReport(fullOutcome());
       const rows = page.locator('#mutants tbody tr:visible');
       expect(await rows.count()).toBe(2);
       await page.locator('#mutants [data-filter=survived]').click();
@@ -144,7 +144,7 @@ describe.skipIf(executablePath === undefined)(
     });
 
     it('fits a phone screen, and is readable without JavaScript', async () => {
-      const page = await opened(fullOutcome(), 360);
+      const page = await openReport(fullOutcome(), 360);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(360);
       await page.close();
       const context = await browser.newContext({ javaScriptEnabled: false });
@@ -158,10 +158,10 @@ describe.skipIf(executablePath === undefined)(
     it('does not turn user-supplied text into elements', async () => {
       const query = `[...new Set([...document.querySelectorAll('*')].map((one) => one.localName))].sort()`;
       const attributes = `[...document.querySelectorAll('*')].flatMap((one) => [...one.attributes].map(({ name }) => name)).filter((name) => /^(on|src$|href$)/.test(name) ).length`;
-      const ours = await opened(fullOutcome());
-      const [names, links] = [await ours.evaluate(query), await ours.evaluate(attributes)];
-      await ours.close();
-      const planted = [
+      const baseline = await openReport(fullOutcome());
+      const [names, links] = [await baseline.evaluate(query), await baseline.evaluate(attributes)];
+      await baseline.close();
+      const payloads = [
         '</script><script>alert(1)</script><img src=x onerror=alert(1)>',
         '"><svg onload=alert(1)><a href="javascript:alert(1)">x</a>',
         "' onmouseover='alert(1)",
@@ -170,14 +170,14 @@ describe.skipIf(executablePath === undefined)(
         '&lt;img src=x onerror=alert(1)&gt;',
         ...fc.sample(fc.string({ unit: 'binary', maxLength: 30 }), { numRuns: 4, seed: 4 }),
       ];
-      for (const mark of planted) {
-        const page = await opened(fullOutcome(mark));
-        expect(await page.evaluate(query), mark).toEqual(names);
-        expect(await page.evaluate(attributes), mark).toBe(links);
-        expect(heard, mark).toEqual([]);
+      for (const payload of payloads) {
+        const page = await openReport(fullOutcome(payload));
+        expect(await page.evaluate(query), payload).toEqual(names);
+        expect(await page.evaluate(attributes), payload).toBe(links);
+        expect(pageMessages, payload).toEqual([]);
         expect(
-          requested.filter((url) => !/^(file|about):/.test(url)),
-          mark,
+          requestedUrls.filter((url) => !/^(file|about):/.test(url)),
+          payload,
         ).toEqual([]);
         await page.close();
       }

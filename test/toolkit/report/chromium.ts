@@ -24,7 +24,7 @@ function findChromium(): string | undefined {
 }
 
 export const executablePath = findChromium();
-export const noBrowser = 'no chromium on the PATH: apt-get install chromium';
+export const noBrowserMessage = 'no chromium on the PATH: apt-get install chromium';
 
 export const launchChromium = (): Promise<Browser> =>
   chromium.launch({ executablePath: executablePath ?? '', args: flags });

@@ -3,45 +3,51 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readItf, writeItf } from '../../../conformance/graph/traces/itf.ts';
 import { behaviourText } from '../../../conformance/report/behaviourText.ts';
-import type { ShownBehaviour } from '../../../conformance/report/reportPage.ts';
-import { shownBehaviour, shownTrace } from '../../../conformance/report/shownBehaviour.ts';
+import type { BehaviourView } from '../../../conformance/report/reportPage.ts';
+import {
+  toBehaviourView,
+  traceToBehaviourView,
+} from '../../../conformance/report/behaviourView.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { counterexampleTrace } from '../../../conformance/spec/counterexampleTrace.ts';
 import { readBehaviour } from '../../../conformance/spec/declarations.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';
-import { nameSteps } from '../../../conformance/spec/stepNames.ts';
+import { labelCounterexample } from '../../../conformance/spec/stepNames.ts';
 import type { TlcResult } from '../../../conformance/tlc/result.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
 const module = join(specs, 'Inbox.tla');
 const constants = 'CONSTANTS\n  Clients = {c1, c2}\n  Limit = 2\nCHECK_DEADLOCK FALSE\n';
 
-interface Named {
+interface NamedCounterexample {
   readonly tlc: TlcResult;
   readonly parameterNames: Record<string, readonly string[]>;
 }
 
-async function named(head: string): Promise<Named> {
+async function findCounterexample(head: string): Promise<NamedCounterexample> {
   const cfg = head + constants;
   const tlc = await runTlc({ ...limits, module, cfg });
   const spec = await readBehaviour({ module, cfg: parseCfg(cfg) });
   const parameterNames = Object.fromEntries(spec.actions.map(({ name, params }) => [name, params]));
-  return { tlc: await nameSteps(tlc, spec, { module, cfg: parseCfg(cfg) }), parameterNames };
+  return {
+    tlc: await labelCounterexample(tlc, spec, { module, cfg: parseCfg(cfg) }),
+    parameterNames,
+  };
 }
 
 describe.skipIf(!hasJava)('a counterexample', () => {
-  let invariant: Named;
-  let shown: ShownBehaviour;
+  let invariant: NamedCounterexample;
+  let view: BehaviourView;
   beforeAll(async () => {
-    await presentJar();
-    invariant = await named('SPECIFICATION Spec\nINVARIANT SeenOnceInv\n');
-    shown = shownBehaviour(invariant.tlc, { ...invariant, repeat: 'bisim check Inbox.tla' });
+    await testJar();
+    invariant = await findCounterexample('SPECIFICATION Spec\nINVARIANT SeenOnceInv\n');
+    view = toBehaviourView(invariant.tlc, { ...invariant, repeat: 'bisim check Inbox.tla' });
   }, 120_000);
 
   it('names the arguments of each action, and shows what each step changed', () => {
-    expect(behaviourText(shown)).toMatchInlineSnapshot(`
+    expect(behaviourText(view)).toMatchInlineSnapshot(`
       "SeenOnceInv does not hold: Invariant SeenOnceInv is violated.
        1. initial state
             msgs = {}
@@ -66,7 +72,7 @@ describe.skipIf(!hasJava)('a counterexample', () => {
 
   it('reports the acting process and the sent and received messages of each step', () => {
     const letter = (n: number): string => `[from |-> c1, number |-> ${n}, type |-> "letter"]`;
-    expect(shown.steps.map(({ process, sent, received }) => [process, sent, received])).toEqual([
+    expect(view.steps.map(({ process, sent, received }) => [process, sent, received])).toEqual([
       [undefined, undefined, undefined],
       ['c1', [letter(1)], undefined],
       ['c1', [letter(2)], undefined],
@@ -78,20 +84,23 @@ describe.skipIf(!hasJava)('a counterexample', () => {
   it('has the same text after a round trip through ITF', () => {
     const { tlc, parameterNames } = invariant;
     const trace = counterexampleTrace(tlc)!;
-    const again = readItf(writeItf(trace, { parameterNames }));
-    const { title, reason } = shown;
-    const o = { title, reason, parameterNames, repeat: 'bisim check Inbox.tla' };
-    expect(behaviourText(shownTrace(again, o))).toBe(behaviourText(shown));
+    const restored = readItf(writeItf(trace, { parameterNames }));
+    const { title, reason } = view;
+    const options = { title, reason, parameterNames, repeat: 'bisim check Inbox.tla' };
+    expect(behaviourText(traceToBehaviourView(restored, options))).toBe(behaviourText(view));
   });
 
   it('gets the same arguments as in a TLC run that labels its edges', async () => {
     const cfg = `SPECIFICATION Spec\nINVARIANT SeenOnceInv\n${constants}`;
     const { tlc } = await stateGraph({ ...limits, module, cfg });
     expect(tlc.trace?.[1]?.args).toHaveLength(1);
-    const bare = tlc.trace?.map(({ args: _, ...step }) => step) ?? [];
+    const withoutArgs = tlc.trace?.map(({ args: _, ...step }) => step) ?? [];
     const spec = await readBehaviour({ module, cfg: parseCfg(cfg) });
-    const again = await nameSteps({ ...tlc, trace: bare }, spec, { module, cfg: parseCfg(cfg) });
-    expect(again.trace?.slice(1)).toEqual(tlc.trace?.slice(1));
+    const restored = await labelCounterexample({ ...tlc, trace: withoutArgs }, spec, {
+      module,
+      cfg: parseCfg(cfg),
+    });
+    expect(restored.trace?.slice(1)).toEqual(tlc.trace?.slice(1));
   }, 180_000);
 
   it('leaves a step without arguments if it is not a step of the spec', async () => {
@@ -105,8 +114,8 @@ describe.skipIf(!hasJava)('a counterexample', () => {
           ? { ...step, state: { ...step.state, server: '[seen |-> 2, last |-> c2]' } }
           : step,
       );
-    const again = await nameSteps({ ...tlc, trace }, spec, { module, cfg });
-    expect(again.trace?.map(({ action, args }) => [action, args])).toEqual([
+    const restored = await labelCounterexample({ ...tlc, trace }, spec, { module, cfg });
+    expect(restored.trace?.map(({ action, args }) => [action, args])).toEqual([
       [undefined, undefined],
       ['Send', ['c1']],
       ['Send', undefined],
@@ -114,8 +123,10 @@ describe.skipIf(!hasJava)('a counterexample', () => {
   }, 180_000);
 
   it('shows where a cycle starts', async () => {
-    const { tlc, parameterNames } = await named('SPECIFICATION FairSpec\nPROPERTY TakenProp\n');
-    expect(behaviourText(shownBehaviour(tlc, { parameterNames }))).toMatchInlineSnapshot(`
+    const { tlc, parameterNames } = await findCounterexample(
+      'SPECIFICATION FairSpec\nPROPERTY TakenProp\n',
+    );
+    expect(behaviourText(toBehaviourView(tlc, { parameterNames }))).toMatchInlineSnapshot(`
       "A temporal property does not hold: Temporal properties were violated.
        1. initial state
             msgs = {}
@@ -133,8 +144,10 @@ describe.skipIf(!hasJava)('a counterexample', () => {
   }, 180_000);
 
   it('shows where the behaviour stutters', async () => {
-    const { tlc, parameterNames } = await named('SPECIFICATION Spec\nPROPERTY TakenProp\n');
-    expect(behaviourText(shownBehaviour(tlc, { parameterNames }))).toMatchInlineSnapshot(`
+    const { tlc, parameterNames } = await findCounterexample(
+      'SPECIFICATION Spec\nPROPERTY TakenProp\n',
+    );
+    expect(behaviourText(toBehaviourView(tlc, { parameterNames }))).toMatchInlineSnapshot(`
       "A temporal property does not hold: Temporal properties were violated.
        1. initial state
             msgs = {}
@@ -153,7 +166,7 @@ describe('the text of a behaviour', () => {
     const trace = Array.from({ length: 1_000 }, (_, n) =>
       n === 0 ? { state: state(n) } : { action: 'Inc', state: state(n) },
     );
-    const text = behaviourText(shownBehaviour({ verdict: 'violation', trace }));
+    const text = behaviourText(toBehaviourView({ verdict: 'violation', trace }));
     expect(text).toContain('… 600 steps omitted …');
     expect(text).toContain('1000. Inc\n      x = 999 (was 998)');
     expect(text).not.toContain(' = 500 ');
@@ -161,13 +174,13 @@ describe('the text of a behaviour', () => {
 
   it('shows an infinite value in full instead of as a difference', () => {
     const trace = [{ state: state(1) }, { action: 'A', state: { x: '1', set: '[Nat -> Nat]' } }];
-    const text = behaviourText(shownBehaviour({ verdict: 'violation', trace }));
+    const text = behaviourText(toBehaviourView({ verdict: 'violation', trace }));
     expect(text).toContain('set = [Nat -> Nat] (was Nat)');
   });
 
   it('notes when a step changed nothing', () => {
     const trace = [{ state: state(1) }, { action: 'Retry', args: ['r1'], state: state(1) }];
-    const text = behaviourText(shownBehaviour({ verdict: 'violation', trace }));
+    const text = behaviourText(toBehaviourView({ verdict: 'violation', trace }));
     expect(text).toContain('2. Retry(r1)\n      (nothing changes)');
   });
 });

@@ -5,7 +5,7 @@
 import { fileURLToPath } from 'node:url';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { drawnGraph } from '../../../conformance/report/drawnGraph.ts';
+import { toGraphView } from '../../../conformance/report/graphView.ts';
 import { graphDrawing } from '../../../conformance/report/html/graphSection.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
 import { markup } from '../../../conformance/report/html/markup.ts';
@@ -33,7 +33,7 @@ const hostile = fc.oneof(
   ),
 );
 
-const elements = new Set(
+const allowedElements = new Set(
   (
     'a article body button circle code dd del details div dl dt footer g h1 h2 h3 h4 head ' +
     'header html input ins li line main mark meta nav ol output p path pre rect script ' +
@@ -44,13 +44,13 @@ const elements = new Set(
 /**
  * Returns what remains of a page after removing the tags that the report is allowed to generate.
  */
-function remainder(html: string): string {
-  const own = html
+function stripAllowedTags(html: string): string {
+  const withoutStyleAndScripts = html
     .replace(/^<!doctype html>/, '')
     .replace(/<style>[^<]*<\/style>/, '')
     .replace(/<script type="application\/json"( id="[\w-]+")?>[^<]*<\/script>/g, '')
     .replace(/<script>[^]*<\/script>\n<\/body>/, '');
-  return own.replace(
+  return withoutStyleAndScripts.replace(
     /<\/?([a-z][a-z0-9]*)((?:\s+[a-zA-Z][a-zA-Z0-9-]*(?:="[^"<]*")?)*)\s*\/?>/g,
     (tag, name: string, attributes: string) => {
       const pairs = [...attributes.matchAll(/([a-zA-Z][a-zA-Z0-9-]*)="([^"]*)"/g)];
@@ -58,7 +58,7 @@ function remainder(html: string): string {
         ([, key = '', value = '']) =>
           /^(on.*|src|action|formaction)$/.test(key) || (key === 'href' && !value.startsWith('#')),
       );
-      return elements.has(name) && !unsafe ? '' : tag;
+      return allowedElements.has(name) && !unsafe ? '' : tag;
     },
   );
 }
@@ -77,9 +77,15 @@ describe('the report', () => {
     const files = [
       fileURLToPath(new URL('../histories/violation-stale-read.jsonl', import.meta.url)),
     ];
-    const asked = { files, model: 'kv', consistency: 'linearizable', recover: false, drawn: true };
+    const options = {
+      files,
+      model: 'kv',
+      consistency: 'linearizable',
+      recover: false,
+      drawn: true,
+    };
     const { signal } = new AbortController();
-    const outcome = await linearize({ ...asked, cwd: process.cwd(), signal });
+    const outcome = await linearize({ ...options, cwd: process.cwd(), signal });
     const html = await htmlReport(outcome);
     expect(html.match(/class="tl-bar [^"]*tl-involved/g)).toHaveLength(3);
   });
@@ -95,8 +101,8 @@ describe('the report', () => {
 
   it('does not turn user-supplied text into elements', async () => {
     await fc.assert(
-      fc.asyncProperty(hostile, async (mark) => {
-        expect(remainder(await htmlReport(fullOutcome(mark)))).not.toMatch(/[<"]/);
+      fc.asyncProperty(hostile, async (payload) => {
+        expect(stripAllowedTags(await htmlReport(fullOutcome(payload)))).not.toMatch(/[<"]/);
       }),
       { numRuns: process.env['BISIM_LONG'] ? 2_000 : 60 },
     );
@@ -104,9 +110,9 @@ describe('the report', () => {
 
   it('fails the injection check if an element or handler is inserted', async () => {
     const html = await htmlReport(fullOutcome());
-    expect(remainder(html)).not.toMatch(/[<"]/);
-    expect(remainder(html.replace('</main>', '<img src=x></main>'))).toMatch(/<img/);
-    expect(remainder(html.replace('<main>', '<main onclick="x()">'))).toMatch(/onclick/);
+    expect(stripAllowedTags(html)).not.toMatch(/[<"]/);
+    expect(stripAllowedTags(html.replace('</main>', '<img src=x></main>'))).toMatch(/<img/);
+    expect(stripAllowedTags(html.replace('<main>', '<main onclick="x()">'))).toMatch(/onclick/);
   });
 
   it('is self-contained and allows no network access', async () => {
@@ -118,8 +124,8 @@ describe('the report', () => {
 
   it('stays within its size limit, notes what it omits, and keeps the most important parts', async () => {
     const outcome = fullOutcome();
-    const [one] = outcome.page?.counterexamples ?? [];
-    const counterexamples = Array.from({ length: 300 }, () => one!);
+    const [counterexample] = outcome.page?.counterexamples ?? [];
+    const counterexamples = Array.from({ length: 300 }, () => counterexample!);
     const many = { ...outcome, page: { ...outcome.page!, counterexamples } };
     const max = 400_000;
     const html = await htmlReport(many, max);
@@ -140,12 +146,12 @@ describe('the drawing of a state graph', () => {
   it('has every state and edge, and consistent totals', () => {
     fc.assert(
       fc.property(anyGraph, (graph) => {
-        const drawn = drawnGraph('any', graph);
-        expect(drawn.nodes).toHaveLength(graph.nodeCount);
-        expect(drawn.arrows).toHaveLength(graph.edgeCount);
+        const drawing = toGraphView('any', graph);
+        expect(drawing.nodes).toHaveLength(graph.nodeCount);
+        expect(drawing.arrows).toHaveLength(graph.edgeCount);
         const sum = (list: readonly number[]): number => list.reduce((a, b) => a + b, 0);
-        const degrees = drawn.degrees ?? [];
-        expect(sum(drawn.actions.map(({ edges }) => edges))).toBe(graph.edgeCount);
+        const degrees = drawing.degrees ?? [];
+        expect(sum(drawing.actions.map(({ edges }) => edges))).toBe(graph.edgeCount);
         expect(sum(degrees.map(({ states }) => states))).toBe(graph.nodeCount);
         expect(sum(degrees.map(({ degree, states }) => degree * states))).toBe(graph.edgeCount);
       }),

@@ -6,7 +6,7 @@ import { timelineHtml } from '../../../conformance/history/timeline/timelineHtml
 import type { HistoryResult } from '../../../conformance/history/linearizability.ts';
 import type { Operation } from '../../../conformance/history/operation.ts';
 import type { Outcome, ReportCase } from '../../../conformance/report/outcome.ts';
-import type { ReportPage, ShownBehaviour } from '../../../conformance/report/reportPage.ts';
+import type { ReportPage, BehaviourView } from '../../../conformance/report/reportPage.ts';
 
 const prepared = (rm: string): string => `[type |-> "Prepared", rm |-> ${rm}]`;
 const commit = '[type |-> "Commit"]';
@@ -15,7 +15,7 @@ const commit = '[type |-> "Commit"]';
  * Two resource managers prepare and the transaction manager commits, but one resource manager still
  * aborts.
  */
-export function commitGoneWrong(mark = ''): ShownBehaviour {
+export function inconsistentCommit(mark = ''): BehaviourView {
   const state = (rm: string, tm: string, messages: readonly string[]): Record<string, string> => ({
     rmState: rm + mark,
     tmState: `"${tm}"${mark}`,
@@ -71,10 +71,10 @@ export function commitGoneWrong(mark = ''): ShownBehaviour {
 /** A history in which a read does not see the preceding write. */
 function staleRead(mark: string): { timeline: string; reason: string; verdict: string } {
   const key = `k${mark}`;
-  const ended = { key, status: 'ok' } as const;
+  const common = { key, status: 'ok' } as const;
   const history: Operation[] = [
     {
-      ...ended,
+      ...common,
       process: `c1${mark}`,
       op: 'put',
       value: `x${mark}`,
@@ -82,7 +82,7 @@ function staleRead(mark: string): { timeline: string; reason: string; verdict: s
       invoke: 1,
       return: 3,
     },
-    { ...ended, process: 'c2', op: 'get', result: null, invoke: 5, return: 7 },
+    { ...common, process: 'c2', op: 'get', result: null, invoke: 5, return: 7 },
   ];
   const reason = `c2 misses a write${mark}`;
   const result = { verdict: 'violation', key, operationsInvolved: history, reason } as const;
@@ -144,7 +144,7 @@ export function fullPage(mark = ''): ReportPage {
       { group: `MCRegister${mark}`, action: `Write${mark}`, edges: 4, reached: 4 },
       { group: `MCRegister${mark}`, action: `Crash${mark}`, edges: 2, reached: 0 },
     ],
-    counterexamples: [commitGoneWrong(mark), { ...commitGoneWrong(mark), lasso: 2 }],
+    counterexamples: [inconsistentCommit(mark), { ...inconsistentCommit(mark), lasso: 2 }],
     histories: [{ title: `behaviour 7${mark}`, ...staleRead(mark) }],
     mutants: [
       {

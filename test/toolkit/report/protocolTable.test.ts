@@ -1,7 +1,7 @@
 /** Tests the final summary of `bisim verify` for a project with several spec directories. */
 import { expect, it } from 'vitest';
-import { modelRow } from '../../../conformance/model/tables.ts';
-import { verifyPage } from '../../../conformance/report/page.ts';
+import { modelRow } from '../../../conformance/model/manifests.ts';
+import { formatVerifyReport } from '../../../conformance/report/verifyText.ts';
 import type {
   ModelReport,
   MutantReport,
@@ -9,9 +9,9 @@ import type {
 } from '../../../conformance/report/schemas/verifyReport.ts';
 import { emptyReport } from '../../../conformance/verify/task.ts';
 
-function model(name: string, room: string): ModelReport {
+function model(name: string, directory: string): ModelReport {
   const row = modelRow.parse({ model: name, cfg: `${name}.cfg`, mode: 'check' });
-  const empty = emptyReport({ name, room, row });
+  const empty = emptyReport({ name, room: directory, row });
   return { ...empty, verdict: 'ok', source: 'tlc', distinct: 600, edges: 10, replayed: 10 };
 }
 
@@ -53,19 +53,19 @@ function cells(page: string, first: string): string[] | undefined {
 }
 
 it('sums the models of each directory in one row', () => {
-  const page = verifyPage(report());
+  const page = formatVerifyReport(report());
   expect(cells(page, 'Locking')).toEqual(['Locking', '2', '1,200', '20', '1', 'ok']);
   expect(cells(page, 'specs/queue')).toEqual(['specs/queue', '1', '600', '10', '-', 'ok']);
   expect(page).not.toContain('LockOne');
 });
 
 it('lists every model with --verbose', () => {
-  const page = verifyPage(report(), { verbose: true });
+  const page = formatVerifyReport(report(), { verbose: true });
   for (const { name } of report().models) expect(cells(page, name)?.at(-1)).toBe('ok');
 });
 
 it('lists only the finished models of an interrupted run', () => {
-  const page = verifyPage({ ...report(), verdict: 'interrupted' });
+  const page = formatVerifyReport({ ...report(), verdict: 'interrupted' });
   expect(cells(page, 'Locking')).toBeUndefined();
   expect(page).toContain('LockOne');
 });
@@ -78,10 +78,12 @@ it.each([
   [{}, 'survived', ['20', '0 of 1', 'violation']],
   [{}, 'error', ['20', '0 of 1', 'error']],
 ] as const)('shows the worst verdict of model %j and mutant "%s"', (second, mutant, expected) => {
-  expect(cells(verifyPage(report(second, mutant)), 'Locking')?.slice(3)).toEqual(expected);
+  expect(cells(formatVerifyReport(report(second, mutant)), 'Locking')?.slice(3)).toEqual(expected);
 });
 
 it('names the HTML report only if one was requested', () => {
-  expect(verifyPage(report(), { htmlFile: 'out.html' })).toContain('HTML report: out.html\n');
-  expect(verifyPage(report())).not.toContain('HTML');
+  expect(formatVerifyReport(report(), { htmlFile: 'out.html' })).toContain(
+    'HTML report: out.html\n',
+  );
+  expect(formatVerifyReport(report())).not.toContain('HTML');
 });

@@ -6,8 +6,8 @@ import fc from 'fast-check';
 import { afterAll, describe, expect, it } from 'vitest';
 import { githubAnnotations, githubSummary } from '../../../conformance/report/github.ts';
 import { htmlReport } from '../../../conformance/report/html/htmlReport.ts';
-import { junit } from '../../../conformance/report/junit.ts';
-import { verifyPage } from '../../../conformance/report/page.ts';
+import { formatJunit } from '../../../conformance/report/junit.ts';
+import { formatVerifyReport } from '../../../conformance/report/verifyText.ts';
 import { parseReporter, printOutcome } from '../../../conformance/report/reporters.ts';
 import type { Reporter, Sinks } from '../../../conformance/report/reporters.ts';
 import type { VerifyReport } from '../../../conformance/report/schemas/verifyReport.ts';
@@ -16,7 +16,7 @@ import { fullOutcome } from './pages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-reporters-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
-const at = (name: string): string => join(folder, name);
+const pathTo = (name: string): string => join(folder, name);
 
 const hostile = fc.oneof(
   fc.string({ unit: 'binary' }),
@@ -30,7 +30,7 @@ const hostile = fc.oneof(
   ),
 );
 
-async function printed(
+async function captureOutput(
   reporters: readonly Reporter[],
   environment: NonNullable<Sinks['environment']> = {},
 ): Promise<{ code: number; out: string; err: string }> {
@@ -43,7 +43,7 @@ async function printed(
 
 describe('JUnit', () => {
   it('distinguishes failures, errors and skipped cases, with their reasons', () => {
-    const text = junit(fullOutcome());
+    const text = formatJunit(fullOutcome());
     expect(text).toContain(
       '<testsuites name="bisim" tests="4" failures="1" errors="1" skipped="1"',
     );
@@ -57,9 +57,9 @@ describe('JUnit', () => {
   it('is well-formed XML with only JUnit elements, for any user-supplied text', () => {
     const known = new Set(['testsuites', 'testsuite', 'testcase', 'failure', 'error', 'skipped']);
     fc.assert(
-      fc.property(hostile, (mark) => {
+      fc.property(hostile, (payload) => {
         const open: string[] = [];
-        const text = junit(fullOutcome(mark)).replace(/^<\?xml[^?]*\?>/, '');
+        const text = formatJunit(fullOutcome(payload)).replace(/^<\?xml[^?]*\?>/, '');
         expect(text).not.toMatch(/[\u0000-\u0008\u000b\u000c\u000e-\u001f\ufffe\uffff]/);
         const rest = text.replace(
           /<(\/?)([a-z]+)((?: [a-z]+="[^"<]*")*)(\/?)>/g,
@@ -85,23 +85,25 @@ describe('GitHub annotations', () => {
   });
 
   it('have paths relative to the repository root, from any working directory', () => {
-    const cwd = at('repository/packages/store');
+    const cwd = pathTo('repository/packages/store');
     mkdirSync(cwd, { recursive: true });
-    const shown = (environment = {}): string =>
+    const annotations = (environment = {}): string =>
       githubAnnotations(fullOutcome(), { cwd, environment });
-    expect(shown()).toMatch(/^::error file=specs\/A\.tla,/);
-    const workspace = { GITHUB_WORKSPACE: at('repository') };
-    expect(shown(workspace)).toMatch(/^::error file=packages\/store\/specs\/A\.tla,/);
-    expect(shown({ GITHUB_WORKSPACE: at('elsewhere') })).toMatch(/^::error file=specs\/A\.tla,/);
-    mkdirSync(at('repository/.git'));
-    expect(shown()).toMatch(/^::error file=packages\/store\/specs\/A\.tla,/);
+    expect(annotations()).toMatch(/^::error file=specs\/A\.tla,/);
+    const workspace = { GITHUB_WORKSPACE: pathTo('repository') };
+    expect(annotations(workspace)).toMatch(/^::error file=packages\/store\/specs\/A\.tla,/);
+    expect(annotations({ GITHUB_WORKSPACE: pathTo('elsewhere') })).toMatch(
+      /^::error file=specs\/A\.tla,/,
+    );
+    mkdirSync(pathTo('repository/.git'));
+    expect(annotations()).toMatch(/^::error file=packages\/store\/specs\/A\.tla,/);
   });
 
   it('have one workflow command per line, for any user-supplied text', () => {
     const expected = githubAnnotations(fullOutcome()).split('\n').length;
     fc.assert(
-      fc.property(hostile, (mark) => {
-        const lines = githubAnnotations(fullOutcome(mark)).split(/\r\n|\r|\n/);
+      fc.property(hostile, (payload) => {
+        const lines = githubAnnotations(fullOutcome(payload)).split(/\r\n|\r|\n/);
         expect(lines).toHaveLength(expected);
         const command = /^::(error|notice) [^:]*::/;
         for (const line of lines.slice(0, -1)) expect(line).toMatch(command);
@@ -111,8 +113,8 @@ describe('GitHub annotations', () => {
 
   it('put all user-supplied text of the summary in a code fence or escape it', () => {
     fc.assert(
-      fc.property(hostile, (mark) => {
-        const text = githubSummary(fullOutcome(mark));
+      fc.property(hostile, (payload) => {
+        const text = githubSummary(fullOutcome(payload));
         const outside = text.replace(/^(`{3,})\n[^]*?\n\1$/gm, '');
         expect(outside).not.toMatch(/[<>`[\]!*_~]/);
       }),
@@ -128,7 +130,7 @@ describe('warnings about a model that passed', () => {
   };
 
   it('appear in JUnit, annotations, the summary and the HTML report', async () => {
-    expect(junit(outcome)).toContain(`<system-err>warning: ${warnings[0]}\n</system-err>`);
+    expect(formatJunit(outcome)).toContain(`<system-err>warning: ${warnings[0]}\n</system-err>`);
     expect(githubAnnotations(outcome)).toBe(
       `::warning file=A.tla,title=A.tla%3A A.cfg::${warnings[0]}\n`,
     );
@@ -137,7 +139,7 @@ describe('warnings about a model that passed', () => {
   });
 
   it('appear in the text output of verify, with the name of their model', () => {
-    const found = {
+    const report = {
       schema: 'bisim.verify.1',
       models: [{ name: 'A', verdict: 'ok', actions: [], problems: [], warnings }],
       mutants: { killed: 0, total: 0, list: [] },
@@ -146,7 +148,7 @@ describe('warnings about a model that passed', () => {
       skipped: [],
       problems: [],
     } as unknown as VerifyReport;
-    expect(verifyPage(found)).toContain(`Warnings\n- A: ${warnings[0]}\n`);
+    expect(formatVerifyReport(report)).toContain(`Warnings\n- A: ${warnings[0]}\n`);
   });
 });
 
@@ -158,9 +160,11 @@ describe('reporters', () => {
   });
 
   it('reject two reporters that write to stdout or to the same file', async () => {
-    await expect(printed([{ kind: 'json' }, { kind: 'junit' }])).rejects.toThrow(/both print/);
-    const file = at('same');
-    const twice = printed([
+    await expect(captureOutput([{ kind: 'json' }, { kind: 'junit' }])).rejects.toThrow(
+      /both print/,
+    );
+    const file = pathTo('same');
+    const twice = captureOutput([
       { kind: 'html', file },
       { kind: 'junit', file },
     ]);
@@ -168,19 +172,19 @@ describe('reporters', () => {
   });
 
   it('print text in addition to writing files, and create missing folders', async () => {
-    const file = at('deep/er/report.html');
-    const { code, out } = await printed([{ kind: 'html', file }]);
+    const file = pathTo('deep/er/report.html');
+    const { code, out } = await captureOutput([{ kind: 'html', file }]);
     expect([code, out]).toEqual([1, 'text\n']);
     expect(readFileSync(file, 'utf8')).toMatch(/^<!doctype html>/);
   });
 
   it('report a file that cannot be written, and still write the other outputs', async () => {
-    writeFileSync(at('file'), '');
-    mkdirSync(at('folder'));
-    const good = at('good.xml');
-    const { out, err } = await printed([
-      { kind: 'html', file: at('file/below.html') },
-      { kind: 'github', file: at('folder') },
+    writeFileSync(pathTo('file'), '');
+    mkdirSync(pathTo('folder'));
+    const good = pathTo('good.xml');
+    const { out, err } = await captureOutput([
+      { kind: 'html', file: pathTo('file/below.html') },
+      { kind: 'github', file: pathTo('folder') },
       { kind: 'junit', file: good },
       { kind: 'json' },
     ]);
@@ -191,23 +195,23 @@ describe('reporters', () => {
   });
 
   it('exit with 3 if the run passed but a file cannot be written', async () => {
-    writeFileSync(at('plain'), '');
+    writeFileSync(pathTo('plain'), '');
     const sinks = { stdout: { write: () => true }, stderr: { write: () => true } };
     const passed = { ...fullOutcome(), exitCode: 0 };
-    const file = at('plain/below');
+    const file = pathTo('plain/below');
     expect(await printOutcome(passed, [{ kind: 'json', file }], sinks)).toBe(3);
     expect(await printOutcome(fullOutcome(), [{ kind: 'json', file }], sinks)).toBe(1);
   });
 
   it('annotate on stderr under GitHub Actions, so that stdout stays the same', async () => {
-    const summary = at('summary.md');
+    const summary = pathTo('summary.md');
     const environment = { GITHUB_ACTIONS: 'true', GITHUB_STEP_SUMMARY: summary };
-    const there = await printed([{ kind: 'json' }], environment);
-    const elsewhere = await printed([{ kind: 'json' }]);
-    expect(there.out).toBe(elsewhere.out);
-    expect([there.err, elsewhere.err]).toEqual([githubAnnotations(fullOutcome()), '']);
+    const onGithub = await captureOutput([{ kind: 'json' }], environment);
+    const elsewhere = await captureOutput([{ kind: 'json' }]);
+    expect(onGithub.out).toBe(elsewhere.out);
+    expect([onGithub.err, elsewhere.err]).toEqual([githubAnnotations(fullOutcome()), '']);
     expect(readFileSync(summary, 'utf8')).toMatch(/^### bisim verify/);
-    const asked = await printed([{ kind: 'github' }], environment);
-    expect([asked.out, asked.err]).toEqual([githubAnnotations(fullOutcome()), '']);
+    const explicit = await captureOutput([{ kind: 'github' }], environment);
+    expect([explicit.out, explicit.err]).toEqual([githubAnnotations(fullOutcome()), '']);
   });
 });

@@ -10,7 +10,7 @@ import {
 } from '../../../conformance/report/reportSchemas.ts';
 import { getJar } from '../../../conformance/tlc/jar.ts';
 import { badInputProject } from '../badInputProject.ts';
-import { commandHere } from '../commandHere.ts';
+import { runInProcess } from '../runInProcess.ts';
 import type { ToyProject } from '../toyProject.ts';
 
 let toy: ToyProject;
@@ -32,7 +32,7 @@ const register = 'specs/MCRegister.tla';
  * Each case is a schema name, a command line and its allowed exit codes. Together they cover the
  * verdicts of the schemas.
  */
-const lines: [name: string, args: string[], exitCodes: number[]][] = [
+const cases: [name: string, args: string[], exitCodes: number[]][] = [
   ['check', ['check', register, '--coverage'], [0]],
   [
     'check',
@@ -64,21 +64,21 @@ const lines: [name: string, args: string[], exitCodes: number[]][] = [
   ['error', ['check', 'none.tla'], [2]],
 ];
 
-let last = '';
-for (const [name, args, codes] of lines) {
+let lastOutput = '';
+for (const [name, args, codes] of cases) {
   it(`bisim ${args.join(' ')}`, async () => {
-    if (name === 'explain') toy.write({ 'result.json': last });
-    const { exitCode, stdout, stderr } = await commandHere(toy, [...args, '--json'], environment);
+    if (name === 'explain') toy.write({ 'result.json': lastOutput });
+    const { exitCode, stdout, stderr } = await runInProcess(toy, [...args, '--json'], environment);
     expect(codes, stdout + stderr).toContain(exitCode);
     if (!isReportingCommand(name)) throw new Error(`${name} has no schema`);
     const report: unknown = JSON.parse(stdout);
     expect((await reportSchema(name)).parse(report)).toEqual(report);
-    last = stdout;
+    lastOutput = stdout;
   });
 }
 
 it('covers every command that has a schema, except those that other tests check', () => {
-  const elsewhere = ['verify'];
-  const tried = [...new Set([...lines.map(([name]) => name), ...elsewhere])];
-  expect(tried.sort()).toEqual([...reportingCommands].sort());
+  const testedElsewhere = ['verify'];
+  const tested = [...new Set([...cases.map(([name]) => name), ...testedElsewhere])];
+  expect(tested.sort()).toEqual([...reportingCommands].sort());
 });

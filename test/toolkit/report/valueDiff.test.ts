@@ -8,7 +8,7 @@ import { valueDiff } from '../../../conformance/report/trace/valueDiff.ts';
 import { ValueTable } from '../../../conformance/value/table.ts';
 import type { TlaValue } from '../../../conformance/value/value.ts';
 
-const shown = (props: Parameters<typeof Value>[0]): string =>
+const renderValue = (props: Parameters<typeof Value>[0]): string =>
   renderToString(h(Value, props))
     .replace(/<\/?(span|code|button)[^>]*>/g, '')
     .replaceAll('&quot;', '"')
@@ -36,16 +36,16 @@ describe('the difference of two values', () => {
     ['(a :> 1)', '(a :> 1 @@ <<1, 2>> :> "}, ")', '(a :> 1 @@ <ins><<1, 2>> :> "}, "</ins>)'],
     ['{1, 2 …', '{1, 3 …', '<del>{1, 2 …</del><ins>{1, 3 …</ins>'],
   ])('marks only what changed from %s to %s', (before, text, expected) => {
-    expect(shown({ before, text })).toBe(expected);
+    expect(renderValue({ before, text })).toBe(expected);
   });
 
   it('shows only its own side in a comparison', () => {
-    expect(shown({ text: '{1, 2}', versus: '{2, 3}' })).toBe('{<mark>1</mark>, 2}');
+    expect(renderValue({ text: '{1, 2}', versus: '{2, 3}' })).toBe('{<mark>1</mark>, 2}');
   });
 
   it('abridges a large value without hiding its change', () => {
     const set = (length: number): string => `{${Array.from({ length }, (_, n) => n).join(', ')}}`;
-    expect(shown({ before: set(5_000), text: set(5_001) })).toMatch(
+    expect(renderValue({ before: set(5_000), text: set(5_001) })).toMatch(
       /39, <ins>5000<\/ins>, … 4960 more}$/,
     );
   });

@@ -2,12 +2,12 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { presentJar } from '../tlcPresent.ts';
-import { refuseOldBuild, toyFiles, ToyProject } from '../toyProject.ts';
+import { testJar } from '../tlcPresent.ts';
+import { assertBuildIsFresh, toyFiles, ToyProject } from '../toyProject.ts';
 
 let toy: ToyProject;
 beforeAll(() => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   const code = toyFiles['src/register.ts'].replace(', value: c }', ' }');
   toy = new ToyProject({ 'src/register.ts': code });
 });
@@ -15,10 +15,10 @@ afterAll(() => toy.remove());
 
 it('writes JSON, JUnit and HTML from one run, with the graph and the failing steps', async () => {
   const files = ['html=out/report.html', 'junit=out/junit.xml'];
-  const asked = files.flatMap((file) => ['--reporter', file]);
-  const { report, exitCode } = await toy.verify(asked, {
+  const reporterFlags = files.flatMap((file) => ['--reporter', file]);
+  const { report, exitCode } = await toy.verify(reporterFlags, {
     GITHUB_ACTIONS: '',
-    TLA2TOOLS_JAR: (await presentJar()).path,
+    TLA2TOOLS_JAR: (await testJar()).path,
   });
   expect([exitCode, report.verdict]).toEqual([1, 'violation']);
   const read = (name: string): string => readFileSync(join(toy.root, 'out', name), 'utf8');

@@ -9,23 +9,23 @@ import { and, anyOf, not } from '../../../conformance/smt/logic/operators.ts';
 import { FALSE, type Expr } from '../../../conformance/smt/logic/expr.ts';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
 import { modelValue, type TlaValue } from '../../../conformance/value/value.ts';
-import { shared, type Writer } from '../engine/anyModule.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { sharedModules, type Writer } from '../engine/anyModule.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { constants, generate, grammar, header, scopes, variableTypes } from './grammar.ts';
 import {
   isLong,
-  orRefusal,
+  catchUntranslatable,
   parse,
   programOf,
   seeds,
   solverForTests,
   Tally,
-  unlessUndefined,
+  tryEvaluate,
 } from './harness.ts';
 import { allDefined, scriptOf, SymbolicSpec } from './symbolicSpec.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 const check = await solverForTests(50_000);
 
 const variables = variableTypes.map(([type, set, sample = set], i) => ({
@@ -43,13 +43,13 @@ const roots = Object.entries(grammar.forms).flatMap(([family, forms]) =>
   forms.map((form) => ({ family, form })),
 );
 
-function writeExpression(w: Writer, index: number): string {
+function writeExpression(writer: Writer, index: number): string {
   const { family, form } = roots[index % roots.length]!;
   const types = [...variables.map(({ type }) => type), 'set str'];
-  const type = w.pick(types.filter((each) => family === 'any' || each.startsWith(family)));
+  const type = writer.pick(types.filter((each) => family === 'any' || each.startsWith(family)));
   const forms = variables.map((each) => [each.type, each.name] as const);
   const candidates = Array.from({ length: 8 }, () =>
-    w.filled(form, { forms, depth: Math.floor(index / roots.length) % 3 }, type),
+    writer.fillTemplate(form, { forms, depth: Math.floor(index / roots.length) % 3 }, type),
   );
   // Prefer the candidate with the most variables, because literal operands would only test constant
   // folding.
@@ -72,11 +72,13 @@ Next == /\ UNCHANGED <<${names.join(', ')}>>
         /\ out' = CASE ${expressions.map((_, i) => `out = ${i} -> E${i} []`).join(' ')}
                     OTHER -> <<${variables.map(({ sample }) => sample).join(', ')}>>`;
 
-function byEngine(program: Program, index: number, state: readonly Value[]): TlaValue | undefined {
+function evaluateWithEngine(
+  program: Program,
+  index: number,
+  state: readonly Value[],
+): TlaValue | undefined {
   let value: TlaValue | undefined;
-  unlessUndefined(() =>
-    program.step([index, ...state], () => void (value = toTla(program.next[0]!))),
-  );
+  tryEvaluate(() => program.step([index, ...state], () => void (value = toTla(program.next[0]!))));
   return value;
 }
 
@@ -96,9 +98,11 @@ async function compare(
   name: string,
   samples: readonly Sample[],
 ): Promise<string> {
-  const e = spec.evaluator;
-  const translated = orRefusal(() => {
-    const { result, conditions } = e.definedness.collect(() => e.value(spec.definition(name)));
+  const evaluator = spec.evaluator;
+  const translated = catchUntranslatable(() => {
+    const { result, conditions } = evaluator.definedness.collect(() =>
+      evaluator.value(spec.definition(name)),
+    );
     const agrees = samples.map(({ expected }) =>
       expected === undefined ? FALSE : spec.equals(result, expected),
     );
@@ -107,17 +111,17 @@ async function compare(
   if (translated instanceof Untranslatable) return 'refused';
   const { defined, agrees } = translated;
   const types = samples[0]!.state.map(([variable]) => spec.holds(`${variable}Type`));
-  const ask = (...formulas: Expr[]) =>
+  const solve = (...formulas: Expr[]) =>
     check(scriptOf(spec.allEqual(spec.constants.values, constantValues), ...types, ...formulas));
   const pins = samples.map(({ state }) =>
     and(...state.map(([variable, value]) => spec.equals(spec.state.get(variable)!, value))),
   );
-  const differs = await ask(defined, anyOf(pins.map((pin, i) => and(pin, not(agrees[i]!)))));
+  const differs = await solve(defined, anyOf(pins.map((pin, i) => and(pin, not(agrees[i]!)))));
   if (differs !== 'unsat') return differs === 'sat' ? 'WRONG: another value' : differs;
   const hasValue = samples[0]!.expected !== undefined;
-  const possible = hasValue ? await ask(pins[0]!, defined, agrees[0]!) : 'unsat';
+  const possible = hasValue ? await solve(pins[0]!, defined, agrees[0]!) : 'unsat';
   if (possible !== 'unsat') return possible === 'sat' ? 'equal' : possible;
-  if ((await ask(pins[0]!, not(defined))) === 'unsat') return 'WRONG: no model';
+  if ((await solve(pins[0]!, not(defined))) === 'unsat') return 'WRONG: no model';
   return hasValue ? 'stricter' : 'undefined';
 }
 
@@ -127,22 +131,22 @@ const stateText = ({ state }: Sample): string =>
 describe.skipIf(!hasJava)('generated expressions', { timeout: 900_000 }, () => {
   it.each(seeds(10))('have the engine’s values, with BISIM_SEED=%i', async (seed) => {
     const expressions = generate(seed, roots.length * (isLong ? 3 : 1), writeExpression);
-    await specIn('Tools', shared.Tools);
-    const parsed = await parse(await specIn('Expressions', moduleOf(expressions)));
+    await writeModule('Tools', sharedModules.Tools);
+    const parsed = await parse(await writeModule('Expressions', moduleOf(expressions)));
     const program = await programOf(parsed, cfgText);
-    const sets = byEngine(
+    const sets = evaluateWithEngine(
       program,
       -1,
       names.map(() => 0),
     ) as Set<TlaValue>[];
-    const states = generate(seed, 2 * samplesPerExpression * expressions.length, (w) =>
-      sets.map((set) => w.pick([...set])),
+    const states = generate(seed, 2 * samplesPerExpression * expressions.length, (writer) =>
+      sets.map((set) => writer.pick([...set])),
     );
     for (const [scope, open] of Object.entries(scopes)) {
       const tally = new Tally();
       for (const [index, text] of expressions.entries()) {
         const samples = states.splice(0, samplesPerExpression).map((values) => ({
-          expected: byEngine(
+          expected: evaluateWithEngine(
             program,
             index,
             values.map((each) => fromTla(each)),

@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 import {
   engineVerdict,
-  orRefusal,
+  catchUntranslatable,
   parse,
   proofResult,
   solverForTests,
@@ -15,15 +15,15 @@ import {
 } from './harness.ts';
 
 const tla = String.raw;
-const outside = 'applied outside its domain';
+const outsideDomain = 'applied outside its domain';
 
 /** Each expression is defined for x = 1 and undefined for x = 0. */
 const partial = [
-  [tla`[i \in 1..2 |-> 0][x]`, outside],
-  [tla`[i \in 1..100 |-> 0][x]`, outside],
-  [tla`SubSeq(<<0>>, 1, x)[1]`, outside],
-  [tla`(IF x = 1 THEN [a |-> 0] ELSE [b |-> 0]).a`, outside],
-  [tla`LET f[i \in 0..1] == IF i = 1 - x THEN 0 ELSE f[i - 1] IN f[0]`, outside],
+  [tla`[i \in 1..2 |-> 0][x]`, outsideDomain],
+  [tla`[i \in 1..100 |-> 0][x]`, outsideDomain],
+  [tla`SubSeq(<<0>>, 1, x)[1]`, outsideDomain],
+  [tla`(IF x = 1 THEN [a |-> 0] ELSE [b |-> 0]).a`, outsideDomain],
+  [tla`LET f[i \in 0..1] == IF i = 1 - x THEN 0 ELSE f[i - 1] IN f[0]`, outsideDomain],
   [tla`Head(SubSeq(<<0>>, 1, x))`, 'the sequence is empty'],
   [tla`Tail(SubSeq(<<0>>, 1, x))`, 'the sequence is empty'],
   [tla`SubSeq(<<0>>, x, 1)`, 'SubSeq reaches outside'],
@@ -117,7 +117,7 @@ const unprovable = [
  * Each row has an unsupported expression, a part of the error message, and the source text at the
  * reported location.
  */
-const refused = [
+const unsupported = [
   [tla`CHOOSE i : i = x`, 'CHOOSE without a set', 'CHOOSE'],
   [tla`\E i : i = x`, tla`\E without a set`, tla`\E`],
   [tla`\A i : i = x`, tla`\A without a set`, tla`\A`],
@@ -152,16 +152,16 @@ function declare({
 }
 
 /** Returns a step that evaluates the expression, but does not depend on its value. */
-const using = (expression: string): string => `x' = Len(<<(${expression})>>)`;
+const stepEvaluating = (expression: string): string => `x' = Len(<<(${expression})>>)`;
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 const check = await solverForTests();
-const open = ['N', 'S'];
+const openConstants = ['N', 'S'];
 
 describe.skipIf(!hasJava)('the translation', () => {
   let spec: Parsed;
   beforeAll(async () => {
-    await specIn('Inner', "VARIABLE v\nOwn == v\nValue == Own\nCanMove == ENABLED (v' = 0)");
+    await writeModule('Inner', "VARIABLE v\nOwn == v\nValue == Own\nCanMove == ENABLED (v' = 0)");
     const header = tla`EXTENDS Integers, Sequences, FiniteSets, TLC
 CONSTANTS N, S
 ASSUME N = -2 => 1 \div N # 0
@@ -172,14 +172,14 @@ Down(n) == IF n = 0 THEN 0 ELSE Down(n - 1)
 RECURSIVE Tree(_)
 Tree(n) == IF n = 0 THEN 0 ELSE LET t == Tree(n - 1) IN <<t, t>>
 Of(e) == INSTANCE Inner WITH v <- e`;
-    spec = await parse(await specIn('Cases', [header, ...definitions].join('\n')));
+    spec = await parse(await writeModule('Cases', [header, ...definitions].join('\n')));
   });
   const result = (cfg: string): Promise<string> =>
-    proofResult(translationOf(spec, cfg, open), check);
+    proofResult(translationOf(spec, cfg, openConstants), check);
 
   for (const [expression, reason] of partial) {
-    const unguarded = declare({ next: using(expression) });
-    const guarded = declare({ next: tla`x > 0 /\ ${using(expression)}` });
+    const unguarded = declare({ next: stepEvaluating(expression) });
+    const guarded = declare({ next: tla`x > 0 /\ ${stepEvaluating(expression)}` });
     it(`needs a guard for ${expression}`, async () => {
       expect(await engineVerdict(spec, unguarded)).toBe('error');
       expect(await result(unguarded)).toContain(reason);
@@ -187,10 +187,10 @@ Of(e) == INSTANCE Inner WITH v <- e`;
     });
   }
 
-  for (const place of ['type', 'init', 'goal']) {
-    const cfg = declare({ [place]: tla`x \in 0..1 /\ <<0>>[x] = 0` });
-    it(`requires the ${place} to be defined`, async () => {
-      expect(await result(cfg)).toContain(outside);
+  for (const part of ['type', 'init', 'goal']) {
+    const cfg = declare({ [part]: tla`x \in 0..1 /\ <<0>>[x] = 0` });
+    it(`requires the ${part} to be defined`, async () => {
+      expect(await result(cfg)).toContain(outsideDomain);
     });
   }
 
@@ -209,10 +209,10 @@ Of(e) == INSTANCE Inner WITH v <- e`;
     });
   }
 
-  for (const [expression, message, text] of refused) {
-    const cfg = declare({ next: using(expression) });
+  for (const [expression, message, text] of unsupported) {
+    const cfg = declare({ next: stepEvaluating(expression) });
     it(`rejects ${expression} with its name and location`, () => {
-      const refusal = orRefusal(() => translationOf(spec, cfg, open));
+      const refusal = catchUntranslatable(() => translationOf(spec, cfg, openConstants));
       if (!(refusal instanceof Untranslatable)) return expect.unreachable('it was translated');
       expect(refusal.message).toContain(message);
       const { module, line, column } = refusal.span!;

@@ -3,13 +3,13 @@
 import { describe, expect, it } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import { Untranslatable } from '../../../conformance/smt/translation.ts';
-import { shared, type Writer } from '../engine/anyModule.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { sharedModules, type Writer } from '../engine/anyModule.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { constants, generate, grammar, header, scopes, variableTypes } from './grammar.ts';
 import {
   isLong,
-  orRefusal,
+  catchUntranslatable,
   parse,
   programOf,
   proofResult,
@@ -17,11 +17,11 @@ import {
   solverForTests,
   Tally,
   translationOf,
-  unlessUndefined,
+  tryEvaluate,
   type Parsed,
 } from './harness.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 const check = await solverForTests(50_000);
 const tla = String.raw;
 
@@ -40,43 +40,43 @@ const actions = [
 ];
 
 /** Most specs start in every state of the invariant, so that they are safe only if it is inductive. */
-function writeSpec(w: Writer, index: number): string {
-  const [xType, xSet, xSample = xSet] = w.pick(variableTypes);
-  const [yType, ySet, ySample = ySet] = w.pick(variableTypes);
+function writeSpec(writer: Writer, index: number): string {
+  const [xType, xSet, xSample = xSet] = writer.pick(variableTypes);
+  const [yType, ySet, ySample = ySet] = writer.pick(variableTypes);
   const forms = [
     [xType, 'x'],
     [yType, 'y'],
     ['int', 'N'],
   ] as const;
   const fill = (form: string): string =>
-    w.filled(
+    writer.fillTemplate(
       form.replace(/«.+?»/g, (hole) => hole.replace('X', xType).replace('Y', yType)),
-      { forms, depth: w.pick([0, 0, 1]) },
+      { forms, depth: writer.pick([0, 0, 1]) },
     );
-  const literal = (type: string): string => w.expression(type, { forms: [], depth: 0 });
-  const predicate = fill(w.pick(grammar.forms['bool']!));
-  const goal = w.pick([
+  const literal = (type: string): string => writer.expression(type, { forms: [], depth: 0 });
+  const predicate = fill(writer.pick(grammar.forms['bool']!));
+  const goal = writer.pick([
     `x # ${literal(xType)}`,
     `x = ${literal(xType)} => y # ${literal(yType)}`,
     `x # ${literal(xType)} => (${predicate})`,
   ]);
   // The engine needs a bound for an infinite type. A finite type is sometimes left unbounded, so
   // that a step can violate it.
-  const isBounded = xSample !== xSet || ySample !== ySet || w.pick([true, false]);
+  const isBounded = xSample !== xSet || ySample !== ySet || writer.pick([true, false]);
   return tla`XSet§ == ${xSample}
 YSet§ == ${ySample}
 Small§ == x \in XSet§ /\ y \in YSet§
 Types§ == x \in ${xSet} /\ y \in ${ySet}
 Goal§ == ${goal}
 Inv§ == Types§ /\ Goal§
-Init§ == Small§ /\ ${w.pick(['Goal§', 'Goal§', 'Goal§', `x = ${literal(xType)}`])}
-Next§ == ((${fill(w.pick(actions))}) \/ (${fill(w.pick(actions))}))${isBounded ? " /\\ Small§'" : ''}
-Steps§ == [][${w.pick(['TRUE', 'TRUE', fill("x' # «X»")])}]_y`.replaceAll('§', `${index}`);
+Init§ == Small§ /\ ${writer.pick(['Goal§', 'Goal§', 'Goal§', `x = ${literal(xType)}`])}
+Next§ == ((${fill(writer.pick(actions))}) \/ (${fill(writer.pick(actions))}))${isBounded ? " /\\ Small§'" : ''}
+Steps§ == [][${writer.pick(['TRUE', 'TRUE', fill("x' # «X»")])}]_y`.replaceAll('§', `${index}`);
 }
 
 async function classify(spec: Parsed, cfgText: string): Promise<string> {
   const program = await programOf(spec, cfgText);
-  const found = unlessUndefined(() => explore(program, { checkDeadlock: false }));
+  const found = tryEvaluate(() => explore(program, { checkDeadlock: false }));
   if (found?.verdict !== 'ok') return found?.verdict ?? 'error';
   return found.generated > found.distinct ? 'safe' : 'trivial';
 }
@@ -86,9 +86,9 @@ describe.skipIf(!hasJava)('generated specs', () => {
     'are proved only if they are safe, with BISIM_SEED=%i',
     async (seed) => {
       const texts = generate(seed, isLong ? 250 : 40, writeSpec);
-      await specIn('Tools', shared.Tools);
+      await writeModule('Tools', sharedModules.Tools);
       const body = [header, tla`ASSUME N >= 2 /\ Leader \in Nodes`, 'VARIABLES x, y', ...texts];
-      const spec = await parse(await specIn('Specs', body.join('\n')));
+      const spec = await parse(await writeModule('Specs', body.join('\n')));
       const tally = new Tally();
       for (const [i, text] of texts.entries()) {
         const cfgText = `INIT Init${i} NEXT Next${i} INVARIANT Inv${i} PROPERTY Steps${i} ${constants}`;
@@ -96,7 +96,7 @@ describe.skipIf(!hasJava)('generated specs', () => {
         tally.add(kind);
         if (kind === 'trivial') continue;
         for (const [scope, open] of Object.entries(scopes)) {
-          const translation = orRefusal(() => translationOf(spec, cfgText, open));
+          const translation = catchUntranslatable(() => translationOf(spec, cfgText, open));
           const result =
             translation instanceof Untranslatable
               ? 'refused'

@@ -4,7 +4,7 @@ import { afterAll } from 'vitest';
 import { explore } from '../../../conformance/engine/explore.ts';
 import type { Program } from '../../../conformance/engine/program.ts';
 import { readProgram } from '../../../conformance/engine/readProgram.ts';
-import { EvaluationError } from '../../../conformance/engine/refused.ts';
+import { EvaluationError } from '../../../conformance/engine/errors.ts';
 import { openSolver, type Answer } from '../../../conformance/prove/solver/solver.ts';
 import { translate } from '../../../conformance/smt/translate.ts';
 import { Untranslatable, type Translation } from '../../../conformance/smt/translation.ts';
@@ -14,9 +14,9 @@ import type { SpecSyntax } from '../../../conformance/spec/syntax.ts';
 
 export const isLong = process.env['BISIM_LONG'] === '1';
 
-export function seeds(inLongTier: number): number[] {
+export function seeds(longTierCount: number): number[] {
   const first = Number(process.env['BISIM_SEED'] ?? 1);
-  return Array.from({ length: isLong ? inLongTier : 1 }, (_, i) => first + i);
+  return Array.from({ length: isLong ? longTierCount : 1 }, (_, i) => first + i);
 }
 
 export type Check = (script: string) => Promise<Answer>;
@@ -42,7 +42,7 @@ export async function programOf({ module, syntax }: Parsed, cfgText: string): Pr
   return (await readProgram({ module, cfgText, stringOrder: [] }, syntax)).program;
 }
 
-export function unlessUndefined<T>(evaluate: () => T): T | undefined {
+export function tryEvaluate<T>(evaluate: () => T): T | undefined {
   try {
     return evaluate();
   } catch (error) {
@@ -51,7 +51,7 @@ export function unlessUndefined<T>(evaluate: () => T): T | undefined {
   }
 }
 
-export function orRefusal<T>(run: () => T): T | Untranslatable {
+export function catchUntranslatable<T>(run: () => T): T | Untranslatable {
   try {
     return run();
   } catch (error) {
@@ -62,7 +62,7 @@ export function orRefusal<T>(run: () => T): T | Untranslatable {
 
 export async function engineVerdict(spec: Parsed, cfgText: string): Promise<string> {
   const program = await programOf(spec, cfgText);
-  return unlessUndefined(() => explore(program, { checkDeadlock: false }).verdict) ?? 'error';
+  return tryEvaluate(() => explore(program, { checkDeadlock: false }).verdict) ?? 'error';
 }
 
 /** Takes the invariants and properties from the cfg. */

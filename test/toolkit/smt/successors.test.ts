@@ -11,14 +11,14 @@ import type { Action } from '../../../conformance/smt/obligations.ts';
 import { and, anyOf, not } from '../../../conformance/smt/logic/operators.ts';
 import type { Expr } from '../../../conformance/smt/logic/expr.ts';
 import { Untranslatable, type State } from '../../../conformance/smt/translation.ts';
-import { drawModule, modelOf } from '../engine/anyModule.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { generateModule, modelOf } from '../engine/anyModule.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 import { generate } from './grammar.ts';
-import { isLong, orRefusal, parse, programOf, seeds, solverForTests } from './harness.ts';
+import { isLong, catchUntranslatable, parse, programOf, seeds, solverForTests } from './harness.ts';
 import { allDefined, scriptOf, SymbolicSpec } from './symbolicSpec.ts';
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 const check = await solverForTests(5_000_000);
 
 interface Node {
@@ -71,7 +71,7 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
           variables.map((name, i) => [name, values.value(states[node * variables.length + i]!)]),
         );
       const nodes = Array.from({ length: graph.nodeCount }, (_, i) => i);
-      for (const node of generate(seeds(1)[0]!, isLong ? 20 : 2, (w) => w.pick(nodes)))
+      for (const node of generate(seeds(1)[0]!, isLong ? 20 : 2, (writer) => writer.pick(nodes)))
         await expectSuccessors(spec, actions, {
           name: `node ${node}`,
           pinned: and(spec.holds('TypeOK'), spec.allEqual(spec.state, stateOf(node))),
@@ -83,23 +83,23 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
   );
 
   it.each(seeds(5))('follow instances and overrides, with BISIM_SEED=%i', async (seed) => {
-    const drawn = generate(seed, isLong ? 50 : 10, drawModule);
-    const { modules, cfg } = modelOf(drawn);
+    const randomModules = generate(seed, isLong ? 50 : 10, generateModule);
+    const { modules, cfg } = modelOf(randomModules);
     modules['Typed'] = [
       'EXTENDS Root',
       'TypeOK == x \\in 0..1 /\\ y \\in 0..1 /\\ which = 0 /\\ out = 0',
-      ...drawn.map(
+      ...randomModules.map(
         (_, i) =>
           `Edge${i} == Step${i} /\\ which' = I${i}!Value${i}(1) /\\ out' = J${i}(K${i})!Value${i}(y)`,
       ),
     ].join('\n');
-    for (const [name, text] of Object.entries(modules)) await specIn(name, text);
+    for (const [name, text] of Object.entries(modules)) await writeModule(name, text);
     const parsed = await parse(join(folder, 'Typed.tla'));
     let edges = 0;
-    for (const i of drawn.keys()) {
+    for (const i of randomModules.keys()) {
       const cfgText = cfg.replace('NEXT Next', `NEXT Edge${i}`);
       const spec = new SymbolicSpec(parsed.syntax, cfgText);
-      const actions = orRefusal(() => spec.actions());
+      const actions = catchUntranslatable(() => spec.actions());
       if (actions instanceof Untranslatable) continue;
       const defined = allDefined(actions.flatMap(({ conditions }) => conditions));
       const program = await programOf(parsed, cfgText);
@@ -118,6 +118,6 @@ describe.skipIf(!hasJava)('translated actions', { timeout: 900_000 }, () => {
         edges += successors.length;
       }
     }
-    expect(edges).toBeGreaterThan(drawn.length / 5);
+    expect(edges).toBeGreaterThan(randomModules.length / 5);
   });
 });

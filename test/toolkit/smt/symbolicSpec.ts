@@ -33,10 +33,10 @@ export class SymbolicSpec {
 
   constructor(syntax: SpecSyntax, cfgText: string, open: readonly string[] = []) {
     resetExpressions();
-    const claims = { invariants: [], properties: [] };
-    this.#cfg = { ...parseCfg(cfgText), ...claims };
+    const noProperties = { invariants: [], properties: [] };
+    this.#cfg = { ...parseCfg(cfgText), ...noProperties };
     this.#reader = new TermReader(syntax);
-    this.constants = new Constants(this.#reader, { syntax, cfg: this.#cfg, open, ...claims });
+    this.constants = new Constants(this.#reader, { syntax, cfg: this.#cfg, open, ...noProperties });
     const { environment } = this.constants;
     this.state = readInvariant(this.#reader, environment, ['TypeOK']).state;
     this.evaluator = new Evaluator(environment, (name) => this.state.get(name)!);

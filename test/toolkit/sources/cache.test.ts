@@ -16,7 +16,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
-const entry = (): string => join(folder, key.slice(0, 2), key.slice(2));
+const entryPath = (): string => join(folder, key.slice(0, 2), key.slice(2));
 
 describe('cacheKey', () => {
   it('depends on every part and on the boundaries between them', () => {
@@ -50,16 +50,16 @@ describe('Cache', () => {
 
   it('drops a corrupt or truncated entry with a warning, and keeps working', async () => {
     await cache.put(key, Buffer.from('some bytes'));
-    const whole = await readFile(entry());
-    for (const at of [0, 9, 39, whole.length - 1]) {
-      const damaged = Buffer.from(whole);
+    const intact = await readFile(entryPath());
+    for (const at of [0, 9, 39, intact.length - 1]) {
+      const damaged = Buffer.from(intact);
       damaged[at]! ^= 1;
-      await writeFile(entry(), damaged);
+      await writeFile(entryPath(), damaged);
       expect(await cache.get(key)).toBeUndefined();
       expect(await readdir(join(folder, key.slice(0, 2)))).toEqual([]);
     }
-    for (const cut of [0, 5, 20, whole.length - 1]) {
-      await writeFile(entry(), whole.subarray(0, cut));
+    for (const length of [0, 5, 20, intact.length - 1]) {
+      await writeFile(entryPath(), intact.subarray(0, length));
       expect(await cache.get(key)).toBeUndefined();
     }
     expect(warnings).toHaveLength(8);
@@ -92,7 +92,7 @@ describe('Cache', () => {
     async () => {
       await cache.put(key, Buffer.from('code'));
       expect((await cache.get(key, { isCode: true }))?.toString()).toBe('code');
-      await chmod(entry(), 0o664);
+      await chmod(entryPath(), 0o664);
       expect(await cache.get(key, { isCode: true })).toBeUndefined();
       expect((await cache.get(key))?.toString()).toBe('code');
     },
@@ -110,8 +110,8 @@ describe('Cache', () => {
       await utimes(join(folder, k.slice(0, 2), k.slice(2)), used, used);
     }
     expect(await cache.prune(2500)).toBe(1040);
-    const left = await Promise.all(keys.map(async (k) => (await cache.get(k)) !== undefined));
-    expect(left).toEqual([false, true, true]);
+    const isPresent = await Promise.all(keys.map(async (k) => (await cache.get(k)) !== undefined));
+    expect(isPresent).toEqual([false, true, true]);
   });
 
   it('never returns a partial entry during concurrent reads and writes', async () => {

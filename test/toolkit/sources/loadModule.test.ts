@@ -21,8 +21,8 @@ describe('a user module', () => {
     ['wide.ts', Buffer.from(`\ufeff${source}`, 'utf16le'), 'is saved as UTF-16'],
     ['picture.ts', Buffer.from('\x89PNG\r\n\x1a\n\0\0\0\rIHDR', 'latin1'), 'is not a text file'],
     ['Lock.tla', Buffer.from('---- MODULE Lock ----\n===='), 'is not TypeScript or JavaScript'],
-  ])('is rejected with a description of its actual format: %s', async (name, bytes, what) => {
+  ])('is rejected with a description of its actual format: %s', async (name, bytes, message) => {
     writeFileSync(join(folder, name), bytes);
-    await expect(loadModule(join(folder, name))).rejects.toThrow(`${name} ${what}`);
+    await expect(loadModule(join(folder, name))).rejects.toThrow(`${name} ${message}`);
   });
 });

@@ -20,7 +20,10 @@ describe('makeFolder', () => {
     expect(() => makeFolder(join(folder, 'file/below'))).toThrow('ENOTDIR');
   });
 
-  it.skipIf(process.platform !== 'linux')('throws instead of looping in /proc, where folders cannot be created', () => {
-    expect(() => makeFolder('/proc/1/none/below')).toThrow('ENOENT');
-  });
+  it.skipIf(process.platform !== 'linux')(
+    'throws instead of looping in /proc, where folders cannot be created',
+    () => {
+      expect(() => makeFolder('/proc/1/none/below')).toThrow('ENOENT');
+    },
+  );
 });

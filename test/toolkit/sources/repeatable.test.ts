@@ -3,15 +3,15 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { unrepeatable } from '../../../conformance/sources/repeatable.ts';
+import { findUnrepeatableName } from '../../../conformance/sources/repeatable.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-repeatable-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-function why(text: string, cfg = ''): string | undefined {
+function unrepeatableName(text: string, cfg = ''): string | undefined {
   const path = join(folder, 'Top.tla');
   writeFileSync(path, `---- MODULE Top ----\n${text}\n====\n`);
-  return unrepeatable([path], cfg);
+  return findUnrepeatableName([path], cfg);
 }
 
 describe('the detection of unrepeatable specs', () => {
@@ -28,30 +28,32 @@ describe('the detection of unrepeatable specs', () => {
     ['(* \\* " *) INSTANCE(* " *)Weather', 'Weather'],
     ['EXTENDS Weather \\* see MODULE Weather', 'Weather'],
   ])('flags %j', (text, word) => {
-    expect(why(text)).toBe(word);
+    expect(unrepeatableName(text)).toBe(word);
   });
 
   it.each(['\\* an INSTANCE when needed', '(* (* a *) EXTENDS it *)', 'A == "INSTANCE when"'])(
     'finds no import in %j',
     (text) => {
-      expect(why(text)).toBe(undefined);
+      expect(unrepeatableName(text)).toBe(undefined);
     },
   );
 
   it('flags a cfg that substitutes an unrepeatable operator', () => {
-    expect(why('CONSTANT Pick(_)', 'CONSTANT Pick <- RandomElement')).toBe('RandomElement');
+    expect(unrepeatableName('CONSTANT Pick(_)', 'CONSTANT Pick <- RandomElement')).toBe(
+      'RandomElement',
+    );
   });
 
   it('terminates when many comments follow EXTENDS', () => {
     const comments = '(***** of the paper *****)\n'.repeat(200);
-    expect(why(`EXTENDS Naturals\n${comments}VARIABLE x`)).toBe(undefined);
-    expect(why(`EXTENDS\n${comments}Weather`)).toBe('Weather');
+    expect(unrepeatableName(`EXTENDS Naturals\n${comments}VARIABLE x`)).toBe(undefined);
+    expect(unrepeatableName(`EXTENDS\n${comments}Weather`)).toBe('Weather');
   });
 
   it('does not flag PrintT or inner modules', () => {
     const inner = '---- MODULE Inner ----\nA == 1\n====\nB == INSTANCE Inner';
-    expect(why(`EXTENDS Naturals, Sequences, TLAPS, TLC\nP == PrintT("x")\n${inner}`)).toBe(
-      undefined,
-    );
+    expect(
+      unrepeatableName(`EXTENDS Naturals, Sequences, TLAPS, TLC\nP == PrintT("x")\n${inner}`),
+    ).toBe(undefined);
   });
 });

@@ -1,7 +1,7 @@
 /** Tests shell quoting. Users must be able to paste the commands that Bisim prints into a shell. */
 import { execFileSync } from 'node:child_process';
 import { expect, it } from 'vitest';
-import { verifyOnly } from '../../../conformance/report/verifyOnly.ts';
+import { verifyOnlyCommand } from '../../../conformance/report/verifyOnly.ts';
 import { shellWord } from '../../../conformance/sources/shellWord.ts';
 
 const words = [
@@ -19,11 +19,11 @@ const words = [
 
 it('passes each word through a shell unchanged, including spaces and quotes', () => {
   const command = `printf '%s\\0' ${words.map(shellWord).join(' ')}`;
-  const said = execFileSync('/bin/sh', ['-c', command], { encoding: 'utf8' });
-  expect(said.split('\0').slice(0, -1)).toEqual(words);
+  const output = execFileSync('/bin/sh', ['-c', command], { encoding: 'utf8' });
+  expect(output.split('\0').slice(0, -1)).toEqual(words);
 });
 
 it('quotes a model name with spaces in the command that reruns it', () => {
-  expect(verifyOnly('TwoPhase')).toBe('bisim verify --only TwoPhase');
-  expect(verifyOnly('two phase; ls')).toBe("bisim verify --only 'two phase; ls'");
+  expect(verifyOnlyCommand('TwoPhase')).toBe('bisim verify --only TwoPhase');
+  expect(verifyOnlyCommand('two phase; ls')).toBe("bisim verify --only 'two phase; ls'");
 });

@@ -1,14 +1,14 @@
 import { spawnSync } from 'node:child_process';
 import { beforeAll, expect, it } from 'vitest';
-import { refuseOldBuild } from '../toyProject.ts';
+import { assertBuildIsFresh } from '../toyProject.ts';
 
 const signals = new URL('../../../dist/conformance/sources/signals.js', import.meta.url);
 
-beforeAll(refuseOldBuild);
+beforeAll(assertBuildIsFresh);
 
 it.each(['SIGINT', 'SIGTERM'])('handles a %s that arrives just before user code loads', (name) => {
-  const script = `import { onEndSignal, withDefaultSignals } from '${signals.href}';
-    onEndSignal(() => console.log('handled'));
+  const script = `import { onTerminationSignal, withDefaultSignals } from '${signals.href}';
+    onTerminationSignal(() => console.log('handled'));
     process.kill(process.pid, '${name}');
     const load = async () => console.log('loaded');
     await withDefaultSignals(load).catch(({ message }) => console.log(message));`;

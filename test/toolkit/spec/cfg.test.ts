@@ -81,7 +81,7 @@ CHECK_DEADLOCK FALSE
     fc.record({ name, kind: fc.constant('<-' as const), value: name }),
   );
   const names = fc.array(name, { maxLength: 3 });
-  const aCfg = fc.record(
+  const anyCfg = fc.record(
     {
       specification: name,
       constants: fc.array(constant, { maxLength: 4 }),
@@ -94,7 +94,7 @@ CHECK_DEADLOCK FALSE
     },
     { requiredKeys: ['constants', 'invariants', 'properties', 'constraints', 'actionConstraints'] },
   );
-  property.prop([aCfg])('round-trips with formatCfg', (cfg) => {
+  property.prop([anyCfg])('round-trips with formatCfg', (cfg) => {
     expect(parseCfg(formatCfg(cfg as Cfg))).toEqual(cfg);
   });
 });

@@ -3,27 +3,31 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { edgeSource, stateOf, type StateGraph } from '../../../conformance/graph/graph.ts';
 import { Cache } from '../../../conformance/sources/cache.ts';
-import { argumentsByTlc, plainArguments } from '../../../conformance/spec/arguments.ts';
+import {
+  evaluateArgumentsWithTlc,
+  evaluateArgumentsWithoutTlc,
+} from '../../../conformance/spec/arguments.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import { readBehaviour } from '../../../conformance/spec/declarations.ts';
 import { prepareModel, simulate, stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { modelValue } from '../../../conformance/value/value.ts';
 import { hasJava, specs } from '../tlcPresent.ts';
-import { writtenSpecs } from './writtenSpecs.ts';
+import { createSpecFolder } from './specFolder.ts';
 
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
 const shapes = join(specs, 'Shapes.tla');
 const voting = join(specs, 'MCVoting.tla');
 const votingCfg = join(specs, 'MCVoting.cfg');
 const constants = 'CONSTANTS\n  Sites = {s1, s2}\n  None = None\n';
-const next = (name: string, rest = ''): string => `INIT Init\nNEXT ${name}\n${constants}${rest}`;
+const cfgWithNext = (name: string, rest = ''): string =>
+  `INIT Init\nNEXT ${name}\n${constants}${rest}`;
 
 const example = (file: string): string => join(specs, '../examples', file);
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 
 /** Formats each edge as its action, its arguments and the new value of `held`. */
-function steps(graph: StateGraph): string[] {
+function edgeTexts(graph: StateGraph): string[] {
   const found: string[] = [];
   for (let edge = 0; edge < graph.edgeCount; edge++) {
     const { action, args } = graph.labels[graph.edgeLabel[edge]!]!;
@@ -60,8 +64,12 @@ describe.skipIf(!hasJava)('stateGraph', () => {
   });
 
   it('decomposes nested and dependent quantifiers', async () => {
-    const { graph } = await stateGraph({ ...limits, module: shapes, cfg: next('NestedNext') });
-    expect(steps(graph!)).toEqual([
+    const { graph } = await stateGraph({
+      ...limits,
+      module: shapes,
+      cfg: cfgWithNext('NestedNext'),
+    });
+    expect(edgeTexts(graph!)).toEqual([
       'Drop() -> None',
       'Move(s1,s2) -> s2',
       'Move(s2,s1) -> s1',
@@ -91,14 +99,14 @@ describe.skipIf(!hasJava)('stateGraph', () => {
     ['WholeNext', ['WholeNext() -> 1', 'WholeNext() -> None']],
     ['BesideNext', ['Lend(s1) -> s1', 'Lend(s2) -> s2', 'Return() -> None']],
   ])('names the steps of %s', async (name, expected) => {
-    const { graph } = await stateGraph({ ...limits, module: shapes, cfg: next(name) });
-    expect(steps(graph!)).toEqual(expected);
+    const { graph } = await stateGraph({ ...limits, module: shapes, cfg: cfgWithNext(name) });
+    expect(edgeTexts(graph!)).toEqual(expected);
   });
 
   it('runs an overriding action under the name of the action that it replaces', async () => {
-    const cfg = next('FlatNext', 'CONSTANT Drop <- Empty\n');
+    const cfg = cfgWithNext('FlatNext', 'CONSTANT Drop <- Empty\n');
     const { graph } = await stateGraph({ ...limits, module: shapes, cfg });
-    expect(steps(graph!)).toEqual(['Drop() -> gone', 'Take(s1) -> s1', 'Take(s2) -> s2']);
+    expect(edgeTexts(graph!)).toEqual(['Drop() -> gone', 'Take(s1) -> s1', 'Take(s2) -> s2']);
   });
 
   it('checks liveness under the fairness conditions of the specification', async () => {
@@ -113,7 +121,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
   it('returns a violation with actions and arguments in its trace, and no graph', async () => {
     const body =
       "EXTENDS Naturals\nCONSTANT N\nVARIABLE x\nInit == x = 0\nAdd(n) == x + n <= 5 /\\ x' = x + n\nNext == \\E n \\in 1 .. N : Add(n)\nInv == x < 4";
-    const module = await specIn('Adds', body);
+    const module = await writeModule('Adds', body);
     const cfg = 'INIT Init\nNEXT Next\nCONSTANT N = 2\nINVARIANT Inv\n';
     const { graph, tlc } = await stateGraph({ ...limits, module, cfg });
     expect(graph).toBeUndefined();
@@ -124,7 +132,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
   });
 
   it('returns a violation and no graph if an ASSUME is false', async () => {
-    const module = await specIn(
+    const module = await writeModule(
       'Assumes',
       'EXTENDS Naturals\nVARIABLE x\nASSUME 1 > 2\nInit == x = 0\nStep == UNCHANGED x\nNext == Step',
     );
@@ -138,7 +146,7 @@ describe.skipIf(!hasJava)('stateGraph', () => {
   });
 
   it('rejects a model that has no actions', async () => {
-    const run = stateGraph({ ...limits, module: shapes, cfg: next('EmptyNext') });
+    const run = stateGraph({ ...limits, module: shapes, cfg: cfgWithNext('EmptyNext') });
     await expect(run).rejects.toMatchObject({ code: 'no-actions' });
   });
 
@@ -149,17 +157,17 @@ describe.skipIf(!hasJava)('stateGraph', () => {
   ])('derives the same arguments from the cfg as TLC reports: %s', async (module, file) => {
     const cfg = parseCfg(readFileSync(file, 'utf8'));
     const spec = await readBehaviour({ module, cfg });
-    const { run } = await argumentsByTlc(spec, { module, cfg });
-    const plain = plainArguments(spec, cfg, 100);
+    const { run } = await evaluateArgumentsWithTlc(spec, { module, cfg });
+    const plain = evaluateArgumentsWithoutTlc(spec, cfg, 100);
     expect({ ...plain, warnings: [] }).toEqual(run);
     expect(plain!.instances.length).toBeGreaterThan(3);
   });
 
   it('returns the same prepared model from the cache', async () => {
     const cache = new Cache({ folder: join(folder, 'cache') });
-    const o = { module: shapes, cfg: next('FlatNext'), cache };
-    const first = await prepareModel(o, 'replay');
-    const second = await prepareModel(o, 'replay');
+    const options = { module: shapes, cfg: cfgWithNext('FlatNext'), cache };
+    const first = await prepareModel(options, 'replay');
+    const second = await prepareModel(options, 'replay');
     expect(second.model).toEqual(first.model);
     expect(second.model?.arguments.instances).toHaveLength(3);
   });
@@ -203,12 +211,12 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
     ['WholeNext', ['WholeNext']],
     ['BesideNext', ['Lend', 'Return']],
   ])('finds the actions of %s', async (name, actions) => {
-    const { disjuncts } = await read(next(name));
+    const { disjuncts } = await read(cfgWithNext(name));
     expect(disjuncts.map(({ action }) => action)).toEqual(actions);
   });
 
   it('names parameters and their sets', async () => {
-    const { actions } = await read(next('TupleNext'));
+    const { actions } = await read(cfgWithNext('TupleNext'));
     expect(actions[2]).toMatchObject({
       name: 'Move',
       params: ['from', 'to'],
@@ -217,16 +225,16 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
   });
 
   it('does not split an operator that a binding names, unless the binding also names its parts', async () => {
-    const named = async (...bound: string[]): Promise<string[]> => {
+    const actionSignatures = async (...bound: string[]): Promise<string[]> => {
       const { actions } = await readBehaviour({
         module: shapes,
-        cfg: parseCfg(next('ProcessNext')),
+        cfg: parseCfg(cfgWithNext('ProcessNext')),
         bound,
       });
       return actions.map(({ name, params }) => `${name}(${params.join(', ')})`);
     };
-    expect(await named('Drop', 'Hold')).toEqual(['Drop()', 'Hold(s)']);
-    expect(await named('Drop', 'Hold', 'Take', 'Move')).toEqual([
+    expect(await actionSignatures('Drop', 'Hold')).toEqual(['Drop()', 'Hold(s)']);
+    expect(await actionSignatures('Drop', 'Hold', 'Take', 'Move')).toEqual([
       'Drop()',
       'Take(s)',
       'Move(from, to)',
@@ -234,7 +242,7 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
   });
 
   it('omits parameters that are determined by the state', async () => {
-    const { actions } = await read(next('OneGivenNext'));
+    const { actions } = await read(cfgWithNext('OneGivenNext'));
     expect(actions.map(({ name, params }) => [name, params])).toEqual([
       ['Take', ['s']],
       ['Move', ['to']],
@@ -242,26 +250,30 @@ describe.skipIf(!hasJava)('readBehaviour', () => {
   });
 
   it('rejects a cfg that does not match the spec', async () => {
-    const refused = async (cfg: string): Promise<string> =>
+    const errorCode = async (cfg: string): Promise<string> =>
       read(cfg).then(
         () => 'accepted',
         (error: { code: string }) => error.code,
       );
     // TLC ignores a value that is assigned to an undeclared constant.
-    expect(await refused(`${next('FlatNext')}CONSTANT Zork = 3\n`)).toBe('accepted');
-    expect(await refused(`${next('FlatNext')}CONSTANT Zork <- Pairs\n`)).toBe('unknown-constant');
-    expect(await refused('INIT Init\nNEXT FlatNext\nCONSTANT None = None\n')).toBe(
+    expect(await errorCode(`${cfgWithNext('FlatNext')}CONSTANT Zork = 3\n`)).toBe('accepted');
+    expect(await errorCode(`${cfgWithNext('FlatNext')}CONSTANT Zork <- Pairs\n`)).toBe(
+      'unknown-constant',
+    );
+    expect(await errorCode('INIT Init\nNEXT FlatNext\nCONSTANT None = None\n')).toBe(
       'missing-constant',
     );
-    expect(await refused(next('Nothing'))).toBe('unknown-operator');
-    expect(await refused(next('FlatNext', 'INVARIANT Nope\n'))).toBe('unknown-operator');
-    expect(await refused(next('FlatNext', 'CONSTANT Pairs <- Zork\n'))).toBe('unknown-operator');
-    expect(await refused(constants)).toBe('config');
+    expect(await errorCode(cfgWithNext('Nothing'))).toBe('unknown-operator');
+    expect(await errorCode(cfgWithNext('FlatNext', 'INVARIANT Nope\n'))).toBe('unknown-operator');
+    expect(await errorCode(cfgWithNext('FlatNext', 'CONSTANT Pairs <- Zork\n'))).toBe(
+      'unknown-operator',
+    );
+    expect(await errorCode(constants)).toBe('config');
   });
 
   it('accepts an initial predicate and a next-state relation that are inlined in the specification', async () => {
     const body = "VARIABLE x\nOne == x = TRUE\nSpec == One /\\ x \\in BOOLEAN /\\ [][x' = ~x]_x";
-    const module = await specIn('Inline', body);
+    const module = await writeModule('Inline', body);
     const cfg = 'SPECIFICATION Spec\n';
     expect(await readBehaviour({ module, cfg: parseCfg(cfg) })).toMatchObject({
       init: 'One /\\ (x \\in BOOLEAN)',
@@ -282,7 +294,7 @@ p(self) == A(self)
 Next == (\\E self \\in 1..2: p(self))
            \\/ (* Disjunct to prevent deadlock on termination *)
               ((\\A self \\in ProcSet: pc[self] = "Done") /\\ UNCHANGED vars)`;
-    const module = await specIn('Older', body);
+    const module = await writeModule('Older', body);
     const cfg = 'INIT Init\nNEXT Next\n';
     const { graph } = await stateGraph({ ...limits, module, cfg });
     expect(new Set(graph?.labels.map(({ action }) => action))).toEqual(
@@ -293,7 +305,7 @@ Next == (\\E self \\in 1..2: p(self))
   });
 
   it('accepts the specification of a named instance', async () => {
-    await specIn(
+    await writeModule(
       'Counter',
       `EXTENDS Naturals
 CONSTANT Top
@@ -305,7 +317,7 @@ Reset == n = Top /\\ n' = 0
 Next == Up \\/ Reset
 Spec == Init /\\ [][Next]_vars /\\ WF_vars(Next)`,
     );
-    const module = await specIn(
+    const module = await writeModule(
       'Floors',
       `VARIABLE floor
 Lift == INSTANCE Counter WITH Top <- 2, n <- floor
@@ -319,12 +331,12 @@ ComesBack == []<>(floor = 0)`,
       3,
       ['Up', 'Reset'],
     ]);
-    const whole = await stateGraph({ ...limits, module, cfg, bound: ['Next'] });
-    expect(whole.graph?.labels.map(({ action }) => action)).toEqual(['Next']);
+    const unsplit = await stateGraph({ ...limits, module, cfg, bound: ['Next'] });
+    expect(unsplit.graph?.labels.map(({ action }) => action)).toEqual(['Next']);
   });
 
   it('counts a state only once if Init generates it twice', async () => {
-    const module = await specIn(
+    const module = await writeModule(
       'Twice',
       "EXTENDS Naturals\nVARIABLE x\nInit == x = 0 \\/ x \\in {0, 1}\nNext == x' = 1 - x",
     );
@@ -344,7 +356,10 @@ ComesBack == []<>(floor = 0)`,
     ['CONSTRAINT Bound', 'hidden-states'],
     ['ACTION_CONSTRAINT PrimedBound', 'primed-constraint'],
   ])('refuses to replay under %s', async (line, code) => {
-    const prepared = prepareModel({ module: shapes, cfg: next('FlatNext', `${line}\n`) }, 'replay');
+    const prepared = prepareModel(
+      { module: shapes, cfg: cfgWithNext('FlatNext', `${line}\n`) },
+      'replay',
+    );
     await expect(prepared).rejects.toMatchObject({ code, next: expect.stringMatching(/\w/) });
   });
 });

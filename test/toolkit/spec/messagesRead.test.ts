@@ -7,17 +7,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, expect, it } from 'vitest';
-import { namedTrace } from '../../../conformance/check/explain.ts';
+import { addStepArguments } from '../../../conformance/check/explain.ts';
 import { laneLayout } from '../../../conformance/report/trace/lanes.ts';
-import { shownBehaviour } from '../../../conformance/report/shownBehaviour.ts';
-import { shownSteps } from '../../../conformance/report/shownSteps.ts';
+import { toBehaviourView } from '../../../conformance/report/behaviourView.ts';
+import { toStepViews } from '../../../conformance/report/stepView.ts';
 import { parseCfg } from '../../../conformance/spec/cfg.ts';
 import type { TlcResult, TlcTraceStep } from '../../../conformance/tlc/result.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'bisim-reads-'));
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const found = (trace: readonly TlcTraceStep[]): TlcResult =>
+const violationWith = (trace: readonly TlcTraceStep[]): TlcResult =>
   ({
     verdict: 'violation',
     kind: 'invariant',
@@ -55,8 +55,8 @@ it('draws arrows to steps that read a message without removing it', async () => 
   ];
   const cfg = parseCfg('SPECIFICATION Spec\nCONSTANTS RMs = {"rm1", "rm2"}\n');
 
-  const { tlc, parameterNames } = await namedTrace(
-    found(trace),
+  const { tlc, parameterNames } = await addStepArguments(
+    violationWith(trace),
     cfg,
     { module, libraryPaths: [] },
     {},
@@ -75,7 +75,7 @@ it('draws arrows to steps that read a message without removing it', async () => 
     ['[type |-> "abort"]'],
   ]);
   const { lanes, flights } = laneLayout(
-    shownBehaviour(tlc, { parameterNames: parameterNames ?? {} }).steps,
+    toBehaviourView(tlc, { parameterNames: parameterNames ?? {} }).steps,
   );
   expect(lanes).toEqual(['rm1', 'rm2', 'other']);
   expect(flights).toEqual([
@@ -101,18 +101,23 @@ Spec == Init /\\ [][Next]_up
     return { ...(at === 0 ? {} : { action: 'Join' }), state: { up } };
   });
   const cfg = parseCfg('SPECIFICATION Spec\nCONSTANTS P = {"a", "b"}\n');
-  const { tlc } = await namedTrace(found(trace), cfg, { module, libraryPaths: [] }, {});
+  const { tlc } = await addStepArguments(
+    violationWith(trace),
+    cfg,
+    { module, libraryPaths: [] },
+    {},
+  );
   expect(tlc.trace?.map(({ args }) => args)).toEqual([undefined, ['"b"'], ['"a"']]);
 });
 
 it('detects sent and received messages with an mtype field, in channels and bags', () => {
   const [ask, vote] = ['[mtype |-> "ask", n |-> 1]', '[mtype |-> "vote", n |-> 2]'];
-  const channels = shownSteps([
+  const channels = toStepViews([
     { state: { inbox: `[a |-> <<>>, b |-> <<${ask}>>]`, log: '<<>>' } },
     { action: 'Vote', state: { inbox: `[a |-> <<${vote}>>, b |-> <<>>]`, log: `<<${ask}>>` } },
   ]);
   expect(channels[1]).toMatchObject({ sent: [vote], received: [ask] });
-  const bags = shownSteps([
+  const bags = toStepViews([
     { state: { messages: `(${ask} :> 2)` } },
     { action: 'Take', state: { messages: `(${ask} :> 1 @@ ${vote} :> 1)` } },
   ]);

@@ -2,11 +2,11 @@ import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { readSpec } from '../../../conformance/spec/declarations.ts';
 import { hasJava, specs } from '../tlcPresent.ts';
-import { writtenSpecs } from './writtenSpecs.ts';
+import { createSpecFolder } from './specFolder.ts';
 
 const voting = join(specs, 'MCVoting.tla');
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 
 describe.skipIf(!hasJava)('readSpec', () => {
   it('lists what the spec declares', async () => {
@@ -29,11 +29,11 @@ describe.skipIf(!hasJava)('readSpec', () => {
   it.each([
     ['Syntax', "VARIABLE x\nInit == x = 0\nNext == x' = x + + 1", 4, /Encountered/],
     ['Meaning', "VARIABLE x\nInit == x = 0\nNext == x' = y", 4, /Unknown operator: `y'/],
-  ])('reports the location and message of a SANY error: %s', async (name, body, line, words) => {
-    await expect(readSpec({ module: await specIn(name, body) })).rejects.toMatchObject({
+  ])('reports the location and message of a SANY error: %s', async (name, body, line, pattern) => {
+    await expect(readSpec({ module: await writeModule(name, body) })).rejects.toMatchObject({
       code: 'parse',
       location: { file: `${name}.tla`, line },
-      message: expect.stringMatching(words),
+      message: expect.stringMatching(pattern),
     });
   });
 
@@ -48,12 +48,12 @@ describe.skipIf(!hasJava)('readSpec', () => {
       '<1>1. Init => x < 2 BY SMTT(30) DEF Init',
       '<1> QED BY <1>1, PTL, IsaM("blast")',
     ].join('\n');
-    const { variables } = await readSpec({ module: await specIn('Proved', body) });
+    const { variables } = await readSpec({ module: await writeModule('Proved', body) });
     expect(variables).toHaveLength(1);
   });
 
   it('reports a missing module and a missing spec file', async () => {
-    await expect(readSpec({ module: await specIn('Lacks', 'EXTENDS Nope') })).rejects.toThrow(
+    await expect(readSpec({ module: await writeModule('Lacks', 'EXTENDS Nope') })).rejects.toThrow(
       /Nope/,
     );
     await expect(readSpec({ module: join(folder, 'Absent.tla') })).rejects.toMatchObject({

@@ -70,18 +70,19 @@ describe('parseXml', () => {
     ['<a/><b/>', 'exactly one root'],
     ['<a', 'never ends'],
     ['<a>&nope;<b/></a>', 'unknown entity'],
-  ])('rejects %s', (xml, why) => {
-    expect(() => parseXml(xml)).toThrow(why);
+  ])('rejects %s', (xml, message) => {
+    expect(() => parseXml(xml)).toThrow(message);
   });
 
-  const written = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
+  const escapeText = (text: string): string =>
+    text.replaceAll('&', '&amp;').replaceAll('<', '&lt;');
   const cdata = (text: string): string =>
     `<![CDATA[${text.replaceAll(']]>', ']]]]><![CDATA[>')}]]>`;
 
   property.prop([fc.array(fc.tuple(fc.string({ unit: 'grapheme' }), fc.boolean()))])(
     'round-trips any text, whether escaped or in CDATA',
     (parts) => {
-      const xml = parts.map(([text, plain]) => (plain ? written(text) : cdata(text))).join('');
+      const xml = parts.map(([text, plain]) => (plain ? escapeText(text) : cdata(text))).join('');
       expect(parseXml(`<a>${xml}</a>`).text).toBe(parts.map(([text]) => text).join(''));
     },
   );
@@ -113,7 +114,7 @@ describe('parseXml', () => {
 
 describe('a malformed SANY export', () => {
   it('throws a SpecError, so that callers can still report a counterexample', () => {
-    const refused = expect.objectContaining({ name: 'SpecError', code: 'parse' }) as Error;
-    expect(() => readExport('<modules><a></modules>')).toThrow(refused);
+    const parseError = expect.objectContaining({ name: 'SpecError', code: 'parse' }) as Error;
+    expect(() => readExport('<modules><a></modules>')).toThrow(parseError);
   });
 });

@@ -19,10 +19,10 @@ import type {
 } from '../../../conformance/system/transitionSystem.ts';
 import { loadModel } from '../../../conformance/validate/loadModel.ts';
 import { matchTrace, runSync } from '../../../conformance/validate/matchTrace.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 const body = String.raw`EXTENDS Naturals
 VARIABLE held
 Init == held \in {{}, {1}}
@@ -42,10 +42,10 @@ const texts = (states: readonly State[]): string[] =>
 describe.skipIf(!hasJava)('a transition system', () => {
   let graph: GraphSystem;
   let engine: EngineSystem;
-  let one: State;
+  let holdingOne: State;
 
   beforeAll(async () => {
-    const module = await specIn('Held', body);
+    const module = await writeModule('Held', body);
     const cfg = module.replace(/tla$/, 'cfg');
     await writeFile(cfg, cfgText);
     const files = { module, cfg, name: 'Held', libraryPaths: [], root: dirname(module) };
@@ -55,7 +55,7 @@ describe.skipIf(!hasJava)('a transition system', () => {
     graph = new GraphSystem(checked.graph, checked.facts.parameterNames);
     const { actions } = await loadModel(files);
     engine = await EngineSystem.load({ module, cfgText }, recordableTable(actions));
-    one = [graph.valueOf(new Set([1]))];
+    holdingOne = [graph.valueOf(new Set([1]))];
   }, 180_000);
 
   it('has the same states and steps, whether stored or evaluated', () => {
@@ -77,7 +77,10 @@ describe.skipIf(!hasJava)('a transition system', () => {
     ];
     expect(texts(engine.initial())).toEqual(['{1}', '{}']);
     expect(texts(graph.initial())).toEqual(texts(engine.initial()));
-    expect([graph, engine].map((system) => texts(system.initial(one)))).toEqual([['{1}'], ['{1}']]);
+    expect([graph, engine].map((system) => texts(system.initial(holdingOne)))).toEqual([
+      ['{1}'],
+      ['{1}'],
+    ]);
     expect(graph.graph.nodeCount).toBe(8);
     for (let node = 0; node < graph.graph.nodeCount; node++) {
       const state = graph.stateOf(node);
@@ -86,11 +89,12 @@ describe.skipIf(!hasJava)('a transition system', () => {
   });
 
   it('explains a disabled call by every guard that could enable it', () => {
-    const guards = (each: Call) => engine.explain([one], each)?.conjuncts.map(({ text }) => text);
+    const guards = (each: Call) =>
+      engine.explain([holdingOne], each)?.conjuncts.map(({ text }) => text);
     expect(guards(call('Take', 1))).toEqual([String.raw`n \notin held`]);
     expect(guards(call('Drop'))).toEqual(['held = {1, 2}', String.raw`3 \in held`]);
-    expect(engine.explain([one], call('Take', 9))?.argument?.param).toBe('n');
-    expect(textOf(graph.explain([one], call('Take', 1))!.argument!.domain!)).toBe('{2, 3}');
+    expect(engine.explain([holdingOne], call('Take', 9))?.argument?.param).toBe('n');
+    expect(textOf(graph.explain([holdingOne], call('Take', 1))!.argument!.domain!)).toBe('{2, 3}');
   });
 
   it('identifies actions that cannot change the state', () => {
@@ -104,7 +108,7 @@ VARIABLE queue
 Init == queue = <<>>
 Pop == \E n \in {1} : queue' = <<n, Head(queue)>>
 Next == Pop`;
-    const module = await specIn('Failing', failing);
+    const module = await writeModule('Failing', failing);
     const cfg = module.replace(/tla$/, 'cfg');
     await writeFile(cfg, cfgText);
     const { actions } = await loadModel({ module, cfg, libraryPaths: [] });

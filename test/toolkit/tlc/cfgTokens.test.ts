@@ -11,9 +11,9 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { checkModel } from '../../../conformance/check/checkModel.ts';
 import { stateGraph } from '../../../conformance/spec/graphOf.ts';
 import { readCfgText } from '../../../conformance/tlc/cfgText.ts';
-import { cfgForTlc, cfgTokens } from '../../../conformance/tlc/cfgTokens.ts';
+import { normalizeCfgWhitespace, cfgTokens } from '../../../conformance/tlc/cfgTokens.ts';
 import { findJava } from '../../../conformance/tlc/java.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 let folder: string;
 beforeAll(() => {
@@ -21,14 +21,14 @@ beforeAll(() => {
 });
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const written = (name: string, text: string | Uint8Array): string => {
+const writeCfg = (name: string, text: string | Uint8Array): string => {
   const path = join(folder, name);
   writeFileSync(path, text);
   return path;
 };
 const texts = (text: string): string[] => cfgTokens(text, 'M.cfg').map((token) => token.text);
 
-const everything = `\\* one line, with "quotes; and — dashes
+const allTokenKinds = `\\* one line, with "quotes; and — dashes
 (* a comment (* within *) another; ? *) SPECIFICATION Spec(**)CONSTANTS
   a = 1a 12 1_ _a __ a_b W_ SF_x WFx
   Nodes={n1,2b,{"a \\"quoted\\" } text","é"}} x!y<-[Other]Mine b<-c d=-3
@@ -38,7 +38,7 @@ const everything = `\\* one line, with "quotes; and — dashes
 
 /** Runs TLC's own cfg reader, which prints one token per line. */
 async function tokensOfTlc(path: string): Promise<string[]> {
-  const [{ path: jar }, java] = [await presentJar(), await findJava()];
+  const [{ path: jar }, java] = [await testJar(), await findJava()];
   const reader = ['-Dfile.encoding=UTF-8', '-cp', jar, 'tlc2.tool.impl.ModelConfig', path];
   const { stderr } = await promisify(execFile)(java.path, reader);
   return stderr.trimEnd().split('\n');
@@ -46,18 +46,18 @@ async function tokensOfTlc(path: string): Promise<string[]> {
 
 describe('cfgTokens', () => {
   it.skipIf(!hasJava)('has the same tokens as TLC', async () => {
-    const found = texts(everything);
-    expect(await tokensOfTlc(written('All.cfg', everything))).toEqual(found);
+    const found = texts(allTokenKinds);
+    expect(await tokensOfTlc(writeCfg('All.cfg', allTokenKinds))).toEqual(found);
   });
 
   it('reports the position of each token with any line ending', () => {
-    const places = cfgTokens('A\r\n B\r(* \n *) "c"\nD', 'M.cfg').map(
+    const positions = cfgTokens('A\r\n B\r(* \n *) "c"\nD', 'M.cfg').map(
       ({ text, line, column }) => `${text} ${line}:${column}`,
     );
-    expect(places).toEqual(['A 1:1', 'B 2:2', '"c" 4:5', 'D 5:1']);
+    expect(positions).toEqual(['A 1:1', 'B 2:2', '"c" 4:5', 'D 5:1']);
   });
 
-  const stops = [
+  const truncatingInputs = [
     ['INVARIANT TypeOK;\nINVARIANT Small', '1:17', '";"'],
     ['INVARIANT A\n  B? C', '2:4', '"?"'],
     ['CONSTANT N = “a”', '1:14', '"“" (U+201C)'],
@@ -70,23 +70,26 @@ describe('cfgTokens', () => {
     ['CONSTANT N ← M', '1:12', '"←" (U+2190)'],
   ] as const;
 
-  it.each(stops)('rejects %j, which TLC would read only partly', (text, place, what) => {
-    expect(() => texts(text)).toThrow(
-      expect.objectContaining({
-        name: 'UsageError',
-        message: expect.stringMatching(new RegExp(`^M\\.cfg:${place}: found `)),
-      }),
-    );
-    expect(() => texts(text)).toThrow(what);
-  });
+  it.each(truncatingInputs)(
+    'rejects %j, which TLC would read only partly',
+    (text, position, message) => {
+      expect(() => texts(text)).toThrow(
+        expect.objectContaining({
+          name: 'UsageError',
+          message: expect.stringMatching(new RegExp(`^M\\.cfg:${position}: found `)),
+        }),
+      );
+      expect(() => texts(text)).toThrow(message);
+    },
+  );
 
   it.skipIf(!hasJava)('rejects input that TLC treats as the end of the file', async () => {
-    const asked = stops.filter((_, at) => at % 3 === 0);
+    const sampled = truncatingInputs.filter((_, at) => at % 3 === 0);
     const read = await Promise.all(
-      asked.map(([text], at) => tokensOfTlc(written(`${at}.cfg`, `First ${text} Last`))),
+      sampled.map(([text], at) => tokensOfTlc(writeCfg(`${at}.cfg`, `First ${text} Last`))),
     );
     expect(read.map((tokens) => [tokens[0], tokens.includes('Last')])).toEqual(
-      asked.map(() => ['First', false]),
+      sampled.map(() => ['First', false]),
     );
   });
 });
@@ -94,12 +97,14 @@ describe('cfgTokens', () => {
 describe('a cfg with an unusual encoding or whitespace', () => {
   it('is normalized: byte-order marks are dropped, and Unicode whitespace becomes spaces', () => {
     const text = 'INVARIANT\u00a0A \\* a\u00a0b\n\fCONSTANT N = "a\u00a0b"\u3000\ufeff\n';
-    expect(cfgForTlc(text, 'M.cfg')).toBe('INVARIANT A \\* a\u00a0b\n CONSTANT N = "a\u00a0b"  \n');
+    expect(normalizeCfgWhitespace(text, 'M.cfg')).toBe(
+      'INVARIANT A \\* a\u00a0b\n CONSTANT N = "a\u00a0b"  \n',
+    );
     const plain = 'INVARIANT A\n';
     const utf16 = Buffer.from(`\ufeff${plain}`, 'utf16le');
-    expect(readCfgText(written('Marked.cfg', `\ufeff${plain}`))).toBe(plain);
-    expect(readCfgText(written('Little.cfg', utf16))).toBe(plain);
-    expect(readCfgText(written('Big.cfg', Buffer.from(utf16).swap16()))).toBe(plain);
+    expect(readCfgText(writeCfg('Marked.cfg', `\ufeff${plain}`))).toBe(plain);
+    expect(readCfgText(writeCfg('Little.cfg', utf16))).toBe(plain);
+    expect(readCfgText(writeCfg('Big.cfg', Buffer.from(utf16).swap16()))).toBe(plain);
   });
 
   const model = { module: join(specs, 'Kinds.tla'), libraryPaths: [] };
@@ -107,16 +112,16 @@ describe('a cfg with an unusual encoding or whitespace', () => {
   const violated = '\ufeffCONSTANT Limit = 3\nSPECIFICATION\u00a0Spec\nINVARIANT BelowInv\u00a0\n';
 
   it.skipIf(!hasJava)('is read completely by check and by graph', async () => {
-    const files = { ...model, cfg: written('Kinds.cfg', violated), name: 'Kinds', root: folder };
+    const files = { ...model, cfg: writeCfg('Kinds.cfg', violated), name: 'Kinds', root: folder };
     const checked = await checkModel(files, limits);
     const { tlc } = await stateGraph({ ...model, ...limits, cfg: files.cfg });
     expect([checked.property, tlc.property]).toEqual(['BelowInv', 'BelowInv']);
   });
 
   it('is rejected by check and by graph if TLC would silently skip a violated invariant', async () => {
-    const cfg = written('Cut.cfg', violated.replace('Spec\n', 'Spec;\n'));
-    const refused = expect.objectContaining({ code: 'cfg-unread' });
-    await expect(checkModel({ ...model, cfg }, limits)).rejects.toThrow(refused);
-    await expect(stateGraph({ ...model, ...limits, cfg })).rejects.toThrow(refused);
+    const cfg = writeCfg('Cut.cfg', violated.replace('Spec\n', 'Spec;\n'));
+    const unreadError = expect.objectContaining({ code: 'cfg-unread' });
+    await expect(checkModel({ ...model, cfg }, limits)).rejects.toThrow(unreadError);
+    await expect(stateGraph({ ...model, ...limits, cfg })).rejects.toThrow(unreadError);
   });
 });

@@ -5,7 +5,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { classArchive } from '../../../conformance/tlc/classArchive.ts';
 import { findJava } from '../../../conformance/tlc/java.ts';
 import { runTlc, type TlcOptions } from '../../../conformance/tlc/run.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 const model: TlcOptions = {
   module: join(specs, 'Kinds.tla'),
@@ -19,7 +19,7 @@ describe.skipIf(!hasJava)('the class archive, with an empty cache', () => {
   let folder: string;
   beforeEach(async () => {
     folder = mkdtempSync(join(tmpdir(), 'bisim-archive-'));
-    vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+    vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
     vi.stubEnv('BISIM_CACHE', join(folder, 'cache'));
   });
   afterEach(() => {
@@ -38,7 +38,7 @@ exec '${(await findJava()).path}' "$@"`;
     expect(await runTlc(model)).toMatchObject({ verdict: 'ok', distinct: 7 });
     expect(readFileSync(join(folder, 'log'), 'utf8')).toBe('refused\n');
     const next = await classArchive({
-      jar: await presentJar(),
+      jar: await testJar(),
       java: await findJava(),
       folder,
       write: true,
@@ -57,9 +57,9 @@ exec '${(await findJava()).path}' "$@"`;
 
   it('is used while intact and rewritten once damaged', async () => {
     const java = { path: 'java', version: '17.0.1', major: 17 };
-    const options = { jar: await presentJar(), java, folder, write: true };
+    const options = { jar: await testJar(), java, folder, write: true };
     writeFileSync(join(folder, 'classes.jsa'), 'classes');
-    await (await classArchive(options)).keep();
+    await (await classArchive(options)).saveToCache();
     const [flag = ''] = (await classArchive(options)).flags;
     expect(flag).toContain('-XX:SharedArchiveFile=');
     truncateSync(flag.replace('-XX:SharedArchiveFile=', ''), 3);

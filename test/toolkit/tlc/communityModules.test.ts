@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { communityModules } from '../../../conformance/tlc/communityModules.ts';
-import { missingModule } from '../../../conformance/tlc/missingModule.ts';
+import { missingModuleHint } from '../../../conformance/tlc/missingModule.ts';
 import { zipOf } from './zipOf.ts';
 
 const sequences = `---- MODULE SequencesExt ----\n${'\\* a long text\n'.repeat(100)}====\n`;
@@ -20,14 +20,14 @@ const sha256 = createHash('sha256').update(jar).digest('hex');
 
 let folder: string;
 let server: Server;
-let asked: string[];
+let requestedUrls: string[];
 let environment: NodeJS.ProcessEnv;
 
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'bisim-modules-'));
-  asked = [];
+  requestedUrls = [];
   server = createServer((request, response) => {
-    asked.push(request.url ?? '');
+    requestedUrls.push(request.url ?? '');
     response.end(jar);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
@@ -42,10 +42,10 @@ afterEach(async () => {
 
 describe('communityModules', () => {
   it('downloads the modules once, and caches them without their Java code', async () => {
-    const o = { environment, pin: { release: '20', sha256 } };
-    const modules = await communityModules(o);
-    expect(await communityModules(o)).toBe(modules);
-    expect(asked).toEqual(['/20/CommunityModules-deps.jar']);
+    const options = { environment, pin: { release: '20', sha256 } };
+    const modules = await communityModules(options);
+    expect(await communityModules(options)).toBe(modules);
+    expect(requestedUrls).toEqual(['/20/CommunityModules-deps.jar']);
     expect((await readdir(modules)).sort()).toEqual(['Folds.tla', 'SequencesExt.tla']);
     expect(await readFile(join(modules, 'SequencesExt.tla'), 'utf8')).toBe(sequences);
     expect(await readdir(join(folder, 'modules'))).toHaveLength(1);
@@ -69,10 +69,10 @@ describe('missingModule', () => {
     ['Mine', /Put Mine.tla beside the spec/],
   ])('suggests where to get %s', (name, next) => {
     const message = `Cannot find source file for module ${name} imported in module Sort.`;
-    expect(missingModule(message)).toMatch(next);
+    expect(missingModuleHint(message)).toMatch(next);
   });
 
   it('returns undefined for other errors', () => {
-    expect(missingModule("Unknown operator: `y'.")).toBeUndefined();
+    expect(missingModuleHint("Unknown operator: `y'.")).toBeUndefined();
   });
 });

@@ -78,7 +78,7 @@ describe('FrameReader', () => {
 
   const text = fc.string({ unit: 'grapheme', maxLength: 30 }).map((s) => s.replace(/[\r\n]/g, ''));
   const body = text.filter((s) => !s.startsWith('@!@!@'));
-  const anEvent = fc.oneof(
+  const anyEvent = fc.oneof(
     body.map((each) => line(each)),
     fc
       .record({ code: fc.nat(9999), severity: fc.nat(4), lines: fc.array(body, { maxLength: 5 }) })
@@ -94,15 +94,15 @@ describe('FrameReader', () => {
           '',
         ].join('\n');
 
-  property.prop([fc.array(anEvent), fc.array(fc.nat(40))])(
+  property.prop([fc.array(anyEvent), fc.array(fc.nat(40))])(
     'round-trips events, however the bytes are split into chunks',
-    (events, cuts) => {
+    (events, chunkSizes) => {
       const bytes = Buffer.from(events.map(print).join(''));
       const chunks: Buffer[] = [];
       let at = 0;
-      for (const cut of cuts) {
-        chunks.push(bytes.subarray(at, at + cut));
-        at = Math.min(bytes.length, at + cut);
+      for (const size of chunkSizes) {
+        chunks.push(bytes.subarray(at, at + size));
+        at = Math.min(bytes.length, at + size);
       }
       expect(read(...chunks, bytes.subarray(at))).toEqual(events);
     },

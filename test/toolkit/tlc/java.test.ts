@@ -12,10 +12,10 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true, force: true }));
 
 /** Writes a fake `java` that prints the given version text, and returns its directory. */
-async function fakeJava(name: string, says: string): Promise<string> {
+async function fakeJava(name: string, output: string): Promise<string> {
   const bin = join(folder, name, 'bin');
   await mkdir(bin, { recursive: true });
-  await writeFile(join(bin, 'java'), `#!/bin/sh\necho '${says}' >&2\n`);
+  await writeFile(join(bin, 'java'), `#!/bin/sh\necho '${output}' >&2\n`);
   await chmod(join(bin, 'java'), 0o755);
   return bin;
 }
@@ -39,9 +39,9 @@ describe('findJava', () => {
 
   it('skips an old Java and a broken one, and finds a usable one', async () => {
     const old = await fakeJava('old', 'openjdk version "10.0.2"');
-    const mute = await fakeJava('mute', 'Segmentation fault');
+    const broken = await fakeJava('mute', 'Segmentation fault');
     const good = await fakeJava('good', 'openjdk version "21.0.1" 2023-10-17');
-    const java = await findJava({ environment: { PATH: [old, mute, good].join(':') } });
+    const java = await findJava({ environment: { PATH: [old, broken, good].join(':') } });
     expect(java).toEqual({ path: join(good, 'java'), version: '21.0.1', major: 21 });
   });
 

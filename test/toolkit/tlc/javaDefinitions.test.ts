@@ -4,10 +4,10 @@ import { describe, expect, it } from 'vitest';
 import { compareWithTlc } from '../../../conformance/check/crossCheck.ts';
 import { withJavaDefinitions } from '../../../conformance/tlc/javaDefinitions.ts';
 import { runTlc } from '../../../conformance/tlc/run.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 /**
  * Each body starts like the published definition so that it is recognized, but is deliberately
@@ -54,23 +54,26 @@ ASSUME ConnectedComponents([node |-> 1..3, edge |-> {{1,2}}]) = {{1,2},{3}}`;
 describe('the definitions that replace Java code', () => {
   it('preserve line numbers, and do not replace other definitions of the same name', () => {
     expect(withJavaDefinitions('BagsExt', modules.BagsExt).split('\n')).toHaveLength(3);
-    const own = 'FoldBag(f(_,_), z, b) == z';
-    expect(withJavaDefinitions('BagsExt', own)).toBe(own);
+    const userDefinition = 'FoldBag(f(_,_), z, b) == z';
+    expect(withJavaDefinitions('BagsExt', userDefinition)).toBe(userDefinition);
   });
 
-  it.skipIf(!hasJava)('give the same values as the Java code, in TLC and in the engine', async () => {
-    for (const [name, body] of Object.entries(modules))
-      await specIn(name, name === 'Base' ? body : `EXTENDS Base\n${body}`);
-    const { signal } = new AbortController();
-    const model = {
-      module: await specIn('Root', root),
-      cfg: 'INIT Init NEXT Next',
-      timeoutMs: 120_000,
-      memoryMb: 256,
-      signal,
-    };
-    const result = await runTlc({ ...model, tiny: true });
-    expect(result, result.message).toMatchObject({ verdict: 'ok', distinct: 4 });
-    expect((await compareWithTlc(4, model)).opinion).toMatchObject({ status: 'agreed' });
-  });
+  it.skipIf(!hasJava)(
+    'give the same values as the Java code, in TLC and in the engine',
+    async () => {
+      for (const [name, body] of Object.entries(modules))
+        await writeModule(name, name === 'Base' ? body : `EXTENDS Base\n${body}`);
+      const { signal } = new AbortController();
+      const model = {
+        module: await writeModule('Root', root),
+        cfg: 'INIT Init NEXT Next',
+        timeoutMs: 120_000,
+        memoryMb: 256,
+        signal,
+      };
+      const result = await runTlc({ ...model, tiny: true });
+      expect(result, result.message).toMatchObject({ verdict: 'ok', distinct: 4 });
+      expect((await compareWithTlc(4, model)).opinion).toMatchObject({ status: 'agreed' });
+    },
+  );
 });

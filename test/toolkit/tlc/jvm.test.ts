@@ -5,20 +5,24 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { killGroup } from '../../../conformance/tlc/children.ts';
 import { runJvm } from '../../../conformance/tlc/jvm.ts';
 
-const lingering = "process.stdout.write('last word\\n'); setInterval(() => {}, 1_000);";
+const neverExitingScript = "process.stdout.write('last word\\n'); setInterval(() => {}, 1_000);";
 
 describe('runJvm', () => {
   it.each([
     ['is stopped as soon as its output is complete', 'last word', { end: 'exited', exitCode: 0 }],
-    ['with incomplete output runs until the timeout', 'more', { end: 'timeout', exitCode: undefined }],
+    [
+      'with incomplete output runs until the timeout',
+      'more',
+      { end: 'timeout', exitCode: undefined },
+    ],
   ])('a program %s', async (_what, awaited, expected) => {
     const folder = await mkdtemp(join(tmpdir(), 'bisim-jvm-'));
-    let said = '';
+    let output = '';
     const run = await runJvm({
-      ...{ java: process.execPath, args: ['-e', lingering], cwd: folder, folder },
+      ...{ java: process.execPath, args: ['-e', neverExitingScript], cwd: folder, folder },
       timeoutMs: awaited === 'more' ? 500 : 60_000,
-      onStdout: (chunk) => (said += Buffer.from(chunk).toString()),
-      isDone: () => said.includes(awaited),
+      onStdout: (chunk) => (output += Buffer.from(chunk).toString()),
+      isDone: () => output.includes(awaited),
     });
     await rm(folder, { recursive: true });
     expect(run).toMatchObject(expected);

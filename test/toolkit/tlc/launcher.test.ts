@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { runTlc } from '../../../conformance/tlc/run.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 /**
  * Returns an empty string on error: a process may exit, or a descriptor close, between listing and
@@ -33,14 +33,14 @@ function listeningAddresses(pid: number): string[] {
     .map((row) => row[1]!);
 }
 
-const ownTlcs = (): number[] =>
+const childTlcPids = (): number[] =>
   readdirSync('/proc')
     .map(Number)
     .filter((pid) => procText(`${pid}/status`).includes(`\nPPid:\t${process.pid}\n`))
     .filter((pid) => procText(`${pid}/cmdline`).includes('Endless.tla'));
 
 describe.skipIf(!hasJava || process.platform !== 'linux')('the sockets of TLC', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   it('would be detected by this test if there were any', async () => {
     const before = listeningAddresses(process.pid).length;
@@ -51,21 +51,21 @@ describe.skipIf(!hasJava || process.platform !== 'linux')('the sockets of TLC', 
   });
 
   it.each([1, 2])('do not listen during a search with %i workers', async (workers) => {
-    const stop = new AbortController();
-    let seen: string[][] | undefined;
+    const controller = new AbortController();
+    let addresses: string[][] | undefined;
     await runTlc({
       module: join(specs, 'Endless.tla'),
       cfg: 'INIT Init\nNEXT Next\n',
       timeoutMs: 60_000,
       memoryMb: 256,
       workers,
-      signal: stop.signal,
+      signal: controller.signal,
       // States are being explored, so the fingerprint set exists.
       onProgress() {
-        seen ??= ownTlcs().map(listeningAddresses);
-        stop.abort();
+        addresses ??= childTlcPids().map(listeningAddresses);
+        controller.abort();
       },
     });
-    expect(seen).toEqual([[]]);
+    expect(addresses).toEqual([[]]);
   });
 });

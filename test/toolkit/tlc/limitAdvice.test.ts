@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { nextStep } from '../../../conformance/report/nextStep.ts';
-import { meaningOf } from '../../../conformance/tlc/codes.ts';
+import { classifyError } from '../../../conformance/tlc/codes.ts';
 
 const tautology = 'Temporal formula is a tautology (its negation is unsatisfiable).';
 const lexical = (char: string): string => {
@@ -33,5 +33,5 @@ describe('the next step after an error', () => {
 });
 
 it("treats TLC's claim of a tautology as inconclusive", () => {
-  expect(meaningOf(2253, tautology)?.verdict).toBe('unknown');
+  expect(classifyError(2253, tautology)?.verdict).toBe('unknown');
 });

@@ -10,18 +10,23 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { findJava } from '../../../conformance/tlc/java.ts';
 import type { TlcResult } from '../../../conformance/tlc/result.ts';
 import { runTlc, type TlcOptions } from '../../../conformance/tlc/run.ts';
-import { hasJava, presentJar, specs } from '../tlcPresent.ts';
+import { hasJava, testJar, specs } from '../tlcPresent.ts';
 
 const limits = { timeoutMs: 60_000, memoryMb: 256, tiny: true };
-const kinds = (cfg: string, o: Partial<TlcOptions> = {}): Promise<TlcResult> =>
+const runKinds = (cfg: string, options: Partial<TlcOptions> = {}): Promise<TlcResult> =>
   runTlc({
     ...limits,
     module: join(specs, 'Kinds.tla'),
     cfg: `CONSTANT Limit = 3\n${cfg}\n`,
-    ...o,
+    ...options,
   });
-const endless = (next: string, o: Partial<TlcOptions> = {}): Promise<TlcResult> =>
-  runTlc({ ...limits, module: join(specs, 'Endless.tla'), cfg: `INIT Init\nNEXT ${next}\n`, ...o });
+const runEndless = (next: string, options: Partial<TlcOptions> = {}): Promise<TlcResult> =>
+  runTlc({
+    ...limits,
+    module: join(specs, 'Endless.tla'),
+    cfg: `INIT Init\nNEXT ${next}\n`,
+    ...options,
+  });
 
 let folder: string;
 let tmpBefore: string | undefined;
@@ -42,31 +47,31 @@ afterEach(async () => {
 });
 
 /** Returns the TLC processes whose command line contains this test's folder. */
-async function processesHere(): Promise<string[]> {
+async function tlcProcesses(): Promise<string[]> {
   const { stdout } = await promisify(execFile)('ps', ['-eo', 'args']);
   return stdout.split('\n').filter((line) => line.includes(folder) && line.includes('tlc2.TLC'));
 }
 
 async function expectNothingLeft(): Promise<void> {
   expect(await readdir(folder)).toEqual([]);
-  expect(await processesHere()).toEqual([]);
+  expect(await tlcProcesses()).toEqual([]);
 }
 
-async function count(stream: AsyncIterable<Uint8Array>): Promise<number> {
+async function countBytes(stream: AsyncIterable<Uint8Array>): Promise<number> {
   let bytes = 0;
   for await (const chunk of stream) bytes += chunk.length;
   return bytes;
 }
 
 describe.skipIf(!hasJava)('runTlc', () => {
-  beforeAll(presentJar);
+  beforeAll(testJar);
 
   it('checks a model, streams its graph, and leaves no files or processes', async () => {
     let bytes = 0;
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
-      bytes = await count(stream);
+      bytes = await countBytes(stream);
     };
-    const result = await kinds('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE', {
+    const result = await runKinds('SPECIFICATION Spec\nCHECK_DEADLOCK FALSE', {
       coverage: true,
       dump,
     });
@@ -79,12 +84,12 @@ describe.skipIf(!hasJava)('runTlc', () => {
     });
     expect(result.coverage.map(({ action }) => action)).toContain('Increase');
     expect(bytes).toBeGreaterThan(500);
-    const given = result.command.join(' ');
-    expect(given).toMatch(/ -Xmx256m /);
+    const commandLine = result.command.join(' ');
+    expect(commandLine).toMatch(/ -Xmx256m /);
     // Each run needs its own folders, or concurrent runs would unpack TLC's modules over each
     // other.
     for (const flag of ['-Djava.io.tmpdir=', '-metadir ']) {
-      expect(given.split(flag)[1]?.startsWith(join(folder, 'bisim-tlc-'))).toBe(true);
+      expect(commandLine.split(flag)[1]?.startsWith(join(folder, 'bisim-tlc-'))).toBe(true);
     }
     await expectNothingLeft();
   });
@@ -123,7 +128,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     ['deadlock', 'SPECIFICATION StopSpec', { kind: 'deadlock' }, 3],
     ['a failed Assert', 'INIT Init\nNEXT Boom', { kind: 'assert' }, 3],
   ])('finds %s', async (_what, cfg, expected, steps) => {
-    const result = await kinds(cfg);
+    const result = await runKinds(cfg);
     expect(result).toMatchObject({ verdict: 'violation', ...expected });
     expect(result.trace).toHaveLength(steps);
     expect(result.trace?.[0]?.state['x']).toBe('0');
@@ -131,13 +136,13 @@ describe.skipIf(!hasJava)('runTlc', () => {
 
   it('finds a false ASSUME, and an expression that cannot be evaluated', async () => {
     const cfg = 'CONSTANT Limit = 12\nSPECIFICATION Spec\n';
-    const assume = await kinds('', { cfg });
+    const assume = await runKinds('', { cfg });
     expect(assume).toMatchObject({
       verdict: 'violation',
       kind: 'assume',
       location: { file: 'Kinds.tla', line: 10 },
     });
-    const evaluation = await kinds('INIT Init\nNEXT Evaluate');
+    const evaluation = await runKinds('INIT Init\nNEXT Evaluate');
     expect(evaluation).toMatchObject({
       verdict: 'error',
       kind: 'evaluation',
@@ -146,13 +151,13 @@ describe.skipIf(!hasJava)('runTlc', () => {
   });
 
   it('reports what is wrong with a cfg, even if TLC cannot parse it', async () => {
-    expect(await kinds('', { cfg: 'SPECIFICATION Spec\n' })).toMatchObject({
+    expect(await runKinds('', { cfg: 'SPECIFICATION Spec\n' })).toMatchObject({
       verdict: 'error',
       kind: 'config',
       message: expect.stringContaining('Limit'),
     });
-    const unread = await kinds('ZORK 3 = =');
-    expect(unread).toMatchObject({
+    const unparsable = await runKinds('ZORK 3 = =');
+    expect(unparsable).toMatchObject({
       verdict: 'error',
       kind: 'config',
       message: expect.stringContaining('configuration file at line 2'),
@@ -160,7 +165,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
   });
 
   it('returns what the spec prints', async () => {
-    const result = await kinds('INIT Init\nNEXT Shout\nCHECK_DEADLOCK FALSE');
+    const result = await runKinds('INIT Init\nNEXT Shout\nCHECK_DEADLOCK FALSE');
     expect(result.prints).toEqual(['<<"shout", 0>>', '<<"shout", 1>>']);
   });
 
@@ -169,7 +174,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
     await mkdir(temporary);
     process.env['TMPDIR'] = temporary;
     const mode = { simulate: { num: 2, depth: 3, seed: 1, traces: true } };
-    const result = await kinds('SPECIFICATION Spec', { mode });
+    const result = await runKinds('SPECIFICATION Spec', { mode });
     expect(result).toMatchObject({ verdict: 'ok', traceFiles: { length: 2 } });
     expect(await readdir(temporary)).toEqual([]);
     expect(await readdir(folder)).toHaveLength(1);
@@ -187,15 +192,15 @@ describe.skipIf(!hasJava)('runTlc', () => {
       const module = join(folder, 'home', 'Many.tla');
       const lines = ['EXTENDS Naturals', 'VARIABLE x', 'Init == x \\in 1..2000', "Next == x' = x"];
       await writeFile(module, `---- MODULE Many ----\n${lines.join('\n')}\n====\n`);
-      const found: number[] = [];
+      const distinctCounts: number[] = [];
       const result = await runTlc({
         ...limits,
         module,
         cfg: 'INIT Init\nNEXT Next\n',
-        onProgress: ({ distinct }) => found.push(distinct),
+        onProgress: ({ distinct }) => distinctCounts.push(distinct),
       });
       expect(result.command[0]).toBe(join(home, 'java'));
-      expect([result.distinct, found.at(-1)]).toEqual([2_000, 2_000]);
+      expect([result.distinct, distinctCounts.at(-1)]).toEqual([2_000, 2_000]);
     } finally {
       if (before === undefined) delete process.env['JAVA_HOME'];
       else process.env['JAVA_HOME'] = before;
@@ -205,7 +210,7 @@ describe.skipIf(!hasJava)('runTlc', () => {
 
   it('returns each behaviour of a simulation', async () => {
     const mode = { simulate: { num: 3, depth: 4, seed: 1, traces: true } };
-    const result = await kinds('SPECIFICATION Spec', { mode });
+    const result = await runKinds('SPECIFICATION Spec', { mode });
     expect(result.verdict).toBe('ok');
     expect(result.traceFiles.map(({ name }) => name)).toEqual([
       'trace_0_0',
@@ -216,32 +221,32 @@ describe.skipIf(!hasJava)('runTlc', () => {
   });
 
   it('does not stage class files or other files that are next to the spec', async () => {
-    const beside = join(folder, 'spec');
-    await mkdir(beside);
-    const module = join(beside, 'Look.tla');
+    const specFolder = join(folder, 'spec');
+    await mkdir(specFolder);
+    const module = join(specFolder, 'Look.tla');
     await writeFile(
       module,
       '---- MODULE Look ----\nVARIABLE x\nInit == x = TRUE\nNext == UNCHANGED x\n====\n',
     );
-    await writeFile(join(beside, 'Look.class'), 'evil');
+    await writeFile(join(specFolder, 'Look.class'), 'evil');
     let staged: string[] = [];
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       const run = (await readdir(folder)).find((name) => name.startsWith('bisim-tlc-'));
       staged = await readdir(join(folder, run ?? '', 'specs'));
-      await count(stream);
+      await countBytes(stream);
     };
     await runTlc({ ...limits, module, cfg: 'INIT Init\nNEXT Next\n', dump });
     expect(staged.sort()).toEqual(['Look.cfg', 'Look.tla']);
   });
 
   it('stops a run that exceeds its timeout', async () => {
-    const result = await endless('Next', { timeoutMs: 3_000 });
+    const result = await runEndless('Next', { timeoutMs: 3_000 });
     expect(result).toMatchObject({ verdict: 'unknown', kind: 'timeout' });
     await expectNothingLeft();
   });
 
   it('reports when TLC runs out of memory', async () => {
-    const result = await endless('Grow', { memoryMb: 32 });
+    const result = await runEndless('Grow', { memoryMb: 32 });
     expect(result).toMatchObject({
       verdict: 'unknown',
       kind: 'memory',
@@ -255,13 +260,13 @@ describe.skipIf(!hasJava)('runTlc', () => {
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const _chunk of stream) abort.abort();
     };
-    const result = await endless('Next', { dump, signal: abort.signal });
+    const result = await runEndless('Next', { dump, signal: abort.signal });
     expect(result).toMatchObject({ verdict: 'unknown', kind: 'interrupted' });
     await expectNothingLeft();
   });
 
   it('does not start if it was already aborted', async () => {
-    const result = await endless('Next', { signal: AbortSignal.abort() });
+    const result = await runEndless('Next', { signal: AbortSignal.abort() });
     expect(result.kind).toBe('interrupted');
     await expectNothingLeft();
   });
@@ -270,17 +275,17 @@ describe.skipIf(!hasJava)('runTlc', () => {
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
       for await (const _chunk of stream) throw new Error('the reader failed');
     };
-    await expect(endless('Next', { dump })).rejects.toThrow('the reader failed');
+    await expect(runEndless('Next', { dump })).rejects.toThrow('the reader failed');
     await expectNothingLeft();
   });
 
   it('does not wait for a graph that TLC never started to write', async () => {
     let bytes = -1;
     const dump = async (stream: AsyncIterable<Uint8Array>): Promise<void> => {
-      bytes = await count(stream);
+      bytes = await countBytes(stream);
     };
     // Java itself refuses a heap of one megabyte.
-    const result = await kinds('INIT Init\nNEXT Next', { dump, memoryMb: 1 });
+    const result = await runKinds('INIT Init\nNEXT Next', { dump, memoryMb: 1 });
     expect(result).toMatchObject({ verdict: 'unknown', kind: 'memory' });
     expect(bytes).toBe(0);
   });
@@ -308,7 +313,7 @@ await runTlc({
     const [code, signal] = await once(child, 'exit');
     expect([code, signal]).toEqual([null, 'SIGINT']);
     // The script killed its JVM but did not wait for it to exit, so poll.
-    await expect.poll(processesHere, { timeout: 20_000 }).toEqual([]);
+    await expect.poll(tlcProcesses, { timeout: 20_000 }).toEqual([]);
     expect((await readdir(folder)).filter((name) => name.startsWith('bisim-'))).toEqual([]);
   });
 });

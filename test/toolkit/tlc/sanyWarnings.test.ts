@@ -10,13 +10,13 @@ function warningsOf(text: string): readonly string[] {
 
 describe('SANY warnings', () => {
   it('report PlusCal that changed since its translation, with one message per module', () => {
-    const said = `Parsing file /w/Pump.tla
+    const output = `Parsing file /w/Pump.tla
 !! WARNING: The PlusCal algorithm in module Pump has changed since its last translation.
 !! WARNING: The TLA+ translation in module Pipe has changed since its last translation.
 !! WARNING: The PlusCal algorithm and its TLA+ translation in module Lock filename since the last translation.
 Parsing file /tmp/Naturals.tla
 Semantic processing of module Naturals`;
-    expect(warningsOf(said)).toEqual([
+    expect(warningsOf(output)).toEqual([
       'The PlusCal algorithm in module Pump has changed since its last translation.',
       'The TLA+ translation in module Pipe has changed since its last translation.',
       'The PlusCal algorithm and its TLA+ translation in module Lock have changed since the last translation.',
@@ -24,7 +24,7 @@ Semantic processing of module Naturals`;
   });
 
   it('have a location, and are joined into one line', () => {
-    const said = `Semantic processing of module Top
+    const output = `Semantic processing of module Top
 Semantic errors in global context:
 
 
@@ -41,14 +41,14 @@ line 9, col 2 to line 9, col 6 of module Low
 Something else.
 
 `;
-    expect(warningsOf(said)).toEqual([
+    expect(warningsOf(output)).toEqual([
       "Low.tla:3:1: the definition of 'A' conflicts with its definition at line 3, col 1 to line 3, col 6 of module Mid.",
       'Low.tla:9:2: Something else.',
     ]);
   });
 
   it('exclude errors, but include the warnings printed with them', () => {
-    const said = `Semantic errors:
+    const output = `Semantic errors:
 
 *** Errors: 1
 
@@ -64,14 +64,14 @@ line 4, col 1 to line 4, col 12 of module Top
 Multiple declarations or definitions for symbol A.  
 This duplicates the one at line 3, col 1 to line 3, col 6 of module Low.
 `;
-    expect(warningsOf(said)).toEqual([
+    expect(warningsOf(output)).toEqual([
       'Top.tla:4:1: Multiple declarations or definitions for symbol A. This duplicates the one at line 3, col 1 to line 3, col 6 of module Low.',
     ]);
     expect(warningsOf('***Parse Error***\nWas expecting "X"\n\nResidual stack trace')).toEqual([]);
   });
 
   it('are recognized in the format of newer versions', () => {
-    const said = `Labels added.
+    const output = `Labels added.
 Warnings (1) during syntax parsing of Counter:
 
 
@@ -81,7 +81,7 @@ The PlusCal algorithm in module Counter has changed since its last translation.
 
 
 Linting of module Counter`;
-    expect(warningsOf(said)).toContain(
+    expect(warningsOf(output)).toContain(
       'The PlusCal algorithm in module Counter has changed since its last translation.',
     );
   });

@@ -11,8 +11,8 @@ import { format } from 'prettier';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { specFiles } from '../../../conformance/model/specFiles.ts';
 import { typesReportSchema } from '../../../conformance/report/schemas/typesReport.ts';
-import { generatedTypes, staleTypes } from '../../../conformance/types/staleTypes.ts';
-import { laidOut } from '../../../conformance/types/layout.ts';
+import { findGeneratedFiles, staleTypes } from '../../../conformance/types/staleTypes.ts';
+import { renderDoc } from '../../../conformance/types/layout.ts';
 import { inferTypes } from '../../../conformance/types/typesOf.ts';
 import { typeDoc } from '../../../conformance/types/typeText.ts';
 import { writeTypes } from '../../../conformance/types/writeTypes.ts';
@@ -23,7 +23,7 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 
 const path = (name: string): string => join(root, name);
 const read = (name: string): string => readFileSync(path(name), 'utf8');
-const verb = (check: boolean, spec = 'MCVoting.tla') =>
+const runTypes = (check: boolean, spec = 'MCVoting.tla') =>
   writeTypes({ spec, check, cwd: root, signal: new AbortController().signal });
 
 beforeAll(async () => {
@@ -31,15 +31,19 @@ beforeAll(async () => {
   for (const name of ['MCVoting.tla', 'MCVoting.cfg', 'Voting.tla']) {
     cpSync(join(repository, 'test/toolkit/specs', name), path(name));
   }
-  await verb(false);
+  await runTypes(false);
 });
 
 /** Replaces the content of a file while the callback runs, and then restores it. */
-async function changed<T>(name: string, to: string, look: () => Promise<T>): Promise<T> {
+async function withFileContent<T>(
+  name: string,
+  content: string,
+  callback: () => Promise<T>,
+): Promise<T> {
   const old = read(name);
-  writeFileSync(path(name), to);
+  writeFileSync(path(name), content);
   try {
-    return await look();
+    return await callback();
   } finally {
     writeFileSync(path(name), old);
   }
@@ -48,14 +52,14 @@ async function changed<T>(name: string, to: string, look: () => Promise<T>): Pro
 describe('a generated file', () => {
   it('is current after generation, even if it is reformatted', async () => {
     expect(await staleTypes(root)).toEqual([]);
-    expect(await generatedTypes(root)).toEqual([path('MCVoting.types.ts')]);
-    const { exitCode, report } = await verb(true);
+    expect(await findGeneratedFiles(root)).toEqual([path('MCVoting.types.ts')]);
+    const { exitCode, report } = await runTypes(true);
     expect([exitCode, typesReportSchema.parse(report).state]).toEqual([0, 'current']);
     const narrow = await format(read('MCVoting.types.ts'), {
       parser: 'typescript',
       printWidth: 60,
     });
-    expect(await changed('MCVoting.types.ts', narrow, () => staleTypes(root))).toEqual([]);
+    expect(await withFileContent('MCVoting.types.ts', narrow, () => staleTypes(root))).toEqual([]);
   });
 
   it.each([
@@ -63,59 +67,66 @@ describe('a generated file', () => {
     ['MCVoting.tla', (text: string) => text.replace('{1, 2}', '{1, 2, 3}')],
     ['MCVoting.cfg', (text: string) => text.replace('{s1, s2}', '{"s1", "s2"}')],
     ['MCVoting.types.ts', (text: string) => text.replace("'ask'", "'asks'")],
-  ])('is stale after %s changes, and the report says how to regenerate it', async (name, change) => {
-    const text = change(read(name));
-    expect(text).not.toBe(read(name));
-    const [stale, checked] = await changed(name, text, async () => [
-      await staleTypes(root),
-      await verb(true),
-    ]);
-    expect(stale.map(({ repeat }) => repeat)).toEqual([
-      'bisim types MCVoting.tla --config MCVoting.cfg --out MCVoting.types.ts',
-    ]);
-    expect([checked.exitCode, checked.report.verdict]).toEqual([1, 'violation']);
-    expect(checked.text).toContain('is stale');
-  });
+  ])(
+    'is stale after %s changes, and the report says how to regenerate it',
+    async (name, change) => {
+      const text = change(read(name));
+      expect(text).not.toBe(read(name));
+      const [stale, checked] = await withFileContent(name, text, async () => [
+        await staleTypes(root),
+        await runTypes(true),
+      ]);
+      expect(stale.map(({ repeat }) => repeat)).toEqual([
+        'bisim types MCVoting.tla --config MCVoting.cfg --out MCVoting.types.ts',
+      ]);
+      expect([checked.exitCode, checked.report.verdict]).toEqual([1, 'violation']);
+      expect(checked.text).toContain('is stale');
+    },
+  );
 
   it('stays current if only comments change, or if it has the hash format of the first release', async () => {
-    const remark = (text: string): string =>
+    const addComments = (text: string): string =>
       `A remark.\n${text.replace('EXTENDS', '\\* "Why\nEXTENDS')}`;
-    const look = async () => [await staleTypes(root), (await verb(true)).exitCode];
-    expect(await changed('Voting.tla', remark(read('Voting.tla')), look)).toEqual([[], 0]);
+    const checkStaleness = async () => [await staleTypes(root), (await runTypes(true)).exitCode];
+    expect(
+      await withFileContent('Voting.tla', addComments(read('Voting.tla')), checkStaleness),
+    ).toEqual([[], 0]);
     const old = read('MCVoting.types.ts')
       .replace(/"made":"\w+"/, `"made":"${'0'.repeat(64)}"`)
       .replace(',"form":2', '');
-    expect(await changed('MCVoting.types.ts', old, () => verb(true))).toMatchObject({
+    expect(await withFileContent('MCVoting.types.ts', old, () => runTypes(true))).toMatchObject({
       exitCode: 0,
     });
   });
 
   it("stays current if it requires PlusCal's Terminating action, as in the first release", async () => {
-    const ends = [
+    const body = [
       'VARIABLES x, pc\nvars == <<x, pc>>\nInit == x = 0 /\\ pc = "Up"',
       'Up == pc = "Up" /\\ x\' = 1 /\\ pc\' = "Done"',
       'Terminating == pc = "Done" /\\ UNCHANGED vars\nNext == Up \\/ Terminating',
     ].join('\n');
-    writeFileSync(path('Ends.tla'), `---- MODULE Ends ----\n${ends}\n====\n`);
+    writeFileSync(path('Ends.tla'), `---- MODULE Ends ----\n${body}\n====\n`);
     writeFileSync(path('Ends.cfg'), 'INIT Init\nNEXT Next\n');
-    await verb(false, 'Ends.tla');
-    const now = read('Ends.types.ts');
-    const old = now.replace('Terminating?:', 'Terminating:').replace(',"form":2', '');
-    expect(old).not.toBe(now);
-    expect(await changed('Ends.types.ts', old, () => verb(true, 'Ends.tla'))).toMatchObject({
+    await runTypes(false, 'Ends.tla');
+    const current = read('Ends.types.ts');
+    const old = current.replace('Terminating?:', 'Terminating:').replace(',"form":2', '');
+    expect(old).not.toBe(current);
+    expect(
+      await withFileContent('Ends.types.ts', old, () => runTypes(true, 'Ends.tla')),
+    ).toMatchObject({
       exitCode: 0,
     });
   });
 
   it('never overwrites a file that the user wrote', async () => {
-    await changed('MCVoting.types.ts', 'export const mine = 1;\n', async () => {
-      await expect(verb(false)).rejects.toThrow(/was not generated by bisim types/);
+    await withFileContent('MCVoting.types.ts', 'export const mine = 1;\n', async () => {
+      await expect(runTypes(false)).rejects.toThrow(/was not generated by bisim types/);
       expect(read('MCVoting.types.ts')).toBe('export const mine = 1;\n');
     });
   });
 
   it('is not generated for a missing spec or a mismatched cfg, and the error says why', async () => {
-    await expect(verb(false, 'None.tla')).rejects.toThrow(/there is no TLA\+ module/);
+    await expect(runTypes(false, 'None.tla')).rejects.toThrow(/there is no TLA\+ module/);
     writeFileSync(path('Other.cfg'), 'SPECIFICATION Spec\nCONSTANT Frogs = 3\n');
     const other = { spec: 'MCVoting.tla', cfg: 'Other.cfg', check: false, cwd: root };
     await expect(writeTypes({ ...other, signal: new AbortController().signal })).rejects.toThrow(
@@ -150,11 +161,11 @@ describe('a spec without TypeOK', () => {
       'SPECIFICATION Spec\nCONSTANTS Names = {"a", "b"} Nil = Nil\n',
     );
     const types = await inferTypes(await specFiles({ spec: 'Queue.tla', from: root }));
-    const shown = types.variables.map(({ name, type }) => [
+    const typeTexts = types.variables.map(({ name, type }) => [
       name,
-      laidOut(typeDoc(type), 0, -Infinity),
+      renderDoc(typeDoc(type), 0, -Infinity),
     ]);
-    expect(Object.fromEntries(shown)).toEqual({
+    expect(Object.fromEntries(typeTexts)).toEqual({
       queue: 'ReadonlyArray<{ readonly name: string; readonly at: number }>',
       held: 'ModelValue | string',
       table: 'ReadonlyMap<number, ReadonlySet<string>>',
@@ -167,7 +178,7 @@ describe('a spec without TypeOK', () => {
     ]);
     const { args } = types.actions[0]!;
     expect(args).toMatchObject({ x: { kind: 'string' }, k: { kind: 'integer', min: 0, max: 2 } });
-    const { text } = await verb(false, 'Queue.tla');
+    const { text } = await runTypes(false, 'Queue.tla');
     expect(text).toContain(
       'warning: no TypeOK constrains queue, held, table, pair, tree; inferred',
     );
@@ -188,7 +199,7 @@ Always == n = 0 /\\ [](n = 0)
 `,
     );
     writeFileSync(path('Loose.cfg'), 'SPECIFICATION Always\nINVARIANT TypeOK\n');
-    const { exitCode, text } = await verb(false, 'Loose.tla');
+    const { exitCode, text } = await runTypes(false, 'Loose.tla');
     expect(exitCode).toBe(0);
     expect(text).toContain('0 constants, 1 variables, 0 actions');
     expect(text).toContain('warning: no actions: Loose.tla:5:1: Always has no [][Next]_vars');

@@ -40,7 +40,7 @@ export type * from '${inToolkit('types/typedBinding.ts')}';
 );
 afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
-const subjects = [
+const testModels = [
   ['voting', 'test/toolkit/specs/MCVoting.tla', 'MCVoting.cfg', 'promised'],
   ['twoPhase', 'test/toolkit/examples/twoPhase/TwoPhase.tla', 'TwoPhase.cfg', 'rmState'],
   ['termination', 'test/toolkit/examples/termination/Termination.tla', 'Termination.cfg', 'token'],
@@ -55,27 +55,27 @@ const subjects = [
 
 type State = Readonly<Record<string, TlaValue>>;
 
-interface Made {
+interface GeneratedFile {
   readonly path: string;
   readonly text: string;
 }
 
-const made = new Map<string, Made>();
+const generatedFiles = new Map<string, GeneratedFile>();
 
 const filesOf = (spec: string, cfg: string) =>
   specFiles({ spec: join(repository, spec), cfg, from: repository });
 
 beforeAll(async () => {
-  for (const [name, spec, cfg] of subjects) {
+  for (const [name, spec, cfg] of testModels) {
     const path = join(folder, `${name}.types.ts`);
     const { text } = await typesOf(await filesOf(spec, cfg), { out: path, from: entry });
     writeFileSync(path, text);
-    made.set(name, { path, text });
+    generatedFiles.set(name, { path, text });
   }
 }, 120_000);
 
 /** Compiles the files and returns the compiler errors for each path. */
-function compiled(paths: readonly string[]): Map<string, string> {
+function compileErrors(paths: readonly string[]): Map<string, string> {
   const compilerOptions = {
     strict: true,
     noEmit: true,
@@ -139,15 +139,17 @@ export const voting = defineBinding<number, VotingBinding<number>>({
       );
       return path;
     };
-    const whole = 'Ask: (s, { b }) => s + b, Answer: (n, { s, b }) => n + s.name.length + b';
-    const fine = binding('whole', `${whole}, Choose: (s) => s`);
-    const lacking = binding('lacking', whole);
-    const wrong = binding('wrong', `${whole}, Choose: (s, { b }: { b: number }) => s + b`);
-    const generated = [...made.values()].map(({ path }) => path);
-    const said = compiled([...generated, fine, lacking, wrong]);
-    for (const path of [...generated, fine]) expect([path, said.get(path)]).toEqual([path, '']);
-    expect(said.get(lacking)).toMatch(/Property 'Choose' is missing/);
-    expect(said.get(wrong)).not.toBe('');
+    const commonActions =
+      'Ask: (s, { b }) => s + b, Answer: (n, { s, b }) => n + s.name.length + b';
+    const complete = binding('whole', `${commonActions}, Choose: (s) => s`);
+    const lacking = binding('lacking', commonActions);
+    const wrong = binding('wrong', `${commonActions}, Choose: (s, { b }: { b: number }) => s + b`);
+    const generated = [...generatedFiles.values()].map(({ path }) => path);
+    const errorsByPath = compileErrors([...generated, complete, lacking, wrong]);
+    for (const path of [...generated, complete])
+      expect([path, errorsByPath.get(path)]).toEqual([path, '']);
+    expect(errorsByPath.get(lacking)).toMatch(/Property 'Choose' is missing/);
+    expect(errorsByPath.get(wrong)).not.toBe('');
   }, 180_000);
 
   it("lets a binding omit PlusCal's Terminating action, but no other", async () => {
@@ -179,31 +181,31 @@ export const actions: Bound<string> = { ${actions} };\n`;
       "A: () => 'Done', Terminating: (pc, args) => Object.keys(args)[0] ?? pc",
     );
     const none = binding('none', 'Terminating: (pc) => pc');
-    const said = compiled([out, short, long, none]);
-    expect([out, short, long].map((path) => said.get(path))).toEqual(['', '', '']);
-    expect(said.get(none)).toMatch(/Property 'A' is missing/);
+    const errorsByPath = compileErrors([out, short, long, none]);
+    expect([out, short, long].map((path) => errorsByPath.get(path))).toEqual(['', '', '']);
+    expect(errorsByPath.get(none)).toMatch(/Property 'A' is missing/);
   }, 60_000);
 
   it('is formatted as Prettier would format it', async () => {
     const options = await resolveConfig(inToolkit('index.ts'));
-    for (const { text } of made.values()) {
+    for (const { text } of generatedFiles.values()) {
       expect(text).toBe(await format(text, { ...options, parser: 'typescript' }));
     }
   });
 });
 
-describe.each(subjects)('the schemas of %s', (name, spec, cfg, corrupted) => {
+describe.each(testModels)('the schemas of %s', (name, spec, cfg, corrupted) => {
   it('accept every state of the model, and reject a mistyped, extra or missing variable', async () => {
-    const module = await loadModule(made.get(name)!.path);
+    const module = await loadModule(generatedFiles.get(name)!.path);
     const state = module['state'] as z.ZodType<State>;
     const states = await statesOf(spec, cfg);
     expect(states.length).toBeGreaterThan(20);
-    const refused = states.filter((each) => !state.safeParse(each).success);
-    expect(refused).toEqual([]);
+    const rejected = states.filter((each) => !state.safeParse(each).success);
+    expect(rejected).toEqual([]);
     const [first] = states;
     expect(state.safeParse({ ...first, [corrupted]: 'nonsense' }).success).toBe(false);
     expect(state.safeParse({ ...first, more: 1 }).success).toBe(false);
-    const { [corrupted]: _left, ...less } = first!;
-    expect(state.safeParse(less).success).toBe(false);
+    const { [corrupted]: _omitted, ...incomplete } = first!;
+    expect(state.safeParse(incomplete).success).toBe(false);
   });
 });

@@ -15,7 +15,7 @@ afterAll(() => recordings.remove());
 const [s1, s2, s3] = ['s1', 's2', 's3'].map(modelValue);
 
 /** Records a run with ballot 7, which the cfg's constants do not include. */
-function run(name: string, constants?: RecordedValues): string {
+function recordRun(name: string, constants?: RecordedValues): string {
   const file = recordings.path(name);
   const recorder = createRecorder({ file, process: 'p', ...(constants && { constants }) });
   recorder.record('Ask', { b: 7 });
@@ -29,9 +29,9 @@ describe.skipIf(!hasJava)('validate', () => {
   it('takes the constants of each run from its own recording', async () => {
     const servers = { Servers: new Set([s1!]), Ballots: new Set([7]) };
     const files = [
-      run('own', servers),
-      run('more', { ...servers, Servers: new Set([s1!, s2!]) }),
-      run('none'),
+      recordRun('own', servers),
+      recordRun('more', { ...servers, Servers: new Set([s1!, s2!]) }),
+      recordRun('none'),
     ];
     const model = await votingModel({ hidden: ['msgs'] });
     const outcome = await validateTraces(model, files, { explain: false, from: recordings.folder });
@@ -45,8 +45,8 @@ describe.skipIf(!hasJava)('validate', () => {
 
   it('refuses an undeclared constant, and a constant on which two processes disagree', async () => {
     const model = await votingModel();
-    const strange = run('strange', { Voters: 3 });
-    await expect(validateTraces(model, [strange])).rejects.toThrow('Voters is not a constant');
+    const undeclared = recordRun('strange', { Voters: 3 });
+    await expect(validateTraces(model, [undeclared])).rejects.toThrow('Voters is not a constant');
     const files = [1, 2].map((ballot) => {
       const file = recordings.path(`ballot${ballot}`);
       const constants = { Ballots: new Set([ballot]) };

@@ -9,17 +9,17 @@ import { createOracle, StepRefused, type StepOracle } from '../../../conformance
 import '../../../conformance/vitest.ts';
 import { twoPhase } from '../examples/twoPhase/binding.ts';
 import { begin, decide, prepare, readVote, type System } from '../examples/twoPhase/twoPhase.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 
 const from = join(import.meta.dirname, '../examples/twoPhase');
 
 describe.skipIf(!hasJava)('an oracle', () => {
   let oracle: StepOracle<System>;
   beforeAll(async () => {
-    await presentJar();
+    await testJar();
     oracle = await createOracle(twoPhase, { from });
   });
 
@@ -39,9 +39,9 @@ describe.skipIf(!hasJava)('an oracle', () => {
       coordinator: { decision: 'commit', votes: [] },
       inFlight: [{ type: 'commit' }],
     };
-    const refused = (): unknown => oracle.step(start, tooEarly);
-    expect(refused).toThrow(StepRefused);
-    expect(refused).toThrow(
+    const takeForbiddenStep = (): unknown => oracle.step(start, tooEarly);
+    expect(takeForbiddenStep).toThrow(StepRefused);
+    expect(takeForbiddenStep).toThrow(
       /The nearest is Commit: TwoPhase\.tla:\d+:\d+ is false\.\ndecision: "none" -> "commit"/,
     );
   });
@@ -66,7 +66,7 @@ describe.skipIf(!hasJava)('an oracle', () => {
     const model = join(folder, 'Twice.cfg');
     await writeFile(model, 'INIT Init\nNEXT Next\n');
     const actions = "Give == x = 1 /\\ x' = 0\nReset == x' = 0\nNext == Give \\/ Reset";
-    const spec = await specIn('Twice', `VARIABLE x\nInit == x = 0\n${actions}`);
+    const spec = await writeModule('Twice', `VARIABLE x\nInit == x = 0\n${actions}`);
     const twice = await createOracle(
       { spec, model, view: (x: number) => ({ x }) },
       { from: folder },
@@ -82,34 +82,34 @@ describe.skipIf(!hasJava)('an oracle', () => {
     await writeFile(model, 'INIT Init\nNEXT Next\nCONSTANTS N = 1\n');
     const assuming = 'EXTENDS Naturals\nCONSTANT N\nASSUME\n  /\\ N \\in Nat\n  /\\ N > 1';
     const body = `${assuming}\nVARIABLE x\nInit == x = N\nNext == x' = N`;
-    const few = { spec: await specIn('Few', body), model, view: (x: number) => ({ x }) };
+    const few = { spec: await writeModule('Few', body), model, view: (x: number) => ({ x }) };
     await expect(createOracle(few, { from: folder })).rejects.toThrow(
       'an ASSUME of the spec is false: Few.tla:6',
     );
   });
 
   describe('with bad input', () => {
-    let judge: StepOracle<unknown>;
+    let slowOracle: StepOracle<unknown>;
     beforeAll(async () => {
       const model = join(folder, 'Slow.cfg');
       await writeFile(model, 'INIT Init\nNEXT Next\n');
       const both = 'RECURSIVE Both(_)\nBoth(n) == IF n < 2 THEN n ELSE Both(n - 1) + Both(n - 2)';
       const next = "Grow == x < 90 /\\ x' = Both(x)\nNext == Grow";
-      const spec = await specIn(
+      const spec = await writeModule(
         'Slow',
         `EXTENDS Naturals\nVARIABLE x\n${both}\nInit == x = 0\n${next}`,
       );
       const view = (x: unknown) => ({ x: x as number });
-      judge = await createOracle({ spec, model, view }, { from: folder, timeoutMs: 100 });
+      slowOracle = await createOracle({ spec, model, view }, { from: folder, timeoutMs: 100 });
     });
 
     it('times out on a slow step, and still checks the next one', () => {
-      expect(() => judge.step(80, 1)).toThrow(/^Grow \(Slow\.tla:7\): .*more time/);
-      expect(judge.step(6, 8).action).toBe('Grow');
+      expect(() => slowOracle.step(80, 1)).toThrow(/^Grow \(Slow\.tla:7\): .*more time/);
+      expect(slowOracle.step(6, 8).action).toBe('Grow');
     });
 
     it('rejects a step with a false guard without evaluating the slow expression after it', () => {
-      expect(() => judge.step(95, 1)).toThrow(StepRefused);
+      expect(() => slowOracle.step(95, 1)).toThrow(StepRefused);
     });
 
     it('detects a cyclic value after few reads, and accepts a value that is merely shared', () => {
@@ -121,19 +121,19 @@ describe.skipIf(!hasJava)('an oracle', () => {
         self: {},
       };
       cycle.self = cycle;
-      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that contains itself/);
+      expect(() => slowOracle.step(1, cycle)).toThrow(/^x: a value that contains itself/);
       expect(reads).toBeLessThan(20);
       const nested = (inner: unknown, depth: number): unknown =>
         depth === 0 ? inner : [nested(inner, depth - 1)];
       const twice = nested(1, 20);
-      expect(() => judge.step(95, nested([twice, [twice]], 20))).toThrow('95 compared with');
+      expect(() => slowOracle.step(95, nested([twice, [twice]], 20))).toThrow('95 compared with');
     });
 
     it('names the variable that does not hold a TLA+ value', () => {
       const cycle: unknown[] = [];
       cycle.push({ cycle });
-      expect(() => judge.step(1, cycle)).toThrow(/^x: a value that contains itself/);
-      expect(() => judge.step({ f: () => 1 }, 1)).toThrow('x: a function is not a TLA+ value');
+      expect(() => slowOracle.step(1, cycle)).toThrow(/^x: a value that contains itself/);
+      expect(() => slowOracle.step({ f: () => 1 }, 1)).toThrow('x: a function is not a TLA+ value');
     });
   });
 

@@ -23,7 +23,7 @@ Next == Add
 ====
 `;
 
-const run = (name: string, values: readonly number[]): string =>
+const writeRun = (name: string, values: readonly number[]): string =>
   recordings.write(name, [header, ...values.map((n) => ({ action: 'Add', changed: { n } }))]);
 
 type Limits = { readonly timeoutMs: number; readonly stepsMax: number };
@@ -32,7 +32,9 @@ type Limits = { readonly timeoutMs: number; readonly stepsMax: number };
  * Returns a function that counts how many runs the engine decides. Each run is given as its
  * successive values of `n`.
  */
-async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Promise<number>> {
+async function createDecisionCounter(): Promise<
+  (limits: Limits, ...runs: number[][]) => Promise<number>
+> {
   writeFileSync(recordings.path('Wide.tla'), spec);
   writeFileSync(recordings.path('Wide.cfg'), 'INIT Init\nNEXT Next\n');
   const files = await specFiles({ spec: recordings.path('Wide.tla'), from: recordings.folder });
@@ -40,33 +42,36 @@ async function accepting(): Promise<(limits: Limits, ...runs: number[][]) => Pro
   const rules = { hidden: ['hidden'], silent: [], silentMax: 2, composed: {}, optional: [] };
   const plan = new TracePlan(model, rules);
   return async ({ timeoutMs, stepsMax }, ...runs) => {
-    const paths = runs.map((values, i) => run(`run${i}`, values));
+    const paths = runs.map((values, i) => writeRun(`run${i}`, values));
     const { traces } = await readTraces(paths, { modelValues: model.modelValues });
     const limits = { ...files, timeoutMs, memoryMb: 512 };
-    const judged = await new EngineValidator({ plan, limits, stepsMax }).judge(plan.plan(traces));
-    expect(judged.knownBad).toEqual({ rejected: 1, total: 1 });
-    return judged.settled.size;
+    const results = await new EngineValidator({ plan, limits, stepsMax }).judge(plan.plan(traces));
+    expect(results.knownBad).toEqual({ rejected: 1, total: 1 });
+    return results.decided.size;
   };
 }
 
-const short = [1, 2];
-const wrong = [1, 2, 3, 4, 5, 6, 7, 8, 9, 99];
+const shortRun = [1, 2];
+const hardRun = [1, 2, 3, 4, 5, 6, 7, 8, 9, 99];
 
-it.skipIf(!hasJava)('divides its time among runs, so that a hard run does not starve the others', async () => {
-  const accepted = await accepting();
-  // A fake clock that advances 1 ms per read. The engine gets half of the timeout, so 100 reads use
-  // up its time.
-  let looks = 0;
-  vi.spyOn(performance, 'now').mockImplementation(() => ++looks);
-  const limits = { timeoutMs: 200, stepsMax: 1_000_000 };
-  expect(await accepted(limits, short, wrong)).toBe(1);
-  expect(await accepted(limits, wrong, short)).toBe(1);
-});
+it.skipIf(!hasJava)(
+  'divides its time among runs, so that a hard run does not starve the others',
+  async () => {
+    const countDecided = await createDecisionCounter();
+    // A fake clock that advances 1 ms per read. The engine gets half of the timeout, so 100 reads use
+    // up its time.
+    let clockReads = 0;
+    vi.spyOn(performance, 'now').mockImplementation(() => ++clockReads);
+    const limits = { timeoutMs: 200, stepsMax: 1_000_000 };
+    expect(await countDecided(limits, shortRun, hardRun)).toBe(1);
+    expect(await countDecided(limits, hardRun, shortRun)).toBe(1);
+  },
+);
 
 it.skipIf(!hasJava)('shortens a corrupted copy that it cannot reject in time', async () => {
-  const accepted = await accepting();
+  const countDecided = await createDecisionCounter();
   // The run matches immediately, but rejecting its corrupted copy requires a search of all hidden
   // states.
-  expect(await accepted({ timeoutMs: 60_000, stepsMax: 1_000 }, short)).toBe(1);
-  expect(await accepted({ timeoutMs: 60_000, stepsMax: 10 }, short)).toBe(1);
+  expect(await countDecided({ timeoutMs: 60_000, stepsMax: 1_000 }, shortRun)).toBe(1);
+  expect(await countDecided({ timeoutMs: 60_000, stepsMax: 10 }, shortRun)).toBe(1);
 });

@@ -15,9 +15,9 @@ import { validateReportSchema } from '../../../conformance/report/schemas/valida
 import { Cache } from '../../../conformance/sources/cache.ts';
 import { followTrace, type FollowOptions } from '../../../conformance/validate/followTrace.ts';
 import type { ValidateOutcome } from '../../../conformance/validate/validateTraces.ts';
-import { commandHere } from '../commandHere.ts';
+import { runInProcess } from '../runInProcess.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { ended, ToyProject, type CliResult } from '../toyProject.ts';
+import { waitForExit, ToyProject, type CliResult } from '../toyProject.ts';
 
 const toy = new ToyProject(
   Object.fromEntries(
@@ -30,7 +30,7 @@ const log = join(toy.root, 'log');
 
 // Uses the shared cache, because a new one would have to prepare the JVM again.
 const run = (args: readonly string[]): Promise<CliResult> =>
-  commandHere(toy, args, { BISIM_CACHE: new Cache().folder });
+  runInProcess(toy, args, { BISIM_CACHE: new Cache().folder });
 
 const lines = (...all: object[]): string => all.map((each) => `${JSON.stringify(each)}\n`).join('');
 const header = { bisim: 'trace', version: 1, process: 'p' };
@@ -38,12 +38,12 @@ const ask = { action: 'Ask', args: { c: 'ann' } };
 const grant = { action: 'Grant' };
 const during = (event: object, begin: number, end: number): object => ({ ...event, begin, end });
 
-async function follow(path: string, o: FollowOptions = {}): Promise<ValidateOutcome> {
+async function follow(path: string, options: FollowOptions = {}): Promise<ValidateOutcome> {
   const files = await specFiles({ spec, from: toy.root });
   return followTrace({ files }, path, {
     from: toy.root,
     cache: new Cache({ folder: toy.cache }),
-    ...o,
+    ...options,
   });
 }
 
@@ -165,7 +165,7 @@ describe.skipIf(!hasJava)('following a log', () => {
     const child = spawn(process.execPath, [cli, 'validate', spec, '-', '--json'], {
       cwd: toy.root,
     });
-    const result = ended(child);
+    const result = waitForExit(child);
     child.stdin.write(lines(header, { ...ask, extra: 1 }));
     while (!String(await once(child.stderr, 'data')).includes('`extra`'));
     child.kill('SIGINT');

@@ -32,14 +32,14 @@ const hostile = [
   ...Array.from({ length: 32 }, (_, code) => `c${String.fromCharCode(code)}`),
 ];
 
-async function anyBound(): Promise<BoundModel> {
+async function bindAnySpec(): Promise<BoundModel> {
   const path = recordings.path('binding.ts');
   writeFileSync(recordings.path('Any.tla'), anyModule);
   writeFileSync(recordings.path('Any.cfg'), 'SPECIFICATION Spec\n');
   writeFileSync(path, '');
-  const nothing = { init: () => 0, view: () => ({}), actions: { Field: () => undefined } };
+  const stubs = { init: () => 0, view: () => ({}), actions: { Field: () => undefined } };
   const spec = { spec: recordings.path('Any.tla'), model: recordings.path('Any.cfg') };
-  return boundModel({ name: 'any', ...spec, ...nothing }, { path, from: recordings.folder });
+  return boundModel({ name: 'any', ...spec, ...stubs }, { path, from: recordings.folder });
 }
 
 describe.skipIf(!hasJava)('untrusted recordings', () => {
@@ -53,9 +53,9 @@ describe.skipIf(!hasJava)('untrusted recordings', () => {
       recorder.close();
       return file;
     });
-    const outcome = await validateTraces(await anyBound(), files, { explain: false });
-    const wrong = outcome.traces.filter(({ matched }) => matched !== 2);
-    expect(wrong).toEqual([]);
+    const outcome = await validateTraces(await bindAnySpec(), files, { explain: false });
+    const mismatched = outcome.traces.filter(({ matched }) => matched !== 2);
+    expect(mismatched).toEqual([]);
     expect(outcome.traces).toHaveLength(hostile.length);
   });
 
@@ -64,7 +64,7 @@ describe.skipIf(!hasJava)('untrusted recordings', () => {
     const recorder = createRecorder({ file, process: 'p' });
     recorder.record('Field', { k: '日', v: '"\\😀' }, { x: { 日: 'no' } });
     recorder.close();
-    const { traces } = await validateTraces(await anyBound(), [file]);
+    const { traces } = await validateTraces(await bindAnySpec(), [file]);
     expect(traces[0]!.rejection!.differences[0]).toMatchObject({
       recorded: '("日" :> "no")',
       expected: '("日" :> "\\"\\\\😀")',

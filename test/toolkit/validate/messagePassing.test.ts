@@ -12,10 +12,10 @@ import {
   type ValidationTarget,
   type ValidateOutcome,
 } from '../../../conformance/validate/validateTraces.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { folder, specIn } = writtenSpecs();
+const { folder, writeModule } = createSpecFolder();
 
 const body = String.raw`EXTENDS Naturals, Sequences, FiniteSets, Bags, TLC
 VARIABLES net, votes, chief, log, done
@@ -94,8 +94,8 @@ const runs = {
 };
 type Runs = Readonly<Record<string, readonly Line[]>>;
 
-async function written(all: Runs, line = ''): Promise<ValidationTarget> {
-  await specIn('Chief', body + line);
+async function writeRuns(all: Runs, line = ''): Promise<ValidationTarget> {
+  await writeModule('Chief', body + line);
   await writeFile(join(folder, 'Chief.cfg'), 'INIT Init NEXT Next INVARIANT Short');
   for (const [name, lines] of Object.entries(all)) {
     const header = {
@@ -113,10 +113,13 @@ async function written(all: Runs, line = ''): Promise<ValidationTarget> {
   return { files: await specFiles({ spec: 'Chief.tla', from: folder }) };
 }
 
-const validated = async (all: Runs, line = ''): Promise<ValidateOutcome> =>
-  validateTraces(await written(all, line), Object.keys(all), { from: folder });
+const validateRuns = async (all: Runs, line = ''): Promise<ValidateOutcome> =>
+  validateTraces(await writeRuns(all, line), Object.keys(all), { from: folder });
 
-async function followed(bound: ValidationTarget, name: string): Promise<ValidateOutcome> {
+async function validateIncrementally(
+  bound: ValidationTarget,
+  name: string,
+): Promise<ValidateOutcome> {
   const validator = await createIncrementalValidator(bound);
   const { modelValues } = validator;
   const [trace] = (await readTraces([name], { from: folder, modelValues })).traces;
@@ -125,7 +128,7 @@ async function followed(bound: ValidationTarget, name: string): Promise<Validate
   return validator.outcome();
 }
 
-function expectVerdicts({ traces }: ValidateOutcome, judge: string): void {
+function expectVerdicts({ traces }: ValidateOutcome, evaluator: string): void {
   expect(
     traces.map(({ name, verdict, events, matched, judgedBy }) => [
       name,
@@ -135,7 +138,7 @@ function expectVerdicts({ traces }: ValidateOutcome, judge: string): void {
     ]),
   ).toEqual(
     Object.keys(runs).map((name) =>
-      name.startsWith('good') ? [name, 'accepted', 0, judge] : [name, 'rejected', 1, judge],
+      name.startsWith('good') ? [name, 'accepted', 0, evaluator] : [name, 'rejected', 1, evaluator],
     ),
   );
 }
@@ -145,7 +148,7 @@ const tlcOnly = 'ASSUME TLCSet(999, 0)';
 
 describe.skipIf(!hasJava)('a message-passing spec', () => {
   it('gets verdicts and reasons from the engine alone', async () => {
-    const outcome = await validated(runs);
+    const outcome = await validateRuns(runs);
     expectVerdicts(outcome, 'engine');
     const reasons = Object.fromEntries(
       outcome.traces.map(({ name, rejection }) => [name, rejection]),
@@ -185,11 +188,18 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
 
   it('gets the same verdicts from TLC in one JVM, and a reason', async () => {
     const batches: string[] = [];
-    const o = { from: folder, explain: false, onProgress: (text: string) => batches.push(text) };
-    expectVerdicts(await validateTraces(await written(runs, tlcOnly), Object.keys(runs), o), 'tlc');
+    const options = {
+      from: folder,
+      explain: false,
+      onProgress: (text: string) => batches.push(text),
+    };
+    expectVerdicts(
+      await validateTraces(await writeRuns(runs, tlcOnly), Object.keys(runs), options),
+      'tlc',
+    );
     // A snapshot replaces Init, and so needs a module of its own.
     expect(batches.map((text) => parseInt(text))).toEqual([16, 1]);
-    const { traces } = await validated({ run: runs.droppedVote }, tlcOnly);
+    const { traces } = await validateRuns({ run: runs.droppedVote }, tlcOnly);
     expect(traces[0]?.rejection?.falseGuard).toMatchObject({ text: 'IsMajority(votes)', line: 10 });
   });
 
@@ -215,7 +225,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
       { differences: [{ variable: 'chief', recorded: '"c"', expected: '"none"' }] },
     ],
   ])('has TLC explain the rejection of %s', async (_, run, rejection) => {
-    const { traces } = await validated({ run }, tlcOnly);
+    const { traces } = await validateRuns({ run }, tlcOnly);
     expect(traces).toMatchObject([{ verdict: 'rejected', judgedBy: 'tlc', rejection }]);
   });
 
@@ -232,10 +242,10 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     ],
     ['vacuous', [step('stutter', {}, { log: part({}) })], [], 'unknown'],
   ])('has the same result with incremental validation: %s', async (name, run, silent, verdict) => {
-    const bound = { ...(await written({ [name]: run })), silent };
+    const bound = { ...(await writeRuns({ [name]: run })), silent };
     const batch = await validateTraces(bound, [name], { from: folder });
     const { matched, rejection } = batch.traces[0]!;
-    const incremental = await followed(bound, name);
+    const incremental = await validateIncrementally(bound, name);
     expect(batch.verdict).toBe(verdict);
     expect(incremental).toMatchObject({ verdict, traces: [{ matched }] });
     expect(incremental.traces[0]?.rejection?.falseGuard).toEqual(rejection?.falseGuard);
@@ -243,7 +253,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   });
 
   it('starts outside Init only from a snapshot, which must satisfy the invariants', async () => {
-    const { traces } = await validated({
+    const { traces } = await validateRuns({
       partial: [{ state: { chief: 'c' }, snapshot: true }, step('Write')],
       initial: [{ state: { chief: 'c' } }, step('Write')],
       mistyped: [{ state: { done: 'c' } }, step('Vote')],
@@ -260,10 +270,10 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   it('reports an evaluation error in the spec without hiding the rejection of another run', async () => {
     const broken = [{ state: { done: 9 }, snapshot: true }, step('Broken')];
     const message = /error in the spec.*Chief.tla:27:31/;
-    await expect(validated({ broken })).rejects.toThrow(message);
+    await expect(validateRuns({ broken })).rejects.toThrow(message);
     const whole = [{ state: { ...state, done: 9 }, snapshot: true }, step('Broken')];
-    await expect(validated({ whole }, tlcOnly)).rejects.toThrow(/whole:2: Chief.tla:27:/);
-    expect(await validated({ broken, other: runs.tooHigh })).toMatchObject({
+    await expect(validateRuns({ whole }, tlcOnly)).rejects.toThrow(/whole:2: Chief.tla:27:/);
+    expect(await validateRuns({ broken, other: runs.tooHigh })).toMatchObject({
       verdict: 'violation',
       traces: [{ verdict: 'unknown' }, { verdict: 'rejected' }],
       problems: [expect.stringMatching(message)],
@@ -271,7 +281,7 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
   });
 
   it('reports the actions, variables and arguments that a run covered', async () => {
-    const { coverage } = await validated({
+    const { coverage } = await validateRuns({
       run: [votes[0]!, step('Receive', {}, { net: { '#size': 0 } })],
     });
     expect(coverageLines(coverage)).toEqual([
@@ -286,15 +296,15 @@ describe.skipIf(!hasJava)('a message-passing spec', () => {
     [{ log: part(3) }, 'takes a record'],
     [{ log: { '#change': [{ at: ['a'], put: { '#size': 1 } }] } }, 'cannot be a pattern'],
   ])('refuses the misplaced pattern %j', async (changed, message) => {
-    await expect(validated({ run: [step('Vote', {}, changed)] })).rejects.toThrow(message);
+    await expect(validateRuns({ run: [step('Vote', {}, changed)] })).rejects.toThrow(message);
   });
 
   it('does not match an action where it is only called as a helper, and handles an infinite Init', async () => {
-    await written({
+    await writeRuns({
       own: [{ state: { x: 4 } }, step('Bump', {}, { x: 5, y: 0 })],
       helper: [{ state: { x: 4 } }, step('Bump', {}, { x: 6 })],
     });
-    await specIn(
+    await writeModule(
       'Helper',
       String.raw`EXTENDS Naturals
 VARIABLES x, y
@@ -311,7 +321,7 @@ Next == Group`,
   });
 });
 
-const worker = String.raw`EXTENDS Naturals, Sequences, TLC
+const workerSpec = String.raw`EXTENDS Naturals, Sequences, TLC
 CONSTANT Nodes
 VARIABLES queue, load
 Init == queue = <<>> /\ load = [n \in Nodes |-> 0]
@@ -322,9 +332,9 @@ Add(n) == Assert(load[n] < 1, "full") /\ load' = [load EXCEPT ![n] = 1] /\ UNCHA
 Next == Poll \/ \E n \in Nodes : Add(n)
 `;
 
-async function withWorker(all: Runs, line = ''): Promise<ValidationTarget> {
-  await written(all);
-  await specIn('Worker', worker + line);
+async function writeWorkerRuns(all: Runs, line = ''): Promise<ValidationTarget> {
+  await writeRuns(all);
+  await writeModule('Worker', workerSpec + line);
   await writeFile(join(folder, 'Worker.cfg'), 'INIT Init NEXT Next CONSTANT Nodes = {n1, n2}');
   return { files: await specFiles({ spec: 'Worker.tla', from: folder }) };
 }
@@ -341,15 +351,19 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
       right: [add({ load: part({ n1: 1 }) })],
       wrong: [add({ load: part({ n2: 1 }) })],
     };
-    const o = { from: folder, explain: false };
-    const { traces } = await validateTraces(await withWorker(all, line), Object.keys(all), o);
+    const options = { from: folder, explain: false };
+    const { traces } = await validateTraces(
+      await writeWorkerRuns(all, line),
+      Object.keys(all),
+      options,
+    );
     expect(traces).toMatchObject(
       ['accepted', 'accepted', 'rejected'].map((verdict) => ({ verdict, judgedBy })),
     );
   });
 
   it('refuses unknown arguments in ITF, but only notes unknown Quint picks', async () => {
-    const bound = await withWorker({});
+    const bound = await writeWorkerRuns({});
     const validate = async (call: Line): Promise<ValidateOutcome> => {
       const states = [{ queue: [] }, { queue: [], ...call }];
       await writeFile(join(folder, 'itf'), JSON.stringify({ vars: ['queue'], states }));
@@ -370,7 +384,7 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
     ['unnamed', [add(), { changed: { queue: [] } }]],
     ['snapshot', [{ state: { queue: [1] }, snapshot: true }, add(), add()]],
   ])('rejects a failed Assert in both batch and incremental validation: %s', async (name, run) => {
-    const bound = await withWorker({ [name]: run });
+    const bound = await writeWorkerRuns({ [name]: run });
     const rejection = {
       event: { line: 3 },
       falseGuard: { text: 'Assert(load[n] < 1, "full")', line: 9 },
@@ -380,6 +394,6 @@ describe.skipIf(!hasJava)('a spec with model values, conditions and assertions',
       traces: [{ matched: 1, judgedBy: 'engine', rejection }],
     };
     expect(await validateTraces(bound, [name], { from: folder })).toMatchObject(expected);
-    expect(await followed(bound, name)).toMatchObject(expected);
+    expect(await validateIncrementally(bound, name)).toMatchObject(expected);
   });
 });

@@ -35,7 +35,10 @@ Spec == Init /\\ [][Next]_vars
 ====
 `;
 
-async function pen(change: Partial<Binding<unknown>> = {}, text = spec): Promise<BoundModel> {
+async function bindPenSpec(
+  change: Partial<Binding<unknown>> = {},
+  text = spec,
+): Promise<BoundModel> {
   const path = recordings.path('binding.ts');
   writeFileSync(recordings.path('Pen.tla'), text);
   writeFileSync(recordings.path('Pen.cfg'), 'SPECIFICATION Spec\n');
@@ -57,7 +60,7 @@ interface Turn {
  * Writes recordings in which each process takes the pen once, writes and gives it back, without
  * sending any messages.
  */
-function turns(run: string, all: readonly Turn[]): string[] {
+function writeTurns(run: string, all: readonly Turn[]): string[] {
   return all.map(({ process, written, clocks: [take, write, give] }) => {
     const args = { c: process };
     return recordings.write(`${run}-${process}`, [
@@ -69,10 +72,13 @@ function turns(run: string, all: readonly Turn[]): string[] {
   });
 }
 
-function recorded(run: string, act: (of: (process: string) => Recorder) => void): string[] {
+function recordRun(
+  run: string,
+  scenario: (recorderOf: (process: string) => Recorder) => void,
+): string[] {
   const recorders = new Map<string, Recorder>();
   const path = (process: string): string => recordings.path(`${run}-${process}`);
-  act((process) => {
+  scenario((process) => {
     const known = recorders.get(process) ?? createRecorder({ file: path(process), process, run });
     recorders.set(process, known);
     return known;
@@ -81,15 +87,15 @@ function recorded(run: string, act: (of: (process: string) => Recorder) => void)
   return [...recorders.keys()].map(path);
 }
 
-async function validated(
+async function validateByName(
   files: readonly string[],
-  o: ValidateOptions = {},
+  options: ValidateOptions = {},
   change: Partial<Binding<unknown>> = {},
 ): Promise<Record<string, ValidatedTrace>> {
-  const { traces } = await validateTraces(await pen(change), files, {
+  const { traces } = await validateTraces(await bindPenSpec(change), files, {
     from: recordings.folder,
     explain: false,
-    ...o,
+    ...options,
   });
   return Object.fromEntries(traces.map((trace) => [trace.name, trace]));
 }
@@ -97,30 +103,30 @@ async function validated(
 describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
   it('are accepted if some order of their events is a behaviour, regardless of their clocks', async () => {
     const files = [
-      ...turns('equal', [
+      ...writeTurns('equal', [
         { process: 'ann', written: 3, clocks: [1, 2, 3] },
         { process: 'bob', written: 2, clocks: [1, 2, 3] },
         { process: 'cy', written: 1, clocks: [1, 2, 3] },
       ]),
-      ...turns('skewed', [
+      ...writeTurns('skewed', [
         { process: 'ann', written: 2, clocks: [10, 20, 30] },
         { process: 'bob', written: 1, clocks: [1015, 1025, 1035] },
       ]),
     ];
-    const { equal, skewed } = await validated(files);
+    const { equal, skewed } = await validateByName(files);
     expect(equal).toMatchObject({ verdict: 'accepted', matched: 9 });
     expect(equal!.notes.join()).toContain('an order other than clock order');
     expect(skewed).toMatchObject({ verdict: 'accepted', matched: 6 });
   });
 
   it('are rejected if no order is a behaviour, at the event that no order gets past', async () => {
-    const files = turns('torn', [
+    const files = writeTurns('torn', [
       { process: 'ann', written: 2, clocks: [1, 2, 3] },
       // No process recorded a count of 3.
       { process: 'bob', written: 4, clocks: [1, 2, 3] },
       { process: 'cy', written: 1, clocks: [1, 2, 3] },
     ]);
-    const { torn } = await validated(files, { explain: true });
+    const { torn } = await validateByName(files, { explain: true });
     expect(torn).toMatchObject({ verdict: 'rejected', matched: 7 });
     expect(torn!.rejection).toMatchObject({
       event: { file: 'torn-bob', line: 3, actions: ['Write'] },
@@ -129,54 +135,57 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
   });
 
   it('are rejected with the guard that is false in all orders', async () => {
-    const files = recorded('both', (of) => {
-      for (const c of ['ann', 'bob']) of(c).record('Take', { c }, { holder: c });
+    const files = recordRun('both', (recorderOf) => {
+      for (const c of ['ann', 'bob']) recorderOf(c).record('Take', { c }, { holder: c });
     });
-    const { both } = await validated(files, { explain: true });
+    const { both } = await validateByName(files, { explain: true });
     expect(both).toMatchObject({ verdict: 'rejected', matched: 1 });
     expect(both!.rejection!.falseGuard!.text).toBe('holder = "nobody"');
   });
 
   it('are rejected if the spec cannot compare a recorded value', async () => {
-    const files = turns('strange', [
+    const files = writeTurns('strange', [
       { process: 'ann', written: 'once', clocks: [1, 2, 3] },
       { process: 'bob', written: 1, clocks: [1, 2, 3] },
     ]);
-    const { strange } = await validated(files, { explain: true });
+    const { strange } = await validateByName(files, { explain: true });
     expect(strange).toMatchObject({ verdict: 'rejected', matched: 4 });
     expect(strange!.rejection).toMatchObject({
       event: { file: 'strange-ann', line: 3 },
       differences: [{ variable: 'written', recorded: '"once"', expected: '2' }],
     });
     const tlcOnly = spec.replace('Naturals', 'Naturals, TLC\nASSUME TLCSet(999, 0)');
-    const o = { from: recordings.folder, explain: false };
-    const [byTlc] = (await validateTraces(await pen({}, tlcOnly), files, o)).traces;
+    const options = { from: recordings.folder, explain: false };
+    const [byTlc] = (await validateTraces(await bindPenSpec({}, tlcOnly), files, options)).traces;
     expect(byTlc).toMatchObject({ verdict: 'rejected', matched: 4, judgedBy: 'tlc' });
     expect(byTlc!.rejection!.tlc).toContain('Attempted to check equality');
   });
 
   it('are never reordered against a message', async () => {
     /** Ann still holds the pen when Bob takes it after receiving her message. */
-    const told = (run: string, tell: (from: Recorder, to: Recorder) => void): string[] =>
-      recorded(run, (of) => {
-        const [ann, bob] = [of('ann'), of('bob')];
+    const recordHandover = (
+      run: string,
+      sendMessage: (from: Recorder, to: Recorder) => void,
+    ): string[] =>
+      recordRun(run, (recorderOf) => {
+        const [ann, bob] = [recorderOf('ann'), recorderOf('bob')];
         // Bob's clock is ahead of Ann's, so her message does not advance it.
         for (let i = 0; i < 2; i++) {
           bob.record('Take', { c: 'bob' });
           bob.record('Give', { c: 'bob' });
         }
         ann.record('Take', { c: 'ann' });
-        tell(ann, bob);
+        sendMessage(ann, bob);
         bob.record('Take', { c: 'bob' });
         bob.record('Give', { c: 'bob' });
-        tell(bob, ann);
+        sendMessage(bob, ann);
         ann.record('Give', { c: 'ann' });
       });
     const files = [
-      ...told('told', (from, to) => to.receive(from.send())),
-      ...told('untold', () => undefined),
+      ...recordHandover('told', (from, to) => to.receive(from.send())),
+      ...recordHandover('untold', () => undefined),
     ];
-    const traces = await validated(files);
+    const traces = await validateByName(files);
     expect(traces).toMatchObject({
       told: { verdict: 'rejected', matched: 5 },
       untold: { verdict: 'accepted', matched: 8 },
@@ -185,14 +194,14 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
 
   it("may contain composed events and omit the binding's silent actions", async () => {
     const both = (run: string, seen: readonly number[]): string[] =>
-      recorded(run, (of) => {
+      recordRun(run, (recorderOf) => {
         for (const [i, c] of ['ann', 'bob'].entries()) {
-          of(c).record(['Take', 'Write'], { c }, { holder: c, written: seen[i]! });
-          of(c).record('Write', { c }, { written: seen[i]! + 1 });
+          recorderOf(c).record(['Take', 'Write'], { c }, { holder: c, written: seen[i]! });
+          recorderOf(c).record('Write', { c }, { written: seen[i]! + 1 });
         }
       });
     const files = [...both('first', [1, 3]), ...both('second', [3, 1]), ...both('mixed', [1, 2])];
-    const traces = await validated(files, {}, { silent: ['Give'], silentMax: 1 });
+    const traces = await validateByName(files, {}, { silent: ['Give'], silentMax: 1 });
     expect(traces).toMatchObject({
       first: { verdict: 'accepted' },
       second: { verdict: 'accepted' },
@@ -201,12 +210,12 @@ describe.skipIf(!hasJava)('recordings of concurrent processes', () => {
   });
 
   it('are inconclusive if not all orders were tried', async () => {
-    const files = turns('open', [
+    const files = writeTurns('open', [
       { process: 'ann', written: 2, clocks: [1, 2, 3] },
       { process: 'bob', written: 1, clocks: [1, 2, 3] },
     ]);
-    const o = { from: recordings.folder, orderStepsMax: 3 };
-    const { verdict, traces, problems } = await validateTraces(await pen(), files, o);
+    const options = { from: recordings.folder, orderStepsMax: 3 };
+    const { verdict, traces, problems } = await validateTraces(await bindPenSpec(), files, options);
     expect(verdict).toBe('unknown');
     expect(traces).toMatchObject([{ verdict: 'unknown', matched: 1 }]);
     expect(problems.join()).toMatch(/^open: .* open-bob:2 .* not all were tried: .* 3 steps/);

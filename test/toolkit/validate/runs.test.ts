@@ -23,7 +23,7 @@ const message = (type: string, bal: number, from = none) => ({ type, bal, from }
  * Records a client and a server, each in its own file. Their messages carry a logical clock, unless
  * `lostToken` is set.
  */
-function twoProcesses(run: string, o: { lostToken?: boolean } = {}): string[] {
+function recordClientAndServer(run: string, options: { lostToken?: boolean } = {}): string[] {
   const files = ['client', 'server'].map((name) => recordings.path(`${run}-${name}`));
   const client = createRecorder({ file: files[0]!, process: 'client', run });
   const server = createRecorder({ file: files[1]!, process: 'server', run });
@@ -31,13 +31,13 @@ function twoProcesses(run: string, o: { lostToken?: boolean } = {}): string[] {
   for (const bal of [1, 2]) {
     client.record('Ask', { b: bal }, { msgs: change().add([message('ask', bal)]) });
     // The token orders the answer after the request. Without it, the two events are concurrent.
-    if (!o.lostToken) server.receive(client.send());
+    if (!options.lostToken) server.receive(client.send());
     server.record(
       'Answer',
       { s: s1, b: bal },
       { promised: change().put([s1], bal), msgs: change().add([message('answer', bal, s1)]) },
     );
-    if (!o.lostToken) client.receive(server.send());
+    if (!options.lostToken) client.receive(server.send());
   }
   for (const recorder of [client, server]) recorder.close();
   return files;
@@ -46,9 +46,9 @@ function twoProcesses(run: string, o: { lostToken?: boolean } = {}): string[] {
 const flags: ValidateFlags = { merge: false, cache: false };
 const bindingPath = fileURLToPath(new URL('./voting.ts', import.meta.url));
 
-async function verb(files: readonly string[], change: Partial<ValidateFlags> = {}) {
-  const said: string[] = [];
-  const progress = { write: (text: string) => said.push(text) };
+async function runValidateCommand(files: readonly string[], change: Partial<ValidateFlags> = {}) {
+  const progressLines: string[] = [];
+  const progress = { write: (text: string) => progressLines.push(text) };
   const { signal } = new AbortController();
   const context = { signal, cwd: recordings.folder, progress };
   const outcome = await runValidate(bindingPath, files, { ...flags, ...change }, context);
@@ -57,16 +57,20 @@ async function verb(files: readonly string[], change: Partial<ValidateFlags> = {
 
 describe.skipIf(!hasJava)('validate, whole runs', () => {
   it('merges the recordings of a run by their clocks, regardless of the order of the files', async () => {
-    const files = twoProcesses('told');
-    const untold = twoProcesses('untold', { lostToken: true });
+    const files = recordClientAndServer('told');
+    const withoutTokens = recordClientAndServer('untold', { lostToken: true });
     const bound = await votingModel();
-    const o = { from: recordings.folder, explain: false };
-    const outcome = await validateTraces(bound, [...files].reverse().concat(untold), o);
+    const options = { from: recordings.folder, explain: false };
+    const outcome = await validateTraces(
+      bound,
+      [...files].reverse().concat(withoutTokens),
+      options,
+    );
     expect(outcome.traces).toMatchObject([
       { name: 'told', verdict: 'accepted', events: 4 },
       { name: 'untold', verdict: 'accepted', events: 4 },
     ]);
-    const server = await validateTraces(bound, [files[1]!], o);
+    const server = await validateTraces(bound, [files[1]!], options);
     expect(server.traces).toMatchObject([{ name: 'told-server', verdict: 'rejected', matched: 0 }]);
   });
 
@@ -114,9 +118,9 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
       writeFileSync(file, JSON.stringify(itf(states)));
       return file;
     };
-    const asked = state([ask], 'None', { action: 'Ask', args: { b: 1 } });
+    const afterAsk = state([ask], 'None', { action: 'Ask', args: { b: 1 } });
     const files = [
-      write('named.itf.json', [state([], 'None'), asked, asked]),
+      write('named.itf.json', [state([], 'None'), afterAsk, afterAsk]),
       write('plain.itf.json', [state([], 'None'), state([ask], 'None'), state([ask], 'None')]),
       write('wrong.itf.json', [state([], 'None'), state([ask], 1)]),
     ];
@@ -135,7 +139,10 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
       { clock: 2, action: 'Choose', changed: { chosen: 1 } },
     ]);
     appendFileSync(early, '{"clock":3,"act');
-    const { text, report, exitCode, cases, page } = await verb([recordings.run('fine'), early]);
+    const { text, report, exitCode, cases, page } = await runValidateCommand([
+      recordings.run('fine'),
+      early,
+    ]);
     expect(exitCode).toBe(1);
     expect(report).toMatchObject({ verdict: 'violation', matched: 8, events: 9 });
     const { falseGuard, lastMatched } = report.traces[1]!.rejection!;
@@ -153,11 +160,14 @@ describe.skipIf(!hasJava)('validate, whole runs', () => {
 
   it('exits with 0 only for accepted traces, and with 4 if a limit is reached', async () => {
     const file = recordings.run('whole');
-    expect(await verb([file])).toMatchObject({ exitCode: 0, report: { verdict: 'ok' } });
-    const empty = await verb([recordings.write('header', [header])]);
+    expect(await runValidateCommand([file])).toMatchObject({
+      exitCode: 0,
+      report: { verdict: 'ok' },
+    });
+    const empty = await runValidateCommand([recordings.write('header', [header])]);
     expect(empty).toMatchObject({ exitCode: 1, report: { verdict: 'violation' } });
     expect(empty.cases[0]!.verdict).toBe('failed');
-    const small = await verb([file], { memory: 2 });
+    const small = await runValidateCommand([file], { memory: 2 });
     expect(small).toMatchObject({ exitCode: 4, report: { verdict: 'unknown' } });
     expect(small.report.problems.join()).toContain('TLC ran out of its 2 MB');
   });

@@ -11,22 +11,22 @@ import {
   type ValidateOptions,
   type ValidateOutcome,
 } from '../../../conformance/validate/validateTraces.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { folder, specIn } = writtenSpecs();
-const plain = 'INIT Init NEXT Next';
+const { folder, writeModule } = createSpecFolder();
+const plainCfg = 'INIT Init NEXT Next';
 /** The engine does not support this assumption, so TLC validates every run. */
 const tlcOnly = 'ASSUME TLCSet(999, 0)';
 const step = (action: string, changed: object, args = {}) => ({ action, args, changed });
 
-async function validated(
+async function validateRuns(
   name: string,
   [body, cfg]: [string, string],
   runs: object[][],
-  o: ValidateOptions = {},
+  options: ValidateOptions = {},
 ) {
-  await specIn(name, body);
+  await writeModule(name, body);
   await writeFile(join(folder, `${name}.cfg`), cfg);
   const paths = runs.map((_, i) => `${name}${i}.ndjson`);
   for (const [i, events] of runs.entries()) {
@@ -37,7 +37,7 @@ async function validated(
     );
   }
   const files = await specFiles({ spec: `${name}.tla`, from: folder });
-  return validateTraces({ files }, paths, { from: folder, explain: false, ...o });
+  return validateTraces({ files }, paths, { from: folder, explain: false, ...options });
 }
 
 const verdicts = ({ traces }: ValidateOutcome) =>
@@ -56,18 +56,25 @@ Slow == [][n' < n + 5]_n /\ <>(n = 3)
 Stable == [](n = 8 => [](n = 8))
 Partial == n < 2 \/ <<TRUE>>[n]
 `;
-const sets = (...values: number[]) => values.map((n) => step('Set', { n }));
+const setSteps = (...values: number[]) => values.map((n) => step('Set', { n }));
 
 describe.skipIf(!hasJava)('validate', () => {
   it.each([
     ['engine', ''],
     ['tlc', tlcOnly],
-  ])('checks safety conjuncts, invariants and action properties (%s)', async (judge, line) => {
+  ])('checks safety conjuncts, invariants and action properties (%s)', async (evaluator, line) => {
     const cfg = 'SPECIFICATION Spec INVARIANT Small PROPERTIES Slow Stable';
-    const runs = [sets(2, 5, 8), sets(3, 2), sets(4, 7), sets(2, 5, 9), sets(2, 8), sets(2, 10)];
-    const outcome = await validated('Counter', [counter + line, cfg], runs);
+    const runs = [
+      setSteps(2, 5, 8),
+      setSteps(3, 2),
+      setSteps(4, 7),
+      setSteps(2, 5, 9),
+      setSteps(2, 8),
+      setSteps(2, 10),
+    ];
+    const outcome = await validateRuns('Counter', [counter + line, cfg], runs);
     expect(verdicts(outcome)).toEqual(['accepted', 'Spec', 'Spec', 'Small', 'Slow', 'rejected']);
-    expect(outcome.traces[0]?.judgedBy).toBe(judge);
+    expect(outcome.traces[0]?.judgedBy).toBe(evaluator);
     expect(outcome.uncheckedProperties).toEqual(['Stable']);
     expect(rejectionLine(outcome.traces[3]!.rejection!)).toBe(
       'Counter3.ndjson:4: Set violates invariant Small (Counter.tla:10)',
@@ -77,15 +84,17 @@ describe.skipIf(!hasJava)('validate', () => {
   it.each([
     ['engine', ''],
     ['tlc', tlcOnly],
-  ])('finds formulas behind parameters, LET, overrides and instances (%s)', async (judge, line) => {
-    await specIn(
-      'Abstract',
-      String.raw`EXTENDS Naturals
+  ])(
+    'finds formulas behind parameters, LET, overrides and instances (%s)',
+    async (evaluator, line) => {
+      await writeModule(
+        'Abstract',
+        String.raw`EXTENDS Naturals
 VARIABLE m
 LOCAL Start == m < 2
 Spec == Start /\ [][LET bad == 5 IN m' # bad]_m /\ \A Small \in {1} : WF_m(m' = Small)`,
-    );
-    const more = String.raw`Base == Init /\ [][Next]_n
+      );
+      const more = String.raw`Base == Init /\ [][Next]_n
 Strict == Init /\ [][n' # 6]_n /\ [][Next]_n
 Fair == Base /\ WF_n(Next)
 Avoids(v) == Never(v) /\ [][n' # v + 1]_n
@@ -94,37 +103,44 @@ Defined == LET bad == 4 IN (bad > 0 => [](n # bad))
 R == INSTANCE Abstract WITH m <- LET same == n IN same
 Refines == R!Spec
 ${line}`;
-    const cfg = 'SPECIFICATION Fair CONSTANT Base <- Strict PROPERTIES Called Defined Refines';
-    const outcome = await validated(
-      'Counter',
-      [counter + more, cfg],
-      [7, 2, 3, 4, 5, 6].map((n) => sets(n)),
-    );
-    expect(verdicts(outcome)).toEqual([
-      'accepted',
-      'Called',
-      'Called',
-      'Defined',
-      'Refines',
-      'Fair',
-    ]);
-    expect(outcome.traces[0]?.judgedBy).toBe(judge);
-  });
+      const cfg = 'SPECIFICATION Fair CONSTANT Base <- Strict PROPERTIES Called Defined Refines';
+      const outcome = await validateRuns(
+        'Counter',
+        [counter + more, cfg],
+        [7, 2, 3, 4, 5, 6].map((n) => setSteps(n)),
+      );
+      expect(verdicts(outcome)).toEqual([
+        'accepted',
+        'Called',
+        'Called',
+        'Defined',
+        'Refines',
+        'Fair',
+      ]);
+      expect(outcome.traces[0]?.judgedBy).toBe(evaluator);
+    },
+  );
 
   it('skips the named properties, and refuses unknown names', async () => {
     const run = (...skipProperties: string[]) =>
-      validated('Counter', [counter, `${plain} INVARIANT Small`], [sets(9)], { skipProperties });
+      validateRuns('Counter', [counter, `${plainCfg} INVARIANT Small`], [setSteps(9)], {
+        skipProperties,
+      });
     expect((await run('Small')).verdict).toBe('ok');
     await expect(run('Smal')).rejects.toThrow('cannot skip Smal');
   });
 
   it('is inconclusive about a conjunct or an invariant that it cannot evaluate', async () => {
-    const partial = await validated('Counter', [counter, `${plain} INVARIANT Partial`], [sets(2)]);
+    const partial = await validateRuns(
+      'Counter',
+      [counter, `${plainCfg} INVARIANT Partial`],
+      [setSteps(2)],
+    );
     expect(partial).toMatchObject({
       verdict: 'unknown',
       problems: [expect.stringContaining('cannot be evaluated')],
     });
-    const odd = await validated('Counter', [counter, 'SPECIFICATION Odd'], [sets(2)]);
+    const odd = await validateRuns('Counter', [counter, 'SPECIFICATION Odd'], [setSteps(2)]);
     expect(odd).toMatchObject({
       verdict: 'unknown',
       problems: [expect.stringContaining('Counter.tla:9')],
@@ -151,7 +167,7 @@ ${tlcOnly}`;
     const runs = [1, 0].map((load) => [
       step('Send', { load: { [second]: load, [first]: 1 - load } }),
     ]);
-    expect(verdicts(await validated('Route', [body, plain], runs))).toEqual([
+    expect(verdicts(await validateRuns('Route', [body, plainCfg], runs))).toEqual([
       'rejected',
       'accepted',
     ]);
@@ -165,10 +181,15 @@ None == CHOOSE v : v \notin Users
 Init == owner = None
 Take(u) == PrintT(owner) /\ owner = None /\ owner' = u
 Next == \E u \in Users : Take(u)`;
-    const cfg = `${plain} CONSTANTS Users = {u1} None = None`;
-    const { traces } = await validated('Slot', [body, cfg], [[step('Take', { owner: 'None' })]], {
-      explain: true,
-    });
+    const cfg = `${plainCfg} CONSTANTS Users = {u1} None = None`;
+    const { traces } = await validateRuns(
+      'Slot',
+      [body, cfg],
+      [[step('Take', { owner: 'None' })]],
+      {
+        explain: true,
+      },
+    );
     expect(traces[0]?.rejection).toMatchObject({
       state: { owner: 'None' },
       enabled: [{ action: 'Take', args: { u: 'u1' } }],
@@ -181,8 +202,8 @@ Next == \E u \in Users : Take(u)`;
     ['a named', 'I == INSTANCE Steps WITH Max <- 2, count <- n\nSpec == I!Spec'],
     ['a nested', 'O == INSTANCE Outer WITH m <- n\nSpec == O!I!Spec'],
   ])('finds the actions and guards under %s INSTANCE', async (_, instance) => {
-    await specIn('Outer', 'VARIABLE m\nI == INSTANCE Steps WITH Max <- 2, count <- m');
-    await specIn(
+    await writeModule('Outer', 'VARIABLE m\nI == INSTANCE Steps WITH Max <- 2, count <- m');
+    await writeModule(
       'Steps',
       String.raw`EXTENDS Naturals
 CONSTANT Max
@@ -199,7 +220,7 @@ Spec == count = 0 /\ [][Next]_count /\ WF_count(Reset)`,
       [up(2), step('Reset', { n: 0 })],
       [up(2), up(4)],
     ];
-    const outcome = await validated(
+    const outcome = await validateRuns(
       'Model',
       [`VARIABLE n\n${instance}`, 'SPECIFICATION Spec'],
       runs,
@@ -217,8 +238,8 @@ Spec == count = 0 /\ [][Next]_count /\ WF_count(Reset)`,
     ['tlc', tlcOnly],
   ])(
     'applies an override within a module only where the spec uses it (%s)',
-    async (judge, line) => {
-      await specIn('Other', 'EXTENDS Naturals\nNotFive == TRUE');
+    async (evaluator, line) => {
+      await writeModule('Other', 'EXTENDS Naturals\nNotFive == TRUE');
       const more = String.raw`O == INSTANCE Other
 Always == TRUE
 Stays == UNCHANGED n
@@ -229,13 +250,13 @@ NotFour == n # 4
 Uses == NotFour
 NotFive == n # 5
 ${line}`;
-      const cfg = `${plain} INVARIANTS NotTwo Uses NotFive PROPERTY NotThree CONSTANTS
+      const cfg = `${plainCfg} INVARIANTS NotTwo Uses NotFive PROPERTY NotThree CONSTANTS
       NotTwo <- [Counter]Always NotThree <- [Counter]Stable NotFour <- [Counter]Always
       NotFive <- [Other]Always Next <- [Counter]Stays`;
-      const runs = [2, 3, 4, 5].map((n) => sets(n));
-      const outcome = await validated('Counter', [counter + more, cfg], runs);
+      const runs = [2, 3, 4, 5].map((n) => setSteps(n));
+      const outcome = await validateRuns('Counter', [counter + more, cfg], runs);
       expect(verdicts(outcome)).toEqual(['NotTwo', 'NotThree', 'accepted', 'NotFive']);
-      expect(outcome.traces[2]?.judgedBy).toBe(judge);
+      expect(outcome.traces[2]?.judgedBy).toBe(evaluator);
     },
   );
 
@@ -245,9 +266,8 @@ VARIABLE n
 Init == n = 1
 Set == n' = SubSeq([[i \in 1..3 |-> 0] EXCEPT ![2] = 9], 2, 3)[1]
 Next == Set`;
-    expect(verdicts(await validated('Window', [body, plain], [sets(9), sets(0)]))).toEqual([
-      'accepted',
-      'rejected',
-    ]);
+    expect(
+      verdicts(await validateRuns('Window', [body, plainCfg], [setSteps(9), setSteps(0)])),
+    ).toEqual(['accepted', 'rejected']);
   });
 });

@@ -24,14 +24,17 @@ Next == (\\E c \\in {"ann", "bob", "cy"} : Buy(c)) \\/ Fill
 ====
 `;
 
-async function validated(
+async function validateFiles(
   files: readonly string[],
   silent: readonly string[] = [],
 ): Promise<ValidateOutcome> {
   writeFileSync(recordings.path('Shop.tla'), spec);
   writeFileSync(recordings.path('Shop.cfg'), 'INIT Init\nNEXT Next\n');
-  const held = await specFiles({ spec: recordings.path('Shop.tla'), from: recordings.folder });
-  return validateTraces({ files: held, silent }, files, { from: recordings.folder });
+  const modelFiles = await specFiles({
+    spec: recordings.path('Shop.tla'),
+    from: recordings.folder,
+  });
+  return validateTraces({ files: modelFiles, silent }, files, { from: recordings.folder });
 }
 
 type Times = readonly [begin: number, end: number];
@@ -41,15 +44,15 @@ const buy = (c: string, left: number, [begin, end]: Times, more: Line = {}): Lin
   ...more,
 });
 
-const file = (name: string, lines: readonly Line[], process = name): string =>
+const writeRecording = (name: string, lines: readonly Line[], process = name): string =>
   recordings.write(name, [{ bisim: 'trace', version: 1, process, run: 'day' }, ...lines]);
 
 describe.skipIf(!hasJava)('events with times', () => {
   it('match in any order that their times allow, even within one process', async () => {
     // The server logs each request when it completes. It applied Ann's request first, but logged it
     // second.
-    const { traces, hidden } = await validated([
-      file('server', [buy('bob', 0, [1, 5]), buy('ann', 1, [2, 6])]),
+    const { traces, hidden } = await validateFiles([
+      writeRecording('server', [buy('bob', 0, [1, 5]), buy('ann', 1, [2, 6])]),
     ]);
     expect(traces).toMatchObject([{ verdict: 'accepted', matched: 2 }]);
     expect(traces[0]!.notes.join()).toContain('an order other than clock order');
@@ -57,9 +60,9 @@ describe.skipIf(!hasJava)('events with times', () => {
   });
 
   it('are rejected if the only valid order would swap events that do not overlap', async () => {
-    const { traces } = await validated([
-      file('early', [buy('bob', 0, [1, 2])]),
-      file('late', [buy('ann', 1, [2.5, 6])]),
+    const { traces } = await validateFiles([
+      writeRecording('early', [buy('bob', 0, [1, 2])]),
+      writeRecording('late', [buy('ann', 1, [2.5, 6])]),
     ]);
     expect(traces).toMatchObject([
       {
@@ -75,16 +78,22 @@ describe.skipIf(!hasJava)('events with times', () => {
 
   it('also respect the causal order of recorded messages', async () => {
     const run = async (name: string, more: Line): Promise<unknown> => {
-      const ann = file(`${name}-ann`, [buy('ann', 1, [1, 9], { clock: 2, ...more })], 'ann');
-      const bob = file(`${name}-bob`, [buy('bob', 0, [1, 8], { clock: 1 })], 'bob');
-      return (await validated([ann, bob])).traces[0]!.verdict;
+      const ann = writeRecording(
+        `${name}-ann`,
+        [buy('ann', 1, [1, 9], { clock: 2, ...more })],
+        'ann',
+      );
+      const bob = writeRecording(`${name}-bob`, [buy('bob', 0, [1, 8], { clock: 1 })], 'bob');
+      return (await validateFiles([ann, bob])).traces[0]!.verdict;
     };
     expect(await run('untold', {})).toBe('accepted');
     expect(await run('told', { heardFrom: { bob: 1 } })).toBe('rejected');
   });
 
   it('list each possible step only once in a rejection, even if several states match', async () => {
-    const { traces } = await validated([file('open', [{ action: 'Buy' }, { action: 'Fill' }])]);
+    const { traces } = await validateFiles([
+      writeRecording('open', [{ action: 'Buy' }, { action: 'Fill' }]),
+    ]);
     const { states, enabled, fits } = traces[0]!.rejection!;
     expect(states).toBe(3);
     expect(fits.map(({ args }) => args['c']).sort()).toEqual(['"ann"', '"bob"', '"cy"']);
@@ -93,13 +102,15 @@ describe.skipIf(!hasJava)('events with times', () => {
 
   it('may omit steps that are declared silent', async () => {
     const files = [
-      file(
+      writeRecording(
         'all',
         ['ann', 'bob', 'cy'].map((c, i) => buy(c, [1, 0, 1][i]!, [i, i])),
       ),
     ];
-    expect((await validated(files)).traces).toMatchObject([{ matched: 2, verdict: 'rejected' }]);
-    expect((await validated(files, ['Fill'])).verdict).toBe('ok');
+    expect((await validateFiles(files)).traces).toMatchObject([
+      { matched: 2, verdict: 'rejected' },
+    ]);
+    expect((await validateFiles(files, ['Fill'])).verdict).toBe('ok');
   });
 });
 
@@ -107,16 +118,20 @@ describe('a recording whose events cannot be ordered', () => {
   it.each([
     ['times on only some events', [buy('ann', 1, [1, 2]), { action: 'Fill' }], /:3: .*all or none/],
     ['an end time before the begin time', [buy('ann', 1, [2, 1])], /:2: begin is 2 and end 1/],
-    ['an action name in the wrong field', [{ event: 'Fill' }], /:2: the event name belongs in `action`/],
-  ])('is refused for %s', async (_title, lines, says) => {
-    await expect(validated([file('bad', lines)])).rejects.toThrow(says);
+    [
+      'an action name in the wrong field',
+      [{ event: 'Fill' }],
+      /:2: the event name belongs in `action`/,
+    ],
+  ])('is refused for %s', async (_title, lines, message) => {
+    await expect(validateFiles([writeRecording('bad', lines)])).rejects.toThrow(message);
   });
 
   it('is refused for times and messages that contradict each other', async () => {
     const files = [
-      file('ann', [buy('ann', 1, [1, 2], { clock: 5, heardFrom: { bob: 4 } })]),
-      file('bob', [buy('bob', 0, [3, 4], { clock: 4 })]),
+      writeRecording('ann', [buy('ann', 1, [1, 2], { clock: 5, heardFrom: { bob: 4 } })]),
+      writeRecording('bob', [buy('bob', 0, [3, 4], { clock: 4 })]),
     ];
-    await expect(validated(files)).rejects.toThrow(/in a cycle: ann:2, bob:2/);
+    await expect(validateFiles(files)).rejects.toThrow(/in a cycle: ann:2, bob:2/);
   });
 });

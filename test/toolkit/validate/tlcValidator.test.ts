@@ -18,17 +18,17 @@ it('reruns a timed-out batch one trace at a time, each with a share of the time'
       seconds: 0,
       jar: '',
       version: '',
-      ...(isHard && { cut: { kind: 'timeout', message: 'timed out' } }),
+      ...(isHard && { interruption: { kind: 'timeout', message: 'timed out' } }),
     };
     return Promise.resolve({ batch, reached, corrupted: [] });
   });
-  const judge = new TlcValidator({
+  const validator = new TlcValidator({
     plan: { spec: { declarations: { variables: ['x'] } } },
     limits: { timeoutMs: 60_000 },
     errors: new Map(),
   } as unknown as ConstructorParameters<typeof TlcValidator>[0]);
   const traces = ['hard', 'easy'].map((name) => ({ trace: { name }, events: [{}] }));
-  const judgements = await judge.judge(traces as unknown as PlannedTrace[]);
+  const judgements = await validator.judge(traces as unknown as PlannedTrace[]);
   expect(runs).toEqual(['hard,easy in 60000', 'hard in 30000', 'easy in 30000']);
   expect(judgements.map(({ matched, open, rejection }) => ({ matched, open, rejection }))).toEqual([
     { matched: 0, open: 'hard: timed out' },

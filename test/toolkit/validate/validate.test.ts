@@ -19,21 +19,21 @@ import { header, Recordings, Voting, votingModel, type Line } from './voting.ts'
 const recordings = new Recordings();
 afterAll(() => recordings.remove());
 
-const right = (): Line[] =>
+const correctLines = (): Line[] =>
   readFileSync(recordings.run(`right-${Math.random()}.ndjson`), 'utf8')
     .trim()
     .split('\n')
     .map((line) => JSON.parse(line) as Line);
 
-async function validated(
+async function validateFiles(
   files: readonly string[],
   change: Partial<Binding<unknown>> = {},
-  o: ValidateOptions = {},
+  options: ValidateOptions = {},
 ): Promise<ValidateOutcome> {
   return validateTraces(await votingModel(change), files, {
     from: recordings.folder,
     explain: false,
-    ...o,
+    ...options,
   });
 }
 
@@ -43,20 +43,24 @@ const inOrder = (lines: Line[]): Line[] =>
 
 describe.skipIf(!hasJava)('validate', () => {
   it('accepts a correct run, and finds each seeded fault at its event', async () => {
-    const wrongValue = right();
+    const wrongValue = correctLines();
     (wrongValue[6]!.changed as Line)['chosen'] = 1;
-    const wrongArgument = right();
+    const wrongArgument = correctLines();
     (wrongArgument[2]!.args as Line)['s'] = 's2';
-    const skipped = inOrder(right().filter((_, i) => i !== 3));
-    const [head, first, second, ...rest] = right() as [Line, Line, Line];
+    const skipped = inOrder(correctLines().filter((_, i) => i !== 3));
+    const [head, first, second, ...rest] = correctLines() as [Line, Line, Line];
     const swapped = inOrder([head, second, first, ...rest]);
-    const unsaid = right();
-    delete (unsaid[4]!.changed as Line)['msgs'];
-    const files = Object.entries({ wrongValue, wrongArgument, skipped, swapped, unsaid }).map(
-      ([name, lines]) => recordings.write(name, lines),
-    );
+    const omittedChange = correctLines();
+    delete (omittedChange[4]!.changed as Line)['msgs'];
+    const files = Object.entries({
+      wrongValue,
+      wrongArgument,
+      skipped,
+      swapped,
+      unsaid: omittedChange,
+    }).map(([name, lines]) => recordings.write(name, lines));
 
-    const outcome = await validated([recordings.run('a'), ...files], {}, { explain: true });
+    const outcome = await validateFiles([recordings.run('a'), ...files], {}, { explain: true });
 
     expect(outcome.verdict).toBe('violation');
     const [accepted, ...rejected] = outcome.traces;
@@ -90,11 +94,11 @@ describe.skipIf(!hasJava)('validate', () => {
   });
 
   it('rejects a trace whose values the spec cannot compare, without affecting other traces', async () => {
-    const strange = right();
-    (strange[6]!.changed as Line)['chosen'] = 'two';
-    const files = [recordings.write('strange', strange), recordings.run('b')];
-    files.push(recordings.write('strange2', strange));
-    const outcome = await validated(files, {}, { explain: true });
+    const mistyped = correctLines();
+    (mistyped[6]!.changed as Line)['chosen'] = 'two';
+    const files = [recordings.write('strange', mistyped), recordings.run('b')];
+    files.push(recordings.write('strange2', mistyped));
+    const outcome = await validateFiles(files, {}, { explain: true });
     expect(outcome.traces.map(({ verdict, matched }) => [verdict, matched])).toEqual([
       ['rejected', 5],
       ['accepted', 7],
@@ -106,14 +110,14 @@ describe.skipIf(!hasJava)('validate', () => {
   });
 
   it('lets hidden variables take any value that the spec allows', async () => {
-    const lines = right();
+    const lines = correctLines();
     for (const line of lines.slice(1)) delete (line['changed'] as Line)['msgs'];
     const seen = recordings.write('seen', lines);
     // Remove the Ask events. No Answer is enabled without them, unless Ask is silent.
-    const unasked = inOrder(lines.filter(({ action }) => action !== 'Ask'));
-    const silent = recordings.write('silent', unasked);
+    const withoutAsks = inOrder(lines.filter(({ action }) => action !== 'Ask'));
+    const silent = recordings.write('silent', withoutAsks);
     const verdicts = async (change: Partial<Binding<unknown>>): Promise<string[]> =>
-      (await validated([seen, silent], change)).traces.map(({ verdict }) => verdict);
+      (await validateFiles([seen, silent], change)).traces.map(({ verdict }) => verdict);
     expect(await verdicts({})).toEqual(['rejected', 'rejected']);
     expect(await verdicts({ hidden: ['msgs'] })).toEqual(['accepted', 'rejected']);
     const binding = { hidden: ['msgs'], silent: ['Ask'], silentMax: 1 };
@@ -127,13 +131,13 @@ describe.skipIf(!hasJava)('validate', () => {
     recorder.record('Answer', { s: modelValue('s1'), b: 2 }, program.answer(0, 2));
     recorder.close();
     const verdict = async (silentMax: number): Promise<unknown> =>
-      (await validated([file], { silent: ['Ask'], silentMax })).traces[0]?.verdict;
+      (await validateFiles([file], { silent: ['Ask'], silentMax })).traces[0]?.verdict;
     expect(await verdict(1)).toBe('rejected');
     expect(await verdict(2)).toBe('accepted');
   });
 
   it('accepts an event of several actions, composed in the recording or in the binding', async () => {
-    const lines = right();
+    const lines = correctLines();
     const [head, ask, answer, ...rest] = lines as [Line, Line, Line];
     const changed = answer['changed'];
     const both = { ...answer, action: ['Ask', 'Answer'], args: [{ b: 1 }, { s: 's1', b: 1 }] };
@@ -146,7 +150,7 @@ describe.skipIf(!hasJava)('validate', () => {
     );
     const composed = { AskAndAnswer: ['Ask', 'Answer'] };
 
-    const outcome = await validated([listed, byName, wrong], { composed });
+    const outcome = await validateFiles([listed, byName, wrong], { composed });
 
     expect(outcome.traces.map(({ verdict, matched }) => [verdict, matched])).toEqual([
       ['accepted', 6],
@@ -170,7 +174,7 @@ describe.skipIf(!hasJava)('validate', () => {
     const whole = composed('whole', (program) => ({ ...program.ask(2), ...program.choose(1) }));
     // This event omits the change to `msgs`, which only its last action leaves unchanged.
     const part = composed('last part', (program) => program.choose(1));
-    const { traces } = await validated([whole, part]);
+    const { traces } = await validateFiles([whole, part]);
     expect(traces.map(({ verdict, matched }) => [verdict, matched])).toEqual([
       ['accepted', 4],
       ['rejected', 3],
@@ -178,15 +182,15 @@ describe.skipIf(!hasJava)('validate', () => {
   });
 
   it('allows stuttering, unnamed steps, omitted arguments, partial events and a recorded initial state', async () => {
-    const [head, ask, answer, ...rest] = right() as [Line, Line, Line, ...Line[]];
+    const [head, ask, answer, ...rest] = correctLines() as [Line, Line, Line, ...Line[]];
     const stutter = { action: 'stutter', changed: {} };
-    const { args: _args, ...open } = answer;
+    const { args: _args, ...withoutArgs } = answer;
     const { action: _action, args: _more, ...unnamed } = rest[0]!;
     const { promised } = rest[1]!['changed'] as Line;
     const partial = { ...rest[1], changed: { promised }, partial: true };
     const loose = recordings.write(
       'loose',
-      inOrder([head, ask, stutter, open, unnamed, partial, ...rest.slice(2)]),
+      inOrder([head, ask, stutter, withoutArgs, unnamed, partial, ...rest.slice(2)]),
     );
     const start = {
       promised: {
@@ -206,9 +210,9 @@ describe.skipIf(!hasJava)('validate', () => {
       inOrder([head, { ...stutter, changed: ask['changed'] }]),
     );
 
-    const outcome = await validated([loose, from, noStutter]);
+    const outcome = await validateFiles([loose, from, noStutter]);
     // For an invalid initial state, the rejection shows the nearest valid one and the differences.
-    const other = await validated([elsewhere, ballotNine], {}, { explain: true });
+    const other = await validateFiles([elsewhere, ballotNine], {}, { explain: true });
 
     expect(outcome.traces.map(({ verdict }) => verdict)).toEqual([
       'accepted',
@@ -226,10 +230,10 @@ describe.skipIf(!hasJava)('validate', () => {
 
   it('finds the only invalid trace among fifty', async () => {
     const files = Array.from({ length: 50 }, (_, i) => recordings.run(`many-${i}`));
-    const lines = right();
+    const lines = correctLines();
     (lines[6]!.changed as Line)['chosen'] = 1;
     files[31] = recordings.write('bad-one', lines);
-    const outcome = await validated(files);
+    const outcome = await validateFiles(files);
     const rejected = outcome.traces.filter(({ verdict }) => verdict !== 'accepted');
     expect(rejected.map(({ name }) => name)).toEqual(['bad-one']);
     expect(outcome.matchedSteps).toHaveLength(49 * 7 + 5);
@@ -237,15 +241,21 @@ describe.skipIf(!hasJava)('validate', () => {
 
   it("caches verdicts by the content of the traces, the spec and the binding's rules", async () => {
     const cache = new Cache({ folder: recordings.path('cache') });
-    const lines = right();
+    const lines = correctLines();
     const file = recordings.write('kept', lines);
-    expect(await validated([file], {}, { cache })).toMatchObject({ verdict: 'ok', cached: false });
-    expect(await validated([file], {}, { cache })).toMatchObject({ verdict: 'ok', cached: true });
-    const hidden = await validated([file], { hidden: ['msgs'] }, { cache });
+    expect(await validateFiles([file], {}, { cache })).toMatchObject({
+      verdict: 'ok',
+      cached: false,
+    });
+    expect(await validateFiles([file], {}, { cache })).toMatchObject({
+      verdict: 'ok',
+      cached: true,
+    });
+    const hidden = await validateFiles([file], { hidden: ['msgs'] }, { cache });
     expect(hidden).toMatchObject({ verdict: 'ok', cached: false });
     (lines[6]!.changed as Line)['chosen'] = 1;
     recordings.write('kept', lines);
-    expect(await validated([file], {}, { cache })).toMatchObject({
+    expect(await validateFiles([file], {}, { cache })).toMatchObject({
       verdict: 'violation',
       cached: false,
     });
@@ -274,9 +284,9 @@ describe.skipIf(!hasJava)('validate', () => {
 
   it('fails if nothing was checked', async () => {
     const none = recordings.write('none', [header]);
-    const outcome = await validated([none]);
+    const outcome = await validateFiles([none]);
     expect(outcome.verdict).toBe('violation');
     expect(outcome.problems.join()).toContain('no events');
-    await expect(validated([])).rejects.toThrow('no trace is named');
+    await expect(validateFiles([])).rejects.toThrow('no trace is named');
   });
 });

@@ -81,9 +81,9 @@ export class Recordings {
    * Records a correct run of seven steps, each with its arguments and changes, and returns the
    * path.
    */
-  run(name: string, o: { process?: string; run?: string } = {}): string {
+  run(name: string, options: { process?: string; run?: string } = {}): string {
     const file = this.path(name);
-    const recorder = createRecorder({ file, process: 'p', ...o });
+    const recorder = createRecorder({ file, process: 'p', ...options });
     const code = new Voting();
     const s1 = servers[0]!;
     const s2 = servers[1]!;

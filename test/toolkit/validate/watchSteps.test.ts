@@ -8,7 +8,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest';
 import { watchSteps, type RefusedStep, type StepWatch } from '../../../conformance/index.ts';
 import { twoPhase } from '../examples/twoPhase/binding.ts';
 import { begin, prepare, type System } from '../examples/twoPhase/twoPhase.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
 const from = join(import.meta.dirname, '../examples/twoPhase');
 const start = begin(['rm1', 'rm2', 'rm3']);
@@ -19,13 +19,16 @@ const tooEarly: System = {
   inFlight: [{ type: 'commit' }],
 };
 
-const slowly = { timeout: 60_000, interval: 20 };
+const waitOptions = { timeout: 60_000, interval: 20 };
 
 it('installs no signal handlers when the toolkit is imported', () => {
   const program = `await import('bisim'); console.log(process.eventNames().join())`;
   const args = ['--input-type=module', '--eval', program];
-  const said = execFileSync(process.execPath, args, { encoding: 'utf8', cwd: import.meta.dirname });
-  expect(said).not.toContain('SIG');
+  const output = execFileSync(process.execPath, args, {
+    encoding: 'utf8',
+    cwd: import.meta.dirname,
+  });
+  expect(output).not.toContain('SIG');
 });
 
 it('throws immediately if share is not a valid fraction of a core', () => {
@@ -40,30 +43,38 @@ describe.skipIf(!hasJava)('a monitored process', () => {
   afterEach(() => watch?.close());
 
   it('is notified of a step that the spec rejects, with the action and location', async () => {
-    await presentJar();
+    await testJar();
     const refused: RefusedStep[] = [];
-    const own = watchSteps(twoPhase, { from, share: 1, onRefused: (step) => refused.push(step) });
-    watch = own;
-    own.see(start, prepared);
+    const monitor = watchSteps(twoPhase, {
+      from,
+      share: 1,
+      onRefused: (step) => refused.push(step),
+    });
+    watch = monitor;
+    monitor.see(start, prepared);
     // The monitor checks one step at a time, so it skips this one.
-    own.see(start, tooEarly);
-    await vi.waitFor(() => expect(own.judged).toBe(1), slowly);
+    monitor.see(start, tooEarly);
+    await vi.waitFor(() => expect(monitor.judged).toBe(1), waitOptions);
     expect(refused).toEqual([]);
-    own.see(start, tooEarly);
-    await vi.waitFor(() => expect(refused).toHaveLength(1), slowly);
+    monitor.see(start, tooEarly);
+    await vi.waitFor(() => expect(refused).toHaveLength(1), waitOptions);
     expect(refused[0]).toMatchObject({ action: 'Commit', location: { file: 'TwoPhase.tla' } });
-    expect(own).toMatchObject({ seen: 3, judged: 2, refused: 1, undecided: 0 });
+    expect(monitor).toMatchObject({ seen: 3, judged: 2, refused: 1, undecided: 0 });
   });
 
   it('keeps running if its steps cannot be checked, and is notified of the reason', async () => {
-    const ended = vi.fn();
+    const onMonitorEnded = vi.fn();
     const broken = { ...twoPhase, view: () => ({ votes: Symbol('none') }) as never };
-    const own = watchSteps(broken, { from, onRefused: () => undefined, onEnded: ended });
-    watch = own;
-    own.see(start, prepared);
-    await vi.waitFor(() => expect(ended).toHaveBeenCalledOnce(), slowly);
-    expect(String(ended.mock.calls)).toContain('not a TLA+ value');
-    own.see(start, prepared);
-    expect(own).toMatchObject({ seen: 2, judged: 0 });
+    const monitor = watchSteps(broken, {
+      from,
+      onRefused: () => undefined,
+      onEnded: onMonitorEnded,
+    });
+    watch = monitor;
+    monitor.see(start, prepared);
+    await vi.waitFor(() => expect(onMonitorEnded).toHaveBeenCalledOnce(), waitOptions);
+    expect(String(onMonitorEnded.mock.calls)).toContain('not a TLA+ value');
+    monitor.see(start, prepared);
+    expect(monitor).toMatchObject({ seen: 2, judged: 0 });
   });
 });

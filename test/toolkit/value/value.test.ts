@@ -5,9 +5,9 @@ import { isModelValue, memo, modelValue, type TlaValue } from '../../../conforma
 import { ValueError } from '../../../conformance/value/valueError.ts';
 import { anyValue, otherForm } from './valueArbitrary.ts';
 
-function codeOf(act: () => unknown): string {
+function errorCodeOf(run: () => unknown): string {
   try {
-    act();
+    run();
   } catch (error) {
     if (error instanceof ValueError) {
       expect(error.next).not.toBe('');
@@ -105,7 +105,7 @@ describe('parse', () => {
     ['('.repeat(5000), 'depth'],
   ])('rejects %s with code %s', (text, code) => {
     const table = new ValueTable();
-    expect(codeOf(() => table.parse(text))).toBe(code);
+    expect(errorCodeOf(() => table.parse(text))).toBe(code);
     expect(table.format(table.parse('<<1, {2}>>'))).toBe('<<1, {2}>>');
   });
 
@@ -137,7 +137,7 @@ describe('parse', () => {
     );
     fc.assert(
       fc.property(texts, (text) => {
-        const code = codeOf(() => table.parse(text));
+        const code = errorCodeOf(() => table.parse(text));
         expect(code).not.toBe('');
       }),
       { numRuns: 5000 },
@@ -149,9 +149,9 @@ describe('parse', () => {
     const text = '{[a |-> <<1, -2>>, b |-> (a1 :> {} @@ a2 :> "x\\\\y")], [c |-> 1..3]}';
     const id = table.parse(text);
     for (let cut = 0; cut < text.length; cut++) {
-      expect(codeOf(() => table.parse(text.slice(0, cut)))).toBe('syntax');
+      expect(errorCodeOf(() => table.parse(text.slice(0, cut)))).toBe('syntax');
       for (const c of '{}<>[]()",\\ 0x') {
-        codeOf(() => table.parse(text.slice(0, cut) + c + text.slice(cut + 1)));
+        errorCodeOf(() => table.parse(text.slice(0, cut) + c + text.slice(cut + 1)));
       }
     }
     expect(table.parse(text)).toBe(id);
@@ -243,7 +243,7 @@ describe('intern', () => {
     ],
   ])('rejects %s', (_, value, code) => {
     const table = new ValueTable();
-    expect(codeOf(() => table.intern([1, value as TlaValue]))).toBe(code);
+    expect(errorCodeOf(() => table.intern([1, value as TlaValue]))).toBe(code);
     expect(table.format(table.intern([1, 2]))).toBe('<<1, 2>>');
   });
 });
@@ -257,12 +257,12 @@ describe('value', () => {
       q: unknown[];
     };
     expect(Object.getPrototypeOf(value)).toBe(null);
-    expect(codeOf(() => value.s.add(2))).toBe('frozen');
-    expect(codeOf(() => value.s.delete(1))).toBe('frozen');
-    expect(codeOf(() => value.s.clear())).toBe('frozen');
-    expect(codeOf(() => value.f.set(1, []))).toBe('frozen');
-    expect(codeOf(() => value.f.delete(1))).toBe('frozen');
-    expect(codeOf(() => value.f.clear())).toBe('frozen');
+    expect(errorCodeOf(() => value.s.add(2))).toBe('frozen');
+    expect(errorCodeOf(() => value.s.delete(1))).toBe('frozen');
+    expect(errorCodeOf(() => value.s.clear())).toBe('frozen');
+    expect(errorCodeOf(() => value.f.set(1, []))).toBe('frozen');
+    expect(errorCodeOf(() => value.f.delete(1))).toBe('frozen');
+    expect(errorCodeOf(() => value.f.clear())).toBe('frozen');
     expect(() => value.q.push(1)).toThrow(TypeError);
     expect(() => value.f.get(modelValue('a1'))!.push(1)).toThrow(TypeError);
     expect(() => Object.assign(value, { s: 1 })).toThrow(TypeError);
@@ -287,7 +287,7 @@ describe('modelValue', () => {
   });
 
   it.each(['', '1', 'a b', 'TRUE', 'é', '"a"'])('rejects the name %j', (name) => {
-    expect(codeOf(() => modelValue(name))).toBe('not-a-value');
+    expect(errorCodeOf(() => modelValue(name))).toBe('not-a-value');
   });
 });
 
@@ -306,7 +306,7 @@ describe('memo', () => {
     expect(table.intern(view(state))).toBe(id);
     expect(table.format(id)).toBe('[list |-> <<7, [deep |-> <<7>>]>>, set |-> {<<7>>}]');
     expect(() => view(state).list.push(1)).toThrow(TypeError);
-    expect(codeOf(() => view(state).set.add([1]))).toBe('frozen');
+    expect(errorCodeOf(() => view(state).set.add([1]))).toBe('frozen');
     expect(new ValueTable().format(new ValueTable().intern(true))).toBe('TRUE');
   });
 
@@ -314,7 +314,7 @@ describe('memo', () => {
     const held = new Set([1]);
     const view = memo(() => Object.freeze({ held }));
     const result = view({});
-    expect(codeOf(() => result.held.add(2))).toBe('frozen');
+    expect(errorCodeOf(() => result.held.add(2))).toBe('frozen');
     held.add(3);
     expect(result.held.size).toBe(1);
   });

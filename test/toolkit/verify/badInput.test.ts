@@ -10,23 +10,23 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { getJar } from '../../../conformance/tlc/jar.ts';
-import { commandHere } from '../commandHere.ts';
-import { ended, refuseOldBuild, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { waitForExit, assertBuildIsFresh, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
 
 let jar = '';
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   jar = (await getJar()).path;
 });
 
 const shared = new ToyProject();
-const toys: ToyProject[] = [shared];
-const toy = (change: Record<string, string | object> = {}): ToyProject => {
-  const made = new ToyProject(change, shared.cache);
-  toys.push(made);
-  return made;
+const projects: ToyProject[] = [shared];
+const createProject = (change: Record<string, string | object> = {}): ToyProject => {
+  const project = new ToyProject(change, shared.cache);
+  projects.push(project);
+  return project;
 };
-afterAll(() => toys.forEach((made) => made.remove()));
+afterAll(() => projects.forEach((project) => project.remove()));
 
 const noMutants = { 'specs/models.json': { models: [toyModel] } };
 const noJava = { PATH: '/nonexistent', JAVA_HOME: '' };
@@ -36,7 +36,7 @@ const spec = toyFiles['specs/Register.tla'];
 const binding = toyFiles['test/register.ts'];
 
 /** Each case has a title, the changed files, the exit code and the expected message. */
-const bad: [string, Record<string, string | object>, number, RegExp][] = [
+const badInputs: [string, Record<string, string | object>, number, RegExp][] = [
   [
     'a spec that does not parse: file and line',
     { 'specs/Register.tla': spec.replace('Init ==', 'Init = =') },
@@ -99,14 +99,14 @@ const bad: [string, Record<string, string | object>, number, RegExp][] = [
 ];
 
 describe('bad input', () => {
-  for (const [title, change, code, words] of bad) {
+  for (const [title, change, code, pattern] of badInputs) {
     it(`exits with ${code}: ${title}`, async () => {
       // All cases use the same paths, so that unchanged files are transpiled only once.
       shared.write({ ...toyFiles, ...noMutants, ...change });
-      const { exitCode, stdout, stderr } = await commandHere(shared, ['verify'], {
+      const { exitCode, stdout, stderr } = await runInProcess(shared, ['verify'], {
         TLA2TOOLS_JAR: jar,
       });
-      expect(stdout + stderr).toMatch(words);
+      expect(stdout + stderr).toMatch(pattern);
       expect(exitCode).toBe(code);
       expect(stdout + stderr).toMatch(/^\s*next: \S+/m);
       expect(stdout + stderr).not.toMatch(/^\s+at .*\(?.*:\d+:\d+\)?$/m);
@@ -115,25 +115,27 @@ describe('bad input', () => {
   }
 
   it('shows the stack trace of an error with --debug', async () => {
-    const made = toy({ 'test/register.ts': 'throw new Error("on loading");\n' });
-    const { exitCode, stderr } = await made.run(['verify', '--debug'], { TLA2TOOLS_JAR: jar });
+    const project = createProject({ 'test/register.ts': 'throw new Error("on loading");\n' });
+    const { exitCode, stderr } = await project.run(['verify', '--debug'], { TLA2TOOLS_JAR: jar });
     expect(exitCode).toBe(2);
     expect(stderr).toMatch(/at .*register\.ts/);
   });
 
   it('prints one JSON object with --json even if nothing could be run', async () => {
-    const { report, exitCode } = await toy({ 'bisim.config.ts': 'export default 1;' }).verify();
+    const { report, exitCode } = await createProject({
+      'bisim.config.ts': 'export default 1;',
+    }).verify();
     expect([exitCode, report.verdict, report.problems.length]).toEqual([2, 'error', 1]);
   });
 });
 
 describe('a machine', () => {
   it('without Java replays recorded graphs, reports what it skipped, and passes', async () => {
-    const made = toy();
-    const recorded = await made.verify(['--record'], { TLA2TOOLS_JAR: jar });
+    const project = createProject();
+    const recorded = await project.verify(['--record'], { TLA2TOOLS_JAR: jar });
     expect(recorded.exitCode).toBe(0);
-    expect(existsSync(join(made.root, 'specs/recorded/MCRegister.graph'))).toBe(true);
-    const { report, exitCode } = await made.verify([], noJava);
+    expect(existsSync(join(project.root, 'specs/recorded/MCRegister.graph'))).toBe(true);
+    const { report, exitCode } = await project.verify([], noJava);
     expect([exitCode, report.environment.java]).toEqual([0, null]);
     expect(report.models[0]).toMatchObject({
       source: 'recording',
@@ -149,45 +151,45 @@ describe('a machine', () => {
       '1 spec mutants',
       "TLC's check of MCRegister",
     ]);
-    const page = await made.run(['verify'], noJava);
+    const page = await project.run(['verify'], noJava);
     expect(page.stdout).toMatch(/replayed, not checked \(recorded graph/);
   });
 
   it('without Java refuses a recording of an older spec', async () => {
-    const made = toy(noMutants);
-    await made.verify(['--record'], { TLA2TOOLS_JAR: jar });
-    made.write({ 'specs/Register.tla': `${spec}\n` });
-    const { report, exitCode } = await made.verify([], noJava);
+    const project = createProject(noMutants);
+    await project.verify(['--record'], { TLA2TOOLS_JAR: jar });
+    project.write({ 'specs/Register.tla': `${spec}\n` });
+    const { report, exitCode } = await project.verify([], noJava);
     expect([exitCode, report.verdict, report.edges]).toEqual([3, 'error', 0]);
     expect(report.skipped[0]?.reason).toMatch(/older spec or cfg/);
   });
 
   it('without Java or recordings verifies nothing and exits with 3', async () => {
-    const { report, exitCode } = await toy(noMutants).verify([], noJava);
+    const { report, exitCode } = await createProject(noMutants).verify([], noJava);
     expect([exitCode, report.verdict]).toEqual([3, 'error']);
     expect(report.problems.join()).toMatch(/nothing was verified[^]*next: Install Java/);
   });
 
   it('with a Java that is too old exits with 3', async () => {
-    const made = toy(noMutants);
-    made.write({ 'old/java': '#!/bin/sh\necho \'openjdk version "1.8.0_392"\' >&2\n' });
-    chmodSync(join(made.root, 'old/java'), 0o755);
-    const old = { PATH: `${join(made.root, 'old')}`, JAVA_HOME: '' };
-    const { exitCode, stderr } = await made.run(['verify'], old);
+    const project = createProject(noMutants);
+    project.write({ 'old/java': '#!/bin/sh\necho \'openjdk version "1.8.0_392"\' >&2\n' });
+    chmodSync(join(project.root, 'old/java'), 0o755);
+    const old = { PATH: `${join(project.root, 'old')}`, JAVA_HOME: '' };
+    const { exitCode, stderr } = await project.run(['verify'], old);
     expect(stderr).toMatch(/1\.8\.0_392[^]*next: Install Java/);
     expect(exitCode).toBe(3);
   });
 
   it('with a jar that has the wrong hash exits with 3 and reports both hashes', async () => {
-    const made = toy({ ...noMutants, 'other.jar': 'no jar' });
-    const { exitCode, stderr } = await made.run(['verify', '--jar', 'other.jar']);
+    const project = createProject({ ...noMutants, 'other.jar': 'no jar' });
+    const { exitCode, stderr } = await project.run(['verify', '--jar', 'other.jar']);
     expect(stderr).toMatch(/[0-9a-f]{64}[^]*[0-9a-f]{64}[^]*next: /);
     expect(exitCode).toBe(3);
   });
 
   it('with a full disk exits with 3', async ({ skip }) => {
-    const made = toy(noMutants);
-    const disk = join(made.root, 'disk');
+    const project = createProject(noMutants);
+    const disk = join(project.root, 'disk');
     mkdirSync(disk);
     try {
       execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'tmpfs', disk], { stdio: 'ignore' });
@@ -196,7 +198,7 @@ describe('a machine', () => {
     }
     try {
       const full = { TLA2TOOLS_JAR: jar, TMPDIR: disk };
-      const { exitCode, stdout, stderr } = await made.run(['verify', '--no-cache'], full);
+      const { exitCode, stdout, stderr } = await project.run(['verify', '--no-cache'], full);
       expect(stdout + stderr).toMatch(/next: Free space/);
       expect(exitCode, stdout + stderr).toBe(3);
     } finally {
@@ -220,19 +222,19 @@ const endless = {
 describe('a run that is stopped', () => {
   it('by its time limit is inconclusive and exits with 4', async () => {
     const config = toyFiles['bisim.config.ts'].replace('libraries', 'timeoutMs: 6000, libraries');
-    const made = toy({ ...endless, 'bisim.config.ts': config });
-    const { report, exitCode } = await made.verify([], { TLA2TOOLS_JAR: jar });
+    const project = createProject({ ...endless, 'bisim.config.ts': config });
+    const { report, exitCode } = await project.verify([], { TLA2TOOLS_JAR: jar });
     expect([exitCode, report.verdict]).toEqual([4, 'unknown']);
     expect(report.problems.join('\n')).toMatch(/timeout[^]*next: Make the model smaller/);
-    expect(readdirSync(made.temporary)).toEqual([]);
+    expect(readdirSync(project.temporary)).toEqual([]);
   });
 
   it('by Ctrl-C kills its JVMs, removes its folders, and exits with 130', async () => {
-    const made = toy(endless);
-    const child = made.start(['verify', '--json'], { TLA2TOOLS_JAR: jar });
-    const result = ended(child);
+    const project = createProject(endless);
+    const child = project.start(['verify', '--json'], { TLA2TOOLS_JAR: jar });
+    const result = waitForExit(child);
     const running = (): string[] =>
-      readdirSync(made.temporary).filter((name) => name.startsWith('bisim-tlc-'));
+      readdirSync(project.temporary).filter((name) => name.startsWith('bisim-tlc-'));
     await vi.waitFor(() => expect(running().length).toBeGreaterThan(0), {
       timeout: 60_000,
       interval: 20,
@@ -241,8 +243,8 @@ describe('a run that is stopped', () => {
     const { exitCode, stdout } = await result;
     expect(exitCode).toBe(130);
     expect(JSON.parse(stdout)).toMatchObject({ verdict: 'interrupted' });
-    expect(readdirSync(made.temporary)).toEqual([]);
-    expect(jvmsOf(made.temporary)).toEqual([]);
+    expect(readdirSync(project.temporary)).toEqual([]);
+    expect(jvmsOf(project.temporary)).toEqual([]);
   });
 });
 
@@ -254,30 +256,30 @@ describe('Ctrl-C during the first download of TLC', () => {
     ['replay', ['test/register.ts', ...model]],
     ['types', ['specs/Register.tla', ...model]],
   ])('stops %s', async (command, args) => {
-    const made = new ToyProject();
-    toys.push(made);
-    const silent = createServer().listen(0, '127.0.0.1');
-    await once(silent, 'listening');
-    const { port } = silent.address() as AddressInfo;
-    const child = made.start([command, ...args], {
+    const project = new ToyProject();
+    projects.push(project);
+    const unresponsiveServer = createServer().listen(0, '127.0.0.1');
+    await once(unresponsiveServer, 'listening');
+    const { port } = unresponsiveServer.address() as AddressInfo;
+    const child = project.start([command, ...args], {
       TLA2TOOLS_JAR: '',
       BISIM_TLC_RELEASES: `http://127.0.0.1:${port}`,
     });
-    const result = ended(child);
+    const result = waitForExit(child);
     try {
-      await Promise.race([once(silent, 'request'), result]);
+      await Promise.race([once(unresponsiveServer, 'request'), result]);
       child.kill('SIGINT');
       expect(await result).toMatchObject({ exitCode: 130 });
-      expect(readdirSync(join(made.cache, 'jar'))).toEqual([]);
+      expect(readdirSync(join(project.cache, 'jar'))).toEqual([]);
     } finally {
       child.kill('SIGKILL');
-      silent.close().closeAllConnections();
+      unresponsiveServer.close().closeAllConnections();
     }
   });
 });
 
 /** Returns the Java processes whose command line contains the folder. */
 function jvmsOf(folder: string): string[] {
-  const listed = execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' });
-  return listed.split('\n').filter((line) => line.includes(folder) && line.includes('java'));
+  const processList = execFileSync('ps', ['-eo', 'args'], { encoding: 'utf8' });
+  return processList.split('\n').filter((line) => line.includes(folder) && line.includes('java'));
 }

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, it } from 'vitest';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { ended, toyFiles, ToyProject } from '../toyProject.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { waitForExit, toyFiles, ToyProject } from '../toyProject.ts';
 
 const [specMutant] = toyFiles['specs/mutants.json'];
 
@@ -39,13 +39,13 @@ describe.skipIf(!hasJava)('a harness', () => {
   const toy = new ToyProject({ 'specs/mutants.json': [specMutant] });
   afterAll(() => toy.remove());
 
-  async function prepared(changes?: string, config?: string) {
+  async function writeHarness(changes?: string, config?: string) {
     toy.write({ 'bisim.config.ts': configWith(config), 'test/whole.ts': harnessWith(changes) });
-    return { TLA2TOOLS_JAR: (await presentJar()).path };
+    return { TLA2TOOLS_JAR: (await testJar()).path };
   }
 
   const verify = async (changes?: string, args: string[] = [], config?: string) =>
-    toy.verify(args, await prepared(changes, config));
+    toy.verify(args, await writeHarness(changes, config));
 
   it("follows tours and mutants' counterexamples, and reports each deviation with its step", async () => {
     const { report } = await verify('', ['--reporter', 'html=report.html']);
@@ -70,7 +70,7 @@ describe.skipIf(!hasJava)('a harness', () => {
     const other = new ToyProject({ 'specs/mutants.json': [specMutant] });
     other.write({ 'bisim.config.ts': configWith(), 'test/whole.ts': harnessWith() });
     const args = ['--only', 'whole', '--no-second-opinion', '--tier', 'long'];
-    const { report } = await other.verify(args, await prepared()).finally(() => other.remove());
+    const { report } = await other.verify(args, await writeHarness()).finally(() => other.remove());
     expect(report.problems).toEqual([]);
     expect(report.harnesses).toMatchObject([
       { seeds: 5, deviations: [{ step: 2, action: 'Apply("c1")' }] },
@@ -115,7 +115,7 @@ describe.skipIf(!hasJava)('a harness', () => {
   });
 
   it('is inconclusive if a model yields no tours', async () => {
-    const environment = await prepared('required: [],');
+    const environment = await writeHarness('required: [],');
     toy.write({
       'specs/Register.tla': toyFiles['specs/Register.tla'].replace('value # "none"', 'FALSE'),
     });
@@ -136,8 +136,8 @@ describe.skipIf(!hasJava)('a harness', () => {
   });
 
   it('is stopped by Ctrl-C', async () => {
-    const child = toy.start(['verify', '--only', 'whole'], await prepared(endless));
+    const child = toy.start(['verify', '--only', 'whole'], await writeHarness(endless));
     child.stderr!.on('data', (text: Buffer) => text.includes('spinning') && child.kill('SIGINT'));
-    expect((await ended(child)).exitCode).toBe(130);
+    expect((await waitForExit(child)).exitCode).toBe(130);
   });
 });

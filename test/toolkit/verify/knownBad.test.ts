@@ -7,11 +7,11 @@ import { join } from 'node:path';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { RunContext } from '../../../conformance/model/runContext.ts';
 import { runTask } from '../../../conformance/verify/runTask.ts';
-import { emptyReport, nothing, type TaskResult } from '../../../conformance/verify/task.ts';
+import { emptyReport, emptyResult, type TaskResult } from '../../../conformance/verify/task.ts';
 import { summarize, type SummaryInput } from '../../../conformance/verify/summary.ts';
 import { mergeResults } from '../../../conformance/replay/replay.ts';
 import { replaySettings } from '../../../conformance/replay/shards/shard.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
 
 const model = { name: 'M', room: 'specs', row: { mode: 'check' } } as Parameters<
   typeof emptyReport
@@ -27,12 +27,12 @@ const project = {
 const environment = { node: '20', java: '17', tlc: '2.18', jar: null, jarSource: null };
 
 function summary(knownBad: TaskResult['knownBad']) {
-  const answers = [{ ...nothing, models: [emptyReport(model)], knownBad }];
+  const results = [{ ...emptyResult, models: [emptyReport(model)], knownBad }];
   const flags = { skipped: [], complete: true, interrupted: false, seconds: 1 };
   const input = {
     project,
     titles: new Map(),
-    answers,
+    results,
     environment,
     ...flags,
   } as unknown as SummaryInput;
@@ -60,7 +60,7 @@ describe.skipIf(!hasJava)('known-bad cases that are interrupted', () => {
   it('count as neither accepted nor rejected', async () => {
     const temporary = mkdtempSync(join(tmpdir(), 'bisim-known-bad-'));
     onTestFinished(() => rmSync(temporary, { recursive: true, force: true }));
-    const { path: jar, sha256 } = await presentJar();
+    const { path: jar, sha256 } = await testJar();
     const limits = { timeoutMs: 300_000, memoryMb: 256 };
     const tlc = { jar, sha256, version: '' };
     const context = { temporary, cache: temporary, limits, tlc } as RunContext;

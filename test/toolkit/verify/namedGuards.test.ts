@@ -3,14 +3,14 @@
  * BISIM_LONG=1, because it starts Java several times.
  */
 import { expect, it, onTestFinished } from 'vitest';
-import { verifyPage } from '../../../conformance/report/page.ts';
-import { hasJava, presentJar } from '../tlcPresent.ts';
-import { refuseOldBuild, toyFiles, ToyProject } from '../toyProject.ts';
+import { formatVerifyReport } from '../../../conformance/report/verifyText.ts';
+import { hasJava, testJar } from '../tlcPresent.ts';
+import { assertBuildIsFresh, toyFiles, ToyProject } from '../toyProject.ts';
 
 const isLong = process.env['BISIM_LONG'] === '1';
 
 it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant', async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   const tooSoon = {
     ...toyFiles['specs/mutants.json'][1],
     title: 'a write is answered before it has an effect',
@@ -19,11 +19,11 @@ it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant'
   };
   const toy = new ToyProject({ 'specs/mutants.json': [tooSoon] });
   onTestFinished(() => toy.remove());
-  const environment = { TLA2TOOLS_JAR: (await presentJar()).path };
+  const environment = { TLA2TOOLS_JAR: (await testJar()).path };
   const { report: plain } = await toy.verify([], environment);
   const { reason } = plain.mutants.list[0]!;
   expect(reason).toContain('Answer');
-  expect(verifyPage(plain)).not.toContain('named');
+  expect(formatVerifyReport(plain)).not.toContain('named');
   // The second run must not reuse the cached result of the first.
   const { report } = await toy.verify(['--tier', 'long'], environment);
   // The guard at that location is `call[c] = "applied"`.
@@ -31,5 +31,7 @@ it.skipIf(!hasJava || !isLong)('names the action and the guard of a code mutant'
     reason: `${reason}: a guard of Answer is false (Register.tla:11:14)`,
     breaks: { action: 'Answer', what: 'guard', location: { file: 'Register.tla', line: 11 } },
   });
-  expect(verifyPage(report)).toMatch(/Code mutants +1 of 1 explained: 1 by a false guard, 0 by/);
+  expect(formatVerifyReport(report)).toMatch(
+    /Code mutants +1 of 1 explained: 1 by a false guard, 0 by/,
+  );
 });

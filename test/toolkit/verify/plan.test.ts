@@ -4,15 +4,15 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Model, Mutant, Project } from '../../../conformance/model/project.ts';
-import { modelRow } from '../../../conformance/model/tables.ts';
+import { modelRow } from '../../../conformance/model/manifests.ts';
 import { plan, type PlanOptions } from '../../../conformance/verify/plan.ts';
 import { schedule } from '../../../conformance/verify/schedule.ts';
 import { isSampled } from '../../../conformance/mutate/seeded.ts';
 
 function modelOf(name: string, row: object): Model {
   const cfg = `${name}.cfg`;
-  const given = modelRow.parse({ model: name, cfg, mode: 'check', ...row });
-  return { name, row: given, room: 'specs', module: `${name}.tla`, cfg, hash: name } as Model;
+  const parsedRow = modelRow.parse({ model: name, cfg, mode: 'check', ...row });
+  return { name, row: parsedRow, room: 'specs', module: `${name}.tla`, cfg, hash: name } as Model;
 }
 
 function mutantOf(id: string, kind: Mutant['kind'], model: Model): Mutant {
@@ -40,10 +40,10 @@ describe('the tasks of verify', () => {
 
   it('run models longest first, each followed by its spec mutants, and then the other mutants', async () => {
     const { tasks } = plan(project, { tier: 'fast', java: true });
-    const begun: string[] = [];
-    const run = ({ name }: { name: string }) => Promise.resolve(void begun.push(name));
+    const started: string[] = [];
+    const run = ({ name }: { name: string }) => Promise.resolve(void started.push(name));
     await schedule(tasks, 1, run, new AbortController().signal);
-    expect(begun).toEqual([
+    expect(started).toEqual([
       'Large',
       'spec mutants of Large',
       'Live',
@@ -57,20 +57,20 @@ describe('the tasks of verify', () => {
 
   it('follow the order of the spec directories in the config', async () => {
     const first = { ...small, room: 'first' };
-    const two = {
+    const twoDirectories = {
       ...project,
       models: [first, large],
       mutants: [mutantOf('L1', 'spec', large), mutantOf('C1', 'code', first)],
     };
-    const begun: string[] = [];
-    const run = ({ name }: { name: string }) => Promise.resolve(void begun.push(name));
+    const started: string[] = [];
+    const run = ({ name }: { name: string }) => Promise.resolve(void started.push(name));
     await schedule(
-      plan(two, { tier: 'fast', java: true }).tasks,
+      plan(twoDirectories, { tier: 'fast', java: true }).tasks,
       1,
       run,
       new AbortController().signal,
     );
-    expect(begun).toEqual([
+    expect(started).toEqual([
       'Small',
       'code mutants of Small',
       'Large',
@@ -94,18 +94,20 @@ describe('the tasks of verify', () => {
 
 describe('the spec mutants that TLC cross-checks', () => {
   const ids = Array.from({ length: 100 }, (_, i) => `M${i}`);
-  const drawn = (hash: string): string[] =>
+  const sampledIds = (hash: string): string[] =>
     ids.filter((id) => isSampled(mutantOf(id, 'spec', { ...small, hash }), 1));
 
   it('are about a tenth of all mutants, and stay the same while the spec is unchanged', () => {
-    expect(drawn('one')).toEqual(drawn('one'));
-    expect(drawn('one').length).toBeGreaterThan(3);
-    expect(drawn('one').length).toBeLessThan(20);
+    expect(sampledIds('one')).toEqual(sampledIds('one'));
+    expect(sampledIds('one').length).toBeGreaterThan(3);
+    expect(sampledIds('one').length).toBeLessThan(20);
   });
 
   it('eventually include every mutant as the spec changes, even with a fixed seed', () => {
-    const ever = new Set(Array.from({ length: 80 }, (_, edit) => drawn(`edit ${edit}`)).flat());
-    expect(ever.size).toBe(ids.length);
+    const everSampled = new Set(
+      Array.from({ length: 80 }, (_, edit) => sampledIds(`edit ${edit}`)).flat(),
+    );
+    expect(everSampled.size).toBe(ids.length);
   });
 });
 

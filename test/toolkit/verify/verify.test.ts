@@ -7,18 +7,18 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { verifyReportSchema } from '../../../conformance/report/schemas/verifyReport.ts';
 import { getJar } from '../../../conformance/tlc/jar.ts';
-import { filesBelow } from '../../../conformance/sources/contentHash.ts';
-import { commandHere } from '../commandHere.ts';
-import { refuseOldBuild, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
+import { listFilesUnder } from '../../../conformance/sources/contentHash.ts';
+import { runInProcess } from '../runInProcess.ts';
+import { assertBuildIsFresh, toyFiles, toyModel, ToyProject } from '../toyProject.ts';
 
 let jar = '';
 beforeAll(async () => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   jar = (await getJar()).path;
 });
 
-const verify = (made: ToyProject, args: readonly string[] = []) =>
-  made.verify(args, { TLA2TOOLS_JAR: jar });
+const verify = (project: ToyProject, args: readonly string[] = []) =>
+  project.verify(args, { TLA2TOOLS_JAR: jar });
 
 /**
  * All cases overwrite the same project, so that unchanged files are not checked or transpiled
@@ -27,21 +27,22 @@ const verify = (made: ToyProject, args: readonly string[] = []) =>
 const reused = new ToyProject();
 afterAll(() => reused.remove());
 
-function rewritten(change: Record<string, string | object> = {}): ToyProject {
+function resetProject(change: Record<string, string | object> = {}): ToyProject {
   reused.write({ ...toyFiles, ...change });
   return reused;
 }
 
-const left = (made: ToyProject): string[] => filesBelow(made.temporary, () => true);
+const leftoverFiles = (project: ToyProject): string[] =>
+  listFilesUnder(project.temporary, () => true);
 
 describe('a project that conforms', () => {
-  let made: ToyProject;
+  let project: ToyProject;
   beforeAll(() => {
-    made = rewritten();
+    project = resetProject();
   });
 
   it('passes, and reports states, edges, histories, mutants and known-bad cases', async () => {
-    const { report, exitCode, stderr } = await verify(made);
+    const { report, exitCode, stderr } = await verify(project);
     expect([exitCode, report.problems]).toEqual([0, []]);
     expect(verifyReportSchema.parse(report)).toEqual(report);
     const [model] = report.models;
@@ -59,41 +60,41 @@ describe('a project that conforms', () => {
     expect(report.knownBad.rejected).toBe(report.knownBad.total);
     expect(report.knownBad.total).toBeGreaterThanOrEqual(6);
     expect(report.skipped).toEqual([]);
-    expect(left(made)).toEqual([]);
+    expect(leftoverFiles(project)).toEqual([]);
     expect(stderr).not.toContain('\u001b');
   });
 
   it('is reported from the cache if nothing changed, and marked as cached', async () => {
-    const { report, exitCode } = await verify(made);
+    const { report, exitCode } = await verify(project);
     expect([exitCode, report.cached, report.models[0]?.cached]).toEqual([0, true, true]);
-    const { stdout } = await made.run(['verify'], { TLA2TOOLS_JAR: jar });
+    const { stdout } = await project.run(['verify'], { TLA2TOOLS_JAR: jar });
     expect(stdout).toMatch(/MCRegister .* ok \(cached\)/);
     expect(stdout).toMatch(/conforms in .* all from the cache \(exit 0\)/);
   });
 
   it('is checked again with --no-cache', async () => {
-    const { report } = await verify(made, ['--no-cache']);
+    const { report } = await verify(project, ['--no-cache']);
     expect([report.cached, report.verdict]).toEqual([false, 'ok']);
   });
 
   it('is checked again with a warning if the cache is corrupt', async () => {
-    for (const path of filesBelow(join(made.cache, 'results'), () => true)) {
+    for (const path of listFilesUnder(join(project.cache, 'results'), () => true)) {
       const bytes = readFileSync(path);
       bytes[bytes.length - 1] = (bytes[bytes.length - 1] ?? 0) ^ 1;
       rmSync(path);
-      made.write({ [path.slice(made.root.length + 1)]: bytes.toString('latin1') });
+      project.write({ [path.slice(project.root.length + 1)]: bytes.toString('latin1') });
     }
-    const { report, exitCode, stderr } = await verify(made);
+    const { report, exitCode, stderr } = await verify(project);
     expect([exitCode, report.models[0]?.cached]).toEqual([0, false]);
     expect(stderr).toMatch(/warning: .*damaged/);
   });
 });
 
 it('distinguishes the spec mutants of two directories whose modules have the same name', async () => {
-  const own = { model: 'Small', module: 'MCRegister', cfg: 'Small.cfg', mode: 'check' };
+  const row = { model: 'Small', module: 'MCRegister', cfg: 'Small.cfg', mode: 'check' };
   const mutant = { id: 'M1', title: 'counts on', killedBy: 'Small', control: 'Small' };
   const edit = { find: 'n < 3', replace: 'n < 4', property: 'SmallInv' };
-  const made = rewritten({
+  const project = resetProject({
     'bisim.config.ts': toyFiles['bisim.config.ts'].replace(
       '}]',
       "}, { specs: './more/', title: 'Counter' }]",
@@ -103,29 +104,33 @@ it('distinguishes the spec mutants of two directories whose modules have the sam
       'Spec == n = 0 /\\ [][Step]_n\nSmallInv == n < 4\n====\n',
     'more/Small.cfg': 'SPECIFICATION Spec\nINVARIANT SmallInv\nCHECK_DEADLOCK FALSE\n',
     'more/models.json': {
-      models: [{ ...own, expect: { verdict: 'ok', distinct: 4 } }],
+      models: [{ ...row, expect: { verdict: 'ok', distinct: 4 } }],
       mutants: 'mutants.json',
     },
     'more/mutants.json': [{ ...mutant, file: 'more/MCRegister.tla', ...edit }],
   });
-  const { report, stderr } = await verify(made);
+  const { report, stderr } = await verify(project);
   expect(report.titles).toEqual({ more: 'Counter' });
   expect(stderr.match(/^Checking .*/gm)).toEqual(['Checking more: Counter']);
-  const judged = report.mutants.list.map(({ id, reason, judgedBy = '' }) => [id, reason, judgedBy]);
+  const mutantRows = report.mutants.list.map(({ id, reason, judgedBy = '' }) => [
+    id,
+    reason,
+    judgedBy,
+  ]);
   expect(report.problems).toEqual([]);
-  expect(judged.at(-1)).toEqual([
+  expect(mutantRows.at(-1)).toEqual([
     ...['M1', 'SmallInv fails after 5 states', expect.stringMatching(/^engine/)],
   ]);
 });
 
 describe('changed code', () => {
   it('never passes from the cache', async () => {
-    const made = rewritten();
-    expect((await verify(made)).exitCode).toBe(0);
-    made.write({
+    const project = resetProject();
+    expect((await verify(project)).exitCode).toBe(0);
+    project.write({
       'src/register.ts': toyFiles['src/register.ts'].replace("=== 'open'", "!== 'idle'"),
     });
-    const { report, exitCode } = await verify(made);
+    const { report, exitCode } = await verify(project);
     expect([exitCode, report.models[0]?.verdict]).toEqual([1, 'violation']);
     expect(report.problems.join('\n')).toMatch(/forbidden: .*Apply/);
     // TLC's result comes from the cache, but the replay of the code does not.
@@ -241,14 +246,14 @@ const failing: [string, Record<string, string | object>, RegExp][] = [
 ];
 
 describe('verify reports a violation and exits with 1 if', () => {
-  for (const [title, change, words] of failing) {
+  for (const [title, change, pattern] of failing) {
     it(title, async () => {
-      const { stdout, exitCode } = await commandHere(rewritten(change), ['verify', '--json'], {
+      const { stdout, exitCode } = await runInProcess(resetProject(change), ['verify', '--json'], {
         TLA2TOOLS_JAR: jar,
       });
       const report = verifyReportSchema.parse(JSON.parse(stdout));
       expect([exitCode, report.verdict]).toEqual([1, 'violation']);
-      expect(report.problems.join('\n')).toMatch(words);
+      expect(report.problems.join('\n')).toMatch(pattern);
     });
   }
 });

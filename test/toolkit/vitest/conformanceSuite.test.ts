@@ -6,10 +6,10 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { exampleFiles, surroundingFiles } from '../../../conformance/commands/init/exampleFiles.ts';
+import { exampleFiles, toolConfigFiles } from '../../../conformance/commands/init/exampleFiles.ts';
 import { bisimPlugin } from '../../../conformance/vitest.ts';
 import { hasJava } from '../tlcPresent.ts';
-import { ended, externalToolkit, refuseOldBuild } from '../toyProject.ts';
+import { waitForExit, externalToolkit, assertBuildIsFresh } from '../toyProject.ts';
 
 const repository = fileURLToPath(new URL('../../..', import.meta.url));
 const vitest = join(repository, 'node_modules/vitest/vitest.mjs');
@@ -30,10 +30,10 @@ function replace(name: string, from: string, to: string): void {
 }
 
 beforeAll(() => {
-  refuseOldBuild();
+  assertBuildIsFresh();
   root = mkdtempSync(join(tmpdir(), 'bisim-suite-'));
   for (const [name, text] of Object.entries(exampleFiles)) write(name, text);
-  for (const file of surroundingFiles) write(file.path, file.text);
+  for (const file of toolConfigFiles) write(file.path, file.text);
   replace('specs/models.json', '"mutants": "mutants.json"', '"mutants": "none.json"');
   replace('vitest.config.mts', 'plugins:', `${externalToolkit}, plugins:`);
   write('specs/none.json', '[]');
@@ -55,39 +55,39 @@ function start(args: readonly string[], environment: NodeJS.ProcessEnv = {}): Ch
 }
 
 /**
- * Runs Vitest in watch mode. Each call of `round` returns the output up to the next time that
+ * Runs Vitest in watch mode. Each call of `nextRun` returns the output up to the next time that
  * Vitest waits for changes.
  */
-class Watching {
+class WatchSession {
   private readonly child: ChildProcess;
-  private printed = '';
-  private heard = (): void => undefined;
+  private output = '';
+  private onOutput = (): void => undefined;
 
   constructor() {
     this.child = start(['--watch']);
-    const hear = (chunk: Buffer): void => {
-      this.printed += chunk.toString('utf8');
-      this.heard();
+    const onData = (chunk: Buffer): void => {
+      this.output += chunk.toString('utf8');
+      this.onOutput();
     };
-    this.child.stdout?.on('data', hear);
-    this.child.stderr?.on('data', hear);
+    this.child.stdout?.on('data', onData);
+    this.child.stderr?.on('data', onData);
   }
 
-  round(): Promise<string> {
+  nextRun(): Promise<string> {
     return new Promise((resolve) => {
-      this.heard = () => {
-        if (!/(Waiting|Watching) for file changes[^]*press q to quit/.test(this.printed)) return;
-        const text = this.printed;
-        this.printed = '';
-        this.heard = () => undefined;
+      this.onOutput = () => {
+        if (!/(Waiting|Watching) for file changes[^]*press q to quit/.test(this.output)) return;
+        const text = this.output;
+        this.output = '';
+        this.onOutput = () => undefined;
         resolve(text);
       };
-      this.heard();
+      this.onOutput();
     });
   }
 
-  async end(): Promise<void> {
-    const done = ended(this.child);
+  async stop(): Promise<void> {
+    const done = waitForExit(this.child);
     this.child.kill();
     await done;
   }
@@ -95,9 +95,9 @@ class Watching {
 
 describe.skipIf(!hasJava)('in watch mode', () => {
   it('runs a suite with readable titles, and reruns it when the code or the spec changes', async () => {
-    const watching = new Watching();
+    const session = new WatchSession();
     try {
-      const first = await watching.round();
+      const first = await session.nextRun();
       expect(first).toContain(
         'lock conforms to specs/Lock.tla > Lock: TLC finds nothing wrong in 31 states',
       );
@@ -105,7 +105,7 @@ describe.skipIf(!hasJava)('in watch mode', () => {
       expect(first).toContain('> rejects the model without one step of Ask');
       expect(first).toMatch(/Tests +8 passed \(8\)/);
 
-      const code = watching.round();
+      const code = session.nextRun();
       replace('src/lock.ts', 'line: rest', 'line: lock.line');
       const broken = await code;
       expect(broken).toContain('RERUN  src/lock.ts');
@@ -115,18 +115,18 @@ describe.skipIf(!hasJava)('in watch mode', () => {
       expect(broken).toMatch(/and \d+ more failures like these/);
       expect(broken).not.toContain('replayGraph');
 
-      const mended = watching.round();
+      const repaired = session.nextRun();
       replace('src/lock.ts', 'line: lock.line', 'line: rest');
-      expect(await mended).toMatch(/Tests +8 passed \(8\)/);
+      expect(await repaired).toMatch(/Tests +8 passed \(8\)/);
 
-      const spec = watching.round();
+      const spec = session.nextRun();
       replace('specs/Lock.tla', '  /\\ c # holder\n', '');
       const wrong = await spec;
       expect(wrong).toContain('RERUN  specs/Lock.tla');
       expect(wrong).toContain('LineInv');
       expect(wrong).toMatch(/Tests +1 failed \| 1 skipped/);
     } finally {
-      await watching.end();
+      await session.stop();
       write('specs/Lock.tla', exampleFiles['specs/Lock.tla'] ?? '');
     }
   }, 600_000);
@@ -143,7 +143,7 @@ conformanceSuite({ ...lock, name: 'more' }, { ...options, histories: 'kv', trace
 `;
     write('test/guided.test.ts', test);
     try {
-      const { stdout, stderr } = await ended(start(['run', 'guided']));
+      const { stdout, stderr } = await waitForExit(start(['run', 'guided']));
       expect(stdout).toMatch(/✓ .* lock .* guided walks find no mismatch \(not exhaustive\)/);
       expect(stderr).toMatch(/missing: the model .* Grant here.*\n.*path \(1 step\)/);
       expect(stdout).toMatch(/× .* more .* histories are linearizable.*\n.*needs planned tours/);
@@ -159,7 +159,7 @@ describe('without Java', () => {
   const noJava = { PATH: '/nowhere', JAVA_HOME: '', CI: '1' };
 
   it('skips the suite with a reason if no graph is recorded', async () => {
-    const { exitCode, stdout } = await ended(start(['run'], noJava));
+    const { exitCode, stdout } = await waitForExit(start(['run'], noJava));
     expect(stdout).toContain(
       '↓ test/lock.test.ts > lock conforms to specs/Lock.tla > Lock (no Java, and no recorded graph)',
     );
@@ -174,17 +174,17 @@ describe('without Java', () => {
         cwd: root,
         stdio: ['ignore', 'pipe', 'pipe'],
       });
-      expect((await ended(recording)).exitCode).toBe(0);
-      const passed = await ended(start(['run'], noJava));
+      expect((await waitForExit(recording)).exitCode).toBe(0);
+      const passed = await waitForExit(start(['run'], noJava));
       expect(passed.stdout).toContain('Lock: recorded graph of 31 states');
       expect(passed.stdout).toMatch(/Tests +8 passed \(8\)/);
       replace('src/lock.ts', 'lock.line.includes(client)', 'false');
-      const failed = await ended(start(['run'], noJava));
+      const failed = await waitForExit(start(['run'], noJava));
       expect(failed.stderr).toContain(
         'forbidden: the code can do Ask("ann") here, the model cannot',
       );
       replace('specs/Lock.tla', 'ASSUME Nobody', '\\* changed\nASSUME Nobody');
-      const old = await ended(start(['run'], noJava));
+      const old = await waitForExit(start(['run'], noJava));
       expect(old.stderr).toContain('the recorded graph is of an older spec or cfg');
       expect(old.exitCode).toBe(1);
     },
@@ -197,8 +197,8 @@ describe('bisimPlugin', () => {
   const binding = join(repository, 'test/toolkit/examples/lock/binding.ts');
 
   it("makes a binding module depend on its spec, the spec's modules and its cfg", () => {
-    const made = transform(readFileSync(binding, 'utf8'), binding)?.code ?? '';
-    const added = made.split('\n').filter((line) => line.endsWith('?raw";'));
+    const transformed = transform(readFileSync(binding, 'utf8'), binding)?.code ?? '';
+    const added = transformed.split('\n').filter((line) => line.endsWith('?raw";'));
     const imports = added.map((line) => /\w+\.\w+(?=\?)/.exec(line)?.[0]);
     expect(imports).toEqual(['Lock.cfg', 'Lock.tla']);
   });

@@ -10,10 +10,10 @@ import { checkTraceFile, traceFilesOf } from '../../../conformance/vitest/replay
 import '../../../conformance/vitest.ts';
 import { twoPhase } from '../examples/twoPhase/binding.ts';
 import { decide, readVote, type Message, type System } from '../examples/twoPhase/twoPhase.ts';
-import { writtenSpecs } from '../spec/writtenSpecs.ts';
+import { createSpecFolder } from '../spec/specFolder.ts';
 import { hasJava } from '../tlcPresent.ts';
 
-const { specIn } = writtenSpecs();
+const { writeModule } = createSpecFolder();
 
 const model = '../examples/twoPhase/TwoPhase.cfg';
 
@@ -39,21 +39,21 @@ describe.skipIf(!hasJava)('toConform', () => {
   });
 
   it('reports the failing step, the shortest path to it and the steps that the model allows', async () => {
-    const hasty = withActions({
+    const commitsTooEarly = withActions({
       Commit: (s) =>
         decide({ ...s, managers: new Map() }, 'commit') && {
           ...s,
           coordinator: { ...s.coordinator, decision: 'commit' },
         },
     });
-    const message = await messageOf(expect(hasty).toConform({ model }));
+    const message = await messageOf(expect(commitsTooEarly).toConform({ model }));
     expect(message).toMatch(/^forbidden: the code can do Commit here, the model cannot/);
     expect(message).toContain('the model allows there: ');
     expect(message).not.toContain('replayGraph');
   });
 
   it("trusts the engine's verdict on an unsafe model in watch mode", async () => {
-    const spec = await specIn(
+    const spec = await writeModule(
       'Unsafe',
       "VARIABLE on\nInit == on = FALSE\nFlip == on' = ~on\nNext == Flip\nOffInv == ~on",
     );
@@ -74,15 +74,15 @@ describe.skipIf(!hasJava)('toConform', () => {
   });
 
   it('finds a step that the code refuses in tours mode', async () => {
-    const deaf = withActions({
+    const missingStep = withActions({
       ReadVote: (s, _, vote: Message) =>
         vote.type === 'prepared' && vote.rm === 'rm2' ? undefined : readVote(s, vote),
     });
-    const message = await messageOf(expect(deaf).toConform({ model, mode: 'tours' }));
+    const message = await messageOf(expect(missingStep).toConform({ model, mode: 'tours' }));
     expect(message).toMatch(
       /^missing: the model can do ReadVote here, .*\npath \(1 step\)[^]*Prepare\("rm2"\)/,
     );
-    await expect(deaf).not.toConform({ model });
+    await expect(missingStep).not.toConform({ model });
   });
 });
 
@@ -156,9 +156,13 @@ describe.skipIf(!hasJava)('toBeBehaviorOf', () => {
     [[{ action: 'Abort', state: new Map([['decision', 'commit']]) }], 'objects keyed by name'],
     [[{ args: { rm: 'rm9' } }], 'neither an action nor a variable'],
     [[{ action: 'Comit' }], 'the spec has no action Comit'],
-  ])('throws for %j, even when negated', async (given, says) => {
-    expect(await messageOf(expect(given).toBeBehaviorOf(bound, { model }))).toContain(says);
-    expect(await messageOf(expect(given).not.toBeBehaviorOf(bound, { model }))).toContain(says);
+  ])('throws for %j, even when negated', async (trace, expectedMessage) => {
+    expect(await messageOf(expect(trace).toBeBehaviorOf(bound, { model }))).toContain(
+      expectedMessage,
+    );
+    expect(await messageOf(expect(trace).not.toBeBehaviorOf(bound, { model }))).toContain(
+      expectedMessage,
+    );
   });
 
   it('accepts steps with custom fields, even after its test has finished', ({ onTestFinished }) => {
@@ -241,8 +245,8 @@ describe.skipIf(!hasJava)('trace files', () => {
     const check = { files, from, timeoutMs: 60_000 };
     expect(traceFilesOf([folder], from)).toEqual([file]);
     await checkTraceFile(file, { ...check, binding: bound });
-    const deaf = withActions({ Abort: () => undefined }) as Binding<unknown>;
-    const message = await messageOf(checkTraceFile(file, { ...check, binding: deaf }));
+    const missingStep = withActions({ Abort: () => undefined }) as Binding<unknown>;
+    const message = await messageOf(checkTraceFile(file, { ...check, binding: missingStep }));
     expect(message).toMatch(
       /^missing: the model can do Abort here, but it is not enabled in the code/,
     );

@@ -9,9 +9,14 @@
 /** Limits recursion. The interner rejects values of the same depth. */
 const depthMax = 500;
 
-const closing: Readonly<Record<string, string>> = { '[': ']', '(': ')', '{': '}', '#{': '}' };
+const closingBrackets: Readonly<Record<string, string>> = {
+  '[': ']',
+  '(': ')',
+  '{': '}',
+  '#{': '}',
+};
 
-const characters: Readonly<Record<string, string>> = {
+const namedCharacters: Readonly<Record<string, string>> = {
   newline: '\n',
   space: ' ',
   tab: '\t',
@@ -21,7 +26,7 @@ const characters: Readonly<Record<string, string>> = {
 };
 
 /** A double represents every integer with fewer digits than this exactly. */
-const digitsSure = 15;
+const exactDigitsMax = 15;
 
 const quote = 34;
 const semicolon = 59;
@@ -48,16 +53,16 @@ export class EdnReader {
 
   /** Returns the next value, or undefined at the end of the text. */
   next(): unknown {
-    const found = this.#token();
-    if (found === undefined) return undefined;
-    return this.#value(found);
+    const token = this.#readToken();
+    if (token === undefined) return undefined;
+    return this.#parseValue(token);
   }
 
   /**
    * Returns the next token: a bracket, a string (possibly unterminated), a tag or a word. Skips
    * comments and values discarded with `#_`.
    */
-  #token(): string | undefined {
+  #readToken(): string | undefined {
     const text = this.#text;
     for (;;) {
       while (isSpace(text.charCodeAt(this.#at))) this.#at += 1;
@@ -69,17 +74,17 @@ export class EdnReader {
         this.#at = end === -1 ? text.length : end;
         continue;
       }
-      this.#at = this.#endOf(first, start);
-      const found = text.slice(start, this.#at);
-      if (found !== '#_') return found;
+      this.#at = this.#tokenEnd(first, start);
+      const token = text.slice(start, this.#at);
+      if (token !== '#_') return token;
       if (this.next() === undefined) throw new EdnError('expected a value after #_');
     }
   }
 
-  #endOf(first: string, start: number): number {
+  #tokenEnd(first: string, start: number): number {
     const text = this.#text;
     const second = text[start + 1];
-    if (first === '"') return this.#endOfText(start + 1);
+    if (first === '"') return this.#stringEnd(start + 1);
     if (first === '#' && (second === '_' || second === '{')) return start + 2;
     if (isBracket(first.charCodeAt(0))) return start + 1;
     // Any character may follow the backslash of a character literal, even a bracket.
@@ -92,7 +97,7 @@ export class EdnReader {
   }
 
   /** Returns the position after the closing quote, or the end of the text if there is none. */
-  #endOfText(from: number): number {
+  #stringEnd(from: number): number {
     for (let at = from; at < this.#text.length; at += 1) {
       const code = this.#text.charCodeAt(at);
       if (code === backslash) at += 1;
@@ -101,93 +106,94 @@ export class EdnReader {
     return this.#text.length;
   }
 
-  #value(found: string): unknown {
-    switch (found[0]) {
+  #parseValue(token: string): unknown {
+    switch (token[0]) {
       case '"':
-        return textOf(found);
+        return parseString(token);
       case ':':
-        return found.slice(1);
+        return token.slice(1);
       case '\\':
-        return characterOf(found.slice(1));
+        return parseCharacter(token.slice(1));
       case '[':
       case '(':
-        return this.#members(found);
+        return this.#parseMembers(token);
       case '{':
-        return this.#map();
+        return this.#parseMap();
       case '#':
-        return found === '#{' ? this.#members(found) : this.#tagged(found);
+        return token === '#{' ? this.#parseMembers(token) : this.#parseTagged(token);
       case ']':
       case ')':
       case '}':
-        throw new EdnError(`unmatched ${found}`);
+        throw new EdnError(`unmatched ${token}`);
       default:
-        return wordOf(found);
+        return parseWord(token);
     }
   }
 
-  #tagged(tag: string): unknown {
+  #parseTagged(tag: string): unknown {
     const value = this.next();
     if (value === undefined) throw new EdnError(`expected a value after ${tag}`);
     return value;
   }
 
-  #members(open: string): unknown[] {
+  #parseMembers(open: string): unknown[] {
     this.#depth += 1;
     if (this.#depth > depthMax) {
       throw new EdnError(`a value is nested more than ${depthMax} levels deep`);
     }
     const members: unknown[] = [];
     for (;;) {
-      const found = this.#token();
-      if (found === undefined) throw new EdnError(`${open} is never closed`);
-      if (found === closing[open]) break;
-      members.push(this.#value(found));
+      const token = this.#readToken();
+      if (token === undefined) throw new EdnError(`${open} is never closed`);
+      if (token === closingBrackets[open]) break;
+      members.push(this.#parseValue(token));
     }
     this.#depth -= 1;
     return members;
   }
 
-  #map(): Record<string, unknown> {
-    const members = this.#members('{');
+  #parseMap(): Record<string, unknown> {
+    const members = this.#parseMembers('{');
     if (members.length % 2 === 1) throw new EdnError('a map has a key without a value');
     const map: Record<string, unknown> = {};
     for (let at = 0; at < members.length; at += 2) {
       const key = members[at];
       const name = typeof key === 'string' ? key : JSON.stringify(key);
       // A key such as `__proto__` must be defined instead of assigned.
-      if (name in map) Object.defineProperty(map, name, { ...own, value: members[at + 1] });
+      if (name in map)
+        Object.defineProperty(map, name, { ...ownPropertyDescriptor, value: members[at + 1] });
       else map[name] = members[at + 1];
     }
     return map;
   }
 }
 
-const own = { configurable: true, enumerable: true, writable: true };
+const ownPropertyDescriptor = { configurable: true, enumerable: true, writable: true };
 
-function textOf(found: string): string {
-  if (found.length === 1 || !found.endsWith('"')) throw new EdnError('unterminated string');
-  if (!found.includes('\\')) return found.slice(1, -1);
+function parseString(token: string): string {
+  if (token.length === 1 || !token.endsWith('"')) throw new EdnError('unterminated string');
+  if (!token.includes('\\')) return token.slice(1, -1);
   try {
-    return JSON.parse(found.replace(/[\n\r\t]/g, escaped)) as string;
+    return JSON.parse(token.replace(/[\n\r\t]/g, escapeCharacter)) as string;
   } catch {
-    throw new EdnError(`${found.slice(0, 40)} is not a valid string`);
+    throw new EdnError(`${token.slice(0, 40)} is not a valid string`);
   }
 }
 
 /** Escapes a line break or tab, which EDN allows inside strings but JSON does not. */
-function escaped(character: string): string {
+function escapeCharacter(character: string): string {
   return JSON.stringify(character).slice(1, -1);
 }
 
-function characterOf(name: string): string {
+function parseCharacter(name: string): string {
   if (/^u[0-9a-fA-F]{4}$/.test(name))
     return String.fromCharCode(Number.parseInt(name.slice(1), 16));
-  return characters[name] ?? name;
+  return namedCharacters[name] ?? name;
 }
 
-function wordOf(word: string): unknown {
+function parseWord(word: string): unknown {
   // Most words are short numbers.
-  if (word.length < digitsSure) {
+  if (word.length < exactDigitsMax) {
     const short = Number(word);
     if (Number.isSafeInteger(short)) return short;
   }

@@ -11,7 +11,7 @@ export type Field =
  * The aliases of each field, most likely first. They are matched ignoring case, spaces, dashes and
  * underscores.
  */
-const names: Readonly<Record<Field, string>> = {
+const fieldAliases: Readonly<Record<Field, string>> = {
   process:
     'process client clientid processid thread threadid worker workerid session sessionid pid',
   op: 'op operation f function method action command cmd optype operationtype kind',
@@ -33,26 +33,28 @@ const names: Readonly<Record<Field, string>> = {
 };
 
 /** The suffixes that the name of a timestamp field may have, as in `start_time_ns`. */
-const timed =
+const timeSuffix =
   /(?:time|timestamp|ts|at)?(?:ns|us|ms|s|sec|secs|seconds|nanos|micros|millis|nanoseconds|microseconds|milliseconds)?$/;
 
-const byName = new Map<string, { readonly field: Field; readonly rank: number }[]>();
-for (const [field, all] of Object.entries(names) as [Field, string][]) {
-  for (const [rank, name] of all.split(' ').entries()) {
-    byName.set(name, [...(byName.get(name) ?? []), { field, rank }]);
+const fieldsByAlias = new Map<string, { readonly field: Field; readonly rank: number }[]>();
+for (const [field, aliases] of Object.entries(fieldAliases) as [Field, string][]) {
+  for (const [rank, name] of aliases.split(' ').entries()) {
+    fieldsByAlias.set(name, [...(fieldsByAlias.get(name) ?? []), { field, rank }]);
   }
 }
 
 /** Recognizes fields among a record's keys. Returns a map from each recognized field to its key. */
-export function fieldsNamed(given: readonly string[]): ReadonlyMap<Field, string> {
+export function recognizeFields(keys: readonly string[]): ReadonlyMap<Field, string> {
   const best = new Map<Field, { readonly name: string; readonly rank: number }>();
-  for (const name of given) {
-    const plain = name.toLowerCase().replace(/[^a-z]/g, '');
-    const bare = plain.replace(timed, '');
-    const times = (byName.get(bare) ?? []).filter(({ field }) => isTime(field));
-    for (const { field, rank } of byName.get(plain) ?? times) {
-      const there = best.get(field);
-      if (there === undefined || rank < there.rank) best.set(field, { name, rank });
+  for (const name of keys) {
+    const normalized = name.toLowerCase().replace(/[^a-z]/g, '');
+    const withoutSuffix = normalized.replace(timeSuffix, '');
+    const timeMatches = (fieldsByAlias.get(withoutSuffix) ?? []).filter(({ field }) =>
+      isTime(field),
+    );
+    for (const { field, rank } of fieldsByAlias.get(normalized) ?? timeMatches) {
+      const bestSoFar = best.get(field);
+      if (bestSoFar === undefined || rank < bestSoFar.rank) best.set(field, { name, rank });
     }
   }
   const fields = new Map([...best].map(([field, { name }]) => [field, name]));
@@ -82,6 +84,6 @@ const operationAliases: Readonly<Record<string, string>> = {
   incrby: 'add',
 };
 
-export function operationNamed(name: string): string {
+export function canonicalOperation(name: string): string {
   return operationAliases[name.toLowerCase().replace(/[^a-z]/g, '')] ?? name;
 }

@@ -16,9 +16,9 @@ export async function readFolder(
   options: ReadOptions & { readonly name: string },
 ): Promise<Columns> {
   const { name } = options;
-  const kept = ['history.edn', 'history.txt'].find((file) => existsSync(join(path, file)));
-  if (kept !== undefined) {
-    return readHistoryFile(join(path, kept), { ...options, name: `${name}/${kept}` });
+  const historyFile = ['history.edn', 'history.txt'].find((file) => existsSync(join(path, file)));
+  if (historyFile !== undefined) {
+    return readHistoryFile(join(path, historyFile), { ...options, name: `${name}/${historyFile}` });
   }
   const clients = readdirSync(path)
     .filter((each) => /^client-\d+$/.test(each))
@@ -31,7 +31,7 @@ export async function readFolder(
   }
   const reader = new LineReader(options);
   for (const client of clients) {
-    reader.begin(`${name}/${client}`);
+    reader.startFile(`${name}/${client}`);
     const bytes = createReadStream(join(path, client));
     await readInto(reader, bytes, { ...options, name: `${name}/${client}` });
   }

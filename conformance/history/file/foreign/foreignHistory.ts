@@ -5,21 +5,21 @@
  * original line.
  */
 import { isUtf8 } from 'node:buffer';
-import type { Format } from '../formatOf.ts';
-import { isOwnRecord } from '../formatOf.ts';
-import { refuseNumber } from '../historyFile.ts';
+import type { Format } from '../detectFormat.ts';
+import { isNativeRecord } from '../detectFormat.ts';
+import { checkSingleHistory } from '../historyFile.ts';
 import { HistoryFileError } from '../lineReader.ts';
 import type { LineReader } from '../lineReader.ts';
 import { HistoryError } from '../../operation.ts';
 import type { Adapter, Fields } from './adapter.ts';
-import { fieldsNamed } from './fieldNames.ts';
-import { isJepsen, JepsenEvents, loggedRecords } from './jepsen.ts';
-import { NamedRecords } from './namedFields.ts';
-import { isPorcupine, PorcupineOperations } from './porcupine.ts';
-import { firstIn, pieceRecords } from './pieceRecords.ts';
+import { recognizeFields } from './fieldNames.ts';
+import { isJepsen, JepsenAdapter, readJepsenLog } from './jepsen.ts';
+import { NamedFieldsAdapter } from './namedFields.ts';
+import { isPorcupine, PorcupineAdapter } from './porcupine.ts';
+import { initialValueOf, readObjectRecords } from './objectRecords.ts';
 
 /** One record of a file, and the line on which it starts. */
-export interface Placed {
+export interface SourceRecord {
   readonly record: unknown;
   readonly line: number;
   /** The initial value of every key, if an object that encloses the records declares one. */
@@ -40,22 +40,22 @@ export async function readForeign(
   source: ForeignSource,
   reader: LineReader,
 ): Promise<void> {
-  const text = textOf(bytes, source.name);
+  const text = decodeUtf8(bytes, source.name);
   let adapter: Adapter | undefined;
-  let begun: unknown;
-  for await (const { record, line, init } of await recordsOf(text, format, source)) {
-    begun ??= init;
+  let initialValue: unknown;
+  for await (const { record, line, init } of await splitRecords(text, format, source)) {
+    initialValue ??= init;
     if (typeof record !== 'object' || record === null || Array.isArray(record)) {
       reader.record(record, line);
       continue;
     }
-    if (isRemark(record as Fields)) {
-      begun ??= firstIn(record as Fields);
+    if (isAnnotation(record as Fields)) {
+      initialValue ??= initialValueOf(record as Fields);
       continue;
     }
     adapter ??= adapterFor(record as Fields);
     try {
-      for (const own of adapter.take(record as Fields)) reader.record(own, line);
+      for (const converted of adapter.convert(record as Fields)) reader.record(converted, line);
     } catch (cause) {
       if (cause instanceof HistoryFileError || !(cause instanceof HistoryError)) throw cause;
       throw new HistoryFileError(source.name, line, cause.message, cause);
@@ -66,9 +66,9 @@ export async function readForeign(
   } catch (cause) {
     throw new HistoryError(`${source.name}: ${(cause as Error).message}`, { cause });
   }
-  for (const field of adapter?.unread ?? []) reader.noteUnread(field);
+  for (const field of adapter?.unread ?? []) reader.noteIgnoredField(field);
   const suggested = {
-    ...(begun === undefined ? {} : { init: begun }),
+    ...(initialValue === undefined ? {} : { init: initialValue }),
     ...(format.startsWith('session') ? { timeless: true as const } : {}),
     ...adapter?.suggested,
   };
@@ -79,36 +79,36 @@ export async function readForeign(
  * Returns true for a record that describes the run, such as the start of a fault, instead of a
  * client operation.
  */
-function isRemark(record: Fields): boolean {
+function isAnnotation(record: Fields): boolean {
   if ('f' in record || 'op' in record || 'Input' in record) return false;
-  const fields = fieldsNamed(Object.keys(record));
+  const fields = recognizeFields(Object.keys(record));
   return !(['process', 'op', 'key', 'value'] as const).some((field) => fields.has(field));
 }
 
-async function recordsOf(
+async function splitRecords(
   text: TextSource,
   format: Exclude<Format, 'lines'>,
   source: ForeignSource,
-): Promise<AsyncIterable<Placed>> {
-  if (format === 'json' || format === 'edn') return pieceRecords(text, format, source);
-  refuseNumber(source.history, source.name);
-  if (format === 'jepsen-log') return loggedRecords(text, source);
+): Promise<AsyncIterable<SourceRecord>> {
+  if (format === 'json' || format === 'edn') return readObjectRecords(text, format, source);
+  checkSingleHistory(source.history, source.name);
+  if (format === 'jepsen-log') return readJepsenLog(text, source);
   if (format === 'session-lines' || format === 'session-json') {
-    const { jsonSessions: readSessionJson, linedSessions: readSessionLines } = await import('./sessionRecords.ts');
+    const { readSessionJson, readSessionLines } = await import('./sessionRecords.ts');
     return (format === 'session-json' ? readSessionJson : readSessionLines)(text, source);
   }
-  const { tableRecords: readTableRecords } = await import('./tableRecords.ts');
+  const { readTableRecords } = await import('./tableRecords.ts');
   return readTableRecords(text, source);
 }
 
 function adapterFor(first: Fields): Adapter {
-  if (isOwnRecord(first)) return { take: (record) => [record] };
-  if (isJepsen(first)) return new JepsenEvents();
-  return isPorcupine(first) ? new PorcupineOperations() : new NamedRecords();
+  if (isNativeRecord(first)) return { convert: (record) => [record] };
+  if (isJepsen(first)) return new JepsenAdapter();
+  return isPorcupine(first) ? new PorcupineAdapter() : new NamedFieldsAdapter();
 }
 
 /** Decodes UTF-8 chunks. Invalid bytes cause an error that gives their line. */
-async function* textOf(bytes: AsyncIterable<Buffer>, name: string): TextSource {
+async function* decodeUtf8(bytes: AsyncIterable<Buffer>, name: string): TextSource {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let lines = 1;
   for await (const chunk of bytes) {
@@ -116,13 +116,13 @@ async function* textOf(bytes: AsyncIterable<Buffer>, name: string): TextSource {
     try {
       text = decoder.decode(chunk, { stream: true });
     } catch (cause) {
-      const bad = chunk
+      const badLineIndex = chunk
         .toString('latin1')
         .split('\n')
         .findIndex((line) => !isUtf8(Buffer.from(line, 'latin1')));
-      const what =
+      const problem =
         'not UTF-8 text: different bytes would be read as the same value; save it as UTF-8';
-      throw new HistoryFileError(name, lines + Math.max(0, bad), what, cause);
+      throw new HistoryFileError(name, lines + Math.max(0, badLineIndex), problem, cause);
     }
     yield text;
     for (let at = text.indexOf('\n'); at !== -1; at = text.indexOf('\n', at + 1)) lines += 1;

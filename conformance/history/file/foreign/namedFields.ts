@@ -2,17 +2,27 @@
  * The adapter for records whose fields have other common names (see fieldNames.ts). A record is
  * either a whole operation with both timestamps, or the call or the response of an operation.
  */
-import type { Suggested } from '../../columns.ts';
+import type { FormatDefaults } from '../../columns.ts';
 import { HistoryError } from '../../operation.ts';
-import { asking } from '../lineReader.ts';
+import { valueReturningOps } from '../lineReader.ts';
 import type { Adapter, Fields } from './adapter.ts';
-import { fieldsNamed, operationNamed, type Field } from './fieldNames.ts';
-import { ToldFields } from './adapter.ts';
+import { recognizeFields, canonicalOperation, type Field } from './fieldNames.ts';
+import { RequiredFieldTracker } from './adapter.ts';
 
-const begins = ['invoke', 'invocation', 'call', 'start', 'begin', 'request'];
-const ends = ['return', 'response', 'end', 'finish', 'complete', 'completed', 'ok', 'fail', 'info'];
+const callTypes = ['invoke', 'invocation', 'call', 'start', 'begin', 'request'];
+const responseTypes = [
+  'return',
+  'response',
+  'end',
+  'finish',
+  'complete',
+  'completed',
+  'ok',
+  'fail',
+  'info',
+];
 
-const statuses: Readonly<Record<string, string>> = {
+const statusAliases: Readonly<Record<string, string>> = {
   ok: 'ok',
   success: 'ok',
   succeeded: 'ok',
@@ -33,105 +43,114 @@ const statuses: Readonly<Record<string, string>> = {
   crashed: 'info',
 };
 
-export class NamedRecords implements Adapter {
+export class NamedFieldsAdapter implements Adapter {
   /** Caches the recognized fields by a record's list of keys, which most records share. */
-  readonly #known = new Map<string, ReadonlyMap<Field, string>>();
+  readonly #fieldsByKeys = new Map<string, ReadonlyMap<Field, string>>();
   /**
    * The pending operation of each process. If the call had no value, the response's value is its
    * result.
    */
-  readonly #open = new Map<unknown, { readonly op: string; readonly isBlank: boolean }>();
+  readonly #pending = new Map<unknown, { readonly op: string; readonly hasNoValue: boolean }>();
   /**
    * Whether the result field actually holds the status, as a write with the result "ok" shows.
    * Undefined until that is known.
    */
-  #isOutcome: boolean | undefined;
+  #isResultAStatus: boolean | undefined;
   /** True once a read in such a file has had its result in the value field. */
-  #isSeenBeside = false;
-  #nameless = 0;
-  readonly #told = new ToldFields();
-  readonly #present = new Set<string>();
-  readonly #read = new Set<string>();
+  #readsUseValueField = false;
+  #anonymousCount = 0;
+  readonly #requiredFields = new RequiredFieldTracker();
+  readonly #presentKeys = new Set<string>();
+  readonly #usedKeys = new Set<string>();
 
   get unread(): readonly string[] {
-    return [...this.#present].filter((name) => !this.#read.has(name));
+    return [...this.#presentKeys].filter((name) => !this.#usedKeys.has(name));
   }
 
-  get suggested(): Suggested | undefined {
-    return this.#nameless === 0 ? undefined : { nameless: true };
+  get suggested(): FormatDefaults | undefined {
+    return this.#anonymousCount === 0 ? undefined : { nameless: true };
   }
 
   finish(): void {
-    this.#told.refuseUntold();
+    this.#requiredFields.checkAllPresent();
   }
 
-  take(given: Fields): readonly Fields[] {
-    const record = withoutTags(given);
-    const fields = this.#withOutcome(this.#fieldsOf(record), record);
-    const of = (field: Field): unknown => {
+  convert(raw: Fields): readonly Fields[] {
+    const record = flattenTagged(raw);
+    const fields = this.#reinterpretResultAsStatus(this.#fieldsOf(record), record);
+    const getField = (field: Field): unknown => {
       const name = fields.get(field) ?? '';
-      this.#read.add(name);
+      this.#usedKeys.add(name);
       return record[name];
     };
-    const process = this.#who(fields, of);
-    const type = fields.has('type') ? plain(of('type')) : '';
-    if (fields.has('time') && begins.includes(type)) {
-      const call = callOf(fields, of);
-      this.#told.called(call.op, hasAny(fields, ['value', 'to']));
-      this.#open.set(process, { op: call.op, isBlank: call.value === null });
-      return [{ type: 'invoke', process, ...call, time: of('time') }];
+    const process = this.#processOf(fields, getField);
+    const type = fields.has('type') ? normalizeWord(getField('type')) : '';
+    if (fields.has('time') && callTypes.includes(type)) {
+      const call = callOf(fields, getField);
+      this.#requiredFields.noteCall(call.op, hasAny(fields, ['value', 'to']));
+      this.#pending.set(process, { op: call.op, hasNoValue: call.value === null });
+      return [{ type: 'invoke', process, ...call, time: getField('time') }];
     }
-    if (fields.has('time') && ends.includes(type)) {
-      const status = fields.has('status') ? statusOf(of('status')) : (statuses[type] ?? 'ok');
-      const call = this.#open.get(process);
-      if (status === 'ok') this.#told.ended(call?.op ?? '', hasAny(fields, ['value', 'result']));
-      const result = resultOf(fields, of, call?.isBlank === true);
-      return [{ type: 'return', process, time: of('time'), status, result }];
+    if (fields.has('time') && responseTypes.includes(type)) {
+      const status = fields.has('status')
+        ? statusOf(getField('status'))
+        : (statusAliases[type] ?? 'ok');
+      const call = this.#pending.get(process);
+      if (status === 'ok')
+        this.#requiredFields.noteResult(call?.op ?? '', hasAny(fields, ['value', 'result']));
+      const result = resultOf(fields, getField, call?.hasNoValue === true);
+      return [{ type: 'return', process, time: getField('time'), status, result }];
     }
-    const call = callOf(fields, of);
-    const invoke = required(fields, of, 'invoke', 'the start time');
-    const end = isNever(of('return')) ? null : (of('return') ?? null);
-    this.#told.timed(fields.has('return') || fields.has('status'));
-    const told = of('status') ?? null;
-    const status = told !== null ? statusOf(told) : end === null ? 'info' : 'ok';
-    const asks = asking.includes(call.op);
-    if (asks && fields.has('result') && call.key === null && call.value !== null) {
-      const what = `${call.op} has ${JSON.stringify(call.value)} as its ${fields.get('value')}`;
-      throw new HistoryError(`${what}, and no field contains the key: name it "key"`);
+    const call = callOf(fields, getField);
+    const invoke = requireField(fields, getField, 'invoke', 'the start time');
+    const end = isMaxInt64(getField('return')) ? null : (getField('return') ?? null);
+    this.#requiredFields.noteEndTime(fields.has('return') || fields.has('status'));
+    const rawStatus = getField('status') ?? null;
+    const status = rawStatus !== null ? statusOf(rawStatus) : end === null ? 'info' : 'ok';
+    const isRead = valueReturningOps.includes(call.op);
+    if (isRead && fields.has('result') && call.key === null && call.value !== null) {
+      const description = `${call.op} has ${JSON.stringify(call.value)} as its ${fields.get('value')}`;
+      throw new HistoryError(`${description}, and no field contains the key: name it "key"`);
     }
-    const seen = resultOf(fields, of, asks);
-    this.#told.called(call.op, hasAny(fields, ['value', 'to']));
-    if (status === 'ok') this.#told.ended(call.op, hasAny(fields, ['value', 'result']));
+    const observed = resultOf(fields, getField, isRead);
+    this.#requiredFields.noteCall(call.op, hasAny(fields, ['value', 'to']));
+    if (status === 'ok')
+      this.#requiredFields.noteResult(call.op, hasAny(fields, ['value', 'result']));
     const times = { invoke, return: status === 'info' ? null : end, status };
-    const result = call.op === 'cas' && typeof seen !== 'boolean' ? true : seen;
-    return [{ process, ...call, ...(asks ? { value: null } : {}), result, ...times }];
+    const result = call.op === 'cas' && typeof observed !== 'boolean' ? true : observed;
+    return [{ process, ...call, ...(isRead ? { value: null } : {}), result, ...times }];
   }
 
-  #who(fields: ReadonlyMap<Field, string>, of: Getter): unknown {
+  #processOf(fields: ReadonlyMap<Field, string>, getField: Getter): unknown {
     // A record that describes a whole operation needs no process, because no response has to be
     // matched with it.
     if (fields.has('process') || !fields.has('invoke')) {
-      return required(fields, of, 'process', 'the process');
+      return requireField(fields, getField, 'process', 'the process');
     }
-    this.#nameless += 1;
-    return `#${this.#nameless}`;
+    this.#anonymousCount += 1;
+    return `#${this.#anonymousCount}`;
   }
 
-  #withOutcome(fields: ReadonlyMap<Field, string>, record: Fields): ReadonlyMap<Field, string> {
+  #reinterpretResultAsStatus(
+    fields: ReadonlyMap<Field, string>,
+    record: Fields,
+  ): ReadonlyMap<Field, string> {
     const name = fields.get('result');
     if (name === undefined || fields.has('status')) return fields;
     const word = record[name] ?? null;
-    const isStatus = typeof word === 'string' && statuses[plain(word)] !== undefined;
+    const isStatus = typeof word === 'string' && statusAliases[normalizeWord(word)] !== undefined;
     const op = String(record[fields.get('op') ?? ''] ?? '').toLowerCase();
-    const asks = asking.includes(op);
+    const isRead = valueReturningOps.includes(op);
     // The first record that is not a read, or whose result is a status word, decides this. Later
     // reads may then return any word.
-    if (this.#isOutcome === undefined && (isStatus || !asks)) this.#isOutcome = isStatus;
-    if (this.#isOutcome !== true || (op === 'cas' && typeof word === 'boolean')) return fields;
+    if (this.#isResultAStatus === undefined && (isStatus || !isRead))
+      this.#isResultAStatus = isStatus;
+    if (this.#isResultAStatus !== true || (op === 'cas' && typeof word === 'boolean'))
+      return fields;
     // Writes may return "ok" in the same field in which reads return their value.
-    const isBeside = (record[fields.get('value') ?? ''] ?? null) !== null;
-    if (asks && isBeside) this.#isSeenBeside = true;
-    if (asks && !isStatus && !this.#isSeenBeside) return fields;
+    const hasValue = (record[fields.get('value') ?? ''] ?? null) !== null;
+    if (isRead && hasValue) this.#readsUseValueField = true;
+    if (isRead && !isStatus && !this.#readsUseValueField) return fields;
     const others = [...fields].filter(([field]) => field !== 'result');
     return new Map<Field, string>([...others, ['status', name]]);
   }
@@ -139,56 +158,56 @@ export class NamedRecords implements Adapter {
   #fieldsOf(record: Fields): ReadonlyMap<Field, string> {
     const names = Object.keys(record);
     const all = names.join('\n');
-    if (!this.#known.has(all)) for (const name of names) this.#present.add(name);
-    const known = this.#known.get(all) ?? fieldsNamed(names);
-    this.#known.set(all, known);
+    if (!this.#fieldsByKeys.has(all)) for (const name of names) this.#presentKeys.add(name);
+    const known = this.#fieldsByKeys.get(all) ?? recognizeFields(names);
+    this.#fieldsByKeys.set(all, known);
     return known;
   }
 }
 
-const hasAny = (fields: ReadonlyMap<Field, string>, some: readonly Field[]): boolean =>
-  some.some((field) => fields.has(field));
+const hasAny = (fields: ReadonlyMap<Field, string>, wanted: readonly Field[]): boolean =>
+  wanted.some((field) => fields.has(field));
 
 /** Some programs write the largest 64-bit integer as the end time of a call that never returned. */
-function isNever(time: unknown): boolean {
-  const whole = (time as { '#bigint'?: unknown } | null | undefined)?.['#bigint'];
-  return whole === '9223372036854775807' || whole === '18446744073709551615';
+function isMaxInt64(time: unknown): boolean {
+  const digits = (time as { '#bigint'?: unknown } | null | undefined)?.['#bigint'];
+  return digits === '9223372036854775807' || digits === '18446744073709551615';
 }
 
 type Getter = (field: Field) => unknown;
 
-function required(
+function requireField(
   fields: ReadonlyMap<Field, string>,
-  of: Getter,
+  getField: Getter,
   field: Field,
-  what: string,
+  description: string,
 ): unknown {
-  const value = of(field) ?? null;
+  const value = getField(field) ?? null;
   if (value !== null) return value;
   const name = fields.get(field);
-  if (name !== undefined) throw new HistoryError(`field "${name}": expected ${what}`);
-  throw new HistoryError(`no field contains ${what}: name it "${field}"`);
+  if (name !== undefined) throw new HistoryError(`field "${name}": expected ${description}`);
+  throw new HistoryError(`no field contains ${description}: name it "${field}"`);
 }
 
-function callOf(fields: ReadonlyMap<Field, string>, of: Getter) {
+function callOf(fields: ReadonlyMap<Field, string>, getField: Getter) {
   const isNamed = fields.has('op');
-  const given = required(
+  const raw = requireField(
     fields,
-    of,
+    getField,
     isNamed ? 'op' : fields.has('type') ? 'type' : 'op',
     'the operation name',
   );
-  const name = String(given).toLowerCase();
-  const op = operationNamed(name);
+  const name = String(raw).toLowerCase();
+  const op = canonicalOperation(name);
   if (op === 'cas' && fields.has('from')) {
-    const to = of(fields.has('to') ? 'to' : 'value') ?? null;
-    return { op, key: of('key') ?? null, value: [of('from') ?? null, to] };
+    const to = getField(fields.has('to') ? 'to' : 'value') ?? null;
+    return { op, key: getField('key') ?? null, value: [getField('from') ?? null, to] };
   }
-  const value = of('value') ?? null;
+  const value = getField('value') ?? null;
   const isList = Array.isArray(value) && /^arg(?:ument)?s$/i.test(fields.get('value') ?? '');
-  if (!isList) return { op, key: of('key') ?? null, value };
+  if (!isList) return { op, key: getField('key') ?? null, value };
   const all = value as unknown[];
-  const [key, ...rest] = fields.has('key') ? [of('key'), ...all] : all;
+  const [key, ...rest] = fields.has('key') ? [getField('key'), ...all] : all;
   return { op, key: key ?? null, value: rest.length > 1 ? rest : (rest[0] ?? null) };
 }
 
@@ -196,42 +215,42 @@ function callOf(fields: ReadonlyMap<Field, string>, of: Getter) {
  * Returns an operation's result. If the record has no result field, a read's result is in the value
  * field.
  */
-function resultOf(fields: ReadonlyMap<Field, string>, of: Getter, asks: boolean): unknown {
-  const seen = of(fields.has('result') ? 'result' : 'value') ?? null;
-  return fields.has('result') || asks ? found(seen) : null;
+function resultOf(fields: ReadonlyMap<Field, string>, getField: Getter, isRead: boolean): unknown {
+  const observed = getField(fields.has('result') ? 'result' : 'value') ?? null;
+  return fields.has('result') || isRead ? unwrapFound(observed) : null;
 }
 
 /**
  * Unwraps a result such as `{value, found}`, which distinguishes an empty string from a missing
  * key.
  */
-function found(seen: unknown): unknown {
-  if (typeof seen !== 'object' || seen === null || !('value' in seen)) return seen;
-  const { value, ...rest } = seen as Readonly<Record<string, unknown>>;
-  const [isThere, ...others] = Object.values(rest);
-  if (typeof isThere !== 'boolean' || others.length > 0) return seen;
-  return isThere ? value : null;
+function unwrapFound(observed: unknown): unknown {
+  if (typeof observed !== 'object' || observed === null || !('value' in observed)) return observed;
+  const { value, ...rest } = observed as Readonly<Record<string, unknown>>;
+  const [isFound, ...others] = Object.values(rest);
+  if (typeof isFound !== 'boolean' || others.length > 0) return observed;
+  return isFound ? value : null;
 }
 
-function statusOf(given: unknown): string {
-  const status = statuses[plain(given)];
+function statusOf(raw: unknown): string {
+  const status = statusAliases[normalizeWord(raw)];
   if (status !== undefined) return status;
   throw new HistoryError(
-    `status ${JSON.stringify(given)} does not say whether it took effect: ` +
+    `status ${JSON.stringify(raw)} does not say whether it took effect: ` +
       'use ok, fail (no effect) or info (unknown outcome)',
   );
 }
 
-function plain(word: unknown): string {
+function normalizeWord(word: unknown): string {
   return String(word)
     .toLowerCase()
     .replace(/[^a-z]/g, '');
 }
 
-const calls = ['op', 'operation', 'request', 'command', 'input', 'kind', 'action', 'f'];
-const answers = ['result', 'output', 'response', 'outcome', 'ret'];
-const tags = ['type', 'kind', 'op', 'method'];
-const failures = /^(?:err|error|timeout|timedout|unknown|failed|failure)$/i;
+const callFieldNames = ['op', 'operation', 'request', 'command', 'input', 'kind', 'action', 'f'];
+const responseFieldNames = ['result', 'output', 'response', 'outcome', 'ret'];
+const tagFieldNames = ['type', 'kind', 'op', 'method'];
+const errorTags = /^(?:err|error|timeout|timedout|unknown|failed|failure)$/i;
 
 interface Tagged {
   readonly tag: string;
@@ -242,59 +261,63 @@ interface Tagged {
  * Flattens nested calls and results into the record: `{"op": {"Put": {"key": "a"}}}`, as Rust
  * writes enums, and `{"request": {"type": "put", "key": "a"}}`.
  */
-function withoutTags(record: Fields): Fields {
+function flattenTagged(record: Fields): Fields {
   let flat = record;
-  for (const [name, given] of Object.entries(record)) {
-    if (typeof given !== 'object' || given === null) continue;
+  for (const [name, raw] of Object.entries(record)) {
+    if (typeof raw !== 'object' || raw === null) continue;
     const { [name]: _, ...others } = flat;
-    if (calls.includes(name.toLowerCase())) {
-      const told = isObject(given) ? taggedIn(given) : undefined;
-      if (told !== undefined) flat = { ...ofCall(told), ...others };
-    } else if (answers.includes(name.toLowerCase())) flat = { ...others, ...answerIn(name, given) };
+    if (callFieldNames.includes(name.toLowerCase())) {
+      const tagged = isObject(raw) ? parseTagged(raw) : undefined;
+      if (tagged !== undefined) flat = { ...callFields(tagged), ...others };
+    } else if (responseFieldNames.includes(name.toLowerCase()))
+      flat = { ...others, ...flattenResponse(name, raw) };
   }
   return flat;
 }
 
-function answerIn(name: string, given: object): Fields {
-  if (isObject(given)) {
-    const told = taggedIn(given);
-    if (told !== undefined) return ofAnswer(told, name);
-    const isAlone = Object.keys(given).every((field) => field === 'value');
-    return { [name]: isAlone ? (given['value'] ?? null) : given };
+function flattenResponse(name: string, raw: object): Fields {
+  if (isObject(raw)) {
+    const tagged = parseTagged(raw);
+    if (tagged !== undefined) return responseFields(tagged, name);
+    const hasOnlyValue = Object.keys(raw).every((field) => field === 'value');
+    return { [name]: hasOnlyValue ? (raw['value'] ?? null) : raw };
   }
   // `"ret": [25, {"Value": 1}]` includes the end time.
-  const [at, answer] = given as unknown[];
-  const isTimed = typeof at === 'number' && (typeof answer === 'string' || isTagged(answer));
-  if (!isTimed || (given as unknown[]).length !== 2) return { [name]: given };
-  return { return: at, ...(isObject(answer) ? answerIn('result', answer) : { result: answer }) };
+  const [at, response] = raw as unknown[];
+  const isTimed = typeof at === 'number' && (typeof response === 'string' || isTagged(response));
+  if (!isTimed || (raw as unknown[]).length !== 2) return { [name]: raw };
+  return {
+    return: at,
+    ...(isObject(response) ? flattenResponse('result', response) : { result: response }),
+  };
 }
 
-function ofCall({ tag, content }: Tagged): Fields {
+function callFields({ tag, content }: Tagged): Fields {
   if (isObject(content)) return { op: tag, ...content };
   return { op: tag, ...(content === null ? {} : { value: content }) };
 }
 
 /** An error means that the outcome is unknown. */
-function ofAnswer({ tag, content }: Tagged, name: string): Fields {
-  if (failures.test(tag)) return { status: 'info' };
-  const inner = isObject(content) ? taggedIn(content) : undefined;
-  if (inner !== undefined) return ofAnswer(inner, name);
-  const isWhole = isObject(content) && 'value' in content;
-  return { [name]: isWhole ? content['value'] : content };
+function responseFields({ tag, content }: Tagged, name: string): Fields {
+  if (errorTags.test(tag)) return { status: 'info' };
+  const inner = isObject(content) ? parseTagged(content) : undefined;
+  if (inner !== undefined) return responseFields(inner, name);
+  const hasValueField = isObject(content) && 'value' in content;
+  return { [name]: hasValueField ? content['value'] : content };
 }
 
 /** The tag is the only field, if that is capitalized, or else the value of a tag field. */
-function taggedIn(given: Fields): Tagged | undefined {
-  const names = Object.keys(given);
+function parseTagged(raw: Fields): Tagged | undefined {
+  const names = Object.keys(raw);
   const [only = ''] = names;
-  if (names.length === 1 && /^[A-Z]/.test(only)) return { tag: only, content: given[only] };
-  const tag = tags.find((name) => typeof given[name] === 'string');
+  if (names.length === 1 && /^[A-Z]/.test(only)) return { tag: only, content: raw[only] };
+  const tag = tagFieldNames.find((name) => typeof raw[name] === 'string');
   if (tag === undefined) return undefined;
-  const { [tag]: word, ...content } = given;
+  const { [tag]: word, ...content } = raw;
   return { tag: word as string, content };
 }
 
-const isTagged = (given: unknown): boolean => isObject(given) && taggedIn(given) !== undefined;
+const isTagged = (raw: unknown): boolean => isObject(raw) && parseTagged(raw) !== undefined;
 
 const isObject = (value: unknown): value is Fields =>
   typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -5,9 +5,9 @@
  * timestamps.
  */
 import { withExactNumbers } from '../../../value/exactJson.ts';
-import { sessionLine } from '../formatOf.ts';
+import { sessionLine } from '../detectFormat.ts';
 import { HistoryFileError } from '../lineReader.ts';
-import type { ForeignSource, Placed, TextSource } from './foreignHistory.ts';
+import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
 import { textLines } from './textLines.ts';
 
 type Part = readonly [kind: 'r' | 'w', key: unknown, value: unknown];
@@ -20,39 +20,44 @@ interface Transaction {
 }
 
 /** The transaction ID that marks an aborted transaction. */
-const aborted = '-1';
+const abortedId = '-1';
 
-export async function* linedSessions(
+export async function* readSessionLines(
   source: TextSource,
   { name, recover }: ForeignSource,
-): AsyncIterable<Placed> {
+): AsyncIterable<SourceRecord> {
   const transactions = new Map<string, Transaction>();
-  let torn: number | undefined;
+  let invalidLine: number | undefined;
   for await (const { text, line } of textLines(source)) {
     if (text.trim() === '') continue;
-    if (torn !== undefined) notOne(name, torn);
+    if (invalidLine !== undefined) failInvalidLine(name, invalidLine);
     const match = sessionLine.exec(text.trim());
     if (match === null) {
-      if (!recover) notOne(name, line);
-      torn = line;
+      if (!recover) failInvalidLine(name, line);
+      invalidLine = line;
       continue;
     }
     const [, kind, key = '', value = '', session = '', txn = ''] = match;
-    const id = txn === aborted ? `line ${line}` : `${session} ${txn}`;
-    const isCommitted = txn !== aborted;
-    const there = transactions.get(id) ?? { session: exact(session), parts: [], isCommitted, line };
-    there.parts.push([kind as 'r' | 'w', exact(key), exact(value)]);
-    transactions.set(id, there);
+    const id = txn === abortedId ? `line ${line}` : `${session} ${txn}`;
+    const isCommitted = txn !== abortedId;
+    const transaction = transactions.get(id) ?? {
+      session: parseExactNumber(session),
+      parts: [],
+      isCommitted,
+      line,
+    };
+    transaction.parts.push([kind as 'r' | 'w', parseExactNumber(key), parseExactNumber(value)]);
+    transactions.set(id, transaction);
   }
-  yield* placed(withInitial([...transactions.values()]));
+  yield* toSourceRecords(normalizeInitialValues([...transactions.values()]));
 }
 
-function notOne(name: string, line: number): never {
-  const what = 'expected a read or a write as r(key,value,session,transaction)';
-  throw new HistoryFileError(name, line, what);
+function failInvalidLine(name: string, line: number): never {
+  const problem = 'expected a read or a write as r(key,value,session,transaction)';
+  throw new HistoryFileError(name, line, problem);
 }
 
-function exact(number: string): unknown {
+function parseExactNumber(number: string): unknown {
   return JSON.parse(withExactNumbers(number).text);
 }
 
@@ -60,26 +65,28 @@ function exact(number: string): unknown {
  * Replaces 0 with null, the initial value, for every key to which no transaction writes 0. If the
  * first transaction writes only zeros, it merely initializes the store and is dropped.
  */
-function withInitial(all: readonly Transaction[]): readonly Transaction[] {
+function normalizeInitialValues(all: readonly Transaction[]): readonly Transaction[] {
   const [first, ...others] = all;
-  const fills = first?.parts.every(([kind, , value]) => kind === 'w' && value === 0) === true;
-  const transactions = fills && others.length > 0 ? others : all;
-  const zeroed = new Set<unknown>();
+  const isInitializer =
+    first?.parts.every(([kind, , value]) => kind === 'w' && value === 0) === true;
+  const transactions = isInitializer && others.length > 0 ? others : all;
+  const keysWrittenWithZero = new Set<unknown>();
   for (const { parts } of transactions) {
-    for (const [kind, key, value] of parts) if (kind === 'w' && value === 0) zeroed.add(key);
+    for (const [kind, key, value] of parts)
+      if (kind === 'w' && value === 0) keysWrittenWithZero.add(key);
   }
   return transactions.map((transaction) => ({
     ...transaction,
     parts: transaction.parts.map(([kind, key, value]): Part => {
-      return [kind, key, value === 0 && !zeroed.has(key) ? null : value];
+      return [kind, key, value === 0 && !keysWrittenWithZero.has(key) ? null : value];
     }),
   }));
 }
 
-export async function* jsonSessions(
+export async function* readSessionJson(
   source: TextSource,
   { name }: ForeignSource,
-): AsyncIterable<Placed> {
+): AsyncIterable<SourceRecord> {
   let all = '';
   for await (const chunk of source) all += chunk;
   let parsed: unknown;
@@ -90,18 +97,18 @@ export async function* jsonSessions(
   }
   const sessions = (
     Array.isArray(parsed) ? parsed : (parsed as { data: unknown }).data
-  ) as Told[][];
-  yield* placed(
+  ) as DbcopTransaction[][];
+  yield* toSourceRecords(
     sessions.flatMap((session, at) => {
       return session.map(({ events, committed = true }) => {
-        const parts = events.map((event) => partOf(event, name));
+        const parts = events.map((event) => parsePart(event, name));
         return { session: at + 1, parts, isCommitted: committed, line: 1 };
       });
     }),
   );
 }
 
-interface Told {
+interface DbcopTransaction {
   readonly events: readonly unknown[];
   readonly committed?: boolean;
 }
@@ -115,7 +122,7 @@ interface Access {
  * Parses an event, which is `["r", 0, 1]`, or `{"Read": {"variable": 0, "version": 1}}` in older
  * files.
  */
-function partOf(event: unknown, name: string): Part {
+function parsePart(event: unknown, name: string): Part {
   if (Array.isArray(event) && (event[0] === 'r' || event[0] === 'w'))
     return event as unknown as Part;
   const { Read, Write } = event as { readonly Read?: Access; readonly Write?: Access };
@@ -126,13 +133,17 @@ function partOf(event: unknown, name: string): Part {
 }
 
 /** Converts transactions to Bisim's format, using their positions in each session as timestamps. */
-function* placed(transactions: readonly Transaction[]): Iterable<Placed> {
-  const ended = new Map<unknown, number>();
+function* toSourceRecords(transactions: readonly Transaction[]): Iterable<SourceRecord> {
+  const nextTimes = new Map<unknown, number>();
   for (const { session, parts, isCommitted, line } of transactions) {
-    const invoke = ended.get(session) ?? 0;
-    ended.set(session, invoke + 2);
-    const value = parts.map(([kind, key, seen]) => [kind, key, kind === 'r' ? null : seen]);
-    const result = parts.flatMap(([kind, , seen]) => (kind === 'r' ? [seen] : []));
+    const invoke = nextTimes.get(session) ?? 0;
+    nextTimes.set(session, invoke + 2);
+    const value = parts.map(([kind, key, partValue]) => [
+      kind,
+      key,
+      kind === 'r' ? null : partValue,
+    ]);
+    const result = parts.flatMap(([kind, , partValue]) => (kind === 'r' ? [partValue] : []));
     const status = isCommitted ? 'ok' : 'fail';
     const times = { invoke, return: invoke + 1, status };
     yield { record: { process: session, op: 'txn', key: null, value, result, ...times }, line };

@@ -4,42 +4,44 @@
  * fields of an operation. Titles above it and empty rows are skipped. Empty cells and `null` are
  * missing values.
  */
-import { headerOf } from '../formatOf.ts';
+import { findHeader } from '../detectFormat.ts';
 import { HistoryFileError } from '../lineReader.ts';
-import type { ForeignSource, Placed, TextSource } from './foreignHistory.ts';
+import type { ForeignSource, SourceRecord, TextSource } from './foreignHistory.ts';
 
 interface Header {
   readonly names: readonly string[];
   readonly delimiter: string;
 }
 
-export async function* tableRecords(
+export async function* readTableRecords(
   text: TextSource,
   { name, recover }: ForeignSource,
-): AsyncIterable<Placed> {
+): AsyncIterable<SourceRecord> {
   let header: Header | undefined;
-  for await (const { row, line, isCutOff } of rowsOf(text, name)) {
+  for await (const { row, line, isCutOff } of splitRows(text, name)) {
     if (header === undefined) {
-      const found = headerOf([row]);
+      const found = findHeader([row]);
       if (found === undefined) continue;
       const { delimiter } = found;
-      header = { delimiter, names: cellsOf(row, delimiter).map((cell) => cell.trim()) };
+      header = { delimiter, names: splitCells(row, delimiter).map((cell) => cell.trim()) };
       continue;
     }
-    const cells = cellsOf(row, header.delimiter);
+    const cells = splitCells(row, header.delimiter);
     if (cells.every((cell) => cell.trim() === '')) continue;
     if (cells.length > header.names.length) {
-      const what = `${cells.length} cells for ${header.names.length} columns: quote any cell that contains a`;
-      throw new HistoryFileError(name, line, `${what} ${JSON.stringify(header.delimiter)}`);
+      const problem = `${cells.length} cells for ${header.names.length} columns: quote any cell that contains a`;
+      throw new HistoryFileError(name, line, `${problem} ${JSON.stringify(header.delimiter)}`);
     }
     const { names, delimiter } = header;
     if (isCutOff && cells.length < names.length) {
       if (recover) return;
-      const what = 'the last row is truncated; use --recover to skip it';
-      throw new HistoryFileError(name, line, what);
+      const problem = 'the last row is truncated; use --recover to skip it';
+      throw new HistoryFileError(name, line, problem);
     }
     yield {
-      record: Object.fromEntries(names.map((field, at) => [field, valueOf(cells[at], delimiter)])),
+      record: Object.fromEntries(
+        names.map((field, at) => [field, parseCell(cells[at], delimiter)]),
+      ),
       line,
     };
   }
@@ -53,33 +55,38 @@ interface Row {
 }
 
 /** Splits the text into rows. A row continues across a line break that is inside quotes. */
-async function* rowsOf(text: TextSource, name: string): AsyncIterable<Row> {
+async function* splitRows(text: TextSource, name: string): AsyncIterable<Row> {
   let rest = '';
-  let open = '';
+  let partialRow = '';
   let line = 0;
-  let began = 1;
+  let startLine = 1;
   for await (const chunk of text) {
     const lines = (rest + chunk).split('\n');
     rest = lines.pop() as string;
     for (const each of lines) {
       line += 1;
-      if (open === '') began = line;
-      const row = open + each;
-      open = isWhole(row) ? '' : `${row}\n`;
-      if (open === '') yield { row: row.replace(/\r$/, ''), line: began, isCutOff: false };
+      if (partialRow === '') startLine = line;
+      const row = partialRow + each;
+      partialRow = hasBalancedQuotes(row) ? '' : `${row}\n`;
+      if (partialRow === '')
+        yield { row: row.replace(/\r$/, ''), line: startLine, isCutOff: false };
     }
   }
-  const row = open + rest;
-  if (!isWhole(row)) {
-    throw new HistoryFileError(name, open === '' ? line + 1 : began, 'a quote is never closed');
+  const row = partialRow + rest;
+  if (!hasBalancedQuotes(row)) {
+    throw new HistoryFileError(
+      name,
+      partialRow === '' ? line + 1 : startLine,
+      'a quote is never closed',
+    );
   }
   if (row !== '') yield { row, line: line + 1, isCutOff: true };
 }
 
 /** Returns true if the row does not end inside a quoted cell. */
-const isWhole = (row: string): boolean => row.split('"').length % 2 === 1;
+const hasBalancedQuotes = (row: string): boolean => row.split('"').length % 2 === 1;
 
-function cellsOf(row: string, delimiter: string): string[] {
+function splitCells(row: string, delimiter: string): string[] {
   if (!row.includes('"')) return row.split(delimiter);
   const cells: string[] = [];
   for (let at = 0; at <= row.length;) {
@@ -95,21 +102,21 @@ function cellsOf(row: string, delimiter: string): string[] {
 }
 
 /** Longer numbers remain strings, because two of them could round to the same double. */
-const digitsSure = 15;
+const exactDigitsMax = 15;
 
-const missing = ['', 'null', 'nil', 'none'];
+const nullWords = ['', 'null', 'nil', 'none'];
 
 /**
  * Parses a cell as a number, boolean or JSON value if possible. In a file delimited by semicolons,
  * a comma is a decimal point.
  */
-function valueOf(cell: string | undefined, delimiter: string): unknown {
+function parseCell(cell: string | undefined, delimiter: string): unknown {
   const text = cell?.trim() ?? '';
   const lower = text.toLowerCase();
-  if (missing.includes(lower)) return null;
+  if (nullWords.includes(lower)) return null;
   if (lower === 'true' || lower === 'false') return lower === 'true';
-  if (delimiter === ';' && /^-?\d+,\d+$/.test(text)) return valueOf(text.replace(',', '.'), ',');
-  if (text.length <= digitsSure && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d+)?$/i.test(text)) {
+  if (delimiter === ';' && /^-?\d+,\d+$/.test(text)) return parseCell(text.replace(',', '.'), ',');
+  if (text.length <= exactDigitsMax && /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:e[-+]?\d+)?$/i.test(text)) {
     return Number(text);
   }
   if (!/^[[{]/.test(text)) return text;

@@ -3,7 +3,7 @@
  * charts.
  */
 import { availabilityMin } from '../../availability/alarms.ts';
-import { availabilityOf, percent } from '../../availability/counts.ts';
+import { availabilityOf, formatPercent } from '../../availability/counts.ts';
 import type { Count } from '../../availability/counts.ts';
 import { windowMs } from '../../availability/series.ts';
 import { markup } from './markup.ts';
@@ -11,17 +11,17 @@ import type { Markup } from './markup.ts';
 
 export type Tone = 'good' | 'warn' | 'bad' | 'quiet';
 
-export function amount(number: number): string {
+export function formatNumber(number: number): string {
   if (number >= 1_000_000) return `${(number / 1_000_000).toFixed(2)} M`;
   if (number < 10) return String(Math.round(number * 10) / 10);
   return String(Math.round(number)).replace(/(?<=\d)(?=\d{3}$)/, ',');
 }
 
-export const counted = (number: number, thing: string): string =>
-  `${amount(number)} ${thing}${number === 1 ? '' : 's'}`;
+export const formatCount = (number: number, noun: string): string =>
+  `${formatNumber(number)} ${noun}${number === 1 ? '' : 's'}`;
 
 /** Formats HH:MM in UTC, the time zone of the logs. */
-export const timeOf = (ms: number): string => new Date(ms).toISOString().slice(11, 16);
+export const formatTime = (ms: number): string => new Date(ms).toISOString().slice(11, 16);
 
 export function toneOf(count: Count | undefined): Tone {
   if (count === undefined || count.requests === 0) return 'quiet';
@@ -29,16 +29,16 @@ export function toneOf(count: Count | undefined): Tone {
   return availabilityOf(count) < availabilityMin ? 'bad' : 'warn';
 }
 
-export const shareText = (count: Count | undefined): string =>
-  count === undefined || count.requests === 0 ? '–' : percent(availabilityOf(count));
+export const formatAvailability = (count: Count | undefined): string =>
+  count === undefined || count.requests === 0 ? '–' : formatPercent(availabilityOf(count));
 
-export const share = (count: Count | undefined): Markup =>
-  markup`<span class="share ${toneOf(count)}">${shareText(count)}</span>`;
+export const availabilityLabel = (count: Count | undefined): Markup =>
+  markup`<span class="share ${toneOf(count)}">${formatAvailability(count)}</span>`;
 
 export const badge = (tone: Tone | 'busy', text: string): Markup =>
   markup`<span class="badge ${tone}">${text}</span>`;
 
-interface Bars {
+interface BarChartOptions {
   /** The last window is the current one. */
   readonly windows: readonly (Count | undefined)[];
   readonly nowMs: number;
@@ -54,19 +54,22 @@ const barHeight = 100;
 const barHeightMin = 12;
 
 /** Draws a bar for each window, coloured by its availability. */
-export function bars({ windows, nowMs, isScaled = false }: Bars): Markup {
-  const most = Math.max(1, ...windows.map((count) => count?.requests ?? 0));
+export function barChart({ windows, nowMs, isScaled = false }: BarChartOptions): Markup {
+  const peakRequests = Math.max(1, ...windows.map((count) => count?.requests ?? 0));
   const firstMs = (Math.floor(nowMs / windowMs) - windows.length + 1) * windowMs;
-  const all = windows.map((count, i) => {
+  const rects = windows.map((count, i) => {
     const tone = toneOf(count);
-    const scaled = Math.max(barHeightMin, Math.round((barHeight * (count?.requests ?? 0)) / most));
+    const scaled = Math.max(
+      barHeightMin,
+      Math.round((barHeight * (count?.requests ?? 0)) / peakRequests),
+    );
     const height = isScaled ? scaled : barHeight;
-    const told =
+    const tooltip =
       count !== undefined &&
-      markup`<title>${timeOf(firstMs + i * windowMs)} UTC: ${shareText(count)}, ${amount(count.failed)} of ${amount(count.requests)} failed</title>`;
-    return markup`<rect class="${tone}" x="${i + 0.1}" y="${barHeight - height}" width=".8" height="${height}">${told}</rect>`;
+      markup`<title>${formatTime(firstMs + i * windowMs)} UTC: ${formatAvailability(count)}, ${formatNumber(count.failed)} of ${formatNumber(count.requests)} failed</title>`;
+    return markup`<rect class="${tone}" x="${i + 0.1}" y="${barHeight - height}" width=".8" height="${height}">${tooltip}</rect>`;
   });
-  const bad = windows.filter((count) => toneOf(count) === 'bad').length;
-  const label = `${bad} of ${windows.length} windows below ${percent(availabilityMin)}`;
-  return markup`<svg class="bars${isScaled && ' scaled'}" viewBox="0 0 ${windows.length} ${barHeight}" preserveAspectRatio="none" role="img" aria-label="${label}">${all}</svg>`;
+  const badCount = windows.filter((count) => toneOf(count) === 'bad').length;
+  const label = `${badCount} of ${windows.length} windows below ${formatPercent(availabilityMin)}`;
+  return markup`<svg class="bars${isScaled && ' scaled'}" viewBox="0 0 ${windows.length} ${barHeight}" preserveAspectRatio="none" role="img" aria-label="${label}">${rects}</svg>`;
 }

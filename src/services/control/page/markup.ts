@@ -14,14 +14,14 @@ export class Markup {
   }
 }
 
-type Hole = string | number | Markup | false | undefined | readonly Hole[];
+type Interpolation = string | number | Markup | false | undefined | readonly Interpolation[];
 
-function filled(hole: Hole): string {
-  if (hole === undefined || hole === false) return '';
-  if (hole instanceof Markup) return hole.text;
-  if (typeof hole === 'object') return hole.map(filled).join('');
-  return String(hole).replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
+function render(value: Interpolation): string {
+  if (value === undefined || value === false) return '';
+  if (value instanceof Markup) return value.text;
+  if (typeof value === 'object') return value.map(render).join('');
+  return String(value).replace(/[&<>"']/g, (char) => `&#${char.charCodeAt(0)};`);
 }
 
-export const markup = (texts: TemplateStringsArray, ...holes: readonly Hole[]): Markup =>
-  new Markup(texts.map((text, i) => text + filled(holes[i])).join(''));
+export const markup = (texts: TemplateStringsArray, ...values: readonly Interpolation[]): Markup =>
+  new Markup(texts.map((text, i) => text + render(values[i])).join(''));

@@ -15,24 +15,24 @@ import { summarySection, verdictOf } from './summarySection.ts';
 import { tablesSection } from './tablesSection.ts';
 import { zonesSection } from './zonesSection.ts';
 
-const allowed = (text: string): string => `'sha256-${hash('sha256', text, 'base64')}'`;
+const cspHash = (text: string): string => `'sha256-${hash('sha256', text, 'base64')}'`;
 
 const policy = [
   "default-src 'none'",
-  `script-src ${allowed(pageScript)}`,
-  `style-src ${allowed(pageStyle)}`,
+  `script-src ${cspHash(pageScript)}`,
+  `style-src ${cspHash(pageStyle)}`,
   "connect-src 'self'",
   'img-src data:',
   "base-uri 'none'",
 ].join('; ');
 
 /** The logo: three dots for three replicas. */
-const sign = markup`<circle cx="12" cy="6" r="4.6"/><circle cx="5.5" cy="17.3" r="4.6"/><circle cx="18.5" cy="17.3" r="4.6"/>`;
+const logo = markup`<circle cx="12" cy="6" r="4.6"/><circle cx="5.5" cy="17.3" r="4.6"/><circle cx="18.5" cy="17.3" r="4.6"/>`;
 const iconColours = { good: '#4cb782', warn: '#f2ac2e', bad: '#e5484d', quiet: '#939cab' };
 
 /** The favicon, whose colour shows the region's health in the browser tab. */
-function iconOf(tone: keyof typeof iconColours): string {
-  const icon = markup`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24" fill="${iconColours[tone]}">${sign}</svg>`;
+function faviconUrl(tone: keyof typeof iconColours): string {
+  const icon = markup`<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 24 24" fill="${iconColours[tone]}">${logo}</svg>`;
   return `data:image/svg+xml,${encodeURIComponent(icon.text)}`;
 }
 
@@ -42,9 +42,9 @@ export function operatorsPage(overview: Overview): Page {
   const time = `${new Date(availability.nowMs).toISOString().slice(11, 19)} UTC`;
   const page = markup`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width,initial-scale=1">
-<title>${verdict.text} · ${region} · triad</title><link rel="icon" href="${iconOf(verdict.tone)}">
+<title>${verdict.text} · ${region} · triad</title><link rel="icon" href="${faviconUrl(verdict.tone)}">
 <style>${new Markup(pageStyle)}</style><script>${new Markup(pageScript)}</script></head>
-<body><nav><div><svg viewBox="0 0 24 24" aria-hidden="true">${sign}</svg><b>triad</b><span class="region">${region}</span>
+<body><nav><div><svg viewBox="0 0 24 24" aria-hidden="true">${logo}</svg><b>triad</b><span class="region">${region}</span>
 <span class="clock"><i class="dot good"></i>${time}</span></div>
 <p class="lost" role="alert">The control plane is unreachable. Last updated at ${time}.</p></nav>
 <main>${summarySection(overview)}${availabilitySection(availability)}${zonesSection(overview)}${tablesSection(overview)}</main>

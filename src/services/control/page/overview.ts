@@ -4,9 +4,9 @@
  * Invariants: the overview is available quickly even during an outage, and the load on the nodes
  * does not depend on the number of viewers.
  */
-import type { Clock } from '../../../world/clock.ts';
+import type { Clock } from '../../../platform/clock.ts';
 import type { AvailabilityStatus } from '../../availability/availability.ts';
-import type { ConsumersPage, TableUse } from '../consumers.ts';
+import type { ConsumptionReport, TableUsage } from '../consumers.ts';
 import type { RegionStatus } from '../regionStatus.ts';
 
 /** The path at which the control plane serves the overview as JSON. */
@@ -16,57 +16,59 @@ export interface Overview extends RegionStatus {
   /** Includes the history of five-minute windows. */
   readonly availability: AvailabilityStatus;
   /** Each table's consumption, or undefined if it was not reported in time. */
-  readonly uses?: readonly TableUse[] | undefined;
+  readonly uses?: readonly TableUsage[] | undefined;
 }
 
-interface OverviewsOptions {
+interface OverviewCacheOptions {
   readonly status: () => Promise<RegionStatus>;
   readonly availability: () => AvailabilityStatus;
-  readonly consumers: () => Promise<ConsumersPage>;
+  readonly consumers: () => Promise<ConsumptionReport>;
   readonly clock: Clock;
 }
 
-const keptMs = 1_000;
-const usesMs = 1_000;
+const cacheMs = 1_000;
+const usageTimeoutMs = 1_000;
 
-export class Overviews {
-  readonly #o: OverviewsOptions;
-  #kept: { readonly overview: Promise<Overview>; readonly untilMs: number } | undefined;
+export class OverviewCache {
+  readonly #options: OverviewCacheOptions;
+  #cached: { readonly overview: Promise<Overview>; readonly untilMs: number } | undefined;
   /**
    * The pending request for consumption. It is slow if the group that stores table names has no
    * leader.
    */
-  #asked: Promise<Overview['uses']> | undefined;
+  #pendingUsage: Promise<Overview['uses']> | undefined;
   /** The last result. One that arrives too late for an overview is used for the next. */
-  #last: Overview['uses'];
+  #lastUsage: Overview['uses'];
 
-  constructor(o: OverviewsOptions) {
-    this.#o = o;
+  constructor(options: OverviewCacheOptions) {
+    this.#options = options;
   }
 
   get(): Promise<Overview> {
-    const nowMs = this.#o.clock.nowMs();
-    if (this.#kept === undefined || nowMs >= this.#kept.untilMs)
-      this.#kept = { overview: this.#gather(), untilMs: nowMs + keptMs };
-    return this.#kept.overview;
+    const nowMs = this.#options.clock.nowMs();
+    if (this.#cached === undefined || nowMs >= this.#cached.untilMs)
+      this.#cached = { overview: this.#gather(), untilMs: nowMs + cacheMs };
+    return this.#cached.overview;
   }
 
   async #gather(): Promise<Overview> {
-    const [status, uses] = await Promise.all([this.#o.status(), this.#usesInTime()]);
-    return { ...status, availability: this.#o.availability(), uses };
+    const [status, uses] = await Promise.all([this.#options.status(), this.#usageOrFallback()]);
+    return { ...status, availability: this.#options.availability(), uses };
   }
 
-  async #usesInTime(): Promise<Overview['uses']> {
-    const asked = (this.#asked ??= this.#ask());
+  async #usageOrFallback(): Promise<Overview['uses']> {
+    const pending = (this.#pendingUsage ??= this.#fetchUsage());
     let giveUp = (): void => undefined;
-    const late = new Promise<Overview['uses']>((done) => (giveUp = () => done(this.#last)));
-    const timer = this.#o.clock.after(usesMs, giveUp);
-    return Promise.race([asked, late]).finally(() => timer.cancel());
+    const fallback = new Promise<Overview['uses']>(
+      (resolve) => (giveUp = () => resolve(this.#lastUsage)),
+    );
+    const timer = this.#options.clock.after(usageTimeoutMs, giveUp);
+    return Promise.race([pending, fallback]).finally(() => timer.cancel());
   }
 
-  async #ask(): Promise<Overview['uses']> {
-    const page = await this.#o.consumers().catch(() => undefined);
-    this.#asked = undefined;
-    return (this.#last = page?.tables);
+  async #fetchUsage(): Promise<Overview['uses']> {
+    const page = await this.#options.consumers().catch(() => undefined);
+    this.#pendingUsage = undefined;
+    return (this.#lastUsage = page?.tables);
   }
 }

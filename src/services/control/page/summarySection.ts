@@ -3,13 +3,13 @@
  * figures.
  */
 import type { Alarm } from '../../availability/alarms.ts';
-import { span } from '../../availability/availabilityText.ts';
-import { percent } from '../../availability/counts.ts';
+import { formatDuration } from '../../availability/availabilityText.ts';
+import { formatPercent } from '../../availability/counts.ts';
 import type { Kind } from '../../availability/counts.ts';
-import { certificateEnds } from '../../region/certificates.ts';
-import { sumOf } from '../consumers.ts';
-import { archiveText, isLate, lagText, sizeText, usedPercent } from '../storageStatus.ts';
-import { amount, counted, share, timeOf } from './figures.ts';
+import { certificateExpiryWarning } from '../../region/certificateHealth.ts';
+import { sumUsage } from '../consumers.ts';
+import { archiveText, isArchiveLate, lagText, sizeText, usedPercent } from '../storageStatus.ts';
+import { formatNumber, formatCount, availabilityLabel, formatTime } from './figures.ts';
 import type { Tone } from './figures.ts';
 import { markup } from './markup.ts';
 import type { Markup } from './markup.ts';
@@ -17,43 +17,47 @@ import type { Overview } from './overview.ts';
 
 const shownMax = 8;
 
-const capital = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
 
 /** Returns warnings about problems that clients may not have noticed yet. */
 function noticesOf(overview: Overview): readonly string[] {
   const { nodes, groups, metadata = [], scrub, archive, certificateLeftMs } = overview;
   const leaderless = groups.filter(({ leader }) => leader === '').length;
-  const short = groups.filter(({ members }) => members.some(({ role }) => role === 'log')).length;
-  const ends = certificateEnds(certificateLeftMs);
+  const underReplicated = groups.filter(({ members }) =>
+    members.some(({ role }) => role === 'log'),
+  ).length;
+  const expiryWarning = certificateExpiryWarning(certificateLeftMs);
   return [
-    leaderless > 0 && `${counted(leaderless, 'group')} without a leader`,
+    leaderless > 0 && `${formatCount(leaderless, 'group')} without a leader`,
     ...(scrub?.findings ?? []).map(({ group }) => `Replicas of group ${group} differ`),
     ...[...nodes, ...metadata].map(({ node, up }) => !up && `${node} does not answer`),
-    short > 0 &&
-      `A replica of ${counted(short, 'group')} is missing: do not wipe any node until it is rebuilt`,
-    ...(overview.zoneWarnings ?? []).map(capital),
+    underReplicated > 0 &&
+      `A replica of ${formatCount(underReplicated, 'group')} is missing: do not wipe any node until it is rebuilt`,
+    ...(overview.zoneWarnings ?? []).map(capitalize),
     ...nodes.flatMap(({ node, reasons }) => reasons.map((why) => `${node}: ${why}`)),
-    archive !== undefined && isLate(archive) && `The archive is behind: ${archiveText(archive)}`,
-    ends !== undefined && `The control plane: ${ends}`,
+    archive !== undefined &&
+      isArchiveLate(archive) &&
+      `The archive is behind: ${archiveText(archive)}`,
+    expiryWarning !== undefined && `The control plane: ${expiryWarning}`,
   ].filter((notice) => notice !== false);
 }
 
 export function verdictOf(overview: Overview): { readonly tone: Tone; readonly text: string } {
   const { alarms } = overview.availability;
-  if (alarms.length > 0) return { tone: 'bad', text: counted(alarms.length, 'alarm') };
+  if (alarms.length > 0) return { tone: 'bad', text: formatCount(alarms.length, 'alarm') };
   if (noticesOf(overview).length > 0) return { tone: 'warn', text: 'Degraded, no alarms' };
   return { tone: 'good', text: 'Healthy' };
 }
 
-function list(tone: Tone, items: readonly Markup[]): Markup {
-  const more = items.length - shownMax;
-  const last = more > 0 && markup`<li>… and ${amount(more)} more</li>`;
-  return markup`<ul class="told ${tone}">${items.slice(0, shownMax)}${last}</ul>`;
+function noticeList(tone: Tone, items: readonly Markup[]): Markup {
+  const hiddenCount = items.length - shownMax;
+  const overflowItem = hiddenCount > 0 && markup`<li>… and ${formatNumber(hiddenCount)} more</li>`;
+  return markup`<ul class="told ${tone}">${items.slice(0, shownMax)}${overflowItem}</ul>`;
 }
 
 export function alarmItem({ rule, text, sinceMs, untilMs }: Alarm, nowMs: number): Markup {
-  const when = `${timeOf(sinceMs)} UTC, for ${span((untilMs ?? nowMs) - sinceMs)}`;
-  return markup`<li><b>${rule}</b><span>${capital(text)}</span><time>${when}</time></li>`;
+  const when = `${formatTime(sinceMs)} UTC, for ${formatDuration((untilMs ?? nowMs) - sinceMs)}`;
+  return markup`<li><b>${rule}</b><span>${capitalize(text)}</span><time>${when}</time></li>`;
 }
 
 const tile = (name: string, value: Markup | string, note: string): Markup =>
@@ -76,28 +80,28 @@ function archiveTile({ archive }: Overview): Markup {
   if (archive === undefined) return tile('Archive lag', '–', 'no archive');
   const { throughMs } = archive;
   if (throughMs === undefined) return tile('Archive lag', '–', 'not confirmed yet');
-  const lag = markup`<span class="${isLate(archive) && 'warn'}">${lagText(archive)}</span>`;
-  return tile('Archive lag', lag, `complete through ${timeOf(throughMs)} UTC`);
+  const lag = markup`<span class="${isArchiveLate(archive) && 'warn'}">${lagText(archive)}</span>`;
+  return tile('Archive lag', lag, `complete through ${formatTime(throughMs)} UTC`);
 }
 
 function tiles(overview: Overview): Markup {
   const { availability, uses, tables = [] } = overview;
   const { served } = availability.service;
-  const available = (name: string, kind: Kind): Markup => {
-    const note = served ? `${percent(served.mean[kind])} on average` : 'no requests yet';
-    return tile(name, share(served?.lately[kind]), note);
+  const availabilityTile = (name: string, kind: Kind): Markup => {
+    const note = served ? `${formatPercent(served.mean[kind])} on average` : 'no requests yet';
+    return tile(name, availabilityLabel(served?.lately[kind]), note);
   };
-  const { read, write, throttled } = sumOf(uses ?? []);
-  const rate = (number: number): string => (uses === undefined ? '–' : amount(number));
+  const { read, write, throttled } = sumUsage(uses ?? []);
+  const rate = (number: number): string => (uses === undefined ? '–' : formatNumber(number));
   const partitions = tables.reduce((sum, table) => sum + table.partitions.length, 0);
   const splits = tables.reduce((sum, table) => sum + table.splits, 0);
   return markup`<dl class="tiles">
-${available('Read availability', 'read')}
-${available('Write availability', 'write')}
+${availabilityTile('Read availability', 'read')}
+${availabilityTile('Write availability', 'write')}
 ${tile('Read units', rate(read), 'per second')}
 ${tile('Write units', rate(write), 'per second')}
 ${tile('Throttled', markup`<span class="${throttled > 0 && 'warn'}">${rate(throttled)}</span>`, 'requests per second')}
-${tile('Partitions', amount(partitions), splits > 0 ? `${amount(splits)} splitting` : 'none splitting')}
+${tile('Partitions', formatNumber(partitions), splits > 0 ? `${formatNumber(splits)} splitting` : 'none splitting')}
 ${diskTile(overview)}
 ${archiveTile(overview)}
 </dl>`;
@@ -107,15 +111,15 @@ export function summarySection(overview: Overview): Markup {
   const { nodes, groups, tables = [], availability } = overview;
   const { tone, text } = verdictOf(overview);
   const facts = [
-    `${nodes.filter(({ up }) => up).length} of ${counted(nodes.length, 'node')} up`,
-    `${amount(groups.filter(({ leader }) => leader !== '').length)} of ` +
-      `${counted(groups.length, 'group')} with a leader`,
-    counted(tables.length, 'table'),
+    `${nodes.filter(({ up }) => up).length} of ${formatCount(nodes.length, 'node')} up`,
+    `${formatNumber(groups.filter(({ leader }) => leader !== '').length)} of ` +
+      `${formatCount(groups.length, 'group')} with a leader`,
+    formatCount(tables.length, 'table'),
   ];
   const alarms = availability.alarms.map((alarm) => alarmItem(alarm, availability.nowMs));
   const notices = noticesOf(overview).map((notice) => markup`<li><span>${notice}</span></li>`);
   return markup`<section id="summary">
 <h1><i class="dot ${tone}"></i>${text}</h1><p class="facts">${facts.join(' · ')}</p>
-${list('bad', alarms)}${list('warn', notices)}${tiles(overview)}
+${noticeList('bad', alarms)}${noticeList('warn', notices)}${tiles(overview)}
 </section>`;
 }

@@ -2,15 +2,15 @@
  * Combines each table's placement, consumption and availability into one row for the operators'
  * page.
  */
-import { placeLetters } from '../../../storage/placement.ts';
-import type { Seen } from '../../availability/availability.ts';
-import { together } from '../../availability/counts.ts';
-import { sumOf } from '../consumers.ts';
-import type { TableUse, Used } from '../consumers.ts';
+import { keyHashAlphabet } from '../../../storage/placement.ts';
+import type { AvailabilityViews } from '../../availability/availability.ts';
+import { sumKinds } from '../../availability/counts.ts';
+import { sumUsage } from '../consumers.ts';
+import type { TableUsage, Usage } from '../consumers.ts';
 import type { TableStatus } from '../tableStatus.ts';
 import type { Overview } from './overview.ts';
 
-export interface PartitionRow extends Used {
+export interface PartitionRow extends Usage {
   readonly group: number;
   readonly leader: string;
   /** The start and end of the partition's key range, as fractions of the key hash space. */
@@ -18,7 +18,7 @@ export interface PartitionRow extends Used {
   readonly until: number;
 }
 
-export interface TableRow extends Used, Seen {
+export interface TableRow extends Usage, AvailabilityViews {
   readonly table: string;
   readonly status: string;
   readonly splits: number;
@@ -28,25 +28,31 @@ export interface TableRow extends Used, Seen {
 }
 
 /** Converts a key hash to its position in the key hash space, from 0 to 1. */
-const shareOf = (place: string): number =>
-  [...place].reduceRight(
-    (rest, letter) => (placeLetters.indexOf(letter) + rest) / placeLetters.length,
+const hashFraction = (keyHash: string): number =>
+  [...keyHash].reduceRight(
+    (rest, letter) => (keyHashAlphabet.indexOf(letter) + rest) / keyHashAlphabet.length,
     0,
   );
 
 function partitionRows(
-  placed: TableStatus['partitions'],
-  uses: readonly TableUse[],
+  partitionStatuses: TableStatus['partitions'],
+  uses: readonly TableUsage[],
 ): PartitionRow[] {
-  const used = new Map<number, Used>();
+  const usageByGroup = new Map<number, Usage>();
   for (const each of uses.flatMap(({ partitions }) => partitions)) {
-    const before = used.get(each.group);
-    used.set(each.group, sumOf(before === undefined ? [each] : [before, each]));
+    const before = usageByGroup.get(each.group);
+    usageByGroup.set(each.group, sumUsage(before === undefined ? [each] : [before, each]));
   }
-  return placed.map(({ group, leader, from }, i) => {
-    const next = placed[i + 1];
-    const until = next === undefined ? 1 : shareOf(next.from);
-    return { group, leader, from: shareOf(from), until, ...(used.get(group) ?? sumOf([])) };
+  return partitionStatuses.map(({ group, leader, from }, i) => {
+    const next = partitionStatuses[i + 1];
+    const until = next === undefined ? 1 : hashFraction(next.from);
+    return {
+      group,
+      leader,
+      from: hashFraction(from),
+      until,
+      ...(usageByGroup.get(group) ?? sumUsage([])),
+    };
   });
 }
 
@@ -54,9 +60,9 @@ function partitionRows(
  * The order of magnitude of the consumption. Sorting by exact values would reorder the rows on
  * every refresh.
  */
-const sizeOf = ({ read, write }: Used): number => Math.ceil(Math.log10(1 + read + write));
+const loadMagnitude = ({ read, write }: Usage): number => Math.ceil(Math.log10(1 + read + write));
 
-const troubleOf = ({ isAlarmed, partitions, throttled }: TableRow): number =>
+const severityOf = ({ isAlarmed, partitions, throttled }: TableRow): number =>
   4 * Number(isAlarmed) +
   2 * Number(partitions.some(({ leader }) => leader === '')) +
   Number(throttled > 0);
@@ -66,32 +72,37 @@ const troubleOf = ({ isAlarmed, partitions, throttled }: TableRow): number =>
  * global indexes.
  */
 export function tableRows({ tables = [], uses = [], availability }: Overview): readonly TableRow[] {
-  const placed = new Map(tables.map((each) => [each.table, each]));
-  const seen = new Map(availability.tables.map((each) => [each.table, each]));
-  const used = new Map<string, TableUse[]>();
+  const statusByTable = new Map(tables.map((each) => [each.table, each]));
+  const availabilityByTable = new Map(availability.tables.map((each) => [each.table, each]));
+  const usagesByTable = new Map<string, TableUsage[]>();
   for (const use of uses) {
     const [table = ''] = use.name.split('/');
-    used.set(table, [...(used.get(table) ?? []), use]);
+    usagesByTable.set(table, [...(usagesByTable.get(table) ?? []), use]);
   }
   const alarmed = availability.alarms.filter(({ rule }) => rule === 'table' || rule === 'clients');
   // Tables that are stored in the config's shared groups are known only from their requests.
-  const asked = availability.tables.filter(
-    ({ served }) => served && together(served.lately).requests,
+  const requestedTables = availability.tables.filter(
+    ({ served }) => served && sumKinds(served.lately).requests,
   );
-  const names = new Set([...placed.keys(), ...asked.map(({ table }) => table)]);
+  const names = new Set([...statusByTable.keys(), ...requestedTables.map(({ table }) => table)]);
   const rows = [...names].sort().map((table): TableRow => {
-    const { status = 'ACTIVE', splits = 0, partitions = [], bytes } = placed.get(table) ?? {};
-    const own = used.get(table) ?? [];
+    const {
+      status = 'ACTIVE',
+      splits = 0,
+      partitions = [],
+      bytes,
+    } = statusByTable.get(table) ?? {};
+    const usages = usagesByTable.get(table) ?? [];
     return {
-      ...seen.get(table),
-      ...sumOf(own),
+      ...availabilityByTable.get(table),
+      ...sumUsage(usages),
       table,
       status,
       splits,
       bytes,
       isAlarmed: alarmed.some(({ subject }) => subject === table),
-      partitions: partitionRows(partitions, own),
+      partitions: partitionRows(partitions, usages),
     };
   });
-  return rows.sort((a, b) => troubleOf(b) - troubleOf(a) || sizeOf(b) - sizeOf(a));
+  return rows.sort((a, b) => severityOf(b) - severityOf(a) || loadMagnitude(b) - loadMagnitude(a));
 }

@@ -1,11 +1,11 @@
 /** The page's zones section: a card for each zone, with its nodes and its canary. */
-import { silentMs } from '../../availability/alarms.ts';
+import { canarySilenceMaxMs } from '../../availability/alarms.ts';
 import type { CanaryStatus } from '../../availability/availability.ts';
-import { span } from '../../availability/availabilityText.ts';
-import { together } from '../../availability/counts.ts';
+import { formatDuration } from '../../availability/availabilityText.ts';
+import { sumKinds } from '../../availability/counts.ts';
 import { stateText } from '../regionStatus.ts';
 import { diskText } from '../storageStatus.ts';
-import { amount, badge, counted, shareText, toneOf } from './figures.ts';
+import { formatNumber, badge, formatCount, formatAvailability, toneOf } from './figures.ts';
 import { markup } from './markup.ts';
 import type { Markup } from './markup.ts';
 import type { Overview } from './overview.ts';
@@ -14,9 +14,9 @@ type Node = Overview['nodes'][number];
 
 function nodeRow(status: Node, replicasMax: number): Markup {
   const { node, up, mode, replicas, leads, reasons, disk } = status;
-  const isWell = mode === 'up' && reasons.length === 0;
-  const tone = !up ? 'bad' : isWell ? 'good' : 'warn';
-  const load = `leads ${amount(leads)} of ${counted(replicas, 'group')}`;
+  const isHealthy = mode === 'up' && reasons.length === 0;
+  const tone = !up ? 'bad' : isHealthy ? 'good' : 'warn';
+  const load = `leads ${formatNumber(leads)} of ${formatCount(replicas, 'group')}`;
   const state = mode === 'up' ? '' : `${stateText[mode]}, `;
   const text = !up ? 'down' : state + (replicas === 0 ? 'no replicas' : load);
   return markup`<li><i class="dot ${tone}"></i><b>${node}</b><span class="${!up && 'bad'}">${text}</span>
@@ -26,11 +26,12 @@ ${disk !== undefined && markup`<span class="disk">disk ${diskText(disk)}</span>`
 
 function canaryBadge(canary: CanaryStatus | undefined): Markup {
   if (canary === undefined) return badge('quiet', 'no canary');
-  if (canary.silentMs > silentMs) return badge('bad', `canary silent for ${span(canary.silentMs)}`);
-  const count = together(canary.lately);
+  if (canary.silentMs > canarySilenceMaxMs)
+    return badge('bad', `canary silent for ${formatDuration(canary.silentMs)}`);
+  const count = sumKinds(canary.lately);
   return badge(
     toneOf(count),
-    count.requests === 0 ? 'waiting for canary' : `canary ${shareText(count)}`,
+    count.requests === 0 ? 'waiting for canary' : `canary ${formatAvailability(count)}`,
   );
 }
 
@@ -38,7 +39,7 @@ export function zonesSection({ nodes, metadata = [], availability }: Overview): 
   const replicasMax = Math.max(1, ...nodes.map(({ replicas }) => replicas));
   const cards = [...new Set(nodes.map(({ zone }) => zone))].sort().map((zone) => {
     const canary = availability.canaries.find((each) => each.zone === zone);
-    const hasFailed = canary !== undefined && together(canary.lately).failed > 0;
+    const hasFailed = canary !== undefined && sumKinds(canary.lately).failed > 0;
     const rows = nodes
       .filter((node) => node.zone === zone)
       .map((node) => nodeRow(node, replicasMax));

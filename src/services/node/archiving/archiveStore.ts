@@ -10,7 +10,7 @@ export async function archiveStore(config: ArchiveConfig): Promise<ObjectStore> 
 }
 
 /** The archive's location, for messages to operators. */
-export function placeOf(config: ArchiveConfig | undefined): string {
+export function archiveLocation(config: ArchiveConfig | undefined): string {
   if (config?.kind !== 's3') return config?.path ?? 'the store of this node';
   return `s3://${config.bucket}/${config.prefix}`;
 }

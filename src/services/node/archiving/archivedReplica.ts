@@ -2,39 +2,39 @@
  * The archiver's view of a replica, and estimates of how much of its log remains to be archived.
  */
 import type { Command, CommandLog } from '../../../protocol/replication/commandLog.ts';
-import type { Tokens } from '../../replica/tokens.ts';
+import type { DeduplicationTable } from '../../replica/deduplicationTable.ts';
 
 /** The parts of a replica that the archiver reads. */
 export interface ArchivedReplica {
   readonly serving: boolean;
   readonly state: { readonly phase: string; readonly commit: number; readonly log: CommandLog };
   /** The deduplication table, which still identifies writes whose slots were truncated. */
-  readonly calls?: { readonly tokens: Pick<Tokens, 'slotOf' | 'through'> };
+  readonly calls?: { readonly tokens: Pick<DeduplicationTable, 'slotOf' | 'through'> };
 }
 
 /** The overhead of an entry, in addition to its keys and values. */
-export const entryBytes = 32;
+export const entryOverheadBytes = 32;
 
 /** The archiving progress of one group, while this node leads it. */
-export interface Progress {
+export interface ArchiveProgress {
   /** The last archived slot. Undefined until it has been read from the archive. */
   through: number | undefined;
   /**
-   * `seen` is the last chosen slot that was measured, and `bytes` the size of the backlog up to it.
+   * `measuredThrough` is the last chosen slot that was measured, and `bytes` the size of the backlog up to it.
    */
-  seen: number;
+  measuredThrough: number;
   bytes: number;
   /** When the backlog became non-empty. */
   sinceMs: number;
   /** When to archive a backlog that consists only of no-ops. */
-  barriersMs?: number | undefined;
-  pauseMs: number;
+  noopsDueMs?: number | undefined;
+  backoffMs: number;
   notBeforeMs: number;
   queued: boolean;
   /** `through` must be read again, because the archive may have lost slots. */
-  isUnchecked?: boolean;
+  needsRecheck?: boolean;
   /** The error of the last attempt, if it failed. */
-  failed: Error | undefined;
+  lastError: Error | undefined;
   waiters: ((through: number) => void)[];
 }
 
@@ -42,17 +42,21 @@ export interface Progress {
  * The approximate size of a command. A new leader's no-op counts as 0, so that elections alone do
  * not trigger archiving.
  */
-export function sizeOf(command: Command): number {
+export function commandBytes(command: Command): number {
   if (command.kind === 'noop') return 0;
-  if (command.kind !== 'write') return entryBytes;
+  if (command.kind !== 'write') return entryOverheadBytes;
   const texts = [command, ...(command.also ?? [])].flatMap(({ key, value }) => [key, value ?? '']);
-  return texts.reduce((bytes, text) => bytes + text.length, entryBytes + command.call.length);
+  return texts.reduce(
+    (bytes, text) => bytes + text.length,
+    entryOverheadBytes + command.call.length,
+  );
 }
 
 /** Whether the slots in (after, upTo] hold only no-ops. */
-export function isEmpty(log: CommandLog | undefined, after: number, upTo: number): boolean {
+export function hasOnlyNoops(log: CommandLog | undefined, after: number, upTo: number): boolean {
   if (log === undefined || after < log.base) return false;
-  for (let slot = after + 1; slot <= upTo; slot += 1) if (sizeOf(log.at(slot)) > 0) return false;
+  for (let slot = after + 1; slot <= upTo; slot += 1)
+    if (commandBytes(log.at(slot)) > 0) return false;
   return true;
 }
 
@@ -60,10 +64,12 @@ export function isEmpty(log: CommandLog | undefined, after: number, upTo: number
  * Estimates a group's backlog, assuming that unmeasured slots have the same average size as
  * measured ones.
  */
-export function waitingBytes(
-  { through, seen, bytes }: Progress,
+export function estimateBacklogBytes(
+  { through, measuredThrough, bytes }: ArchiveProgress,
   { state }: ArchivedReplica,
 ): number {
   const after = Math.max(through ?? 0, state.log.base);
-  return seen > after ? (bytes * (state.commit - after)) / (seen - after) : bytes;
+  return measuredThrough > after
+    ? (bytes * (state.commit - after)) / (measuredThrough - after)
+    : bytes;
 }

@@ -13,30 +13,30 @@
  * that clears the backlog in four seconds, and files are synced every megabyte.
  */
 import type { Archive } from '../../../storage/archive/archive.ts';
-import { inTurns } from '../../../storage/inPieces.ts';
-import type { Timer } from '../../../world/clock.ts';
-import type { ArchivedReplica, Progress } from './archivedReplica.ts';
-import { isEmpty, sizeOf, waitingBytes } from './archivedReplica.ts';
-import { ArchivePace } from './archivePace.ts';
-import { childBegins } from './childArchive.ts';
+import { runYielding } from '../../../storage/chunkedTask.ts';
+import type { Timer } from '../../../platform/clock.ts';
+import type { ArchivedReplica, ArchiveProgress } from './archivedReplica.ts';
+import { hasOnlyNoops, commandBytes, estimateBacklogBytes } from './archivedReplica.ts';
+import { ArchivePacer } from './archivePacer.ts';
+import { startChildArchive } from './childArchive.ts';
 import type { ChildItems } from './childArchive.ts';
 import { ChosenMarks } from './chosenMarks.ts';
-import { Keeping } from './keeping.ts';
-import type { KeepingOptions } from './keeping.ts';
+import { ArchiveRetention } from './archiveRetention.ts';
+import type { ArchiveRetentionOptions } from './archiveRetention.ts';
 import { nextSegment } from './nextSegment.ts';
 import { seedArchive } from './seedArchive.ts';
-import type { ArchiveClaim } from './archiveClaim.ts';
-import { usualLimits } from '../../replica/limits.ts';
+import type { ArchiveOwnership } from './archiveOwnership.ts';
+import { defaultLimits } from '../../replica/limits.ts';
 
-interface ArchiverOptions extends KeepingOptions {
+interface ArchiverOptions extends ArchiveRetentionOptions {
   readonly archive: Archive;
   /** Checks that the archive is this region's. Undefined if no other region can share it. */
-  readonly claim?: ArchiveClaim;
+  readonly ownership?: ArchiveOwnership;
   readonly replicas: ReadonlyMap<number, ArchivedReplica>;
   /** Gives access to a group's items. Undefined if groups never split. */
   readonly itemsOf?: (group: number) => ChildItems;
   /** Called after each attempt to archive a group, since its archived slot may have advanced. */
-  readonly listed?: (group: number) => void;
+  readonly onAttempted?: (group: number) => void;
   /** Called with the error when the store starts failing, and with undefined when it recovers. */
   readonly failing: (error: Error | undefined) => void;
   /** Returns an error while the store is not responding, which counts as failing. */
@@ -45,15 +45,15 @@ interface ArchiverOptions extends KeepingOptions {
 }
 
 /** A group's backlog is archived once it reaches this size or this age. */
-export const { archiveBytes: segmentBytesEnough } = usualLimits;
+export const { archiveBytes: segmentBytesTarget } = defaultLimits;
 export const segmentAgeMs = 5_000;
 /**
  * How long a new leader's no-op waits for a write to share a segment with. The wait is bounded,
  * because an unarchived entry pins its file in the node's log, and with it all later files of all
  * groups.
  */
-export const barrierAgeMs = 30_000;
-const segmentBytesMax = 2 * segmentBytesEnough;
+export const noopAgeMs = 30_000;
+const segmentBytesMax = 2 * segmentBytesTarget;
 const sweepMs = 500;
 /** The number of segments uploaded at once. Each is held in memory several times. */
 const jobsMax = 4;
@@ -61,9 +61,9 @@ const jobsMax = 4;
  * Segments are uploaded concurrently only up to this total size. Larger ones would wait for the
  * disk anyway.
  */
-const togetherBytesMax = 1 << 20;
-const pauseMs = 1_000;
-const pauseMsMax = 60_000;
+const concurrentBytesMax = 1 << 20;
+const backoffMsMin = 1_000;
+const backoffMsMax = 60_000;
 
 /** The archive ends before the first slot that is still in this replica's log. */
 class ArchiveBehind extends Error {
@@ -71,38 +71,38 @@ class ArchiveBehind extends Error {
 }
 
 export class Archiver {
-  readonly #o: ArchiverOptions;
-  readonly #groups = new Map<number, Progress>();
+  readonly #options: ArchiverOptions;
+  readonly #groups = new Map<number, ArchiveProgress>();
   /**
    * Groups that may have something to archive. All other groups are fully archived, or deferred.
    */
-  readonly #open = new Set<number>();
+  readonly #active = new Set<number>();
   /** Groups whose backlog holds only no-ops, with the time until which each is deferred. */
-  readonly #resting = new Map<number, number>();
+  readonly #deferredUntilMs = new Map<number, number>();
   readonly #queue: number[] = [];
   readonly #running = new Set<Promise<void>>();
   readonly #marks = new ChosenMarks();
   readonly #timer: Timer;
-  readonly #pace: ArchivePace;
-  readonly #keeping: Keeping;
+  readonly #pacer: ArchivePacer;
+  readonly #retention: ArchiveRetention;
   #waitingBytes = 0;
   #runningBytes = 0;
   #waiters = 0;
-  #failing = false;
+  #isFailing = false;
   #failures = 0;
-  #workedMs: number;
+  #lastSuccessMs: number;
   #slots = 0;
-  #ended = false;
+  #closed = false;
 
-  constructor(o: ArchiverOptions) {
-    this.#o = o;
-    this.#workedMs = o.clock.nowMs();
-    this.#keeping = new Keeping(o);
-    this.#timer = o.clock.every(sweepMs, () => this.#sweep());
-    this.#pace = new ArchivePace({
-      clock: o.clock,
+  constructor(options: ArchiverOptions) {
+    this.#options = options;
+    this.#lastSuccessMs = options.clock.nowMs();
+    this.#retention = new ArchiveRetention(options);
+    this.#timer = options.clock.every(sweepMs, () => this.#sweep());
+    this.#pacer = new ArchivePacer({
+      clock: options.clock,
       waitingBytes: () => this.#waitingBytes,
-      isUrgent: () => this.#ended || this.#waiters > 0,
+      isUrgent: () => this.#closed || this.#waiters > 0,
     });
   }
 
@@ -112,7 +112,7 @@ export class Archiver {
   }
 
   get archive(): Archive {
-    return this.#o.archive;
+    return this.#options.archive;
   }
 
   /** The number of slots that this node has archived since startup. */
@@ -122,8 +122,9 @@ export class Archiver {
 
   /** Why archiving fails for a group that this node leads, or undefined if no failure is known. */
   get failing(): Error | undefined {
-    for (const { failed } of this.#groups.values()) if (failed !== undefined) return failed;
-    return this.#o.claim?.fault ?? this.#o.stalled?.();
+    for (const { lastError } of this.#groups.values())
+      if (lastError !== undefined) return lastError;
+    return this.#options.ownership?.fault ?? this.#options.stalled?.();
   }
 
   /** The number of failed attempts since startup. Each one is retried. */
@@ -133,7 +134,7 @@ export class Archiver {
 
   /** The time since the last successful attempt, or since startup. */
   get sinceWorkedMs(): number {
-    return this.#o.clock.nowMs() - this.#workedMs;
+    return this.#options.clock.nowMs() - this.#lastSuccessMs;
   }
 
   /**
@@ -144,7 +145,7 @@ export class Archiver {
     let lag = 0;
     for (const [group, { through, bytes }] of this.#groups) {
       if (bytes === 0) continue;
-      const { commit = 0 } = this.#o.replicas.get(group)?.state ?? {};
+      const { commit = 0 } = this.#options.replicas.get(group)?.state ?? {};
       lag += Math.max(0, commit - (through ?? 0));
     }
     return lag;
@@ -152,86 +153,86 @@ export class Archiver {
 
   /** Call this when a replica gains or loses leadership, or its commit index advances. */
   changed(group: number): void {
-    this.#open.add(group);
+    this.#active.add(group);
     // Record the time before any client gets a reply, so that the times of different groups respect
     // causality.
-    this.#mark(group, this.#o.replicas.get(group));
+    this.#recordChosenTime(group, this.#options.replicas.get(group));
   }
 
   /** Archives a group's chosen entries now, and resolves to its last archived slot. */
-  request(group: number): Promise<number> {
+  archiveNow(group: number): Promise<number> {
     return new Promise((done) => {
-      this.#open.add(group);
+      this.#active.add(group);
       const progress = this.#progressOf(group);
       progress.waiters.push(done);
       this.#waiters += 1;
       progress.notBeforeMs = 0;
-      progress.isUnchecked = true;
+      progress.needsRecheck = true;
       this.#enqueue(group, progress);
-      this.#next();
+      this.#startJobs();
     });
   }
 
-  #progressOf(group: number): Progress {
+  #progressOf(group: number): ArchiveProgress {
     let progress = this.#groups.get(group);
     if (progress === undefined) {
       progress = {
         through: undefined,
-        seen: 0,
+        measuredThrough: 0,
         bytes: 0,
-        sinceMs: this.#o.clock.nowMs(),
-        pauseMs: 0,
+        sinceMs: this.#options.clock.nowMs(),
+        backoffMs: 0,
         notBeforeMs: 0,
         queued: false,
-        failed: undefined,
+        lastError: undefined,
         waiters: [],
       };
       this.#groups.set(group, progress);
       // This node may have stopped leading the group while it was queued. The next sweep cleans up.
-      this.#open.add(group);
+      this.#active.add(group);
     }
     return progress;
   }
 
   #sweep(): void {
-    const nowMs = this.#o.clock.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     this.#waitingBytes = 0;
-    const stalled = this.#failing ? undefined : this.#o.stalled?.();
-    if (stalled !== undefined) this.#o.failing(stalled);
-    this.#failing ||= stalled !== undefined;
-    for (const [group, untilMs] of this.#resting)
-      if (untilMs <= nowMs && this.#resting.delete(group)) this.#open.add(group);
-    for (const group of this.#open) {
-      const replica = this.#o.replicas.get(group);
-      this.#mark(group, replica);
-      if (replica?.state.phase === 'leader') this.#look(group, replica, nowMs);
+    const stalled = this.#isFailing ? undefined : this.#options.stalled?.();
+    if (stalled !== undefined) this.#options.failing(stalled);
+    this.#isFailing ||= stalled !== undefined;
+    for (const [group, untilMs] of this.#deferredUntilMs)
+      if (untilMs <= nowMs && this.#deferredUntilMs.delete(group)) this.#active.add(group);
+    for (const group of this.#active) {
+      const replica = this.#options.replicas.get(group);
+      this.#recordChosenTime(group, replica);
+      if (replica?.state.phase === 'leader') this.#enqueueIfDue(group, replica, nowMs);
       else if ((this.#groups.get(group)?.waiters.length ?? 0) === 0) {
         this.#groups.delete(group);
-        this.#open.delete(group);
+        this.#active.delete(group);
       }
     }
-    this.#next();
+    this.#startJobs();
   }
 
-  #mark(group: number, replica: ArchivedReplica | undefined): void {
+  #recordChosenTime(group: number, replica: ArchivedReplica | undefined): void {
     if (replica === undefined) return this.#marks.forget(group);
     const { commit, log } = replica.state;
-    this.#marks.note(group, { slot: commit, atMs: this.#o.wallMs() }, log.base);
+    this.#marks.record(group, { slot: commit, atMs: this.#options.wallMs() }, log.base);
   }
 
-  #look(group: number, replica: ArchivedReplica, nowMs: number): void {
+  #enqueueIfDue(group: number, replica: ArchivedReplica, nowMs: number): void {
     const { commit } = replica.state;
     const progress = this.#progressOf(group);
-    this.#measureOn(progress, replica);
-    this.#waitingBytes += waitingBytes(progress, replica);
+    this.#remeasure(progress, replica);
+    this.#waitingBytes += estimateBacklogBytes(progress, replica);
     if (progress.queued) return;
-    if (commit === 0 || commit === progress.through) this.#open.delete(group);
+    if (commit === 0 || commit === progress.through) this.#active.delete(group);
     else if (nowMs < progress.notBeforeMs || !replica.serving) return;
-    else if (this.#isNew(group, progress, replica) || this.#isDue(progress, replica, nowMs))
+    else if (this.#isNewChild(group, progress, replica) || this.#isDue(progress, replica, nowMs))
       this.#enqueue(group, progress);
-    else if (progress.bytes === 0 && progress.barriersMs !== undefined) {
-      this.#open.delete(group);
-      this.#resting.set(group, progress.barriersMs);
+    else if (progress.bytes === 0 && progress.noopsDueMs !== undefined) {
+      this.#active.delete(group);
+      this.#deferredUntilMs.set(group, progress.noopsDueMs);
     }
   }
 
@@ -239,18 +240,18 @@ export class Archiver {
    * Whether the group is a split's child with no archive yet. It is archived at once, to shorten
    * the period that cannot be restored: see src/services/node/archiving/childArchive.ts.
    */
-  #isNew(group: number, { through }: Progress, { state }: ArchivedReplica): boolean {
-    const { base } = this.#o.itemsOf?.(group).range ?? {};
+  #isNewChild(group: number, { through }: ArchiveProgress, { state }: ArchivedReplica): boolean {
+    const { base } = this.#options.itemsOf?.(group).range ?? {};
     return through === undefined && base !== undefined && base === state.log.base;
   }
 
-  #isDue(progress: Progress, { state }: ArchivedReplica, nowMs: number): boolean {
+  #isDue(progress: ArchiveProgress, { state }: ArchivedReplica, nowMs: number): boolean {
     const wasIdle = progress.bytes === 0 && progress.through !== undefined;
     if (wasIdle) progress.sinceMs = nowMs;
     this.#measure(progress, state);
     if (wasIdle && progress.bytes === 0)
-      return nowMs >= (progress.barriersMs ??= nowMs + barrierAgeMs);
-    const { enoughBytes = segmentBytesEnough } = this.#o;
+      return nowMs >= (progress.noopsDueMs ??= nowMs + noopAgeMs);
+    const { enoughBytes = segmentBytesTarget } = this.#options;
     return progress.bytes >= enoughBytes || nowMs - progress.sinceMs >= segmentAgeMs;
   }
 
@@ -258,95 +259,97 @@ export class Archiver {
    * Measures again once a running job has archived everything measured so far, so that the pacer
    * knows the remaining backlog.
    */
-  #measureOn(progress: Progress, { state }: ArchivedReplica): void {
-    const { queued, through, seen } = progress;
-    if (!queued || through === undefined || seen > through || state.commit <= through) return;
-    progress.seen = through;
+  #remeasure(progress: ArchiveProgress, { state }: ArchivedReplica): void {
+    const { queued, through, measuredThrough } = progress;
+    if (!queued || through === undefined || measuredThrough > through || state.commit <= through)
+      return;
+    progress.measuredThrough = through;
     progress.bytes = 0;
     this.#measure(progress, state);
   }
 
-  #measure(progress: Progress, { commit, log }: ArchivedReplica['state']): void {
-    for (let slot = Math.max(progress.seen, log.base) + 1; slot <= commit; slot += 1) {
+  #measure(progress: ArchiveProgress, { commit, log }: ArchivedReplica['state']): void {
+    for (let slot = Math.max(progress.measuredThrough, log.base) + 1; slot <= commit; slot += 1) {
       // A backlog that already fills a segment needs no further measuring.
-      if (progress.bytes >= segmentBytesEnough) break;
-      progress.bytes += sizeOf(log.at(slot));
-      progress.seen = slot;
+      if (progress.bytes >= segmentBytesTarget) break;
+      progress.bytes += commandBytes(log.at(slot));
+      progress.measuredThrough = slot;
     }
   }
 
-  #enqueue(group: number, progress: Progress): void {
+  #enqueue(group: number, progress: ArchiveProgress): void {
     if (progress.queued) return;
     progress.queued = true;
     this.#queue.push(group);
   }
 
-  #next(): void {
-    while (!this.#ended && this.#running.size < jobsMax) {
+  #startJobs(): void {
+    while (!this.#closed && this.#running.size < jobsMax) {
       const [group] = this.#queue;
       if (group === undefined) return;
       const { bytes } = this.#progressOf(group);
-      if (this.#running.size > 0 && this.#runningBytes + bytes > togetherBytesMax) return;
+      if (this.#running.size > 0 && this.#runningBytes + bytes > concurrentBytesMax) return;
       this.#queue.shift();
       this.#runningBytes += bytes;
-      const job = this.#work(group).finally(() => {
+      const job = this.#runJob(group).finally(() => {
         this.#running.delete(job);
         this.#runningBytes -= bytes;
-        this.#next();
+        this.#startJobs();
       });
       this.#running.add(job);
     }
   }
 
-  async #work(group: number): Promise<void> {
+  async #runJob(group: number): Promise<void> {
     const progress = this.#progressOf(group);
     try {
       await this.#archive(group, progress);
-      progress.pauseMs = 0;
-      this.#workedMs = this.#o.clock.nowMs();
-      progress.failed = undefined;
-      if (this.#failing) this.#o.failing(undefined);
-      this.#failing = false;
+      progress.backoffMs = 0;
+      this.#lastSuccessMs = this.#options.clock.nowMs();
+      progress.lastError = undefined;
+      if (this.#isFailing) this.#options.failing(undefined);
+      this.#isFailing = false;
     } catch (error) {
-      progress.pauseMs = Math.min(pauseMsMax, Math.max(pauseMs, 2 * progress.pauseMs));
-      progress.notBeforeMs = this.#o.clock.nowMs() + progress.pauseMs;
+      progress.backoffMs = Math.min(backoffMsMax, Math.max(backoffMsMin, 2 * progress.backoffMs));
+      progress.notBeforeMs = this.#options.clock.nowMs() + progress.backoffMs;
       // The upload may have succeeded despite the error.
       progress.through = undefined;
       this.#failures += 1;
-      progress.failed = error as Error;
-      if (!this.#failing && !this.#ended) this.#o.failing(error as Error);
-      this.#failing = true;
+      progress.lastError = error as Error;
+      if (!this.#isFailing && !this.#closed) this.#options.failing(error as Error);
+      this.#isFailing = true;
     }
     progress.queued = false;
-    this.#settle(progress);
-    this.#o.listed?.(group);
+    this.#resolveWaiters(progress);
+    this.#options.onAttempted?.(group);
   }
 
   /** Gives waiting callers the last archived slot, also after a failure. */
-  #settle(progress: Progress): void {
+  #resolveWaiters(progress: ArchiveProgress): void {
     const { waiters, through = 0 } = progress;
     progress.waiters = [];
     this.#waiters -= waiters.length;
     for (const done of waiters) done(through);
   }
 
-  async #archive(group: number, progress: Progress): Promise<void> {
-    const { archive, replicas } = this.#o;
-    if (progress.through === undefined || progress.isUnchecked === true) {
-      progress.isUnchecked = false;
-      progress.through = await this.#through(group);
+  async #archive(group: number, progress: ArchiveProgress): Promise<void> {
+    const { archive, replicas } = this.#options;
+    if (progress.through === undefined || progress.needsRecheck === true) {
+      progress.needsRecheck = false;
+      progress.through = await this.#readArchivedSlot(group);
     }
     if (progress.through === undefined) return;
-    const { commit: upTo = 0, log: now } = replicas.get(group)?.state ?? {};
+    const { commit: upTo = 0, log: currentLog } = replicas.get(group)?.state ?? {};
     const mayWait =
-      progress.waiters.length === 0 && this.#o.clock.nowMs() < (progress.barriersMs ?? Infinity);
-    if (mayWait && isEmpty(now, progress.through, upTo)) {
+      progress.waiters.length === 0 &&
+      this.#options.clock.nowMs() < (progress.noopsDueMs ?? Infinity);
+    if (mayWait && hasOnlyNoops(currentLog, progress.through, upTo)) {
       // The measured entries had already been archived by another leader.
-      progress.seen = progress.through;
+      progress.measuredThrough = progress.through;
       progress.bytes = 0;
       return;
     }
-    while (!this.#ended && progress.through < upTo) {
+    while (!this.#closed && progress.through < upTo) {
       const state = replicas.get(group)?.state;
       if (state === undefined) return;
       const { log } = state;
@@ -357,48 +360,55 @@ export class Archiver {
         // chosen.
         if (progress.through >= log.base) return;
         // Another leader may have archived these slots meanwhile, and had the log truncated.
-        progress.through = await this.#reaching(group, log.base, progress);
+        progress.through = await this.#ensureArchiveReaches(group, log.base, progress);
         continue;
       }
-      const turn = (bytes: number): Promise<void> => this.#pace.turn(bytes);
-      const entries = await inTurns(segment, turn);
+      const yieldControl = (bytes: number): Promise<void> => this.#pacer.pauseAfter(bytes);
+      const entries = await runYielding(segment, yieldControl);
       progress.through = await archive.add(group, entries, {
-        turn,
-        marks: this.#marks.upTo(group, { slot: after + entries.length, atMs: this.#o.wallMs() }),
-        ...this.#keeping.from(group),
+        yieldControl,
+        marks: this.#marks.upTo(group, {
+          slot: after + entries.length,
+          atMs: this.#options.wallMs(),
+        }),
+        ...this.#retention.cutoffFor(group),
       });
       // A concurrent archiver of this group may have listed fewer slots. The archive's own answer
       // counts.
-      if (progress.through <= after) progress.through = await archive.through(group);
+      if (progress.through <= after) progress.through = await archive.lastSegmentSlot(group);
       if (progress.through <= after)
         throw new Error(`group ${group}: the archive is not accepting writes`);
       this.#slots += progress.through - after;
     }
-    progress.seen = progress.through;
-    progress.barriersMs = undefined;
+    progress.measuredThrough = progress.through;
+    progress.noopsDueMs = undefined;
     progress.bytes = 0;
-    progress.sinceMs = this.#o.clock.nowMs();
+    progress.sinceMs = this.#options.clock.nowMs();
   }
 
   /**
    * Reads the group's last archived slot. Returns undefined if this node no longer leads the group.
    */
-  async #through(group: number): Promise<number | undefined> {
-    const { archive, claim, itemsOf } = this.#o;
-    const through = await (claim ?? archive).through(group);
+  async #readArchivedSlot(group: number): Promise<number | undefined> {
+    const { archive, ownership, itemsOf } = this.#options;
+    const through = await (ownership ?? archive).lastSegmentSlot(group);
     if (through !== 0 || itemsOf === undefined) return through;
-    return childBegins(archive.snapshots(group), itemsOf(group), this.#o.wallMs);
+    return startChildArchive(archive.snapshots(group), itemsOf(group), this.#options.wallMs);
   }
 
   /**
    * Returns the last archived slot, which is at least `base`. If the archive has lost slots, the
    * first call throws, so that the loss is reported, and the retry repairs it.
    */
-  async #reaching(group: number, base: number, { failed }: Progress): Promise<number> {
-    const { archive, itemsOf, wallMs } = this.#o;
-    const through = await archive.lastHeld(group);
+  async #ensureArchiveReaches(
+    group: number,
+    base: number,
+    { lastError }: ArchiveProgress,
+  ): Promise<number> {
+    const { archive, itemsOf, wallMs } = this.#options;
+    const through = await archive.lastArchivedSlot(group);
     if (through >= base) return through;
-    if (failed instanceof ArchiveBehind && itemsOf !== undefined)
+    if (lastError instanceof ArchiveBehind && itemsOf !== undefined)
       return seedArchive(archive, { group, items: itemsOf(group), base, wallMs });
     throw new ArchiveBehind(
       `the archive of group ${group} has lost slots: it ends at slot ${through}, but the group's ` +
@@ -414,11 +424,11 @@ export class Archiver {
 
   /** Aborts running jobs and starts no new ones. */
   async close(): Promise<void> {
-    this.#ended = true;
+    this.#closed = true;
     this.#timer.cancel();
-    this.#o.claim?.close();
-    this.#o.archive.close();
+    this.#options.ownership?.close();
+    this.#options.archive.close();
     await this.idle();
-    for (const progress of this.#groups.values()) this.#settle(progress);
+    for (const progress of this.#groups.values()) this.#resolveWaiters(progress);
   }
 }

@@ -14,7 +14,7 @@ export type ChildItems = Pick<Items, 'range' | 'snapshot'>;
  * Returns the slot after which the child's log is archived, or 0 if the group was not created by a
  * split.
  */
-export async function childBegins(
+export async function startChildArchive(
   archived: ArchiveSnapshots,
   items: ChildItems,
   wallMs: () => number,
@@ -28,16 +28,17 @@ export async function childBegins(
 /** Archives a snapshot of the current items, which must include the slots up to `base`. */
 export async function addFirstSnapshot(
   archived: ArchiveSnapshots,
-  o: { readonly items: ChildItems; readonly base: number; readonly wallMs: () => number },
+  options: { readonly items: ChildItems; readonly base: number; readonly wallMs: () => number },
 ): Promise<Mark> {
-  const copy = o.items.snapshot();
-  const birth = { slot: copy.slot, atMs: o.wallMs() };
+  const snapshot = options.items.snapshot();
+  const birth = { slot: snapshot.slot, atMs: options.wallMs() };
   try {
-    if (copy.slot < o.base) throw new Error('the replica and its items are no longer on this node');
-    await archived.add(await copy.checksum(), copy.items());
+    if (snapshot.slot < options.base)
+      throw new Error('the replica and its items are no longer on this node');
+    await archived.add(await snapshot.checksum(), snapshot.items());
     await archived.addBirth(birth);
   } finally {
-    await copy.close();
+    await snapshot.close();
   }
   return birth;
 }

@@ -11,7 +11,7 @@ import type { Mark } from '../../../storage/archive/archiveManifest.ts';
  * How many marks are retained for truncated slots, whose segment may have been written but not yet
  * listed with its times.
  */
-const droppedMax = 32;
+const truncatedMarksMax = 32;
 
 /**
  * One mark is retained per half second of wall-clock time, so that a whole second is a consistent
@@ -26,7 +26,7 @@ export class ChosenMarks {
    * Records that all slots up to `slot` are chosen at `atMs`, by a wall clock that may be set back.
    * `base` is the slot after which the group's log starts.
    */
-  note(group: number, { slot, atMs }: Mark, base = 0): void {
+  record(group: number, { slot, atMs }: Mark, base = 0): void {
     const marks = this.#groups.get(group) ?? [];
     const last = marks.at(-1);
     if (slot <= (last?.slot ?? 0)) return;
@@ -34,7 +34,7 @@ export class ChosenMarks {
     const mark = { slot, atMs: Math.max(atMs, last?.atMs ?? 0) };
     if (last !== undefined && periodOf(last) === periodOf(mark)) marks.pop();
     marks.push(mark);
-    marks.splice(0, marks.findIndex((mark) => mark.slot > base) - droppedMax);
+    marks.splice(0, marks.findIndex((mark) => mark.slot > base) - truncatedMarksMax);
   }
 
   /**
@@ -42,7 +42,7 @@ export class ChosenMarks {
    * fail.
    */
   upTo(group: number, last: Mark): readonly Mark[] {
-    this.note(group, last);
+    this.record(group, last);
     const marks = this.#groups.get(group)!;
     const covering = marks.findIndex(({ slot }) => slot >= last.slot);
     return [...marks.slice(0, covering), { slot: last.slot, atMs: marks[covering]!.atMs }];

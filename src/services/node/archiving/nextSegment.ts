@@ -3,10 +3,10 @@ import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
 import { init, upload } from '../../../protocol/wal.ts';
 import type { Range } from '../../../protocol/wal.ts';
 import type { ArchivedEntry } from '../../../storage/archive/archiveSegment.ts';
-import { pieceBytes } from '../../../storage/inPieces.ts';
-import type { Pieces } from '../../../storage/inPieces.ts';
-import { entryOf } from './archivedCommand.ts';
-import { entryBytes } from './archivedReplica.ts';
+import { taskChunkBytes } from '../../../storage/chunkedTask.ts';
+import type { ChunkedTask } from '../../../storage/chunkedTask.ts';
+import { encodeArchivedCommand } from './archivedCommand.ts';
+import { entryOverheadBytes } from './archivedReplica.ts';
 
 interface SegmentBounds {
   /** The last archived slot. */
@@ -20,7 +20,7 @@ interface SegmentBounds {
 export function nextSegment(
   { log, commit }: { readonly log: CommandLog; readonly commit: number },
   { after, upTo, bytesMax }: SegmentBounds,
-): Pieces<ArchivedEntry[]> | undefined {
+): ChunkedTask<ArchivedEntry[]> | undefined {
   const state = { ...init(), first: log.base + 1, manifest: after };
   const output = upload(state, { range: { from: after + 1, to: upTo }, acked: commit })?.outputs[0];
   return output?.kind === 'upload' ? entriesOf(log, output.range, bytesMax) : undefined;
@@ -30,14 +30,14 @@ function* entriesOf(
   log: CommandLog,
   { from, to }: Range,
   bytesMax: number,
-): Pieces<ArchivedEntry[]> {
+): ChunkedTask<ArchivedEntry[]> {
   const entries: ArchivedEntry[] = [];
   let [bytes, yielded] = [0, 0];
   for (let slot = from; slot <= to && bytes < bytesMax; slot += 1) {
-    const entry = entryOf(slot, log.at(slot));
+    const entry = encodeArchivedCommand(slot, log.at(slot));
     entries.push(entry);
-    bytes += entryBytes + entry.body.length;
-    if (bytes - yielded < pieceBytes) continue;
+    bytes += entryOverheadBytes + entry.body.length;
+    if (bytes - yielded < taskChunkBytes) continue;
     yield bytes - yielded;
     yielded = bytes;
   }

@@ -15,8 +15,8 @@ export interface SeedOptions {
 }
 
 /** Returns the slot after which the log is archived from now on. */
-export async function seedArchive(archive: Archive, o: SeedOptions): Promise<number> {
-  const birth = await addFirstSnapshot(archive.snapshots(o.group), o);
-  await archive.skipTo(o.group, birth);
+export async function seedArchive(archive: Archive, options: SeedOptions): Promise<number> {
+  const birth = await addFirstSnapshot(archive.snapshots(options.group), options);
+  await archive.skipTo(options.group, birth);
   return birth.slot;
 }

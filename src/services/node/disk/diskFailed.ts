@@ -1,5 +1,5 @@
 import { StoreDamaged } from '../../../storage/items/storeFailure.ts';
-import { FolderBehind } from './otherLogs.ts';
+import { FolderBehind } from './peerLogTracker.ts';
 
 /**
  * The errors with which a node exits when its storage fails.
@@ -11,11 +11,11 @@ export class DiskFailed extends Error {
   override readonly name = 'DiskFailed';
 
   constructor(folder: string, cause: Error) {
-    super(`${cause.message}. ${nextOf(folder, cause)}`, { cause });
+    super(`${cause.message}. ${remedyFor(folder, cause)}`, { cause });
   }
 }
 
-function nextOf(folder: string, cause: Error): string {
+function remedyFor(folder: string, cause: Error): string {
   if (cause instanceof FolderBehind) {
     return (
       `If only this node was restored, wipe ${folder} and start it: its replicas will be ` +
@@ -49,9 +49,9 @@ export class FilesShort extends Error {
  * Whether an error or one of its causes is a lack of file descriptors. LevelDB reports that only in
  * its message.
  */
-export function isFilesShort(error: unknown): boolean {
-  for (let at = error; at instanceof Error; at = at.cause) {
-    const { code, message } = at as NodeJS.ErrnoException;
+export function isOutOfFileDescriptors(error: unknown): boolean {
+  for (let current = error; current instanceof Error; current = current.cause) {
+    const { code, message } = current as NodeJS.ErrnoException;
     if (code === 'EMFILE' || code === 'ENFILE' || /too many open files/i.test(message)) return true;
   }
   return false;
@@ -72,9 +72,9 @@ export class ItemsSetAside extends Error {
  * Converts a failure of the log, the item store or the data directory into the error that the node
  * exits with.
  */
-export function endOf(folder: string, error: Error): Error {
+export function toExitError(folder: string, error: Error): Error {
   if (error instanceof StoreDamaged) return new ItemsSetAside(error);
-  return isFilesShort(error) ? new FilesShort(error) : new DiskFailed(folder, error);
+  return isOutOfFileDescriptors(error) ? new FilesShort(error) : new DiskFailed(folder, error);
 }
 
 /** The exit code that tells a supervisor not to restart the node. */

@@ -3,8 +3,8 @@
  * deletes and the compactions that free space still work on a disk that its clients have filled.
  */
 import { replaceFile } from '../../../storage/wholeFile.ts';
-import type { Disk } from '../../../world/disk.ts';
-import type { Space } from '../../../world/freeSpace.ts';
+import type { Disk } from '../../../platform/disk.ts';
+import type { Space } from '../../../platform/freeSpace.ts';
 
 /** `low`: only the reserve is left. `none`: the next write would fail. */
 export type SpaceLevel = 'ample' | 'low' | 'none';
@@ -17,7 +17,7 @@ export const reserveOf = (sizeBytes: number): number => Math.min(reserveBytesMax
  * level does not flap.
  */
 const marginShare = 1 / 8;
-const noneBytes = 16 << 10;
+const fullThresholdBytes = 16 << 10;
 const probeBytesMax = 4 << 20;
 const probeName = 'space-probe';
 
@@ -29,24 +29,24 @@ export interface DiskSpaceOptions {
   readonly pendingBytes: () => number;
 }
 
-interface Measured extends Space {
+interface Measurement extends Space {
   readonly loggedBytes: number;
   readonly pendingBytes: number;
 }
 
 export class DiskSpace {
-  readonly #o: DiskSpaceOptions;
-  #measured: Measured | undefined;
+  readonly #options: DiskSpaceOptions;
+  #measured: Measurement | undefined;
   #isMeasuring = false;
   #isLow = false;
 
-  constructor(o: DiskSpaceOptions) {
-    this.#o = o;
+  constructor(options: DiskSpaceOptions) {
+    this.#options = options;
   }
 
   /** Never rejects. If the disk cannot be measured, the last measurement stays in effect. */
   async measure(): Promise<void> {
-    const { disk, loggedBytes, pendingBytes } = this.#o;
+    const { disk, loggedBytes, pendingBytes } = this.#options;
     if (this.#isMeasuring || disk.space === undefined) return;
     this.#isMeasuring = true;
     const before = { loggedBytes: loggedBytes(), pendingBytes: pendingBytes() };
@@ -60,9 +60,10 @@ export class DiskSpace {
   level(): SpaceLevel {
     if (this.#measured === undefined) return 'ample';
     const { freeBytes, sizeBytes, loggedBytes, pendingBytes } = this.#measured;
-    const left = freeBytes - pendingBytes - 2 * (this.#o.loggedBytes() - loggedBytes);
-    this.#isLow = left < reserveOf(sizeBytes) * (this.#isLow ? 1 + marginShare : 1);
-    if (freeBytes < noneBytes) return 'none';
+    const remainingBytes =
+      freeBytes - pendingBytes - 2 * (this.#options.loggedBytes() - loggedBytes);
+    this.#isLow = remainingBytes < reserveOf(sizeBytes) * (this.#isLow ? 1 + marginShare : 1);
+    if (freeBytes < fullThresholdBytes) return 'none';
     return this.#isLow ? 'low' : 'ample';
   }
 
@@ -75,7 +76,7 @@ export class DiskSpace {
   /** Whether a full disk takes data again. Only a write can tell: quotas do not show in the free space. */
   async isWritable(): Promise<boolean> {
     if (!this.hasWorkingSpace) return false;
-    const { disk } = this.#o;
+    const { disk } = this.#options;
     const bytes = Math.min(probeBytesMax, Math.floor(reserveOf(this.#measured!.sizeBytes) / 4));
     try {
       await replaceFile(disk, probeName, Buffer.alloc(bytes, 1));

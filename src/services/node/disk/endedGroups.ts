@@ -11,27 +11,30 @@ import type { LogEntry } from '../../../storage/log/log.ts';
 import type { LogFile } from '../../../storage/log/logFile.ts';
 import { recordKinds, replicaRecord } from '../../replica/groupRecords.ts';
 
-const end = Buffer.from(replicaRecord('').body);
+const endRecordBody = Buffer.from(replicaRecord('').body);
 
 export class EndedGroups {
   /** For each group with intact records, whether the last of them ends a replica. */
   readonly #isEnded = new Map<number, boolean>();
 
   /** Call this for every intact record in order, including those after the damage. */
-  note({ group, kind, body }: LogEntry): void {
+  observe({ group, kind, body }: LogEntry): void {
     // A replica's last items may become durable after its end record.
     if (kind === recordKinds.kept && this.#isEnded.has(group)) return;
-    this.#isEnded.set(group, kind === recordKinds.replica && end.equals(body));
+    this.#isEnded.set(group, kind === recordKinds.replica && endRecordBody.equals(body));
   }
 
   /**
    * The quarantined groups whose end record must be written again. `withItems` lists the groups
    * that have data in the item store.
    */
-  due(log: Pick<LogFile, 'damage' | 'modeOf' | 'isTorn'>, withItems: readonly number[]): number[] {
-    const owners = log.damage.flatMap(({ group }) => group ?? []);
+  groupsToEnd(
+    log: Pick<LogFile, 'damage' | 'modeOf' | 'isTorn'>,
+    withItems: readonly number[],
+  ): number[] {
+    const damagedGroups = log.damage.flatMap(({ group }) => group ?? []);
     const hasItems = new Set(withItems);
-    return [...new Set([...this.#isEnded.keys(), ...owners])].filter((group) => {
+    return [...new Set([...this.#isEnded.keys(), ...damagedGroups])].filter((group) => {
       const isEnded = this.#isEnded.get(group);
       if (isEnded === false || log.modeOf(group) !== 'quarantined') return false;
       // A split's child whose only record is torn has yet to start, and will do so in doubt.

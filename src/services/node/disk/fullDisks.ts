@@ -6,7 +6,7 @@
 import { isQuorum } from '../../../protocol/replication/operators.ts';
 import { diskFullText } from '../../requests/diskFullText.ts';
 
-export interface FullGroup {
+export interface GroupDiskState {
   readonly members: readonly string[];
   readonly storage: readonly string[];
   readonly nodeOf: (replica: string) => string;
@@ -20,25 +20,32 @@ export interface FullGroup {
  * Whether the members whose disks can still persist a promise can elect a leader, optionally
  * without one of them.
  */
-export function canElect({ members, storage, nodeOf, full }: FullGroup, but?: string): boolean {
-  const roomy = members.filter((member) => member !== but && !full.includes(nodeOf(member)));
-  return isQuorum(roomy.length, members.length) && roomy.some((each) => storage.includes(each));
+export function canElect(
+  { members, storage, nodeOf, full }: GroupDiskState,
+  excluded?: string,
+): boolean {
+  const writable = members.filter(
+    (member) => member !== excluded && !full.includes(nodeOf(member)),
+  );
+  return (
+    isQuorum(writable.length, members.length) && writable.some((each) => storage.includes(each))
+  );
 }
 
-const disksOf = (nodes: readonly string[]): string =>
+const describeDisks = (nodes: readonly string[]): string =>
   nodes.length === 1 ? `the disk of ${nodes[0]} is` : `the disks of ${nodes.join(', ')} are`;
 
 /** Why a node accepts no write at all for the group, or undefined. */
-export function whyNoWrites(node: string, group: FullGroup): string | undefined {
+export function whyNoWrites(node: string, group: GroupDiskState): string | undefined {
   const { full } = group;
   if (full.length === 0) return undefined;
-  if (!canElect(group)) return diskFullText(`${disksOf(full)} full`);
+  if (!canElect(group)) return diskFullText(`${describeDisks(full)} full`);
   return full.includes(node) ? 'has a full disk, and leaves writes to other nodes' : undefined;
 }
 
 /** Why the group accepts only writes that add no data, or undefined. */
-export function whyNoGrowth(group: FullGroup): string | undefined {
+export function whyNoGrowth(group: GroupDiskState): string | undefined {
   const { low } = group;
   if (low.length === 0 || canElect({ ...group, full: low })) return undefined;
-  return diskFullText(`${disksOf(low)} almost full; deletes still work`);
+  return diskFullText(`${describeDisks(low)} almost full; deletes still work`);
 }

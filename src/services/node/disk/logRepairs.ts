@@ -9,9 +9,9 @@ import type { Archive } from '../../../storage/archive/archive.ts';
 import type { LogFile } from '../../../storage/log/logFile.ts';
 import type { Fingerprint } from '../../../storage/log/logSalvage.ts';
 import { checksum, recordBytes } from '../../../storage/log/record.ts';
-import type { Clock } from '../../../world/clock.ts';
+import type { Clock } from '../../../platform/clock.ts';
 import { RecordSearch } from '../../replica/recordSearch.ts';
-import { commandOf } from '../archiving/archivedCommand.ts';
+import { decodeArchivedCommand } from '../archiving/archivedCommand.ts';
 import { Topic } from '../links/topic.ts';
 import type { Send } from '../links/topic.ts';
 
@@ -19,9 +19,9 @@ import type { Send } from '../links/topic.ts';
  * The delay before the first request. By then a group with a healthy majority has replaced the
  * damaged replica, which needs no restart.
  */
-const firstMs = 3_000;
+const initialBackoffMs = 3_000;
 /** Each request makes every peer read its log, so the backoff doubles up to this limit. */
-const pauseMsMax = 30_000;
+const backoffMsMax = 30_000;
 /** The most records that one request asks for. */
 const recordsMax = 128;
 
@@ -41,7 +41,7 @@ const messages = z.union([
 type Message = z.infer<typeof messages>;
 
 /** Errors are ignored, because the next request asks for the same records again. */
-const leftToRetry = (): void => undefined;
+const ignoreError = (): void => undefined;
 
 export interface LogRepairsOptions {
   readonly log: Pick<LogFile, 'damage' | 'salvage' | 'repair' | 'mode'>;
@@ -54,7 +54,7 @@ export interface LogRepairsOptions {
 
 export class LogRepairs {
   readonly topic: Topic<Message>;
-  readonly #o: LogRepairsOptions;
+  readonly #options: LogRepairsOptions;
   /**
    * The fingerprints of the damaged records, by log position. Undefined until those records have
    * been read.
@@ -63,65 +63,69 @@ export class LogRepairs {
   readonly #groups = new Map<number, repair.State<Uint8Array>>();
   /** The peers whose requests are being answered. */
   readonly #answering = new Set<string>();
-  #askAtMs: number;
-  #pauseMs = firstMs;
-  #requests = 0;
+  #nextRequestMs: number;
+  #backoffMs = initialBackoffMs;
+  #requestCount = 0;
   #isRestarting = false;
 
-  constructor(o: LogRepairsOptions) {
-    this.#o = o;
-    this.#askAtMs = o.restart === undefined ? Infinity : o.clock.nowMs() + firstMs;
-    this.topic = new Topic('logRepairs', messages, o.send, (message, node) => {
-      if ('wanted' in message) this.#answer(message.wanted, node).catch(leftToRetry);
+  constructor(options: LogRepairsOptions) {
+    this.#options = options;
+    this.#nextRequestMs =
+      options.restart === undefined ? Infinity : options.clock.nowMs() + initialBackoffMs;
+    this.topic = new Topic('logRepairs', messages, options.send, (message, node) => {
+      if ('wanted' in message) this.#answer(message.wanted, node).catch(ignoreError);
       else this.#receive(message.position, Buffer.from(message.base64, 'base64'));
     });
   }
 
   tick(): void {
-    const { log, clock, restart } = this.#o;
-    if (log.mode !== 'quarantined' || this.#isRestarting || clock.nowMs() < this.#askAtMs) return;
+    const { log, clock, restart } = this.#options;
+    if (log.mode !== 'quarantined' || this.#isRestarting || clock.nowMs() < this.#nextRequestMs)
+      return;
     // Waiting until the next request is due lets one restart serve all groups.
     if (this.#repairable().length > 0) {
       this.#isRestarting = true;
       return restart?.('copies of damaged log records were found');
     }
-    this.#askAtMs = Infinity;
-    const pause = (): void => {
-      this.#askAtMs = clock.nowMs() + this.#pauseMs;
-      this.#pauseMs = Math.min(pauseMsMax, 2 * this.#pauseMs);
+    this.#nextRequestMs = Infinity;
+    const backOff = (): void => {
+      this.#nextRequestMs = clock.nowMs() + this.#backoffMs;
+      this.#backoffMs = Math.min(backoffMsMax, 2 * this.#backoffMs);
     };
-    this.#ask().then(pause, pause);
+    this.#requestCopies().then(backOff, backOff);
   }
 
   /**
    * The repair state of each group. Retires the groups that were dropped or rebuilt meanwhile,
    * whose damage the log no longer lists.
    */
-  #current(): readonly (readonly [number, repair.State<Uint8Array>])[] {
-    const damaged = new Set(this.#o.log.damage.map(({ group }) => group));
+  #refreshGroups(): readonly (readonly [number, repair.State<Uint8Array>])[] {
+    const damaged = new Set(this.#options.log.damage.map(({ group }) => group));
     for (const [group, state] of this.#groups)
       if (!damaged.has(group)) this.#groups.set(group, repair.retire(state).state);
     return [...this.#groups];
   }
 
   #repairable(): readonly number[] {
-    return this.#current().flatMap(([group, state]) => (repair.isComplete(state) ? group : []));
+    return this.#refreshGroups().flatMap(([group, state]) =>
+      repair.isComplete(state) ? group : [],
+    );
   }
 
   /**
    * Reads the corrupt records. Torn records may never have been written completely, and are left to
-   * src/services/node/hosting/doubts.ts.
+   * src/services/node/hosting/doubtTracker.ts.
    */
   async #readDamage(): Promise<void> {
-    const { log } = this.#o;
+    const { log } = this.#options;
     const damage = log.damage.filter(({ reason }) => reason === 'corrupt');
-    const salvaged = await log.salvage.damaged(damage);
+    const salvaged = await log.salvage.salvageDamaged(damage);
     const all = new Map(salvaged.map((one) => [one.fingerprint.position, one.fingerprint]));
     const byGroup = new Map<number, Map<number, readonly number[]>>();
     for (const { position, group } of damage) {
       if (group === undefined) continue;
-      const own = byGroup.get(group) ?? new Map<number, readonly number[]>();
-      byGroup.set(group, own.set(position, all.get(position)?.sums ?? []));
+      const groupDamage = byGroup.get(group) ?? new Map<number, readonly number[]>();
+      byGroup.set(group, groupDamage.set(position, all.get(position)?.sums ?? []));
     }
     for (const [group, damaged] of byGroup) this.#groups.set(group, repair.init(damaged));
     this.#fingerprints = all;
@@ -132,37 +136,40 @@ export class LogRepairs {
    * The records to request next. If there are too many, the requests rotate through them, so that
    * records that no peer has do not starve the others.
    */
-  #wanted(): Fingerprint[] {
-    const all = this.#current().flatMap(([, { damaged, found }]) =>
+  #nextWanted(): Fingerprint[] {
+    const all = this.#refreshGroups().flatMap(([, { damaged, found }]) =>
       [...damaged.keys()].flatMap((at) =>
         found.has(at) ? [] : (this.#fingerprints?.get(at) ?? []),
       ),
     );
-    const first = all.length > recordsMax ? (this.#requests++ * recordsMax) % all.length : 0;
+    const first = all.length > recordsMax ? (this.#requestCount++ * recordsMax) % all.length : 0;
     return all.slice(first, first + recordsMax);
   }
 
-  async #ask(): Promise<void> {
+  async #requestCopies(): Promise<void> {
     if (this.#fingerprints === undefined) await this.#readDamage();
-    const wanted = this.#wanted();
+    const wanted = this.#nextWanted();
     if (wanted.length === 0) return;
-    for (const node of this.#o.peers) this.topic.send(node, { wanted });
+    for (const node of this.#options.peers) this.topic.send(node, { wanted });
     // Not awaited: an archive that hangs must not hold up the next request to the peers.
-    this.#searchArchive(wanted).catch(leftToRetry);
+    this.#searchArchive(wanted).catch(ignoreError);
   }
 
   async #searchLog(wanted: readonly Fingerprint[]): Promise<readonly RecordSearch[]> {
     const searches = wanted.map((one) => new RecordSearch(one));
-    await this.#o.log.salvage.intact(new Set(wanted.map(({ group }) => group)), (entry) => {
-      for (const search of searches)
-        if (search.wanted.group === entry.group) search.addRecord(entry);
-    });
+    await this.#options.log.salvage.forEachIntact(
+      new Set(wanted.map(({ group }) => group)),
+      (entry) => {
+        for (const search of searches)
+          if (search.wanted.group === entry.group) search.addRecord(entry);
+      },
+    );
     return searches;
   }
 
   /** The archive has the commands that peers have truncated, and this node's own log has the ballots. */
   async #searchArchive(wanted: readonly Fingerprint[]): Promise<void> {
-    const { archive } = this.#o;
+    const { archive } = this.#options;
     for (const search of await this.#searchLog(wanted)) {
       // The archive may hold only some of the slots, or none.
       if (archive !== undefined) await addArchived(search, archive).catch(() => undefined);
@@ -192,10 +199,10 @@ export class LogRepairs {
 
   /** Writes the copies to the log. Call it only when nothing else uses the log any more, just before closing it. */
   async write(): Promise<void> {
-    const { log } = this.#o;
+    const { log } = this.#options;
     for (const group of log.mode === 'quarantined' ? this.#repairable() : []) {
       for (const position of this.#groups.get(group)!.damaged.keys()) {
-        const step = repair.patch(new Map(this.#current()).get(group)!, { position });
+        const step = repair.patch(new Map(this.#refreshGroups()).get(group)!, { position });
         if (step === undefined) break;
         const { state, outputs } = step;
         const { kind, slot } = this.#fingerprints!.get(position)!;
@@ -209,9 +216,9 @@ export class LogRepairs {
 async function addArchived(search: RecordSearch, archive: Archive): Promise<void> {
   const { group, slot } = search.wanted;
   if (search.firstSlot > slot) return;
-  const first = Math.max(search.firstSlot, await archive.firstOf(group));
+  const first = Math.max(search.firstSlot, await archive.firstListedSlot(group));
   for await (const entry of archive.entries(group, first, slot)) {
-    const command = commandOf(entry);
+    const command = decodeArchivedCommand(entry);
     if (command !== undefined) search.addCommand(entry.slot, command);
   }
 }

@@ -6,36 +6,36 @@
  *   it.
  * - After a failure nothing more is written, and the node is notified once.
  */
-import { memoryEngine, widen } from '../../../storage/items/itemEngine.ts';
+import { memoryEngine, upgradeItemFormat } from '../../../storage/items/itemEngine.ts';
 import { ItemStore } from '../../../storage/items/itemStore.ts';
-import { failureOf, StoreDamaged, StoreFull } from '../../../storage/items/storeFailure.ts';
+import { toStoreError, StoreDamaged, StoreFull } from '../../../storage/items/storeFailure.ts';
 import type { Engine, ItemStoreOptions } from '../../../storage/items/itemStore.ts';
 import { markDamaged, openItems } from '../../../storage/items/setAside.ts';
 import { LogFull, LogStopped } from '../../../storage/log/log.ts';
-import type { Kept, LogMode } from '../../../storage/log/log.ts';
+import type { GroupRetention, LogMode } from '../../../storage/log/log.ts';
 import { LogFile } from '../../../storage/log/logFile.ts';
-import type { Clock, Timer } from '../../../world/clock.ts';
-import type { Disk } from '../../../world/disk.ts';
-import type { DiskPace } from './diskPace.ts';
+import type { Clock, Timer } from '../../../platform/clock.ts';
+import type { Disk } from '../../../platform/disk.ts';
+import type { SlowDiskDetector } from './slowDiskDetector.ts';
 import { DiskSpace } from './diskSpace.ts';
 import { EndedGroups } from './endedGroups.ts';
-import { LogScrubbing } from './logScrubbing.ts';
-import type { LogPosition } from './otherLogs.ts';
-import { entryOf, keptRecord, replicaRecord } from '../../replica/groupRecords.ts';
+import { LogScrubScheduler } from './logScrubScheduler.ts';
+import type { LogPosition } from './peerLogTracker.ts';
+import { toLogEntry, keptRecord, replicaRecord } from '../../replica/groupRecords.ts';
 import type { GroupRecord } from '../../replica/groupRecords.ts';
 import { ImageReader } from '../../replica/imageReader.ts';
 import type { GroupImage } from '../../replica/imageReader.ts';
 import { Items } from '../../replica/items.ts';
-import { usualLimits } from '../../replica/limits.ts';
+import { defaultLimits } from '../../replica/limits.ts';
 import type { Limits } from '../../replica/limits.ts';
 
 /** Truncation runs only if it frees at least this many times the bytes that it has to rewrite. */
-const carriedShare = 4;
+const truncationGainMin = 4;
 /** The most appends that may be pending. */
 export const pendingMax = 65_536;
 const pendingBytesMax = 32 << 20;
 /** The most end records that are written at once. */
-const endsMax = 4_096;
+const endRecordsMax = 4_096;
 /** The interval between compactions of deleted items, so that many small deletions share one. */
 const reclaimMs = 10_000;
 /** The log's current segment holds deleted items too, and is replaced if it is larger than this. */
@@ -53,11 +53,11 @@ export interface NodeStorageOptions {
   /** Called once when the disk has failed. */
   readonly failed: (error: Error) => void;
   /** Notified of every append, and again when it is durable. */
-  readonly pace?: DiskPace;
+  readonly pace?: SlowDiskDetector;
   readonly limits?: Limits | undefined;
 }
 
-const ownEngine = ({ itemsFolder, disk, clock }: NodeStorageOptions): Promise<Engine> =>
+const openDefaultEngine = ({ itemsFolder, disk, clock }: NodeStorageOptions): Promise<Engine> =>
   itemsFolder === undefined ? memoryEngine() : openItems(disk, itemsFolder, clock);
 
 function once(work: () => Promise<void>): () => Promise<void> {
@@ -69,18 +69,21 @@ function once(work: () => Promise<void>): () => Promise<void> {
  * A store that cannot finish its interrupted work is set aside and replaced, like one that fails to
  * open.
  */
-async function openStore(o: NodeStorageOptions, storeOptions: ItemStoreOptions): Promise<ItemStore> {
-  const engine = o.engine ?? (() => ownEngine(o));
+async function openStore(
+  options: NodeStorageOptions,
+  storeOptions: ItemStoreOptions,
+): Promise<ItemStore> {
+  const engine = options.engine ?? (() => openDefaultEngine(options));
   try {
     return await ItemStore.open(await engine(), storeOptions);
   } catch (error) {
     if (!(error instanceof StoreDamaged)) throw error;
-    await markDamaged(o.disk);
+    await markDamaged(options.disk);
     return ItemStore.open(await engine(), storeOptions);
   }
 }
 
-interface Opened {
+interface OpenedStorage {
   readonly log: LogFile;
   readonly items: ItemStore;
   readonly images: Map<number, ImageReader>;
@@ -91,61 +94,67 @@ interface Opened {
 }
 
 export class NodeStorage {
-  readonly scrubbing: LogScrubbing;
+  readonly scrubbing: LogScrubScheduler;
   readonly space: DiskSpace;
-  readonly #o: NodeStorageOptions;
+  readonly #options: NodeStorageOptions;
   readonly #log: LogFile;
   readonly #items: ItemStore;
   readonly #itemsOf = new Map<number, Items>();
   /** For each group, the last slot that a durable record marks as chosen. */
-  readonly #kept = new Map<number, number>();
+  readonly #durablyChosen = new Map<number, number>();
   readonly #images: Map<number, ImageReader>;
-  readonly #toEnd: number[];
+  readonly #groupsToEnd: number[];
   /** If the log was damaged on opening, all groups that had records in it, intact or not. */
-  readonly #suspects: readonly number[];
+  readonly #suspectGroups: readonly number[];
   readonly #timer: Timer;
   /** The most recent append. Appends become durable in order, so this one resolves last. */
-  #logged: Promise<unknown> = Promise.resolve();
+  #lastAppend: Promise<unknown> = Promise.resolve();
   #truncating = false;
   /** Infinity while a pass is running. */
   #reclaimAtMs = 0;
-  #ended = false;
+  #isStopped = false;
 
-  private constructor(o: NodeStorageOptions, opened: Opened) {
-    this.#o = o;
+  private constructor(options: NodeStorageOptions, opened: OpenedStorage) {
+    this.#options = options;
     this.#log = opened.log;
     this.#items = opened.items;
     this.#images = opened.images;
-    this.#toEnd = opened.ended;
-    this.#suspects = this.mode === 'up' ? [] : [...opened.images.keys(), ...opened.log.named];
-    for (const [group, { kept }] of opened.images) this.#kept.set(group, kept);
-    const { commitMs, logRestMs: restMs } = o.limits ?? usualLimits;
-    const stopped = (error: Error): void => this.#end(error);
-    this.scrubbing = new LogScrubbing({ log: opened.log, clock: o.clock, restMs, stopped });
+    this.#groupsToEnd = opened.ended;
+    this.#suspectGroups =
+      this.mode === 'up' ? [] : [...opened.images.keys(), ...opened.log.affectedGroups];
+    for (const [group, { kept }] of opened.images) this.#durablyChosen.set(group, kept);
+    const { commitMs, logRestMs: restMs } = options.limits ?? defaultLimits;
+    const onStopped = (error: Error): void => this.#stop(error);
+    this.scrubbing = new LogScrubScheduler({
+      log: opened.log,
+      clock: options.clock,
+      restMs,
+      onStopped,
+    });
     this.space = new DiskSpace({
-      disk: o.disk,
+      disk: options.disk,
       loggedBytes: () => opened.log.appendedBytes,
       pendingBytes: () => opened.items.unwrittenBytes,
     });
-    this.#timer = o.clock.every(commitMs, () => {
-      this.#items.commit().catch((error: unknown) => this.#end(error as Error));
+    this.#timer = options.clock.every(commitMs, () => {
+      this.#items.commit().catch((error: unknown) => this.#stop(error as Error));
     });
   }
 
-  static async open(o: NodeStorageOptions): Promise<NodeStorage> {
+  static async open(options: NodeStorageOptions): Promise<NodeStorage> {
     const images = new Map<number, ImageReader>();
-    const ends = new EndedGroups();
-    let appended = (_: Promise<unknown>): void => undefined;
-    const turn = (): Promise<void> => new Promise((done) => o.clock.soon(done));
-    const log = await LogFile.open(o.disk, {
-      segmentBytesMax: (o.limits ?? usualLimits).segmentBytes,
+    const endedGroups = new EndedGroups();
+    let appendListener = (_: Promise<unknown>): void => undefined;
+    const yieldControl = (): Promise<void> => new Promise((done) => options.clock.soon(done));
+    const log = await LogFile.open(options.disk, {
+      segmentBytesMax: (options.limits ?? defaultLimits).segmentBytes,
       pendingMax,
       // One fsync then covers the input of all sockets that are readable, not only the first.
-      gather: turn,
-      onAppend: (kept) => appended(kept),
-      onWithheld: (entry) => ends.note(entry),
+      gather: yieldControl,
+      onAppend: (durable) => appendListener(durable),
+      onWithheld: (entry) => endedGroups.observe(entry),
       onRecord: (entry) => {
-        ends.note(entry);
+        endedGroups.observe(entry);
         const { group, kind, body } = entry;
         let image = images.get(group);
         if (image === undefined) images.set(group, (image = new ImageReader()));
@@ -153,22 +162,24 @@ export class NodeStorage {
       },
     });
     try {
-      let end = (_: Error): void => undefined;
-      const failed = (error: Error): void => end(error);
-      let logged = (_: ReadonlyMap<number, number>): Promise<unknown> => Promise.resolve();
+      let failureListener = (_: Error): void => undefined;
+      const failed = (error: Error): void => failureListener(error);
+      let logChosenSlots = (_: ReadonlyMap<number, number>): Promise<unknown> => Promise.resolve();
       const storeOptions: ItemStoreOptions = {
         pendingBytesMax,
         failed,
-        turn,
-        ...(o.itemsFolder !== undefined && { widen: once(() => widen(o.disk)) }),
-        logged: (slots) => logged(slots),
+        yieldControl,
+        ...(options.itemsFolder !== undefined && {
+          upgradeFormat: once(() => upgradeItemFormat(options.disk)),
+        }),
+        waitForLog: (slots) => logChosenSlots(slots),
       };
-      const items = await openStore(o, storeOptions);
-      const ended = ends.due(log, items.groups);
-      const storage = new NodeStorage(o, { log, items, images, ended });
-      appended = (kept) => storage.#appended(kept);
-      logged = (slots) => storage.#logKept(slots);
-      end = (error) => storage.#end(error);
+      const items = await openStore(options, storeOptions);
+      const ended = endedGroups.groupsToEnd(log, items.groups);
+      const storage = new NodeStorage(options, { log, items, images, ended });
+      appendListener = (durable) => storage.#onAppend(durable);
+      logChosenSlots = (slots) => storage.#logChosenSlots(slots);
+      failureListener = (error) => storage.#stop(error);
       return storage;
     } catch (error) {
       await log.close();
@@ -202,20 +213,21 @@ export class NodeStorage {
    * Releases the quarantined groups that have no replica here, by writing their end records again.
    * Call it before any replica starts.
    */
-  async endAgain(): Promise<void> {
-    const end = async (group: number): Promise<void> => {
+  async rewriteEndRecords(): Promise<void> {
+    const writeEnd = async (group: number): Promise<void> => {
       const record = replicaRecord('');
-      await this.begin(group, record);
+      await this.resetGroup(group, record);
       const image = new ImageReader();
       image.add(record);
       this.#images.set(group, image);
     };
     try {
-      while (this.#toEnd.length > 0) await Promise.all(this.#toEnd.splice(0, endsMax).map(end));
+      while (this.#groupsToEnd.length > 0)
+        await Promise.all(this.#groupsToEnd.splice(0, endRecordsMax).map(writeEnd));
     } catch (error) {
       // The groups stay in quarantine until the node starts with free space.
       if (!(error instanceof LogFull)) throw error;
-      this.#end(error);
+      this.#stop(error);
     }
   }
 
@@ -225,7 +237,7 @@ export class NodeStorage {
   }
 
   /** The groups whose replica had ended by the time of opening, but whose items still exist. */
-  get groupsLeft(): readonly number[] {
+  get groupsWithOrphanedItems(): readonly number[] {
     return this.#items.groups.filter(
       (group) => this.modeOf(group) === 'up' && this.replicaOf(group) === '',
     );
@@ -242,7 +254,7 @@ export class NodeStorage {
    */
   get quarantined(): readonly number[] {
     if (this.mode === 'up') return [];
-    return this.#suspects.filter((group) => this.modeOf(group) === 'quarantined');
+    return this.#suspectGroups.filter((group) => this.modeOf(group) === 'quarantined');
   }
 
   holds(group: number): boolean {
@@ -267,7 +279,7 @@ export class NodeStorage {
    * the lost records may never have been durable, and the remaining ones show how the replica
    * started. Otherwise this does nothing and returns ''.
    */
-  doubt(group: number): string {
+  resumeInDoubt(group: number): string {
     const replica = this.replicaOf(group) ?? '';
     if (replica === '' || !this.#log.isTorn(group)) return '';
     try {
@@ -278,7 +290,7 @@ export class NodeStorage {
       // Slots are missing that the other members have truncated.
       return '';
     }
-    this.#log.doubt(group).catch(() => undefined);
+    this.#log.resumeInDoubt(group).catch(() => undefined);
     return replica;
   }
 
@@ -286,28 +298,28 @@ export class NodeStorage {
    * Marks a replica that is about to be created as in doubt, if the group's damage is a torn write:
    * the lost records may belong to an earlier replica. Returns whether it did.
    */
-  doubtNew(group: number): boolean {
+  createInDoubt(group: number): boolean {
     if (this.modeOf(group) !== 'quarantined' || !this.#log.isTorn(group)) return false;
-    this.#log.doubt(group).catch(() => undefined);
+    this.#log.resumeInDoubt(group).catch(() => undefined);
     return true;
   }
 
   /** Ends a replica's doubt, once it has recovered everything that it may have lost. */
-  trust(group: number): void {
+  clearDoubt(group: number): void {
     this.#log.trust(group).catch(() => undefined);
   }
 
   /** Starts an empty replica of a group. The group's earlier records in the log become obsolete. */
-  async begin(group: number, record: GroupRecord): Promise<void> {
-    await this.#log.begin(entryOf(group, record));
+  async resetGroup(group: number, record: GroupRecord): Promise<void> {
+    await this.#log.begin(toLogEntry(group, record));
     this.#images.delete(group);
-    this.#kept.delete(group);
-    this.#itemsOf.get(group)?.gone();
+    this.#durablyChosen.delete(group);
+    this.#itemsOf.get(group)?.detach();
     this.#itemsOf.delete(group);
   }
 
   /** Deletes all items of a group. The group must have no replica on this node. */
-  forget(group: number): Promise<void> {
+  deleteItems(group: number): Promise<void> {
     return this.#items.remove(group);
   }
 
@@ -315,7 +327,7 @@ export class NodeStorage {
    * Frees the recovered state once the replicas have started, so that it is not held in memory
    * twice.
    */
-  forgetImages(): void {
+  releaseImages(): void {
     this.#images.clear();
   }
 
@@ -324,17 +336,20 @@ export class NodeStorage {
    * frees much more than it must rewrite. A damaged log is truncated regardless, because the damage
    * keeps the node from creating groups, or would affect its next start.
    */
-  async truncate(keptOf: (group: number) => Kept, carriedBytes: number): Promise<void> {
-    const { segmentBytes } = this.#o.limits ?? usualLimits;
-    const old = (this.#log.segments.length - 1) * segmentBytes;
-    const isDamaged = this.mode === 'quarantined' || this.#log.scrub.rotten.length > 0;
-    const isWorth = old >= carriedShare * carriedBytes || isDamaged;
-    if (this.#truncating || this.#ended || !isWorth || old === 0) return;
+  async truncate(
+    retentionOf: (group: number) => GroupRetention,
+    rewrittenBytes: number,
+  ): Promise<void> {
+    const { segmentBytes } = this.#options.limits ?? defaultLimits;
+    const oldSegmentBytes = (this.#log.segments.length - 1) * segmentBytes;
+    const isDamaged = this.mode === 'quarantined' || this.#log.scrub.corruptFiles.length > 0;
+    const isWorthwhile = oldSegmentBytes >= truncationGainMin * rewrittenBytes || isDamaged;
+    if (this.#truncating || this.#isStopped || !isWorthwhile || oldSegmentBytes === 0) return;
     this.#truncating = true;
     try {
-      await this.#log.truncate(keptOf);
+      await this.#log.truncate(retentionOf);
     } catch (error) {
-      this.#end(error as Error);
+      this.#stop(error as Error);
     } finally {
       this.#truncating = false;
     }
@@ -342,22 +357,22 @@ export class NodeStorage {
 
   /** Frees the space of deleted items in the background. Call it regularly. */
   async reclaim(): Promise<void> {
-    const { clock } = this.#o;
-    if (this.#ended || clock.nowMs() < this.#reclaimAtMs || !this.space.hasWorkingSpace) return;
+    const { clock } = this.#options;
+    if (this.#isStopped || clock.nowMs() < this.#reclaimAtMs || !this.space.hasWorkingSpace) return;
     this.#reclaimAtMs = Infinity;
     try {
       const hasRun = await this.#items.reclaimer.pass(this.space.level() !== 'ample');
-      if (hasRun && !this.#ended) await this.#log.seal(sealBytesMin);
+      if (hasRun && !this.#isStopped) await this.#log.seal(sealBytesMin);
       this.#reclaimAtMs = hasRun ? clock.nowMs() + reclaimMs : 0;
     } catch (error) {
-      this.#end(error instanceof LogStopped ? error : failureOf(error));
+      this.#stop(error instanceof LogStopped ? error : toStoreError(error));
     }
   }
 
   itemsOf(group: number): Items {
     let items = this.#itemsOf.get(group);
     if (items === undefined) {
-      items = new Items(this.#items, group, () => this.#kept.get(group) ?? 0);
+      items = new Items(this.#items, group, () => this.#durablyChosen.get(group) ?? 0);
       this.#itemsOf.set(group, items);
     }
     return items;
@@ -368,15 +383,16 @@ export class NodeStorage {
    * the entries, and are durable before the items. Copied items alone prove nothing about this log,
    * which may be behind them or from another ballot.
    */
-  #logKept(slots: ReadonlyMap<number, number>): Promise<unknown> {
+  #logChosenSlots(slots: ReadonlyMap<number, number>): Promise<unknown> {
     for (const [group, slot] of slots) {
-      const kept = Math.min(slot, this.#itemsOf.get(group)?.known ?? 0);
-      this.#log.append(entryOf(group, keptRecord(kept, 0))).then(
-        () => this.#kept.set(group, Math.max(kept, this.#kept.get(group) ?? 0)),
+      const chosenSlot = Math.min(slot, this.#itemsOf.get(group)?.knownChosen ?? 0);
+      this.#log.append(toLogEntry(group, keptRecord(chosenSlot, 0))).then(
+        () =>
+          this.#durablyChosen.set(group, Math.max(chosenSlot, this.#durablyChosen.get(group) ?? 0)),
         () => undefined,
       );
     }
-    return this.#logged;
+    return this.#lastAppend;
   }
 
   /** The log to which replicas append their records. */
@@ -384,38 +400,38 @@ export class NodeStorage {
     return this.#log;
   }
 
-  #appended(kept: Promise<unknown>): void {
-    this.#logged = kept;
-    const { pace } = this.#o;
-    pace?.append();
-    kept.then(
-      () => pace?.kept(),
-      (error: unknown) => this.#end(error as Error),
+  #onAppend(durable: Promise<unknown>): void {
+    this.#lastAppend = durable;
+    const { pace } = this.#options;
+    pace?.recordAppend();
+    durable.then(
+      () => pace?.recordDurable(),
+      (error: unknown) => this.#stop(error as Error),
     );
   }
 
-  #end(error: Error): void {
-    if (this.#ended) return;
-    this.#ended = true;
-    if (error instanceof LogFull || error instanceof StoreFull) this.#o.full(error);
-    else this.#o.failed(error);
+  #stop(error: Error): void {
+    if (this.#isStopped) return;
+    this.#isStopped = true;
+    if (error instanceof LogFull || error instanceof StoreFull) this.#options.full(error);
+    else this.#options.failed(error);
   }
 
-  /** `last` may write to the log after the items and truncation have stopped. */
-  async close(last?: () => Promise<void>): Promise<void> {
-    this.#ended = true;
+  /** `finalWrite` may write to the log after the items and truncation have stopped. */
+  async close(finalWrite?: () => Promise<void>): Promise<void> {
+    this.#isStopped = true;
     this.#timer.cancel();
     // Close the items first, because their final commit writes to the log.
-    const failed = await this.#items.close().then(
+    const closeError = await this.#items.close().then(
       () => undefined,
       (error: unknown) => error as Error,
     );
     const { mode } = this.#log;
     try {
-      await last?.();
+      await finalWrite?.();
     } finally {
       await this.#log.close();
     }
-    if (failed !== undefined && mode === 'up') throw failed;
+    if (closeError !== undefined && mode === 'up') throw closeError;
   }
 }

@@ -3,7 +3,7 @@
  * and resumes once there is space. Neither the log nor the item store can continue after a failed write, so resuming
  * is a restart within the process.
  */
-import type { Clock } from '../../../world/clock.ts';
+import type { Clock } from '../../../platform/clock.ts';
 import type { DiskSpace } from './diskSpace.ts';
 
 const measureMs = 200;
@@ -28,7 +28,7 @@ export interface SpaceWatchOptions {
 }
 
 export class SpaceWatch {
-  readonly #o: SpaceWatchOptions;
+  readonly #options: SpaceWatchOptions;
   #isLow = false;
   #isFull = false;
   #measureAtMs = 0;
@@ -37,8 +37,8 @@ export class SpaceWatch {
   #probeAtMs = 0;
   #probe: Promise<void> | undefined;
 
-  constructor(o: SpaceWatchOptions) {
-    this.#o = o;
+  constructor(options: SpaceWatchOptions) {
+    this.#options = options;
   }
 
   get isLow(): boolean {
@@ -50,28 +50,28 @@ export class SpaceWatch {
   }
 
   /** Call this when a write has failed for lack of space, or the next one would. */
-  full(): void {
+  markFull(): void {
     if (this.#isFull) return;
-    const nowMs = this.#o.clock.nowMs();
+    const nowMs = this.#options.clock.nowMs();
     this.#isFull = true;
     this.#handOverAtMs = nowMs + handOverMs;
     this.#probeAtMs = nowMs + probeMs;
-    this.#o.announce({ isLow: true, isFull: true });
+    this.#options.announce({ isLow: true, isFull: true });
   }
 
   /** Cheap enough to call after every batch of writes. */
   check(): void {
     if (this.#isFull) return;
-    const level = this.#o.space()?.level() ?? 'ample';
-    if (level === 'none') return this.full();
+    const level = this.#options.space()?.level() ?? 'ample';
+    if (level === 'none') return this.markFull();
     if (this.#isLow === (level === 'low')) return;
     this.#isLow = level === 'low';
-    this.#o.announce({ isLow: this.#isLow, isFull: false });
+    this.#options.announce({ isLow: this.#isLow, isFull: false });
   }
 
   tick(): void {
-    const space = this.#o.space();
-    const nowMs = this.#o.clock.nowMs();
+    const space = this.#options.space();
+    const nowMs = this.#options.clock.nowMs();
     this.check();
     if (nowMs >= this.#measureAtMs) {
       this.#measureAtMs = nowMs + measureMs;
@@ -80,13 +80,13 @@ export class SpaceWatch {
     if (!this.#isFull) return;
     if (nowMs >= this.#handOverAtMs) {
       this.#handOverAtMs = nowMs + handOverMs;
-      this.#o.handOver();
+      this.#options.handOver();
     }
     if (space !== undefined && nowMs >= this.#probeAtMs) this.#probe = this.#resume(space);
   }
 
   async #resume(space: DiskSpace): Promise<void> {
-    const { clock, restart } = this.#o;
+    const { clock, restart } = this.#options;
     this.#probeAtMs = Infinity;
     if (restart === undefined) return;
     if (await space.isWritable()) restart('the disk has free space again');

@@ -4,7 +4,7 @@
  * To avoid election livelock, a node runs at most 64 elections at once, and starting replicas wait
  * 600 ms per rank.
  */
-import type { SuspicionTimes } from '../../replica/suspicion.ts';
+import type { FailureDetectorTimes } from '../../replica/leaderFailureDetector.ts';
 
 /**
  * The fraction of a lease after which a silent leader is suspected. A new leader must wait out the
@@ -12,13 +12,13 @@ import type { SuspicionTimes } from '../../replica/suspicion.ts';
  */
 export const suspectShare = 0.6;
 
-export function electionTimes(leaseMs: number, holdBackMs?: () => number): SuspicionTimes {
+export function electionTimes(leaseMs: number, holdBackMs?: () => number): FailureDetectorTimes {
   return {
     suspectMs: Math.ceil(leaseMs * suspectShare),
     staggerMs: 25,
     retryMs: 300,
     // Long enough for the processes of a region that start together to all be running.
-    beginMs: 600,
+    startupStaggerMs: 600,
     ...(holdBackMs !== undefined && { holdBackMs }),
   };
 }

@@ -4,7 +4,7 @@
  */
 import { advance, init, sendHeartbeat } from '../../../protocol/failureDetector.ts';
 import type { LeaderState, Setup } from '../../../protocol/failureDetector.ts';
-import type { Clock, Timer } from '../../../world/clock.ts';
+import type { Clock, Timer } from '../../../platform/clock.ts';
 import { electionTimes } from './electionTimes.ts';
 
 const heartbeatsPerLease = 3;
@@ -19,31 +19,31 @@ export interface HeartbeatsOptions {
 }
 
 export class Heartbeats {
-  readonly #o: HeartbeatsOptions;
+  readonly #options: HeartbeatsOptions;
   #state: LeaderState;
   #timer: Timer;
 
-  constructor(o: HeartbeatsOptions) {
-    this.#o = o;
+  constructor(options: HeartbeatsOptions) {
+    this.#options = options;
     this.#state = init('leader', this.#setup);
-    this.#timer = this.#wait();
+    this.#timer = this.#scheduleNext();
   }
 
   get #setup(): Setup {
-    const { node, leaseMs } = this.#o;
+    const { node, leaseMs } = this.#options;
     const interval = Math.max(1, Math.floor(leaseMs() / heartbeatsPerLease));
     const timeout = electionTimes(leaseMs()).suspectMs;
     return { self: node, leader: node, members: [node], interval, timeout, questionMax: 0 };
   }
 
-  #wait(): Timer {
-    const { clock, send } = this.#o;
+  #scheduleNext(): Timer {
+    const { clock, send } = this.#options;
     const sinceMs = clock.nowMs();
     return clock.after(Math.ceil(this.#state.due), () => {
-      const passed = advance(this.#state, { elapsed: clock.nowMs() - sinceMs });
-      const step = sendHeartbeat(passed, this.#setup);
-      this.#state = step?.state ?? passed;
-      this.#timer = this.#wait();
+      const advanced = advance(this.#state, { elapsed: clock.nowMs() - sinceMs });
+      const step = sendHeartbeat(advanced, this.#setup);
+      this.#state = step?.state ?? advanced;
+      this.#timer = this.#scheduleNext();
       if (step?.outputs[0]?.kind === 'renew') send();
     });
   }

@@ -9,35 +9,35 @@
  */
 import type { Configuration } from '../../../protocol/membership/state.ts';
 import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
-import type { Kept } from '../../../storage/log/log.ts';
+import type { GroupRetention } from '../../../storage/log/log.ts';
 import { recordBytes } from '../../../storage/log/record.ts';
-import { placedAfter } from '../../../storage/placement.ts';
-import type { Clock } from '../../../world/clock.ts';
-import { Elections } from '../../replica/elections.ts';
-import { bornRecord, entryOf, replicaRecord } from '../../replica/groupRecords.ts';
+import { configuredGroupsMax } from '../../../storage/placement.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { ElectionScheduler } from '../../replica/electionScheduler.ts';
+import { newGroupRecord, toLogEntry, replicaRecord } from '../../replica/groupRecords.ts';
 import type { GroupRecord } from '../../replica/groupRecords.ts';
-import { LeaseRounds } from '../../replica/leaseShares.ts';
+import { LeaseRounds } from '../../replica/deferredLeases.ts';
 import { zoneOfNode } from '../../region/nodeZones.ts';
 import type { GroupConfig, RegionConfig } from '../../region/regionConfig.ts';
 import type { Limits } from '../../replica/limits.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 import type { RegionTrace } from '../../replica/replicationTrace.ts';
-import { Births } from './births.ts';
-import type { Begun } from './births.ts';
-import { ByGroup } from './byGroup.ts';
+import { ChildReplicas } from './childReplicas.ts';
+import type { ChildState } from './childReplicas.ts';
+import { GroupSerializer } from './groupSerializer.ts';
 import { DamagedGroups } from './damagedGroups.ts';
-import { Doubts } from './doubts.ts';
+import { DoubtTracker } from './doubtTracker.ts';
 import { electionTimes } from './electionTimes.ts';
 import { KnownGroups } from './knownGroups.ts';
 import { Replica } from '../../replica/replica.ts';
 import { ItemsLost } from '../../replica/replicaOptions.ts';
-import type { Copies } from '../../replica/replicaOptions.ts';
-import { newReplica, nodesOf, replicaOn } from '../../region/replicaNames.ts';
+import type { CopySemaphores } from '../../replica/replicaOptions.ts';
+import { newReplicaName, createNodeLookup, replicaNameOn } from '../../region/replicaNames.ts';
 import type { Resume } from '../../requests/requestCodec.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
-import type { OwnIdentity } from '../disk/ownIdentity.ts';
-import { Ticks } from './timerWheel.ts';
-import { Turns } from '../../replica/copying/turns.ts';
+import type { NodeIdentity } from '../disk/nodeIdentity.ts';
+import { TimerWheel } from './timerWheel.ts';
+import { CopySemaphore } from '../../replica/copying/copySemaphore.ts';
 
 /** The interval between ticks of the replicas that have work to do. */
 export const tickMs = 100;
@@ -48,9 +48,9 @@ export const tickMs = 100;
  */
 export const copiesMax = 16;
 
-const endBytes = recordBytes(replicaRecord('').body.length);
+const endRecordBytes = recordBytes(replicaRecord('').body.length);
 
-export interface HostingOptions {
+export interface ReplicaHostOptions {
   readonly region: RegionConfig;
   readonly node: string;
   readonly storage: NodeStorage;
@@ -58,7 +58,7 @@ export interface HostingOptions {
    * The node's identity, which names its disk and records that it hosts groups that the config does
    * not list.
    */
-  readonly own?: Pick<OwnIdentity, 'disk' | 'bears' | 'hasForgotten'>;
+  readonly own?: Pick<NodeIdentity, 'disk' | 'bears' | 'hasForgotten'>;
   readonly clock: Clock;
   /**
    * The node's batched lease rounds. Without them, each replica handles its lease messages
@@ -67,7 +67,7 @@ export interface HostingOptions {
   readonly leases?: LeaseRounds;
   /**
    * How long leases granted by an earlier process may remain valid: see
-   * src/services/node/disk/ownIdentity.ts.
+   * src/services/node/disk/nodeIdentity.ts.
    */
   readonly earlierGrantMs?: number;
   readonly send: (node: string, group: number, message: GroupMessage) => void;
@@ -78,7 +78,7 @@ export interface HostingOptions {
    * Whether the replica's group can elect a leader, optionally without one member: see
    * src/services/node/disk/fullDisks.ts.
    */
-  readonly canElect?: (replica: Replica, but?: string) => boolean;
+  readonly canElect?: (replica: Replica, excluded?: string) => boolean;
   /** Whether another node is responding to this one. */
   readonly reaches?: (node: string) => boolean;
   /**
@@ -92,73 +92,80 @@ export interface HostingOptions {
   readonly limits?: Limits;
 }
 
-export class Hosting {
+export class ReplicaHost {
   readonly replicas: Map<number, Replica>;
-  readonly #o: HostingOptions;
-  readonly #elections: Elections;
-  readonly #ticks = new Ticks(tickMs);
-  readonly #changing = new ByGroup();
+  readonly #options: ReplicaHostOptions;
+  readonly #elections: ElectionScheduler;
+  readonly #ticks = new TimerWheel(tickMs);
+  readonly #serializer = new GroupSerializer();
   /** The first records of new replicas, while they are being written. */
-  readonly #beginning = new Map<number, GroupRecord>();
+  readonly #pendingStarts = new Map<number, GroupRecord>();
   readonly #groups: KnownGroups;
-  readonly copies: Copies = { made: new Turns(copiesMax), served: new Turns(copiesMax) };
+  readonly copies: CopySemaphores = {
+    incoming: new CopySemaphore(copiesMax),
+    outgoing: new CopySemaphore(copiesMax),
+  };
   readonly #damaged: DamagedGroups;
   /**
    * The groups whose items are missing. Their logs are retained, since they may be the last copy on
    * any node.
    */
-  readonly #itemless = new Set<number>();
-  readonly #nodeOf: ReturnType<typeof nodesOf>;
+  readonly #missingItems = new Set<number>();
+  readonly #nodeOf: ReturnType<typeof createNodeLookup>;
   readonly #zoneOf: (node: string) => string;
 
   readonly #leases: LeaseRounds;
-  readonly #short: () => readonly number[];
+  readonly #listShortGroups: () => readonly number[];
   /** The local replicas that may have forgotten their promises. They are not in `replicas`. */
-  readonly doubts: Doubts;
-  readonly births: Births;
+  readonly doubts: DoubtTracker;
+  readonly births: ChildReplicas;
 
-  constructor(o: HostingOptions, replicas: Map<number, Replica>) {
-    this.#o = o;
+  constructor(options: ReplicaHostOptions, replicas: Map<number, Replica>) {
+    this.#options = options;
     this.replicas = replicas;
-    this.#elections = new Elections(o.clock);
-    this.#leases = o.leases ?? new LeaseRounds();
-    this.#short = shortGroupsOf(replicas, () => this.#leases.changes);
-    this.#nodeOf = nodesOf(o.region.groups);
-    this.#zoneOf = zoneOfNode(o.region.nodes);
-    this.#groups = new KnownGroups(o.region.groups, o.storage);
-    this.doubts = new Doubts({
+    this.#elections = new ElectionScheduler(options.clock);
+    this.#leases = options.leases ?? new LeaseRounds();
+    this.#listShortGroups = cachedShortGroups(replicas, () => this.#leases.version);
+    this.#nodeOf = createNodeLookup(options.region.groups);
+    this.#zoneOf = zoneOfNode(options.region.nodes);
+    this.#groups = new KnownGroups(options.region.groups, options.storage);
+    this.doubts = new DoubtTracker({
       replicas,
-      send: o.send,
-      canElect: o.canElect,
+      send: options.send,
+      canElect: options.canElect,
       nodeOf: (group, replica) => this.nodeOf(group, replica),
-      trusted: (group, replica) => {
+      onDoubtResolved: (group, replica) => {
         replicas.set(group, replica);
-        o.storage.trust(group);
+        options.storage.clearDoubt(group);
       },
     });
-    this.births = new Births({
+    this.births = new ChildReplicas({
       replicas,
-      storage: o.storage,
-      doubtful: () => this.doubts.waiting,
+      storage: options.storage,
+      replicasInDoubt: () => this.doubts.waiting,
       tryCreate: (number, id, members) =>
         this.#groups.bear({ number, id, members, inDoubt: true }) !== undefined,
-      host: (number, begun) =>
-        this.#host(this.#groups.all.get(number)!, begun.id, { ...begun, begun }),
-      lost: (number) => this.#lost(number, new ItemsLost('its items do not match its log')),
+      hostReplica: (number, childState) =>
+        this.#hostReplica(this.#groups.all.get(number)!, childState.id, {
+          ...childState,
+          childState,
+        }),
+      onItemsLost: (number) =>
+        this.#markItemsLost(number, new ItemsLost('its items do not match its log')),
     });
     const { doubts, births } = this;
-    const { storage, damaged: tell } = o;
-    this.#damaged = new DamagedGroups({ storage, replicas, doubts, births, tell });
+    const { storage, damaged: onDamaged } = options;
+    this.#damaged = new DamagedGroups({ storage, replicas, doubts, births, onDamaged });
   }
 
   /**
    * Starts the replicas recorded in the log. `fresh` means that this node is starting as part of a
    * new region.
    */
-  async begin(fresh: boolean): Promise<void> {
-    const { storage } = this.#o;
-    await storage.endAgain();
-    this.#groups.findPlaced();
+  async start(fresh: boolean): Promise<void> {
+    const { storage } = this.#options;
+    await storage.rewriteEndRecords();
+    this.#groups.loadRuntimeGroups();
     const written: Promise<unknown>[] = [];
     for (const group of this.#groups.all.values()) {
       if (this.replicas.has(group.number) || this.doubts.replicaOf(group.number)) continue;
@@ -166,24 +173,24 @@ export class Hosting {
       // nor counts in a quorum.
       const isDoubtful = storage.modeOf(group.number) === 'quarantined';
       const replica = isDoubtful
-        ? storage.doubt(group.number)
-        : namedReplica(this.#o, group, fresh);
+        ? storage.resumeInDoubt(group.number)
+        : initialReplicaId(this.#options, group, fresh);
       if (replica === '') continue;
       // A replica record starts a new replica, so writing one for an existing replica would end it.
       if (storage.replicaOf(group.number) === undefined && !storage.holds(group.number)) {
-        written.push(storage.log.append(entryOf(group.number, replicaRecord(replica))));
+        written.push(storage.log.append(toLogEntry(group.number, replicaRecord(replica))));
       }
       try {
-        this.#host(group, replica, { isDoubtful });
+        this.#hostReplica(group, replica, { isDoubtful });
       } catch (error) {
         if (!(error instanceof ItemsLost)) throw error;
-        if (this.births.await(group.number, { id: replica, isDoubtful }))
-          this.#itemless.add(group.number);
-        else this.#lost(group.number, error);
+        if (this.births.awaitParent(group.number, { id: replica, isDoubtful }))
+          this.#missingItems.add(group.number);
+        else this.#markItemsLost(group.number, error);
       }
     }
-    this.#forgetEnded();
-    storage.forgetImages();
+    this.#deleteOrphanedItems();
+    storage.releaseImages();
     await Promise.all(written);
   }
 
@@ -191,8 +198,8 @@ export class Hosting {
    * Treats a group with missing items like a quarantined one: the other members have the data, and
    * a new replica is built here.
    */
-  #lost(number: number, error: ItemsLost): void {
-    this.#itemless.add(number);
+  #markItemsLost(number: number, error: ItemsLost): void {
+    this.#missingItems.add(number);
     this.#damaged.add(number, error);
   }
 
@@ -200,70 +207,75 @@ export class Hosting {
    * A process may exit after ending a replica but before deleting its items, and no request would
    * ever delete them.
    */
-  #forgetEnded(): void {
-    const { storage } = this.#o;
-    const left = storage.groupsLeft.filter((number) => number > placedAfter);
-    for (const number of left) this.#forgetSoon(number);
+  #deleteOrphanedItems(): void {
+    const { storage } = this.#options;
+    const orphaned = storage.groupsWithOrphanedItems.filter(
+      (number) => number > configuredGroupsMax,
+    );
+    for (const number of orphaned) this.#deleteItemsInBackground(number);
   }
 
   /** Deletes a group's items in the background, since there may be many. */
-  #forgetSoon(number: number): void {
-    const forget = async (): Promise<void> => {
+  #deleteItemsInBackground(number: number): void {
+    const deleteItems = async (): Promise<void> => {
       // A replica that was built meanwhile has its own items.
-      if (!this.replicas.has(number)) await this.#o.storage.forget(number);
+      if (!this.replicas.has(number)) await this.#options.storage.deleteItems(number);
     };
     // The storage reports any failure itself.
-    this.#changing.inTurn(number, forget).catch(() => undefined);
+    this.#serializer.runExclusive(number, deleteItems).catch(() => undefined);
   }
 
-  #host(
+  #hostReplica(
     group: GroupConfig,
     id: string,
-    { isDoubtful = false, begun }: { readonly isDoubtful?: boolean; readonly begun?: Begun } = {},
+    {
+      isDoubtful = false,
+      childState,
+    }: { readonly isDoubtful?: boolean; readonly childState?: ChildState } = {},
   ): Replica {
-    const { region, clock, storage, dirty, trace, holdBackMs, archivedOf, limits } = this.#o;
-    const { canElect, reaches } = this.#o;
+    const { region, clock, storage, dirty, trace, holdBackMs, archivedOf, limits } = this.#options;
+    const { canElect, reaches } = this.#options;
     const { doubts } = this;
     const { leaseMs, driftMs } = region;
     const { number, members } = group;
-    const first: Configuration = {
+    const firstConfiguration: Configuration = {
       epoch: 1,
       members: members.map(({ replica }) => replica),
       storage: members.filter(({ role }) => role === 'storage').map(({ replica }) => replica),
     };
     const items = storage.itemsOf(number);
-    const follow = this.births.follow(items, id);
+    const startChildren = this.births.watchSplits(items, id);
     const replica: Replica = new Replica({
       number,
       identity: { id, leaseMs, driftMs },
-      longerMs: Math.max(0, (this.#o.earlierGrantMs ?? 0) - leaseMs - driftMs),
-      first,
-      image: begun?.image ?? storage.imageOf(number),
-      isNew: begun?.isNew === true,
-      inherited: begun?.inherited,
+      extraLeaseMs: Math.max(0, (this.#options.earlierGrantMs ?? 0) - leaseMs - driftMs),
+      first: firstConfiguration,
+      image: childState?.image ?? storage.imageOf(number),
+      isNew: childState?.isNew === true,
+      inherited: childState?.inherited,
       items,
-      takesItems: region.nodes.find((node) => node.id === this.#o.node)?.role === 'storage',
+      takesItems: region.nodes.find((node) => node.id === this.#options.node)?.role === 'storage',
       times: electionTimes(leaseMs, holdBackMs),
       elections: this.#elections,
       leases: this.#leases,
       copies: this.copies,
-      unreadable: (error) => {
-        if (error instanceof ItemsDamaged) this.damaged(replica, error);
+      onUnreadableItems: (error) => {
+        if (error instanceof ItemsDamaged) this.handleDamagedItems(replica, error);
       },
       nowMs: () => clock.nowMs(),
       send: (to, message) => {
         for (const member of to) doubts.send(this.#nodeOf(group, member), number, message);
       },
       sendTo: (node, message) => doubts.send(node, number, message),
-      standing: (next) =>
+      chooseBallot: (next) =>
         replica.serving && canElect?.(replica) === false
           ? undefined
-          : doubts.standing(number, next),
+          : doubts.ballotForCampaign(number, next),
       nodeOf: (member) => this.#nodeOf(group, member),
       zoneOf: (member) => this.#zoneOf(this.#nodeOf(group, member)),
       reaches,
       log: storage.log,
-      dirty,
+      markDirty: dirty,
       wake: () => this.#ticks.wake(number),
       ...(archivedOf !== undefined && { archived: () => archivedOf(number) }),
       ...(trace !== undefined && { trace: trace.of(number, id) }),
@@ -271,9 +283,9 @@ export class Hosting {
     });
     if (isDoubtful) doubts.add(number, replica);
     else this.replicas.set(number, replica);
-    if (begun !== undefined) this.#itemless.delete(number);
+    if (childState !== undefined) this.#missingItems.delete(number);
     this.#ticks.wake(number);
-    follow(replica);
+    startChildren(replica);
     return replica;
   }
 
@@ -294,25 +306,25 @@ export class Hosting {
    * ID, or undefined if this node already has a member.
    */
   build(number: number, source: string): Promise<string | undefined> {
-    return this.#changing.inTurn(number, async () => {
-      const group = this.#groups.join(number);
+    return this.#serializer.runExclusive(number, async () => {
+      const group = this.#groups.getOrRegister(number);
       // The request may be based on stale status, and a replica in doubt may hold the only record
       // of a member's promises.
       if (group === undefined || this.doubts.isWaitingMember(number)) return undefined;
-      let here = this.replicas.get(number);
-      if (here === undefined) {
-        const id = newReplica(this.#o.node);
+      let existing = this.replicas.get(number);
+      if (existing === undefined) {
+        const id = newReplicaName(this.#options.node);
         this.births.forget(number);
-        await this.doubts.end(number);
+        await this.doubts.remove(number);
         // An earlier replica's items may be damaged, or ahead of the log that the new one copies.
-        await this.#o.storage.forget(number);
+        await this.#options.storage.deleteItems(number);
         this.#damaged.delete(number);
-        if (number > placedAfter) await this.#o.own?.bears();
-        here = await this.#begin(group, id, replicaRecord(id));
+        if (number > configuredGroupsMax) await this.#options.own?.bears();
+        existing = await this.#createReplica(group, id, replicaRecord(id));
       }
-      if (here.state.epoch > 0) return undefined;
-      here.follow(source);
-      return here.state.group.id;
+      if (existing.state.epoch > 0) return undefined;
+      existing.copyLogFrom(source);
+      return existing.state.group.id;
     });
   }
 
@@ -322,31 +334,31 @@ export class Hosting {
    * the log, as after any copy of items.
    */
   resume(number: number, { replica, epoch, source }: Resume): Promise<boolean> {
-    return this.#changing.inTurn(number, async () => {
-      const { storage, node } = this.#o;
+    return this.#serializer.runExclusive(number, async () => {
+      const { storage, node } = this.#options;
       const [old, group] = [this.replicas.get(number), this.#groups.all.get(number)];
-      const isMeant = old?.state.group.id === replica && old.state.epoch === epoch && epoch > 0;
-      if (!isMeant || group === undefined || this.#damaged.has(number)) return false;
+      const isTarget = old?.state.group.id === replica && old.state.epoch === epoch && epoch > 0;
+      if (!isTarget || group === undefined || this.#damaged.has(number)) return false;
       const chosen = old.chosenLog;
-      await this.#end(number);
+      await this.#endReplica(number);
       // A log replica has no items for the slots that it has truncated.
       const hasItems = storage.itemsOf(number).applied >= chosen.base;
-      if (!hasItems) await storage.forget(number);
-      const id = newReplica(node);
-      const next = await this.#begin(group, id, replicaRecord(id));
+      if (!hasItems) await storage.deleteItems(number);
+      const id = newReplicaName(node);
+      const next = await this.#createReplica(group, id, replicaRecord(id));
       if (hasItems) next.inherit(chosen);
-      next.follow(source);
+      next.copyLogFrom(source);
       return true;
     });
   }
 
-  async #begin(group: GroupConfig, id: string, record: GroupRecord): Promise<Replica> {
+  async #createReplica(group: GroupConfig, id: string, record: GroupRecord): Promise<Replica> {
     const { number } = group;
-    this.#beginning.set(number, record);
-    await this.#o.storage.begin(number, record);
-    this.#itemless.delete(number);
-    const replica = this.#host(group, id);
-    this.#beginning.delete(number);
+    this.#pendingStarts.set(number, record);
+    await this.#options.storage.resetGroup(number, record);
+    this.#missingItems.delete(number);
+    const replica = this.#hostReplica(group, id);
+    this.#pendingStarts.delete(number);
     return replica;
   }
 
@@ -356,29 +368,31 @@ export class Hosting {
    * whether the member now exists here.
    */
   bear(number: number, members: readonly string[]): Promise<boolean> {
-    return this.#changing.inTurn(number, async () => {
-      const { node, own } = this.#o;
-      const id = replicaOn(node, this.disk);
+    return this.#serializer.runExclusive(number, async () => {
+      const { node, own } = this.#options;
+      const id = replicaNameOn(node, this.disk);
       if (this.replicas.get(number)?.state.group.id === id) return true;
       const group = this.#groups.bear({ number, id, members, inDoubt: false });
       if (group === undefined) return false;
       await own?.bears();
-      (await this.#begin(group, id, bornRecord(id, members))).tick(this.#o.clock.nowMs());
+      (await this.#createReplica(group, id, newGroupRecord(id, members))).tick(
+        this.#options.clock.nowMs(),
+      );
       return true;
     });
   }
 
   /** Permanently removes a group's replica and items from this node. */
   drop(number: number): Promise<boolean> {
-    return this.#changing.inTurn(number, async () => {
-      if (number <= placedAfter) return false;
-      if (this.#groups.drop(number) || this.#o.storage.modeOf(number) === 'quarantined')
-        await this.#end(number);
+    return this.#serializer.runExclusive(number, async () => {
+      if (number <= configuredGroupsMax) return false;
+      if (this.#groups.drop(number) || this.#options.storage.modeOf(number) === 'quarantined')
+        await this.#endReplica(number);
       // Delete the items even if the replica ended earlier, since they may still exist.
-      await this.#o.storage.forget(number);
+      await this.#options.storage.deleteItems(number);
       this.#groups.forget(number);
       this.#damaged.delete(number);
-      this.#itemless.delete(number);
+      this.#missingItems.delete(number);
       return true;
     });
   }
@@ -388,14 +402,14 @@ export class Hosting {
     return this.#groups.hasDropped(number);
   }
 
-  async #end(number: number): Promise<void> {
-    const here = this.replicas.get(number);
+  async #endReplica(number: number): Promise<void> {
+    const existing = this.replicas.get(number);
     this.replicas.delete(number);
-    this.#elections.leave(number);
+    this.#elections.cancel(number);
     this.births.forget(number);
-    await this.doubts.end(number);
-    await here?.close();
-    await this.#o.storage.begin(number, replicaRecord(''));
+    await this.doubts.remove(number);
+    await existing?.close();
+    await this.#options.storage.resetGroup(number, replicaRecord(''));
   }
 
   /**
@@ -404,33 +418,33 @@ export class Hosting {
    * this removes a group's leftover damaged data.
    */
   retire(number: number, replica: string, epoch: number): Promise<boolean> {
-    return this.#changing.inTurn(number, async () => {
-      const here = this.replicas.get(number) ?? this.doubts.replicaOf(number);
-      const isMeant = here?.state.group.id === replica && here.state.epoch === epoch;
-      if (!isMeant && !(replica === '' && this.remains.includes(number))) return false;
+    return this.#serializer.runExclusive(number, async () => {
+      const existing = this.replicas.get(number) ?? this.doubts.replicaOf(number);
+      const isTarget = existing?.state.group.id === replica && existing.state.epoch === epoch;
+      if (!isTarget && !(replica === '' && this.orphanedDamage.includes(number))) return false;
       // The lost record may have been the only one that mentioned this group.
-      this.#groups.join(number);
-      await this.#end(number);
+      this.#groups.getOrRegister(number);
+      await this.#endReplica(number);
       // Deleting damaged items may bring down the whole store, so that waits until the group is
       // rebuilt here or dropped.
-      if (!this.#damaged.has(number)) this.#forgetSoon(number);
-      this.#itemless.delete(number);
-      if (!isMeant) this.#damaged.delete(number);
+      if (!this.#damaged.has(number)) this.#deleteItemsInBackground(number);
+      this.#missingItems.delete(number);
+      if (!isTarget) this.#damaged.delete(number);
       return true;
     });
   }
 
   /** The groups whose records or items on this node are damaged and have not been rebuilt yet. */
   get damagedGroups(): readonly number[] {
-    return this.#damaged.among(this.#groups.all.keys());
+    return this.#damaged.listDamaged(this.#groups.all.keys());
   }
 
   /**
    * The groups that have damaged data here but no replica: see
    * src/services/node/hosting/damagedGroups.ts.
    */
-  get remains(): readonly number[] {
-    return this.#damaged.remains;
+  get orphanedDamage(): readonly number[] {
+    return this.#damaged.orphaned;
   }
 
   /**
@@ -440,13 +454,13 @@ export class Hosting {
    * storage replica continues to serve its undamaged items, since no other node has them. Returns
    * whether the replica has stopped.
    */
-  damaged(replica: Replica, error: ItemsDamaged): boolean {
+  handleDamagedItems(replica: Replica, error: ItemsDamaged): boolean {
     // A read may finish long after its replica has ended, which says nothing about a replica built
     // since.
     if (this.replicas.get(replica.group) !== replica) return true;
     this.#damaged.add(replica.group, error);
     if (replica.state.group.storage.length <= 1) return false;
-    replica.withhold();
+    replica.stopServing();
     return true;
   }
 
@@ -457,35 +471,40 @@ export class Hosting {
 
   /** The name of the node's disk, or '' if the node cannot create groups. */
   get disk(): string {
-    return this.#o.own?.disk ?? '';
+    return this.#options.own?.disk ?? '';
   }
 
   /** The groups with a replica here in which a log replica has replaced a storage replica. */
   get shortGroups(): readonly number[] {
-    return this.#short();
+    return this.#listShortGroups();
   }
 
   /**
    * The bytes that truncation rewrites: an image of each replica, and an end record for each former
    * group.
    */
-  get carriedBytes(): number {
-    let bytes = this.#groups.knownCount * endBytes;
-    for (const { records } of this.replicas.values()) bytes += records.carriedBytes;
+  get rewrittenBytes(): number {
+    let bytes = this.#groups.knownCount * endRecordBytes;
+    for (const { records } of this.replicas.values()) bytes += records.checkpointBytes;
     return bytes;
   }
 
   /** Which of a group's records truncation may remove, and the record to write in their place. */
-  keptOf(number: number): Kept {
+  retentionOf(number: number): GroupRetention {
     const replica = this.replicas.get(number);
     if (replica !== undefined) return replica.records.kept(replica.state);
     // As in quarantine, retain everything: only the control plane knows whether the other replicas
     // are intact.
-    const isNeeded = this.#itemless.has(number) || this.births.isAwaited(number);
-    const all = isNeeded ? 0 : Number.MAX_SAFE_INTEGER;
+    const isNeeded = this.#missingItems.has(number) || this.births.isAwaited(number);
+    const removableThrough = isNeeded ? 0 : Number.MAX_SAFE_INTEGER;
     // Truncation must not undo a replica record that has just been written.
-    const image = entryOf(number, this.#beginning.get(number) ?? replicaRecord(''));
-    return { archived: all, snapshot: all, needed: all, image };
+    const image = toLogEntry(number, this.#pendingStarts.get(number) ?? replicaRecord(''));
+    return {
+      archived: removableThrough,
+      snapshot: removableThrough,
+      needed: removableThrough,
+      image,
+    };
   }
 
   async close(): Promise<void> {
@@ -497,26 +516,26 @@ export class Hosting {
 }
 
 /** The replica that this node holds at startup, from its log or (at bootstrap) the config; '' if none. */
-function namedReplica(
-  { storage, node, own }: HostingOptions,
+function initialReplicaId(
+  { storage, node, own }: ReplicaHostOptions,
   { number, members }: GroupConfig,
   fresh: boolean,
 ): string {
-  const named = storage.replicaOf(number);
-  if (named !== undefined) return named;
+  const loggedId = storage.replicaOf(number);
+  if (loggedId !== undefined) return loggedId;
   // A disk that has lost track of groups never bootstraps, even if told to, because it may have
   // lost this member.
-  const begins = fresh && own?.hasForgotten !== true;
+  const isBootstrapping = fresh && own?.hasForgotten !== true;
   // Logs of earlier versions do not name their replica, so the config does.
-  const known = begins || storage.holds(number);
-  return (known && members.find((member) => member.node === node)?.replica) || '';
+  const isMember = isBootstrapping || storage.holds(number);
+  return (isMember && members.find((member) => member.node === node)?.replica) || '';
 }
 
 /**
  * Lists the groups in which a log replica has replaced a storage replica. It is called several times a
  * second, so the result is cached until `changes` advances.
  */
-function shortGroupsOf(
+function cachedShortGroups(
   replicas: ReadonlyMap<number, Replica>,
   changes: () => number,
 ): () => readonly number[] {
@@ -530,9 +549,9 @@ function shortGroupsOf(
 
 function findShortGroups(replicas: ReadonlyMap<number, Replica>): readonly number[] {
   const short: number[] = [];
-  for (const [number, { lasting }] of replicas) {
-    const { members, storage } = lasting.group;
-    if (lasting.epoch > 1 && storage.length < members.length) short.push(number);
+  for (const [number, { stateWithoutLeases }] of replicas) {
+    const { members, storage } = stateWithoutLeases.group;
+    if (stateWithoutLeases.epoch > 1 && storage.length < members.length) short.push(number);
   }
   return short;
 }

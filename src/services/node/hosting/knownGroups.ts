@@ -7,12 +7,12 @@
  */
 import { bear, drop } from '../../../protocol/placement.ts';
 import type { Disk } from '../../../protocol/placement.ts';
-import { placedAfter } from '../../../storage/placement.ts';
+import { configuredGroupsMax } from '../../../storage/placement.ts';
 import type { GroupConfig } from '../../region/regionConfig.ts';
-import { placedGroup } from '../../region/replicaNames.ts';
+import { groupFromMembers } from '../../region/replicaNames.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 
-interface Bearing {
+interface CreateRequest {
   readonly number: number;
   /** The ID of the replica to create. */
   readonly id: string;
@@ -54,13 +54,14 @@ export class KnownGroups {
   }
 
   /** Loads the groups that were created at run time, which only the log lists. */
-  findPlaced(): void {
-    this.#known = new Set(this.#storage.groups.filter((number) => number > placedAfter));
+  loadRuntimeGroups(): void {
+    this.#known = new Set(this.#storage.groups.filter((number) => number > configuredGroupsMax));
     // A parent has a lower number than its children, and must start before them.
     for (const number of [...this.#known].sort((a, b) => a - b)) {
       // The initial members are not needed: the group's records list the current ones, and a
       // replica that waits to join has none.
-      if (this.#storage.replicaOf(number) !== '') this.#groups.set(number, placedGroup(number, []));
+      if (this.#storage.replicaOf(number) !== '')
+        this.#groups.set(number, groupFromMembers(number, []));
     }
   }
 
@@ -68,10 +69,10 @@ export class KnownGroups {
    * Returns a group's config. An unknown run-time group is registered, since its replicas can move
    * to this node.
    */
-  join(number: number): GroupConfig | undefined {
+  getOrRegister(number: number): GroupConfig | undefined {
     const group = this.#groups.get(number);
-    if (group !== undefined || number <= placedAfter) return group;
-    const placed = placedGroup(number, []);
+    if (group !== undefined || number <= configuredGroupsMax) return group;
+    const placed = groupFromMembers(number, []);
     this.#groups.set(number, placed);
     this.#dropped.delete(number);
     this.#known = new Set([...this.#known, number]);
@@ -82,14 +83,15 @@ export class KnownGroups {
    * Registers the creation of an initial member. Returns undefined if this disk must never create
    * it.
    */
-  bear({ number, id, members, inDoubt }: Bearing): GroupConfig | undefined {
+  bear({ number, id, members, inDoubt }: CreateRequest): GroupConfig | undefined {
     const storage = this.#storage;
-    const borne = bear({ id, ...this.#disk }, { number, members });
-    if (borne === undefined || number <= placedAfter) return undefined;
+    const diskAfter = bear({ id, ...this.#disk }, { number, members });
+    if (diskAfter === undefined || number <= configuredGroupsMax) return undefined;
     // If the log has lost records, they may have been about this group.
-    if (storage.modeOf(number) !== 'up' && !(inDoubt && storage.doubtNew(number))) return undefined;
-    const group = placedGroup(number, members);
-    this.#known = borne.known;
+    if (storage.modeOf(number) !== 'up' && !(inDoubt && storage.createInDoubt(number)))
+      return undefined;
+    const group = groupFromMembers(number, members);
+    this.#known = diskAfter.known;
     this.#groups.set(number, group);
     return group;
   }

@@ -8,7 +8,7 @@
  *   until then.
  *
  * Every group is woken at least every 6.4 seconds, and periodic work aligns to 50 ms. Code that
- * gives a replica work must wake it, and code that visits all groups should read `lasting` rather
+ * gives a replica work must wake it, and code that visits all groups should read `stateWithoutLeases` rather
  * than `state`.
  */
 
@@ -17,7 +17,7 @@
  */
 const roundsMax = 64;
 
-export class Ticks {
+export class TimerWheel {
   readonly #roundMs: number;
   #round = 0;
   /** The groups to tick in the next round. */
@@ -26,7 +26,7 @@ export class Ticks {
    * The sleeping groups, by the round in which they are due. A group may have stale entries in
    * other slots.
    */
-  readonly #resting = Array.from({ length: roundsMax }, (): number[] => []);
+  readonly #slots = Array.from({ length: roundsMax }, (): number[] => []);
   /** For each group, the round in which it is really due, or 0 for the next round. */
   readonly #roundOf: (number | undefined)[] = [];
 
@@ -44,41 +44,41 @@ export class Ticks {
    * Ticks each group that is due. The callback returns the group's next deadline, or undefined if
    * the group is gone.
    */
-  run(nowMs: number, look: (group: number) => number | undefined): void {
-    const due = this.#due(Math.floor(nowMs / this.#roundMs));
+  run(nowMs: number, tickGroup: (group: number) => number | undefined): void {
+    const due = this.#takeDue(Math.floor(nowMs / this.#roundMs));
     for (const group of due) this.#roundOf[group] = undefined;
     for (const group of due) {
-      const untilMs = look(group);
-      if (untilMs !== undefined) this.#rest(group, untilMs);
+      const untilMs = tickGroup(group);
+      if (untilMs !== undefined) this.#schedule(group, untilMs);
     }
   }
 
-  #due(round: number): readonly number[] {
+  #takeDue(round: number): readonly number[] {
     const due = this.#awake;
     this.#awake = [];
     // After a long pause of the process, one revolution covers all groups.
-    let passed = Math.max(this.#round, round - roundsMax);
-    while (passed < round) {
-      passed += 1;
-      const at = passed % roundsMax;
-      for (const group of this.#resting[at]!) {
-        const counts = this.#roundOf[group] ?? 0;
-        if (counts === 0 || counts > round) continue;
+    let current = Math.max(this.#round, round - roundsMax);
+    while (current < round) {
+      current += 1;
+      const slot = current % roundsMax;
+      for (const group of this.#slots[slot]!) {
+        const dueRound = this.#roundOf[group] ?? 0;
+        if (dueRound === 0 || dueRound > round) continue;
         this.#roundOf[group] = 0;
         due.push(group);
       }
-      this.#resting[at] = [];
+      this.#slots[slot] = [];
     }
     this.#round = Math.max(this.#round, round);
     return due;
   }
 
-  #rest(group: number, untilMs: number): void {
+  #schedule(group: number, untilMs: number): void {
     // The group was woken during this round.
     if (this.#roundOf[group] === 0) return;
     const round = Math.floor(Math.min(untilMs / this.#roundMs, this.#round + roundsMax - 1));
     if (round <= this.#round) return this.wake(group);
     this.#roundOf[group] = round;
-    this.#resting[round % roundsMax]!.push(group);
+    this.#slots[round % roundsMax]!.push(group);
   }
 }

@@ -6,96 +6,102 @@
  * data directory.
  */
 import { hear, init, pin, start, write } from '../../../protocol/deployment.ts';
-import type { Kept, State, Told } from '../../../protocol/deployment.ts';
-import { formatOf, formatText, newestFormat } from '../../region/formats.ts';
+import type { FormatState, State, FormatAnnouncement } from '../../../protocol/deployment.ts';
+import { formatOf, describeFormat, newestFormat } from '../../region/formats.ts';
 import type { FormatName } from '../../region/formats.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
-import type { OwnIdentity } from '../disk/ownIdentity.ts';
+import type { NodeIdentity } from '../disk/nodeIdentity.ts';
 
 export interface FormatGateOptions {
   readonly region: RegionConfig;
   readonly node: string;
-  readonly own: Pick<OwnIdentity, 'formats' | 'persistFormats'>;
+  readonly own: Pick<NodeIdentity, 'formats' | 'persistFormats'>;
   /**
    * Called when the persisted formats have changed, and must be announced to the other nodes again.
    */
-  readonly changed: () => void;
+  readonly onChanged: () => void;
   /** Whether a connection from the given node to this one is open. */
-  readonly speaks: (node: string) => boolean;
+  readonly isConnectedFrom: (node: string) => boolean;
 }
 
 export class FormatGate {
-  readonly #o: FormatGateOptions;
+  readonly #options: FormatGateOptions;
   /** The formats that each node last announced. */
-  readonly #met = new Map<string, Told>();
+  readonly #announcements = new Map<string, FormatAnnouncement>();
   #state: State;
-  #kept: Kept;
-  #isKeeping = false;
+  #persisted: FormatState;
+  #isPersisting = false;
 
-  constructor(o: FormatGateOptions) {
-    this.#o = o;
-    this.#kept = o.own.formats;
-    this.#state = this.#anew(this.#kept);
+  constructor(options: FormatGateOptions) {
+    this.#options = options;
+    this.#persisted = options.own.formats;
+    this.#state = this.#rebuildState(this.#persisted);
   }
 
   /**
    * Rebuilds the state as if after a restart, and replays the announcements. A node that is leaving
    * the region counts only while it is connected.
    */
-  #anew({ pinned, inUse }: Kept): State {
-    const { region, node, speaks } = this.#o;
+  #rebuildState({ pinned, inUse }: FormatState): State {
+    const { region, node, isConnectedFrom } = this.#options;
     const others = region.nodes
       .filter(
-        ({ id, leaving }) => id !== node && (leaving !== true || (this.#met.has(id) && speaks(id))),
+        ({ id, leaving }) =>
+          id !== node && (leaving !== true || (this.#announcements.has(id) && isConnectedFrom(id))),
       )
       .map(({ id }) => id);
     let state: State = { ...start(init, { reads: newestFormat, others })!, pinned, inUse };
-    for (const [id, told] of this.#met) if (others.includes(id)) state = hear(state, id, told);
+    for (const [id, announcement] of this.#announcements)
+      if (others.includes(id)) state = hear(state, id, announcement);
     return state;
   }
 
-  get told(): Told {
-    return { reads: newestFormat, ...this.#kept };
+  get announcement(): FormatAnnouncement {
+    return { reads: newestFormat, ...this.#persisted };
   }
 
-  hear(node: string, told: Told): void {
-    this.#met.set(node, told);
-    this.#step(hear(this.#state, node, told));
+  hear(node: string, announcement: FormatAnnouncement): void {
+    this.#announcements.set(node, announcement);
+    this.#transitionTo(hear(this.#state, node, announcement));
   }
 
   /**
    * Why a feature may not be written yet, or undefined if it may. Calling this starts enabling the
    * feature's format.
    */
-  whyNot(name: FormatName): string | undefined {
+  whyNotWritable(name: FormatName): string | undefined {
     const format = formatOf(name);
-    if (write(this.#kept, format)) return undefined;
-    const state = this.#anew(this.#state);
-    this.#step(pin(state, format) ?? state);
+    if (write(this.#persisted, format)) return undefined;
+    const state = this.#rebuildState(this.#state);
+    this.#transitionTo(pin(state, format) ?? state);
     const lacking = Object.entries(this.#state.heard).flatMap(([node, { reads }]) => {
       return reads < format ? node : [];
     });
-    const old = lacking.filter((node) => this.#met.has(node));
-    if (old.length > 0)
-      return `${old.join(' and ')} cannot read the format that ${name} need: upgrade to this version`;
+    const outdatedNodes = lacking.filter((node) => this.#announcements.has(node));
+    if (outdatedNodes.length > 0)
+      return `${outdatedNodes.join(' and ')} cannot read the format that ${name} need: upgrade to this version`;
     const missing = lacking.length > 0 ? `: start ${lacking.join(' and ')}` : '';
-    return `${formatText(format)} is enabled once every node has pinned it${missing}`;
+    return `${describeFormat(format)} is enabled once every node has pinned it${missing}`;
   }
 
-  #step(state: State): void {
+  #transitionTo(state: State): void {
     this.#state = state;
     const { pinned, inUse } = state;
-    if (this.#isKeeping || (pinned === this.#kept.pinned && inUse === this.#kept.inUse)) return;
-    this.#isKeeping = true;
-    this.#o.own.persistFormats({ pinned, inUse }).then(
+    if (
+      this.#isPersisting ||
+      (pinned === this.#persisted.pinned && inUse === this.#persisted.inUse)
+    )
+      return;
+    this.#isPersisting = true;
+    this.#options.own.persistFormats({ pinned, inUse }).then(
       () => {
-        this.#isKeeping = false;
-        this.#kept = { pinned, inUse };
-        this.#o.changed();
-        this.#step(this.#state);
+        this.#isPersisting = false;
+        this.#persisted = { pinned, inUse };
+        this.#options.onChanged();
+        this.#transitionTo(this.#state);
       },
       // If the disk rejects the write, the next step retries it.
-      () => (this.#isKeeping = false),
+      () => (this.#isPersisting = false),
     );
   }
 }

@@ -5,19 +5,19 @@
  * - The sender is identified before any of its messages are read.
  * - A malformed frame, or one from another region or a rejected node, closes the connection.
  */
-import { ByteReader, Malformed } from '../../../world/bytes.ts';
-import type { Link, LinkEvents } from '../../../world/wire.ts';
-import { welcome } from './guest.ts';
-import type { Guest } from './guest.ts';
-import type { Introductions } from './introductions.ts';
-import type { ReadLeases } from './leaseRounds.ts';
-import { isBeat } from './pulse.ts';
-import type { Requests } from '../serving/requests.ts';
-import { contentOf, readMessage, readToken } from '../../replica/messageCodec.ts';
+import { ByteReader, Malformed } from '../../../platform/bytes.ts';
+import type { Link, LinkEvents } from '../../../platform/wire.ts';
+import { acceptConnection } from './inboundConnection.ts';
+import type { InboundConnection } from './inboundConnection.ts';
+import type { Handshakes } from './handshakes.ts';
+import type { DecodedLeaseRound } from './leaseRoundCodec.ts';
+import { isHeartbeatFrame } from './linkHeartbeat.ts';
+import type { RequestHandler } from '../serving/requests.ts';
+import { readFrameKind, readMessage, readTraceToken } from '../../replica/messageCodec.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 import type { SteadyLeases } from './steadyLeases.ts';
-import type { LeaseRound } from '../../replica/leaseShares.ts';
-import type { Clock } from '../../../world/clock.ts';
+import type { LeaseRound } from '../../replica/deferredLeases.ts';
+import type { Clock } from '../../../platform/clock.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import type { RegionTrace } from '../../replica/replicationTrace.ts';
 
@@ -25,45 +25,50 @@ import type { RegionTrace } from '../../replica/replicationTrace.ts';
  * Delivers a peer's message to a group's local replica. A lease message comes with the round that
  * carried it.
  */
-export type Take = (group: number, message: GroupMessage, node: string, round?: LeaseRound) => void;
+export type DeliverMessage = (
+  group: number,
+  message: GroupMessage,
+  node: string,
+  round?: LeaseRound,
+) => void;
 
 export interface InboxOptions {
   readonly region: RegionConfig;
-  readonly handshakes: Introductions;
+  readonly handshakes: Handshakes;
   readonly tokens: RegionTrace['tokens'];
   readonly clock: Clock;
   /** Returns the function that delivers messages. Called once per frame. */
-  readonly taking: () => Take;
+  readonly createDeliverer: () => DeliverMessage;
   /** Whether a node's messages should be delivered to the local replicas. */
-  readonly hears: (node: string) => boolean;
+  readonly acceptsFrom: (node: string) => boolean;
   readonly leases: SteadyLeases;
   /** Handles requests from clients and the control plane. */
-  readonly requests: Pick<Requests, 'frameHandlerFor' | 'close'>;
+  readonly requests: Pick<RequestHandler, 'frameHandlerFor' | 'close'>;
 }
 
 export class Inbox implements LinkEvents {
-  readonly #o: InboxOptions;
-  readonly #guests = new Map<Link, Guest>();
+  readonly #options: InboxOptions;
+  readonly #connections = new Map<Link, InboundConnection>();
   #closed = false;
 
-  constructor(o: InboxOptions) {
-    this.#o = o;
+  constructor(options: InboxOptions) {
+    this.#options = options;
   }
 
   readonly frame = (content: Buffer, link: Link): void => {
     if (this.#closed) return;
-    const { region, handshakes } = this.#o;
+    const { region, handshakes } = this.#options;
     try {
-      const guest = this.#guests.get(link);
-      if (guest === undefined) {
-        this.#welcome(welcome(content, link, region, handshakes), link);
-      } else if (isBeat(content)) {
+      const connection = this.#connections.get(link);
+      if (connection === undefined) {
+        this.#register(acceptConnection(content, link, region, handshakes), link);
+      } else if (isHeartbeatFrame(content)) {
         link.send(content);
       } else {
-        const whole = guest.brought(content, () => {
-          if (this.#guests.has(link)) this.frame(content, link);
+        const batch = connection.receiveFrame(content, () => {
+          if (this.#connections.has(link)) this.frame(content, link);
         });
-        if (whole !== undefined) this.#messages(whole, guest);
+        if (batch !== undefined) this.#dispatchMessages(batch, connection);
       }
     } catch (error) {
       if (!(error instanceof Malformed)) throw error;
@@ -75,61 +80,65 @@ export class Inbox implements LinkEvents {
    * Hands the connection of a client or the control plane to the request handler. A rejected
    * client's frames are ignored.
    */
-  #welcome(guest: Guest, link: Link): void {
-    this.#guests.set(link, guest);
-    const { role } = guest.hello;
+  #register(connection: InboundConnection, link: Link): void {
+    this.#connections.set(link, connection);
+    const { role } = connection.hello;
     if (role === 'peer') return;
-    if (guest.refused) link.heardBy(() => undefined);
-    else link.heardBy(this.#o.requests.frameHandlerFor(link, role === 'control'));
+    if (connection.refused) link.heardBy(() => undefined);
+    else link.heardBy(this.#options.requests.frameHandlerFor(link, role === 'control'));
   }
 
   readonly closed = (link: Link): void => {
-    this.#guests.delete(link);
+    this.#connections.delete(link);
   };
 
   hasLinkFrom(node: string): boolean {
-    return [...this.#guests.values()].some(
+    return [...this.#connections.values()].some(
       ({ hello }) => hello.role === 'peer' && hello.from === node,
     );
   }
 
-  #messages(content: Buffer, guest: Guest): void {
-    const node = guest.hello.from;
-    const from = new ByteReader(content);
-    const kind = contentOf(from);
+  #dispatchMessages(content: Buffer, connection: InboundConnection): void {
+    const node = connection.hello.from;
+    const reader = new ByteReader(content);
+    const kind = readFrameKind(reader);
     if (kind === 'token') {
-      this.#o.tokens?.receive(readToken(from), node);
+      this.#options.tokens?.receive(readTraceToken(reader), node);
       return;
     }
-    const take = this.#o.taking();
-    const heard = (group: number, message: GroupMessage, round?: LeaseRound): void => {
-      const taken = guest.taken(message);
-      if (taken !== undefined) take(group, taken, node, round);
+    const deliver = this.#options.createDeliverer();
+    const adaptAndDeliver = (group: number, message: GroupMessage, round?: LeaseRound): void => {
+      const adapted = connection.adaptMessage(message);
+      if (adapted !== undefined) deliver(group, adapted, node, round);
     };
-    if (kind === 'leases') return this.#leases(guest.leases.read(from), guest, heard);
-    while (from.left > 0) {
-      const { group, message } = readMessage(from);
-      heard(group, message);
+    if (kind === 'leases')
+      return this.#dispatchLeases(connection.leases.read(reader), connection, adaptAndDeliver);
+    while (reader.remaining > 0) {
+      const { group, message } = readMessage(reader);
+      adaptAndDeliver(group, message);
     }
   }
 
-  #leases(
-    { each, ...came }: ReadLeases,
-    guest: Guest,
-    heard: (group: number, message: GroupMessage, round: LeaseRound) => void,
+  #dispatchLeases(
+    { each, ...header }: DecodedLeaseRound,
+    connection: InboundConnection,
+    adaptAndDeliver: (group: number, message: GroupMessage, round: LeaseRound) => void,
   ): void {
-    const { leases, hears, clock } = this.#o;
-    const { type, round } = came;
-    const node = guest.hello.from;
-    const sentAtMs = type === 'grant' ? guest.countedMs(came.sentAtMs) : came.sentAtMs;
-    const all = { node, ...came };
-    if (hears(node) && leases.again(all, sentAtMs, clock.nowMs())) return;
-    leases.each(all, () => each((group, message) => heard(group, message, round)));
+    const { leases, acceptsFrom, clock } = this.#options;
+    const { type, round } = header;
+    const node = connection.hello.from;
+    const sentAtMs =
+      type === 'grant' ? connection.effectiveGrantStartMs(header.sentAtMs) : header.sentAtMs;
+    const received = { node, ...header };
+    if (acceptsFrom(node) && leases.tryRepeat(received, sentAtMs, clock.nowMs())) return;
+    leases.handleIndividually(received, () =>
+      each((group, message) => adaptAndDeliver(group, message, round)),
+    );
   }
 
   /** Stops reading from all connections. */
   close(): void {
     this.#closed = true;
-    this.#o.requests.close();
+    this.#options.requests.close();
   }
 }

@@ -3,25 +3,25 @@
  *
  * Invariant: no message is delivered after `close`.
  */
-import type { Clock } from '../../../world/clock.ts';
-import type { Address, Listener, Wire } from '../../../world/wire.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { Address, Listener, Wire } from '../../../platform/wire.ts';
 import { Inbox } from './inbox.ts';
-import type { Take } from './inbox.ts';
-import { Introductions } from './introductions.ts';
+import type { DeliverMessage } from './inbox.ts';
+import { Handshakes } from './handshakes.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
-import type { OwnIdentity } from '../disk/ownIdentity.ts';
+import type { NodeIdentity } from '../disk/nodeIdentity.ts';
 import { Peers } from './peers.ts';
-import type { Requests } from '../serving/requests.ts';
+import type { RequestHandler } from '../serving/requests.ts';
 import { SteadyLeases } from './steadyLeases.ts';
-import type { LeaseRounds } from '../../replica/leaseShares.ts';
-import { givenUpMs } from '../../replica/leaseWatch.ts';
+import type { LeaseRounds } from '../../replica/deferredLeases.ts';
+import { stepDownDelayMs } from '../../replica/leaseWatchdog.ts';
 import type { RegionTrace } from '../../replica/replicationTrace.ts';
 
 export interface LinksOptions {
   readonly region: RegionConfig;
   readonly node: string;
   readonly fresh: boolean;
-  readonly own: OwnIdentity;
+  readonly own: NodeIdentity;
   readonly wire: Wire;
   readonly clock: Clock;
   readonly trace?: RegionTrace;
@@ -31,41 +31,50 @@ export interface LinksOptions {
   readonly flushSoon: () => void;
   readonly connected: (node?: string) => void;
   /** The remaining options are passed to src/services/node/links/inbox.ts. */
-  readonly taking: () => Take;
-  readonly hears: (node: string) => boolean;
+  readonly createDeliverer: () => DeliverMessage;
+  readonly acceptsFrom: (node: string) => boolean;
   readonly rounds: LeaseRounds;
-  readonly requests: Pick<Requests, 'frameHandlerFor' | 'close'>;
+  readonly requests: Pick<RequestHandler, 'frameHandlerFor' | 'close'>;
 }
 
 export class Links {
-  readonly handshakes: Introductions;
+  readonly handshakes: Handshakes;
   readonly peers: Peers;
   readonly leases: SteadyLeases;
   readonly #inbox: Inbox;
   readonly #wire: Wire;
   #listener: Listener | undefined;
 
-  constructor(o: LinksOptions) {
-    const { region, node, trace, wire, clock, refused = () => undefined } = o;
+  constructor(options: LinksOptions) {
+    const { region, node, trace, wire, clock, refused = () => undefined } = options;
     this.#wire = wire;
-    const changed = (): void => this.peers.introduce();
-    const speaks = (other: string): boolean => this.#inbox.hasLinkFrom(other);
-    const handshakes = new Introductions({ ...o, refused, changed, speaks });
+    const onChanged = (): void => this.peers.sendHandshake();
+    const isConnectedFrom = (other: string): boolean => this.#inbox.hasLinkFrom(other);
+    const handshakes = new Handshakes({ ...options, refused, onChanged, isConnectedFrom });
     this.handshakes = handshakes;
-    const { connected, flushSoon } = o;
+    const { connected, flushSoon } = options;
     const { region: name, nodes } = region;
-    const to = { wire, clock, connected, flushSoon, self: node, region: name, nodes };
+    const peerOptions = { wire, clock, connected, flushSoon, self: node, region: name, nodes };
     const tokens = trace?.tokens;
     const token = tokens && { token: tokens.send };
-    const keptMs = givenUpMs(region.leaseMs);
-    this.peers = new Peers({ ...to, ...token, keptMs, terms: () => handshakes.terms });
+    const minTimeoutMs = stepDownDelayMs(region.leaseMs);
+    this.peers = new Peers({
+      ...peerOptions,
+      ...token,
+      minTimeoutMs,
+      terms: () => handshakes.terms,
+    });
     const { peers } = this;
-    this.leases = new SteadyLeases({ rounds: o.rounds, peers, isTraced: tokens !== undefined });
-    this.#inbox = new Inbox({ ...o, tokens, handshakes, leases: this.leases });
+    this.leases = new SteadyLeases({
+      rounds: options.rounds,
+      peers,
+      isTraced: tokens !== undefined,
+    });
+    this.#inbox = new Inbox({ ...options, tokens, handshakes, leases: this.leases });
   }
 
   async listen(address: Address): Promise<void> {
-    this.handshakes.begin();
+    this.handshakes.start();
     this.#listener = await this.#wire.listen(address, this.#inbox);
   }
 

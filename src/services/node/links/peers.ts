@@ -9,24 +9,29 @@
  * after all ready events, dropping superseded `accepted` and `commit` messages, which the protocol
  * treats as loss. No timer is involved, so idle nodes add no latency.
  */
-import { ByteWriter } from '../../../world/bytes.ts';
-import type { Clock, Timer } from '../../../world/clock.ts';
-import type { Address, Link, Wire } from '../../../world/wire.ts';
+import { ByteWriter } from '../../../platform/bytes.ts';
+import type { Clock, Timer } from '../../../platform/clock.ts';
+import type { Address, Link, Wire } from '../../../platform/wire.ts';
 import { writeHello } from '../../requests/hello.ts';
-import { writeTerms } from './termsFrame.ts';
-import { LeaseWriter } from './leaseRounds.ts';
-import type { LeaseMessage } from '../../replica/leaseShares.ts';
-import { writeMessage, writeToken } from '../../replica/messageCodec.ts';
+import { encodeHandshake } from './handshakeFrame.ts';
+import { LeaseWriter } from './leaseRoundCodec.ts';
+import type { LeaseMessage } from '../../replica/deferredLeases.ts';
+import { writeMessage, writeTraceToken } from '../../replica/messageCodec.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
-import { framesOf } from './parts.ts';
-import { beat, beatMs, isBeat, Pulse } from './pulse.ts';
-import type { Terms } from '../../region/terms.ts';
+import { splitIntoFrames } from './frameParts.ts';
+import {
+  heartbeatFrame,
+  heartbeatIntervalMs,
+  isHeartbeatFrame,
+  Heartbeat,
+} from './linkHeartbeat.ts';
+import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
 
 /** A frame is sent as soon as it exceeds this size. */
-const frameBytesEnough = 1 << 20;
+const frameBytesTarget = 1 << 20;
 const redialMs = 100;
 
-interface Pending {
+interface QueuedMessage {
   readonly group: number;
   readonly message: GroupMessage;
 }
@@ -34,7 +39,7 @@ interface Pending {
 const leaseWriters = () => ({ renew: new LeaseWriter('renew'), grant: new LeaseWriter('grant') });
 
 /** Describes the lease round that is about to be sent to one peer. */
-export interface SaidLeases {
+export interface SentLeaseRound {
   readonly peer: Peer;
   /** Each connection has its own writer. */
   readonly writer: LeaseWriter;
@@ -44,13 +49,13 @@ export interface SaidLeases {
 }
 
 class Peer {
-  readonly #o: PeersOptions;
+  readonly #options: PeersOptions;
   readonly #id: string;
   readonly #address: Address;
   /**
    * The messages for the next flush, oldest first. Superseded messages are replaced by undefined.
    */
-  #pending: (Pending | undefined)[] = [];
+  #pending: (QueuedMessage | undefined)[] = [];
   /**
    * The queue index of each group's latest message of these types. Only that one is sent, since it
    * supersedes the earlier ones.
@@ -62,17 +67,17 @@ class Peer {
   readonly #frame = new ByteWriter();
   #leases = leaseWriters();
   #link: Link | undefined;
-  readonly #pulse: Pulse;
+  readonly #heartbeat: Heartbeat;
   /** A frame was dropped because the connection's send buffer was full. */
   #dropped = false;
   #redial: Timer | undefined;
   #closed = false;
 
-  constructor(id: string, address: Address, o: PeersOptions) {
+  constructor(id: string, address: Address, options: PeersOptions) {
     this.#id = id;
     this.#address = address;
-    this.#o = o;
-    this.#pulse = new Pulse(o.keptMs);
+    this.#options = options;
+    this.#heartbeat = new Heartbeat(options.minTimeoutMs);
     this.#dial();
   }
 
@@ -80,35 +85,35 @@ class Peer {
     return this.#link !== undefined;
   }
 
-  get answers(): boolean {
-    return this.connected && !this.#pulse.hasFallenSilent;
+  get isResponsive(): boolean {
+    return this.connected && !this.#heartbeat.hasFallenSilent;
   }
 
   #dial(): void {
     this.#redial = undefined;
-    const { wire, self, region } = this.#o;
+    const { wire, self, region } = this.#options;
     // The peer replies on its own connection, and only echoes heartbeats on this one.
     const frame = (content: Buffer, link: Link): void => {
-      if (isBeat(content)) this.#pulse.heard();
+      if (isHeartbeatFrame(content)) this.#heartbeat.recordEcho();
       else link.close();
     };
-    const closed = (link: Link): void => this.#lost(link);
+    const closed = (link: Link): void => this.#onClosed(link);
     wire.connect(this.#address, { frame, closed }).then(
       (link) => {
         if (this.#closed) return link.close();
         this.#link = link;
-        this.#pulse.begin();
+        this.#heartbeat.reset();
         this.#leases = leaseWriters();
         link.send(writeHello({ role: 'peer', region, from: self }));
-        this.introduce();
-        this.#o.connected(this.#id);
+        this.sendHandshake();
+        this.#options.connected(this.#id);
       },
       () => this.#dialSoon(),
     );
   }
 
   /** A connection that was already abandoned may report its closing later. */
-  #lost(link: Link): void {
+  #onClosed(link: Link): void {
     if (link !== this.#link) return;
     this.#link = undefined;
     this.#dialSoon();
@@ -116,25 +121,25 @@ class Peer {
 
   #dialSoon(): void {
     if (this.#closed) return;
-    this.#redial ??= this.#o.clock.after(redialMs, () => this.#dial());
+    this.#redial ??= this.#options.clock.after(redialMs, () => this.#dial());
   }
 
   /**
-   * Call this every `beatMs`. It sends a heartbeat, or reconnects if too many have gone unanswered.
+   * Call this every `heartbeatIntervalMs`. It sends a heartbeat, or reconnects if too many have gone unanswered.
    */
-  beat(): void {
+  sendHeartbeat(): void {
     const link = this.#link;
     if (link === undefined) return;
-    if (this.#pulse.next()) link.send(beat());
+    if (this.#heartbeat.tick()) link.send(heartbeatFrame());
     else {
       link.close('it does not answer');
-      this.#lost(link);
+      this.#onClosed(link);
     }
   }
 
   /** Sends this node's handshake, on connecting and whenever it changes. */
-  introduce(): void {
-    if (this.#link?.send(writeTerms(this.#o.terms())) === false) this.#dropped = true;
+  sendHandshake(): void {
+    if (this.#link?.send(encodeHandshake(this.#options.terms())) === false) this.#dropped = true;
   }
 
   /** Queues a message. Returns false if it was dropped because there is no connection. */
@@ -153,14 +158,14 @@ class Peer {
     return true;
   }
 
-  saidLeases(type: LeaseMessage['type']): SaidLeases {
+  outgoingLeaseRound(type: LeaseMessage['type']): SentLeaseRound {
     const writer = this.#leases[type];
     const { length: count, rounds } = writer;
     return { peer: this, writer, count, rounds: count > 0 ? rounds + 1 : rounds };
   }
 
   /** Whether no other lease message of this type has been queued or sent since the given round. */
-  isLast(type: LeaseMessage['type'], { writer, rounds }: SaidLeases): boolean {
+  isLatestRound(type: LeaseMessage['type'], { writer, rounds }: SentLeaseRound): boolean {
     return writer === this.#leases[type] && writer.length === 0 && writer.rounds === rounds;
   }
 
@@ -172,31 +177,31 @@ class Peer {
     for (const pending of this.#pending) {
       if (pending === undefined) continue;
       writeMessage(this.#frame, pending.group, pending.message);
-      if (this.#frame.length > frameBytesEnough) this.#leave();
+      if (this.#frame.length > frameBytesTarget) this.#sendFrame();
     }
-    if (this.#frame.length > 0) this.#leave();
+    if (this.#frame.length > 0) this.#sendFrame();
     if (this.#pending.length === 0) return;
     this.#pending = [];
     this.#latest.accepted.clear();
     this.#latest.commit.clear();
   }
 
-  #leave(): void {
+  #sendFrame(): void {
     this.#send(this.#frame.take());
   }
 
   #send(frame: Buffer): boolean {
-    const { token } = this.#o;
-    this.#pulse.sent(frame.length);
-    if (token !== undefined) this.#link?.send(writeToken(token()));
-    const sent = framesOf(frame).every((part) => this.#link?.send(part) ?? false);
+    const { token } = this.#options;
+    this.#heartbeat.recordSent(frame.length);
+    if (token !== undefined) this.#link?.send(writeTraceToken(token()));
+    const sent = splitIntoFrames(frame).every((part) => this.#link?.send(part) ?? false);
     // Treat recovery from a full buffer like a reconnection, because an idle group would not
     // otherwise resend its messages.
-    const isBack = sent && this.#dropped;
+    const hasRecovered = sent && this.#dropped;
     this.#dropped = !sent;
-    if (isBack) {
-      this.introduce();
-      this.#o.connected();
+    if (hasRecovered) {
+      this.sendHandshake();
+      this.#options.connected();
     }
     return sent;
   }
@@ -217,9 +222,9 @@ interface PeersOptions {
   /** Schedules a call of `flush` after all ready events have been handled. */
   readonly flushSoon: () => void;
   /** The minimum time before a connection with unanswered heartbeats is closed. */
-  readonly keptMs?: number;
+  readonly minTimeoutMs?: number;
   /** This node's current handshake. */
-  readonly terms: () => Terms;
+  readonly terms: () => HandshakeInfo;
   /**
    * Called when a connection has opened, or accepts data again. Earlier messages may have been
    * lost.
@@ -233,18 +238,18 @@ interface PeersOptions {
 }
 
 export class Peers {
-  readonly #o: PeersOptions;
+  readonly #options: PeersOptions;
   readonly #peers = new Map<string, Peer>();
-  readonly #flush = new Set<Peer>();
+  readonly #peersToFlush = new Set<Peer>();
   readonly #timer: Timer;
 
-  constructor(o: PeersOptions) {
-    this.#o = o;
-    for (const { id, address } of o.nodes) {
-      if (id !== o.self) this.#peers.set(id, new Peer(id, address, o));
+  constructor(options: PeersOptions) {
+    this.#options = options;
+    for (const { id, address } of options.nodes) {
+      if (id !== options.self) this.#peers.set(id, new Peer(id, address, options));
     }
-    this.#timer = o.clock.every(beatMs, () => {
-      for (const peer of this.#peers.values()) peer.beat();
+    this.#timer = options.clock.every(heartbeatIntervalMs, () => {
+      for (const peer of this.#peers.values()) peer.sendHeartbeat();
     });
   }
 
@@ -254,14 +259,14 @@ export class Peers {
   }
 
   #flushSoon(peer: Peer): void {
-    if (this.#flush.size === 0) this.#o.flushSoon();
-    this.#flush.add(peer);
+    if (this.#peersToFlush.size === 0) this.#options.flushSoon();
+    this.#peersToFlush.add(peer);
   }
 
   /** The lease rounds that are about to be sent to one node, or to all nodes. */
-  saidLeases(type: LeaseMessage['type'], node?: string): readonly SaidLeases[] {
+  outgoingLeaseRound(type: LeaseMessage['type'], node?: string): readonly SentLeaseRound[] {
     const peers = node === undefined ? [...this.#peers.values()] : [this.#peers.get(node)];
-    return peers.flatMap((peer) => peer?.saidLeases(type) ?? []);
+    return peers.flatMap((peer) => peer?.outgoingLeaseRound(type) ?? []);
   }
 
   /**
@@ -270,27 +275,27 @@ export class Peers {
    */
   repeatLeases(
     type: LeaseMessage['type'],
-    said: readonly SaidLeases[],
+    sentRounds: readonly SentLeaseRound[],
     sentAtMs: number,
-  ): readonly SaidLeases[] | undefined {
-    if (!said.every((each) => each.peer.isLast(type, each))) return undefined;
-    return said.map((each) => {
+  ): readonly SentLeaseRound[] | undefined {
+    if (!sentRounds.every((each) => each.peer.isLatestRound(type, each))) return undefined;
+    return sentRounds.map((each) => {
       if (each.count === 0) return each;
       each.writer.repeat(sentAtMs);
       this.#flushSoon(each.peer);
-      return each.peer.saidLeases(type);
+      return each.peer.outgoingLeaseRound(type);
     });
   }
 
   /** Sends this node's changed handshake to all peers. */
-  introduce(): void {
-    for (const peer of this.#peers.values()) peer.introduce();
+  sendHandshake(): void {
+    for (const peer of this.#peers.values()) peer.sendHandshake();
   }
 
   /** Sends the queued messages. It runs at the latest once all ready events have been handled. */
   flush(): void {
-    for (const peer of this.#flush) peer.flush();
-    this.#flush.clear();
+    for (const peer of this.#peersToFlush) peer.flush();
+    this.#peersToFlush.clear();
   }
 
   get connected(): readonly string[] {
@@ -298,8 +303,8 @@ export class Peers {
   }
 
   /** The connected peers that have not stopped answering heartbeats. */
-  get answering(): readonly string[] {
-    return [...this.#peers].filter(([, peer]) => peer.answers).map(([id]) => id);
+  get responsive(): readonly string[] {
+    return [...this.#peers].filter(([, peer]) => peer.isResponsive).map(([id]) => id);
   }
 
   close(): void {

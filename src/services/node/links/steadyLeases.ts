@@ -1,7 +1,7 @@
 /**
  * A fast path for the leases of an idle node, on which the same groups are renewed and granted
  * round after round. Such a round is sent or answered as a whole, and each replica applies its part
- * lazily: see src/services/replica/leaseShares.ts.
+ * lazily: see src/services/replica/deferredLeases.ts.
  *
  * Invariant: the result is what the replicas would have sent individually. To ensure that, a round
  * is repeated only after the replicas have handled it one by one, and only until anything that
@@ -9,13 +9,13 @@
  *
  * Any change of leadership, membership or connection disables this shortcut, and so does recording.
  */
-import { LeaseRound } from '../../replica/leaseShares.ts';
-import type { LeaseMessage, LeaseRounds } from '../../replica/leaseShares.ts';
+import { LeaseRound } from '../../replica/deferredLeases.ts';
+import type { LeaseMessage, LeaseRounds } from '../../replica/deferredLeases.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { Peers, SaidLeases } from './peers.ts';
+import type { Peers, SentLeaseRound } from './peers.ts';
 
 /** A round received from a peer. */
-export interface CameLeases {
+export interface ReceivedLeaseRound {
   readonly type: LeaseMessage['type'];
   readonly round: LeaseRound;
   readonly count: number;
@@ -23,9 +23,9 @@ export interface CameLeases {
 }
 
 /** The messages that the replicas sent when they handled a round one by one. */
-interface Answer {
+interface CachedResponse {
   readonly changes: number;
-  said: readonly SaidLeases[];
+  sentRounds: readonly SentLeaseRound[];
 }
 
 export interface SteadyLeasesOptions {
@@ -38,22 +38,23 @@ export interface SteadyLeasesOptions {
 }
 
 export class SteadyLeases {
-  readonly #o: SteadyLeasesOptions;
-  readonly #answers = new WeakMap<LeaseRound, Answer>();
+  readonly #options: SteadyLeasesOptions;
+  readonly #cachedResponses = new WeakMap<LeaseRound, CachedResponse>();
   /** The renewal round of this node's leaders. */
-  #own = new LeaseRound();
+  #ownRound = new LeaseRound();
 
-  constructor(o: SteadyLeasesOptions) {
-    this.#o = o;
+  constructor(options: SteadyLeasesOptions) {
+    this.#options = options;
   }
 
   /** Renews the leases of all leaders on this node. */
   renew(replicas: Iterable<Replica>, nowMs: number): void {
-    if (this.#repeat(this.#own, 'renew', nowMs, nowMs)) return;
+    if (this.#repeat(this.#ownRound, 'renew', nowMs, nowMs)) return;
     const round = new LeaseRound();
-    this.#own = round;
-    const said = (): readonly SaidLeases[] => this.#o.peers.saidLeases('renew');
-    this.#note(round, said, () => {
+    this.#ownRound = round;
+    const sentRounds = (): readonly SentLeaseRound[] =>
+      this.#options.peers.outgoingLeaseRound('renew');
+    this.#runAndCache(round, sentRounds, () => {
       for (const replica of replicas) replica.renew(nowMs, round);
     });
   }
@@ -62,46 +63,55 @@ export class SteadyLeases {
    * Tries to handle a repeated round as a whole. If this returns false, each replica must handle
    * it.
    */
-  again({ round, type }: CameLeases, sentAtMs: number, nowMs: number): boolean {
+  tryRepeat({ round, type }: ReceivedLeaseRound, sentAtMs: number, nowMs: number): boolean {
     return this.#repeat(round, type === 'renew' ? 'grant' : undefined, sentAtMs, nowMs);
   }
 
   /** Has the replicas handle a round one by one, and caches their response. */
-  each({ round, type, count, node }: CameLeases, take: () => void): void {
+  handleIndividually(
+    { round, type, count, node }: ReceivedLeaseRound,
+    deliverAll: () => void,
+  ): void {
     // A grant has no response.
-    if (type === 'grant') return this.#note(round, () => [], take);
-    const said = (): readonly SaidLeases[] => this.#o.peers.saidLeases('grant', node);
-    this.#note(round, said, take);
+    if (type === 'grant') return this.#runAndCache(round, () => [], deliverAll);
+    const sentRounds = (): readonly SentLeaseRound[] =>
+      this.#options.peers.outgoingLeaseRound('grant', node);
+    this.#runAndCache(round, sentRounds, deliverAll);
     // A replica that did not grant may do so next time without any counted change, so a partial
     // response is not cached.
-    if (this.#answers.get(round)?.said[0]?.count !== count) this.#answers.delete(round);
+    if (this.#cachedResponses.get(round)?.sentRounds[0]?.count !== count)
+      this.#cachedResponses.delete(round);
   }
 
-  #note(round: LeaseRound, said: () => readonly SaidLeases[], say: () => void): void {
-    const { rounds, isTraced } = this.#o;
-    const { changes } = rounds;
-    const isAlone = said().every(({ count }) => count === 0);
-    say();
-    const isSteady = isAlone && !isTraced && changes === rounds.changes;
-    if (isSteady) this.#answers.set(round, { changes, said: said() });
-    else this.#answers.delete(round);
+  #runAndCache(
+    round: LeaseRound,
+    sentRounds: () => readonly SentLeaseRound[],
+    runReplicas: () => void,
+  ): void {
+    const { rounds, isTraced } = this.#options;
+    const { version: changes } = rounds;
+    const wasQueueEmpty = sentRounds().every(({ count }) => count === 0);
+    runReplicas();
+    const isSteady = wasQueueEmpty && !isTraced && changes === rounds.version;
+    if (isSteady) this.#cachedResponses.set(round, { changes, sentRounds: sentRounds() });
+    else this.#cachedResponses.delete(round);
   }
 
   #repeat(
     round: LeaseRound,
-    says: LeaseMessage['type'] | undefined,
+    typeToSend: LeaseMessage['type'] | undefined,
     sentAtMs: number,
     nowMs: number,
   ): boolean {
-    const { rounds, peers } = this.#o;
-    const answer = this.#answers.get(round);
-    if (answer === undefined || answer.changes !== rounds.changes) return false;
-    if (says !== undefined) {
-      const said = peers.repeatLeases(says, answer.said, sentAtMs);
-      if (said === undefined) return false;
-      answer.said = said;
+    const { rounds, peers } = this.#options;
+    const cached = this.#cachedResponses.get(round);
+    if (cached === undefined || cached.changes !== rounds.version) return false;
+    if (typeToSend !== undefined) {
+      const sentRounds = peers.repeatLeases(typeToSend, cached.sentRounds, sentAtMs);
+      if (sentRounds === undefined) return false;
+      cached.sentRounds = sentRounds;
     }
-    rounds.repeat(round, { sentAtMs, nowMs, freshMs: says === undefined ? sentAtMs : nowMs });
+    rounds.repeat(round, { sentAtMs, nowMs, freshMs: typeToSend === undefined ? sentAtMs : nowMs });
     return true;
   }
 }

@@ -9,7 +9,7 @@ import type { GroupMessage } from '../../replica/messageCodec.ts';
  * The reserved numbers just below these are used for frame parts, handshakes, log positions,
  * heartbeats and admission control.
  */
-const numbers = { leaderBalance: 2 ** 32 + 16, logRepairs: 2 ** 32 + 17 } as const;
+const topicGroups = { leaderBalance: 2 ** 32 + 16, logRepairs: 2 ** 32 + 17 } as const;
 
 export type Send = (node: string, group: number, message: GroupMessage) => void;
 
@@ -20,12 +20,12 @@ export class Topic<Message> {
   readonly #receive: (message: Message, node: string) => void;
 
   constructor(
-    name: keyof typeof numbers,
+    name: keyof typeof topicGroups,
     schema: z.ZodType<Message>,
     send: Send,
     receive: (message: Message, node: string) => void,
   ) {
-    this.#number = numbers[name];
+    this.#number = topicGroups[name];
     this.#schema = schema;
     this.#send = send;
     this.#receive = receive;
@@ -39,15 +39,17 @@ export class Topic<Message> {
    * Handles a message of this topic, and returns false for any other. A message that cannot be
    * parsed may be from a later version, and is dropped.
    */
-  takes(group: number, message: GroupMessage, node: string): boolean {
+  tryHandle(group: number, message: GroupMessage, node: string): boolean {
     if (group !== this.#number) return false;
-    const read = this.#schema.safeParse(message.type === 'question' && jsonOf(message.from));
-    if (read.success) this.#receive(read.data, node);
+    const parsed = this.#schema.safeParse(
+      message.type === 'question' && tryParseJson(message.from),
+    );
+    if (parsed.success) this.#receive(parsed.data, node);
     return true;
   }
 }
 
-function jsonOf(text: string): unknown {
+function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

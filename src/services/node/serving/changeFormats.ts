@@ -2,29 +2,34 @@
  * Determines from a change's text which storage format it needs: see
  * src/services/region/formats.ts.
  */
-import { isForwarded, isReplicated, isStreamed, writesSeveral } from '../../../item/change.ts';
+import {
+  hasKinesisDestination,
+  isReplicated,
+  isStreamed,
+  mayWriteMultipleKeys,
+} from '../../../item/change.ts';
 import type { FormatName } from '../../region/formats.ts';
-import { areSteps } from '../../transactions/steps.ts';
+import { isStepBatch } from '../../transactions/steps.ts';
 
 /** Ordered from the newest format to the oldest. */
-const needs: readonly { format: FormatName; isFor: (change: string) => boolean }[] = [
-  { format: 'global tables', isFor: isReplicated },
-  { format: 'Kinesis destinations', isFor: isForwarded },
-  { format: 'streams', isFor: isStreamed },
+const formatRules: readonly { format: FormatName; matches: (change: string) => boolean }[] = [
+  { format: 'global tables', matches: isReplicated },
+  { format: 'Kinesis destinations', matches: hasKinesisDestination },
+  { format: 'streams', matches: isStreamed },
 ];
 
 /**
  * Matches the start of each change embedded in transaction steps. Client data cannot match, because
  * its quotes are escaped.
  */
-const beginnings = /"indexing":\{"\w+"/g;
+const embeddedChangeStart = /"indexing":\{"\w+"/g;
 
 /** Returns undefined if every version can read what the change writes. */
 export function formatOfChange(text: string): FormatName | undefined {
-  if (!areSteps(text)) {
-    const need = needs.find(({ isFor }) => isFor(text));
-    return need?.format ?? (writesSeveral(text) ? 'secondary indexes' : undefined);
+  if (!isStepBatch(text)) {
+    const rule = formatRules.find(({ matches }) => matches(text));
+    return rule?.format ?? (mayWriteMultipleKeys(text) ? 'secondary indexes' : undefined);
   }
-  const changes = (text.match(beginnings) ?? []).map((begun) => `{${begun}`);
-  return needs.find(({ isFor }) => changes.some(isFor))?.format ?? 'transactions';
+  const changes = (text.match(embeddedChangeStart) ?? []).map((start) => `{${start}`);
+  return formatRules.find(({ matches }) => changes.some(matches))?.format ?? 'transactions';
 }

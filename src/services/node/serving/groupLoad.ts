@@ -8,8 +8,8 @@
 import { owns } from '../../../protocol/split.ts';
 import type { Owner } from '../../../protocol/split.ts';
 import type { GroupSize } from '../../../storage/items/groupSize.ts';
-import type { Heat } from '../../admission/consumption.ts';
-import { isHot, splitPlace } from '../../admission/splitPlace.ts';
+import type { PartitionLoad } from '../../admission/consumption.ts';
+import { isHot, chooseSplitPoint } from '../../admission/splitPoint.ts';
 
 export interface GroupLoad extends GroupSize {
   /**
@@ -20,15 +20,16 @@ export interface GroupLoad extends GroupSize {
 }
 
 /**
- * `own` is the group's current range of key hashes. Some of the sampled requests may predate a
+ * `ownedRange` is the group's current range of key hashes. Some of the sampled requests may predate a
  * split.
  */
 export function loadOf(
   size: GroupSize,
-  heat: Heat | undefined,
-  own: Pick<Owner, 'from' | 'until'> = { from: '', until: null },
+  heat: PartitionLoad | undefined,
+  ownedRange: Pick<Owner, 'from' | 'until'> = { from: '', until: null },
 ): GroupLoad {
-  const places = heat && isHot(heat) ? heat.places.filter((place) => owns(own, place)) : [];
-  const hot = splitPlace(places);
+  const keyHashes =
+    heat && isHot(heat) ? heat.places.filter((keyHash) => owns(ownedRange, keyHash)) : [];
+  const hot = chooseSplitPoint(keyHashes);
   return { ...size, ...(hot !== undefined && { hot }) };
 }

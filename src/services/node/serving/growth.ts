@@ -2,20 +2,20 @@
  * Which writes add data, and so are rejected while a group is low on disk space. Deletes are not, and neither is
  * the bookkeeping that deletes depend on: table records, fences, and the steps that finish a transaction.
  */
-import { storedKeysOf } from '../../../item/change.ts';
-import { hasPlace } from '../../../storage/placement.ts';
-import { areSteps } from '../../transactions/steps.ts';
+import { keysSetByChange } from '../../../item/change.ts';
+import { hasKeyHash } from '../../../storage/placement.ts';
+import { isStepBatch } from '../../transactions/steps.ts';
 import type { Step } from '../../transactions/steps.ts';
-import { wellFormed } from './writeOrders.ts';
-import type { Write } from './writeOrders.ts';
+import { parseClientInput } from './writePlan.ts';
+import type { Write } from './writePlan.ts';
 
 const storesItems = (change: string, key: string): boolean =>
-  storedKeysOf(change, key).some(hasPlace);
+  keysSetByChange(change, key).some(hasKeyHash);
 
 export function writeAddsData(op: Write, key: string): boolean {
   if (op.kind !== 'change') return op.value !== null;
   // Steps of unrelated transactions are batched together, so each step is checked separately.
-  return !areSteps(op.change) && wellFormed(() => storesItems(op.change, key));
+  return !isStepBatch(op.change) && parseClientInput(() => storesItems(op.change, key));
 }
 
 export function stepAddsData(step: Step): boolean {

@@ -8,29 +8,29 @@
  */
 import { z } from 'zod/v3';
 import type { ChargeMessage, ReportMessage } from '../../../protocol/partitionAdmission.ts';
-import type { Clock } from '../../../world/clock.ts';
-import { randomName } from '../../../world/random.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import { randomName } from '../../../platform/random.ts';
 import { Consumption } from '../../admission/consumption.ts';
 import { PartitionBuckets } from '../../admission/partitionBuckets.ts';
 import { TableBuckets } from '../../admission/tableBuckets.ts';
-import { askedIn, read } from '../../admission/tokensText.ts';
-import { payerIn } from '../../admission/tolls.ts';
-import { tollKey } from '../../admission/toll.ts';
+import { decodeTokenRequest, parseValidJson } from '../../admission/tokenCodec.ts';
+import { parseBucketName } from '../../admission/admissionClient.ts';
+import { chargeProbeKey } from '../../admission/capacityCharge.ts';
 import type { GroupMessage } from '../../replica/messageCodec.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Request } from '../../requests/requestCodec.ts';
-import type { Toll } from '../../admission/toll.ts';
+import type { CapacityCharge } from '../../admission/capacityCharge.ts';
 
 /** A reserved group number. Earlier versions ignore messages for it. */
 export const admissionGroup = 2 ** 32 + 4;
 
-const total = { partition: z.string(), term: z.number(), total: z.number() };
+const totalFields = { partition: z.string(), term: z.number(), total: z.number() };
 const messagesSchema = z.array(
   z.discriminatedUnion('type', [
-    z.object({ type: z.literal('Charge'), ...total }),
+    z.object({ type: z.literal('Charge'), ...totalFields }),
     z.object({
       type: z.literal('Report'),
-      ...total,
+      ...totalFields,
       from: z.string(),
       number: z.number(),
       tokens: z.number(),
@@ -49,10 +49,10 @@ export interface NodeAdmissionOptions {
   readonly nodeOf: (group: number, replica: string) => string;
 }
 
-interface Charged {
+interface ChargedOperation {
   readonly key: string;
   readonly kind: 'read' | 'write';
-  readonly toll: Toll;
+  readonly capacityCharge: CapacityCharge;
   /** The number of other replicas that are assumed to serve as many of these reads as this one. */
   readonly others?: number;
 }
@@ -62,7 +62,7 @@ const epochRounds = 2 ** 32;
 
 export class NodeAdmission {
   readonly consumption: Consumption;
-  readonly #o: NodeAdmissionOptions;
+  readonly #options: NodeAdmissionOptions;
   readonly #partitions: PartitionBuckets;
   readonly #tables: TableBuckets;
   /**
@@ -71,11 +71,15 @@ export class NodeAdmission {
    */
   readonly #followers = new WeakMap<readonly string[], readonly string[]>();
 
-  constructor(o: NodeAdmissionOptions) {
-    const nowMs = (): number => o.clock.nowMs();
-    this.#o = o;
+  constructor(options: NodeAdmissionOptions) {
+    const nowMs = (): number => options.clock.nowMs();
+    this.#options = options;
     this.consumption = new Consumption(nowMs);
-    this.#partitions = new PartitionBuckets({ node: o.node, nowMs, startedMs: o.wallMs() });
+    this.#partitions = new PartitionBuckets({
+      node: options.node,
+      nowMs,
+      startedMs: options.wallMs(),
+    });
     this.#tables = new TableBuckets({ run: randomName(), nowMs });
   }
 
@@ -84,68 +88,78 @@ export class NodeAdmission {
    * key, which asks for the time.
    */
   answerTokenRequest(key: string): string | undefined {
-    if (key === tollKey) return tollKey;
-    const asked = askedIn(key);
-    if (asked === undefined) return undefined;
-    const { id, kind } = payerIn(asked.bucket);
-    if (asked.refused > 0) this.consumption.throttledByTable(id, kind, asked.refused);
-    return JSON.stringify(this.#tables.answer(asked));
+    if (key === chargeProbeKey) return chargeProbeKey;
+    const request = decodeTokenRequest(key);
+    if (request === undefined) return undefined;
+    const { id, kind } = parseBucketName(request.bucket);
+    if (request.refused > 0) this.consumption.recordTableThrottling(id, kind, request.refused);
+    return JSON.stringify(this.#tables.answer(request));
   }
 
   /** Charges a request that this node will serve. Returns false if its partition is throttled. */
-  admits({ key, op, toll }: Request, replica: Replica): boolean {
-    if (toll === undefined) return true;
-    const { lasting, calls } = replica;
-    const isLeader = lasting.phase === 'leader';
+  admits({ key, op, toll: capacityCharge }: Request, replica: Replica): boolean {
+    if (capacityCharge === undefined) return true;
+    const { stateWithoutLeases, calls } = replica;
+    const isLeader = stateWithoutLeases.phase === 'leader';
     const isEventual = 'isEventual' in op && op.isEventual;
     // A replica that cannot serve the request redirects it without a charge.
     if (!isLeader && !isEventual) return true;
     if ('token' in op && calls.tokens.slotOf(op.token) !== undefined) return true;
     // Only the leader's load decides on a split, but all storage replicas serve eventually
     // consistent reads.
-    const others = isLeader && isEventual ? lasting.group.storage.length - 1 : 0;
-    return this.charge(replica, { key, toll, others, kind: 'token' in op ? 'write' : 'read' });
+    const others = isLeader && isEventual ? stateWithoutLeases.group.storage.length - 1 : 0;
+    return this.charge(replica, {
+      key,
+      capacityCharge,
+      others,
+      kind: 'token' in op ? 'write' : 'read',
+    });
   }
 
   /** Returns false if the partition is throttled. */
-  charge(replica: Replica, { key, kind, toll, others }: Charged): boolean {
-    const { cost, isHeld, share } = toll;
-    const isLeader = replica.lasting.phase === 'leader';
-    const noted = { group: replica.group, key, kind, cost, others } as const;
-    if (isHeld && !this.#pays(replica, { kind, cost, share: share / 1_000 }, isLeader)) {
-      this.consumption.throttled(noted);
+  charge(replica: Replica, { key, kind, capacityCharge, others }: ChargedOperation): boolean {
+    const { cost, isHeld: isEnforced, share } = capacityCharge;
+    const isLeader = replica.stateWithoutLeases.phase === 'leader';
+    const usage = { group: replica.group, key, kind, cost, others } as const;
+    if (isEnforced && !this.#tryConsume(replica, { kind, cost, share: share / 1_000 }, isLeader)) {
+      this.consumption.throttled(usage);
       return false;
     }
-    this.consumption.admitted(noted);
+    this.consumption.admitted(usage);
     return true;
   }
 
-  #pays(
-    { group, lasting }: Replica,
-    asked: { readonly kind: 'read' | 'write'; readonly cost: number; readonly share: number },
+  #tryConsume(
+    { group, stateWithoutLeases }: Replica,
+    request: { readonly kind: 'read' | 'write'; readonly cost: number; readonly share: number },
     isLeader: boolean,
   ): boolean {
-    const { ballot } = lasting;
-    const { storage } = lasting.group;
-    const served = isLeader
+    const { ballot } = stateWithoutLeases;
+    const { storage } = stateWithoutLeases.group;
+    const bucket = isLeader
       ? {
           partition: `${group}`,
           term: ballot.epoch * epochRounds + ballot.round,
-          followers: this.#followersOf(group, lasting.group),
+          followers: this.#followersOf(group, stateWithoutLeases.group),
         }
       : {
           partition: `${group} copy`,
           term: 0,
           followers: [],
-          share: asked.share / storage.length,
+          share: request.share / storage.length,
         };
-    return this.#partitions.admit({ ...asked, ...served }) !== 'throttled';
+    return this.#partitions.admit({ ...request, ...bucket }) !== 'throttled';
   }
 
-  #followersOf(group: number, { id, members }: Replica['lasting']['group']): readonly string[] {
+  #followersOf(
+    group: number,
+    { id, members }: Replica['stateWithoutLeases']['group'],
+  ): readonly string[] {
     let followers = this.#followers.get(members);
     if (followers === undefined) {
-      followers = members.filter((each) => each !== id).map((each) => this.#o.nodeOf(group, each));
+      followers = members
+        .filter((each) => each !== id)
+        .map((each) => this.#options.nodeOf(group, each));
       this.#followers.set(members, followers);
     }
     return followers;
@@ -153,22 +167,23 @@ export class NodeAdmission {
 
   #send(node: string, messages: readonly Message[]): void {
     const from = JSON.stringify(messages);
-    this.#o.send(node, admissionGroup, { type: 'question', from, number: 0 });
+    this.#options.send(node, admissionGroup, { type: 'question', from, number: 0 });
   }
 
   /**
    * Call this on every tick. It sends followers the write charges, and they reply with their
    * remaining tokens.
    */
-  tell(): void {
+  sendCharges(): void {
     for (const [node, messages] of this.#partitions.takeCharges()) this.#send(node, messages);
   }
 
-  hear(message: GroupMessage, node: string): void {
-    const told = message.type === 'question' ? read(messagesSchema, message.from) : undefined;
-    const reports = (told ?? []).flatMap((each) => {
-      if (each.type === 'Charge') return this.#partitions.charged(each) ?? [];
-      this.#partitions.reported(each);
+  receive(message: GroupMessage, node: string): void {
+    const messages =
+      message.type === 'question' ? parseValidJson(messagesSchema, message.from) : undefined;
+    const reports = (messages ?? []).flatMap((each) => {
+      if (each.type === 'Charge') return this.#partitions.handleCharge(each) ?? [];
+      this.#partitions.handleReport(each);
       return [];
     });
     if (reports.length > 0) this.#send(node, reports);

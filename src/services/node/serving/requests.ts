@@ -6,18 +6,18 @@
  * - Only the control plane can change membership.
  */
 import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
-import { ByteReader, Malformed } from '../../../world/bytes.ts';
-import type { Clock } from '../../../world/clock.ts';
-import type { Link } from '../../../world/wire.ts';
+import { ByteReader, Malformed } from '../../../platform/bytes.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { Link } from '../../../platform/wire.ts';
 import type { NodeAdmission } from './nodeAdmission.ts';
 import type { Archiver } from '../archiving/archiver.ts';
-import type { ClockJumps } from '../clockJumps.ts';
-import type { Hosting } from '../hosting/hosting.ts';
-import type { Answers } from '../links/answers.ts';
+import type { ClockJumpDetector } from '../clockJumps.ts';
+import type { ReplicaHost } from '../hosting/hosting.ts';
+import type { ResponseBatcher } from '../links/responseBatcher.ts';
 import type { NodeStorage } from '../disk/nodeStorage.ts';
 import type { Configuration } from '../../../protocol/membership/state.ts';
 import type { Range } from '../../../protocol/split.ts';
-import { groupOf, isFence, itemGroupOf, placedAfter } from '../../../storage/placement.ts';
+import { groupOf, isFence, itemGroupOf, configuredGroupsMax } from '../../../storage/placement.ts';
 import { nodeOf } from '../../region/replicaNames.ts';
 import type { CallResult } from '../../replica/calls.ts';
 import type { Replica } from '../../replica/replica.ts';
@@ -26,62 +26,62 @@ import { isItemOp } from '../../requests/itemRequests.ts';
 import type { ItemOp, RangeOp } from '../../requests/itemRequests.ts';
 import { readRequest, timeGroup } from '../../requests/requestCodec.ts';
 import type {
-  Change,
+  ControlOp,
   Force,
   Request,
   Response,
-  ScrubAsk,
+  ScrubOp,
   Split,
-  Without,
+  AbandonMembers,
 } from '../../requests/requestCodec.ts';
 import { writeAddsData } from './growth.ts';
-import { hasKey, hasKeys } from './owned.ts';
-import { placeRead, Ranges } from './ranges.ts';
-import { isCall, RequestTimes } from './requestTimes.ts';
-import { answerScrub } from './scrubAnswers.ts';
-import { isForked, splitGroup } from './splitting.ts';
-import { stepsOrder } from './stepsOrder.ts';
-import { elsewhere, writeOrder } from './writeOrders.ts';
-import type { Answered, Write } from './writeOrders.ts';
+import { ownsKey, ownsKeyRange } from './keyOwnership.ts';
+import { keyHashOfRange, RangeReader } from './rangeReader.ts';
+import { isCall, RequestMetrics } from './requestMetrics.ts';
+import { handleScrubRequest } from './scrubRequests.ts';
+import { mayReconfigureParent, splitGroup } from './splitting.ts';
+import { planSteps } from './stepsPlan.ts';
+import { wrongGroupResponse, planWrite } from './writePlan.ts';
+import type { ClientResponse, Write } from './writePlan.ts';
 import { formatOfChange } from './changeFormats.ts';
 import type { FormatName } from '../../region/formats.ts';
-import { areSteps } from '../../transactions/steps.ts';
+import { isStepBatch } from '../../transactions/steps.ts';
 
 /** The most writes of one group that may be in flight. With more, all of them would be late. */
-export const callsMax = 1_024;
+export const writesInFlightMax = 1_024;
 /**
  * A busy response is delayed, the more so the more are pending, which keeps clients from retrying
  * sooner.
  */
-const busyMs = 50;
-const busyMsMax = 700;
-const busyOfMs = 20;
+const busyDelayMsMin = 50;
+const busyDelayMsMax = 700;
+const rejectionsPerDelayMs = 20;
 
 const throttled = { status: 'throttled', value: null } as const;
 
-type Done = (result: Answered) => void;
+type Respond = (result: ClientResponse) => void;
 
-export interface RequestsOptions {
+export interface RequestHandlerOptions {
   /** The number of groups in the region's config. */
   readonly groups: number;
   readonly clock: Clock;
-  readonly time: ClockJumps;
+  readonly clockJumps: ClockJumpDetector;
   readonly replicas: ReadonlyMap<number, Replica>;
-  readonly answers: Answers;
+  readonly responses: ResponseBatcher;
   readonly admission: Pick<
     NodeAdmission,
     'admits' | 'charge' | 'answerTokenRequest' | 'consumption' | 'forget'
   >;
   /** Checks for a clock jump. Call it before relying on a lease. */
-  readonly trustClock: () => void;
-  /** Runs a forced recovery: see src/services/node/hosting/forcing.ts. */
-  readonly force: (group: number, op: Force | Without) => Promise<CallResult>;
+  readonly checkClock: () => void;
+  /** Runs a forced recovery: see src/services/node/hosting/forcedRecovery.ts. */
+  readonly force: (group: number, op: Force | AbandonMembers) => Promise<CallResult>;
   /** A node's address, as HOST:PORT. */
   readonly addressOf: (node: string) => string | undefined;
   /** The region's nodes, encoded for clients: see src/services/requests/knownNodes.ts. */
   readonly nodes: string;
   /** Why a format may not be written yet: see src/services/node/links/formatGate.ts. */
-  readonly whyNotWritten: (format: FormatName) => string | undefined;
+  readonly whyFormatDisabled: (format: FormatName) => string | undefined;
   /** Whether too many writes are already waiting for the disk. */
   readonly isBusy: () => boolean;
   /**
@@ -94,19 +94,19 @@ export interface RequestsOptions {
   /** Whether this node's disk has no space beyond its reserve. */
   readonly isLow: () => boolean;
   /** Called when a response is queued, so that it is sent at the end of the event loop turn. */
-  readonly answered: () => void;
+  readonly onResponse: () => void;
   /**
    * The node's components. They exist once the node has started, and no request arrives before
    * that.
    */
-  readonly parts: () => {
-    readonly hosting: Hosting;
+  readonly components: () => {
+    readonly hosting: ReplicaHost;
     readonly storage: NodeStorage;
     readonly archiver: Archiver | undefined;
   };
 }
 
-const changes: readonly string[] = [
+const controlOperations: readonly string[] = [
   'build',
   'retire',
   'resume',
@@ -118,40 +118,42 @@ const changes: readonly string[] = [
   'drop',
   'split',
 ];
-const isChange = (op: Request['op']): op is Change => changes.includes(op.kind);
+const isControlOperation = (op: Request['op']): op is ControlOp =>
+  controlOperations.includes(op.kind);
 
 /** The group that a request's key belongs to, given the number of groups in the config. */
-function placeOf({ key, group, op }: Request, groups: number): number {
-  if (op.kind === 'range' || isFence(key) || (group > placedAfter && isItemOp(op))) return group;
+function expectedGroup({ key, group, op }: Request, groups: number): number {
+  if (op.kind === 'range' || isFence(key) || (group > configuredGroupsMax && isItemOp(op)))
+    return group;
   return op.kind === 'item' || op.kind === 'change'
     ? itemGroupOf(key, groups)
     : groupOf(key, groups);
 }
 
-const isOwn = (range: Range | undefined, key: string, op: ItemOp): boolean =>
-  op.kind === 'range' ? hasKeys(range, key, op.until) : hasKey(range, key);
+const ownsRequestedKeys = (range: Range | undefined, key: string, op: ItemOp): boolean =>
+  op.kind === 'range' ? ownsKeyRange(range, key, op.until) : ownsKey(range, key);
 
-const isScrub = (op: Request['op']): op is ScrubAsk => !isCall(op.kind) && !isChange(op);
+const isScrub = (op: Request['op']): op is ScrubOp => !isCall(op.kind) && !isControlOperation(op);
 
-export class Requests {
-  readonly times = new RequestTimes();
-  readonly #ranges = new Ranges();
-  readonly #o: RequestsOptions;
+export class RequestHandler {
+  readonly metrics = new RequestMetrics();
+  readonly #rangeReader = new RangeReader();
+  readonly #options: RequestHandlerOptions;
   /** The number of requests whose busy response is being delayed. */
-  #turnedAway = 0;
+  #delayedRejections = 0;
   #closed = false;
 
-  constructor(o: RequestsOptions) {
-    this.#o = o;
+  constructor(options: RequestHandlerOptions) {
+    this.#options = options;
   }
 
   /** Returns the frame handler for a connection from a client or the control plane. */
   frameHandlerFor(link: Link, isControl: boolean): (content: Buffer) => void {
     return (content) => {
       if (this.#closed) return;
-      this.#o.trustClock();
-      const from = new ByteReader(content);
-      while (from.left > 0) this.#take(readRequest(from), link, isControl);
+      this.#options.checkClock();
+      const reader = new ByteReader(content);
+      while (reader.remaining > 0) this.#handleRequest(readRequest(reader), link, isControl);
     };
   }
 
@@ -160,97 +162,108 @@ export class Requests {
     this.#closed = true;
   }
 
-  #take(request: Request, link: Link, isControl: boolean): void {
+  #handleRequest(request: Request, link: Link, isControl: boolean): void {
     const { id, group, op } = request;
-    const beganMs = this.#o.clock.nowMs();
-    const done: Done = ({ status, value }) => {
-      const isElsewhere = status === 'notLeader';
-      const leader = isElsewhere ? this.#leaderNode(group) : this.#childLeader(status, group);
-      const more = isElsewhere ? this.#more(group, leader) : undefined;
+    const startMs = this.#options.clock.nowMs();
+    const respond: Respond = ({ status, value }) => {
+      const isRedirect = status === 'notLeader';
+      const leader = isRedirect ? this.#leaderNode(group) : this.#childLeader(status, group);
+      const details = isRedirect ? this.#redirectDetails(group, leader) : undefined;
       if (isCall(op.kind) && group !== timeGroup)
-        this.times.note(op.kind, status, this.#o.clock.nowMs() - beganMs);
-      this.#o.answered();
-      this.#o.answers.add(link, { id, status, value: more ?? value, leader });
+        this.metrics.record(op.kind, status, this.#options.clock.nowMs() - startMs);
+      this.#options.onResponse();
+      this.#options.responses.add(link, { id, status, value: details ?? value, leader });
     };
-    if (isChange(op)) {
+    if (isControlOperation(op)) {
       if (!isControl) throw new Malformed('only the control plane may change membership');
-      this.#change(group, op).then(done, () => undefined);
+      this.#serveControl(group, op).then(respond, () => undefined);
     } else if (isScrub(op)) {
       if (!isControl) throw new Malformed('only the control plane may request copies');
-      this.#scrub(group, op).then(done, () => undefined);
-    } else this.#callOrDamaged(request, done);
+      this.#serveScrub(group, op).then(respond, () => undefined);
+    } else this.#serveOrReportDamage(request, respond);
   }
 
-  #callOrDamaged(request: Request, done: Done): void {
+  #serveOrReportDamage(request: Request, respond: Respond): void {
     try {
-      this.#call(request, done);
+      this.#serveClient(request, respond);
     } catch (error) {
-      const replica = this.#o.replicas.get(request.group);
+      const replica = this.#options.replicas.get(request.group);
       if (!(error instanceof ItemsDamaged) || replica === undefined) throw error;
       // Another replica may have the item intact. If this is the only storage replica, the request
       // gets no response.
-      const isElsewhere = this.#o.parts().hosting.damaged(replica, error);
-      if (isElsewhere) done({ status: 'notLeader', value: null });
+      const hasStopped = this.#options.components().hosting.handleDamagedItems(replica, error);
+      if (hasStopped) respond({ status: 'notLeader', value: null });
     }
   }
 
-  #call(request: Request, done: Done): void {
+  #serveClient(request: Request, respond: Respond): void {
     const { group, key, op, valid } = request;
-    const { groups, replicas, time, isBusy, admission } = this.#o;
+    const { groups, replicas, clockJumps, isBusy, admission } = this.#options;
     if (group === timeGroup)
-      return done({ status: 'noGroup', value: admission.answerTokenRequest(key) ?? `${time.passedMs}` });
+      return respond({
+        status: 'noGroup',
+        value: admission.answerTokenRequest(key) ?? `${clockJumps.elapsedMs}`,
+      });
     // A client with the wrong group count would read and write in the wrong groups.
-    if (placeOf(request, groups) !== group)
-      return done({ status: 'refused', value: String(groups) });
+    if (expectedGroup(request, groups) !== group)
+      return respond({ status: 'refused', value: String(groups) });
     const replica = replicas.get(group);
     if (replica === undefined) {
-      const { hosting, storage } = this.#o.parts();
+      const { hosting, storage } = this.#options.components();
       // A replica that is merely delayed must not answer `noGroup`: if all nodes do, the client
       // concludes that the table was deleted.
-      const isLate = hosting.births.isAwaited(group) || storage.modeOf(group) === 'quarantined';
-      if (isLate) return done({ status: 'notLeader', value: null });
+      const isDelayed = hosting.births.isAwaited(group) || storage.modeOf(group) === 'quarantined';
+      if (isDelayed) return respond({ status: 'notLeader', value: null });
       const dropped = hosting.hasDropped(group) ? droppedLine : '';
-      return done({ status: 'noGroup', value: this.#o.nodes + dropped });
+      return respond({ status: 'noGroup', value: this.#options.nodes + dropped });
     }
     const { calls, state } = replica;
     if (op.kind === 'get' || op.kind === 'eventualGet')
-      return calls.read(key, op.kind === 'eventualGet', done);
-    if (isItemOp(op) && !isOwn(calls.range, key, op)) return done(elsewhere(calls.range));
-    if (!('token' in op) && !admission.admits(request, replica)) return done(throttled);
-    if (op.kind === 'item') return calls.read(key, op.isEventual, done);
-    if (op.kind === 'range') return this.#range(replica, key, op, done);
+      return calls.read(key, op.kind === 'eventualGet', respond);
+    if (isItemOp(op) && !ownsRequestedKeys(calls.range, key, op))
+      return respond(wrongGroupResponse(calls.range));
+    if (!('token' in op) && !admission.admits(request, replica)) return respond(throttled);
+    if (op.kind === 'item') return calls.read(key, op.isEventual, respond);
+    if (op.kind === 'range') return this.#serveRange(replica, key, op, respond);
     if (!('token' in op)) return;
-    const why = state.phase === 'leader' ? this.#whyNotTaken(replica, op, key) : undefined;
-    if (why !== undefined || isBusy() || state.waiting.length >= callsMax)
-      return this.#turnAway(done, why);
-    if (valid !== undefined && valid.untilMs < time.passedMs)
-      return done({ status: 'expired', value: null });
-    if (!admission.admits(request, replica)) return done(throttled);
-    const bornMs = valid && valid.bornMs - time.skippedMs;
-    const { call, answerOf } =
-      op.kind === 'change' && areSteps(op.change)
-        ? stepsOrder(op, { bornMs, replica, admission, whyNoGrowth: this.#o.whyNoGrowth(replica) })
-        : writeOrder(op, { key, bornMs, calls, isPaid: request.toll !== undefined });
-    calls.put(call, (result) => done(answerOf(result)));
+    const why = state.phase === 'leader' ? this.#whyWriteRejected(replica, op, key) : undefined;
+    if (why !== undefined || isBusy() || state.waiting.length >= writesInFlightMax)
+      return this.#rejectAsBusy(respond, why);
+    if (valid !== undefined && valid.untilMs < clockJumps.elapsedMs)
+      return respond({ status: 'expired', value: null });
+    if (!admission.admits(request, replica)) return respond(throttled);
+    const bornMs = valid && valid.bornMs - clockJumps.skippedMs;
+    const { call, toResponse } =
+      op.kind === 'change' && isStepBatch(op.change)
+        ? planSteps(op, {
+            bornMs,
+            replica,
+            admission,
+            whyNoGrowth: this.#options.whyNoGrowth(replica),
+          })
+        : planWrite(op, { key, bornMs, calls, isCharged: request.toll !== undefined });
+    calls.put(call, (result) => respond(toResponse(result)));
   }
 
-  #whyNotTaken(replica: Replica, op: Write, key: string): string | undefined {
+  #whyWriteRejected(replica: Replica, op: Write, key: string): string | undefined {
     const format = op.kind === 'change' ? formatOfChange(op.change) : undefined;
-    const why = (format && this.#o.whyNotWritten(format)) ?? this.#o.whyNoWrites(replica);
+    const why =
+      (format && this.#options.whyFormatDisabled(format)) ?? this.#options.whyNoWrites(replica);
     if (why !== undefined) return why;
-    const whyNoGrowth = this.#o.whyNoGrowth(replica);
+    const whyNoGrowth = this.#options.whyNoGrowth(replica);
     return whyNoGrowth !== undefined && writeAddsData(op, key) ? whyNoGrowth : undefined;
   }
 
-  #range(replica: Replica, key: string, op: RangeOp, done: Done): void {
-    if (this.#ranges.isBusy) return this.#turnAway(done);
-    const snapshot = replica.calls.snapshot(op.isEventual, placeRead(key, op));
-    if (snapshot === undefined) return done({ status: 'notLeader', value: null });
-    this.#ranges.read(snapshot, key, op).then(
-      (value) => done({ status: 'ok', value }),
+  #serveRange(replica: Replica, key: string, op: RangeOp, respond: Respond): void {
+    if (this.#rangeReader.isBusy) return this.#rejectAsBusy(respond);
+    const snapshot = replica.calls.snapshot(op.isEventual, keyHashOfRange(key, op));
+    if (snapshot === undefined) return respond({ status: 'notLeader', value: null });
+    this.#rangeReader.read(snapshot, key, op).then(
+      (value) => respond({ status: 'ok', value }),
       (error: Error) => {
-        if (error instanceof ItemsDamaged) this.#o.parts().hosting.damaged(replica, error);
-        done({ status: 'notLeader', value: null });
+        if (error instanceof ItemsDamaged)
+          this.#options.components().hosting.handleDamagedItems(replica, error);
+        respond({ status: 'notLeader', value: null });
       },
     );
   }
@@ -259,101 +272,106 @@ export class Requests {
    * The value of a `notLeader` response: the leader's address, for clients that do not know its
    * node, or why there may be no leader.
    */
-  #more(group: number, leader: string): string | undefined {
-    return leader === '' ? this.#whyNoWrites(group) : this.#o.addressOf(leader);
+  #redirectDetails(group: number, leader: string): string | undefined {
+    return leader === '' ? this.#whyNoWrites(group) : this.#options.addressOf(leader);
   }
 
   #whyNoWrites(group: number): string | undefined {
-    const replica = this.#o.replicas.get(group);
-    return replica && this.#o.whyNoWrites(replica);
+    const replica = this.#options.replicas.get(group);
+    return replica && this.#options.whyNoWrites(replica);
   }
 
-  #turnAway(done: Done, why?: string): void {
-    this.#turnedAway += 1;
-    const laterMs = Math.min(busyMsMax, busyMs + this.#turnedAway / busyOfMs);
-    this.#o.clock.after(laterMs, () => {
-      this.#turnedAway -= 1;
-      if (!this.#closed) done({ status: 'busy', value: why ?? null });
+  #rejectAsBusy(respond: Respond, why?: string): void {
+    this.#delayedRejections += 1;
+    const delayMs = Math.min(
+      busyDelayMsMax,
+      busyDelayMsMin + this.#delayedRejections / rejectionsPerDelayMs,
+    );
+    this.#options.clock.after(delayMs, () => {
+      this.#delayedRejections -= 1;
+      if (!this.#closed) respond({ status: 'busy', value: why ?? null });
     });
   }
 
-  #scrub(group: number, ask: ScrubAsk): Promise<CallResult> {
-    const { replicas, clock, admission } = this.#o;
-    const { storage, archiver, hosting } = this.#o.parts();
-    const heat = admission.consumption.of(group);
+  #serveScrub(group: number, ask: ScrubOp): Promise<CallResult> {
+    const { replicas, clock, admission } = this.#options;
+    const { storage, archiver, hosting } = this.#options.components();
+    const heat = admission.consumption.loadOf(group);
     const [items, replica] = [storage.itemsOf(group), replicas.get(group)];
     const damaged = (why: string): void => {
-      if (replica !== undefined) hosting.damaged(replica, new ItemsDamaged(why));
+      if (replica !== undefined) hosting.handleDamagedItems(replica, new ItemsDamaged(why));
     };
-    return answerScrub(ask, { group, replica, items, archiver, clock, damaged, heat });
+    return handleScrubRequest(ask, { group, replica, items, archiver, clock, damaged, heat });
   }
 
   /**
    * Handles a control plane request that changes the group's replicas or members. No response is
    * sent if the log has stopped.
    */
-  async #change(group: number, op: Change): Promise<CallResult> {
-    const { hosting, archiver } = this.#o.parts();
-    if (op.kind === 'force' || op.kind === 'without') return this.#o.force(group, op);
+  async #serveControl(group: number, op: ControlOp): Promise<CallResult> {
+    const { hosting, archiver } = this.#options.components();
+    if (op.kind === 'force' || op.kind === 'without') return this.#options.force(group, op);
     if (op.kind === 'build') {
-      if (this.#o.isLow()) return { status: 'failed', value: 'its disk is almost full' };
+      if (this.#options.isLow()) return { status: 'failed', value: 'its disk is almost full' };
       const value = await hosting.build(group, op.source);
       return value === undefined ? { status: 'failed', value: null } : { status: 'ok', value };
     }
     if (op.kind === 'split') return this.#split(group, op);
-    const done = await this.#changed(hosting, group, op);
+    const succeeded = await this.#applyControlOperation(hosting, group, op);
     archiver?.changed(group);
-    return { status: done ? 'ok' : 'failed', value: null };
+    return { status: succeeded ? 'ok' : 'failed', value: null };
   }
 
-  #changed(
-    hosting: Hosting,
+  #applyControlOperation(
+    hosting: ReplicaHost,
     group: number,
-    op: Exclude<Change, { readonly kind: 'force' | 'without' | 'build' | 'split' }>,
+    op: Exclude<ControlOp, { readonly kind: 'force' | 'without' | 'build' | 'split' }>,
   ): Promise<boolean> | boolean {
     switch (op.kind) {
       case 'retire':
-        return this.#gone(group, hosting.retire(group, op.replica, op.epoch));
+        return this.#afterRemoval(group, hosting.retire(group, op.replica, op.epoch));
       case 'resume':
-        return this.#gone(group, hosting.resume(group, op));
+        return this.#afterRemoval(group, hosting.resume(group, op));
       case 'handOver':
-        return this.#o.replicas.get(group)?.handOver(op.from, op.to) ?? false;
+        return this.#options.replicas.get(group)?.handOver(op.from, op.to) ?? false;
       case 'bear':
         return hosting.bear(group, op.members);
       case 'drop':
-        return this.#gone(group, hosting.drop(group));
+        return this.#afterRemoval(group, hosting.drop(group));
       case 'reconfigure':
         return this.#reconfigure(group, op);
     }
   }
 
   /** Drops a group's admission state once its replica has been removed. */
-  async #gone(group: number, ended: Promise<boolean>): Promise<boolean> {
-    const isGone = await ended;
-    if (isGone) this.#o.admission.forget(group);
-    return isGone;
+  async #afterRemoval(group: number, removal: Promise<boolean>): Promise<boolean> {
+    const isRemoved = await removal;
+    if (isRemoved) this.#options.admission.forget(group);
+    return isRemoved;
   }
 
   #reconfigure(group: number, op: Configuration): boolean {
-    const { replicas, parts } = this.#o;
-    const { storage, hosting } = parts();
+    const { replicas, components } = this.#options;
+    const { storage, hosting } = components();
     const replica = replicas.get(group);
     if (replica === undefined) return false;
     // A group serves nothing until the change is chosen and the next epoch has a leader, and both need disk writes.
-    if ((this.#o.whyNoWrites(replica) ?? this.#o.whyNoWrites(replica, op)) !== undefined)
+    if (
+      (this.#options.whyNoWrites(replica) ?? this.#options.whyNoWrites(replica, op)) !== undefined
+    )
       return false;
     const items = storage.itemsOf(group);
-    const forked = isForked(replica, { items, hosting, staying: op.members });
-    return forked && replica.reconfigure(op);
+    const isSplitSettled = mayReconfigureParent(replica, { items, hosting, staying: op.members });
+    return isSplitSettled && replica.reconfigure(op);
   }
 
   async #split(group: number, op: Split): Promise<CallResult> {
-    const replica = this.#o.replicas.get(group);
+    const replica = this.#options.replicas.get(group);
     if (replica === undefined) return { status: 'failed', value: 'the group is not on this node' };
     // The caller retries, and all nodes will have pinned the format within a moment.
-    const why = this.#o.whyNotWritten('splits');
+    const why = this.#options.whyFormatDisabled('splits');
     if (why !== undefined) return { status: 'unknown', value: why };
-    return splitGroup(op, replica, this.#o.parts().storage.itemsOf(group));
+    return splitGroup(op, replica, this.#options.components().storage.itemsOf(group));
   }
 
   /**
@@ -361,7 +379,7 @@ export class Requests {
    * not refused for that reason.
    */
   #childLeader(status: Response['status'], group: number): string {
-    const replica = status === 'refused' ? this.#o.replicas.get(group) : undefined;
+    const replica = status === 'refused' ? this.#options.replicas.get(group) : undefined;
     const child = replica?.calls.range?.child;
     if (child === undefined || child === null) return '';
     // A new child may have no known leader yet, in which case its first member is about to lead.
@@ -369,7 +387,7 @@ export class Requests {
   }
 
   #leaderNode(group: number): string {
-    const leader = this.#o.replicas.get(group)?.leader ?? '';
-    return this.#o.parts().hosting.nodeOf(group, leader) ?? '';
+    const leader = this.#options.replicas.get(group)?.leader ?? '';
+    return this.#options.components().hosting.nodeOf(group, leader) ?? '';
   }
 }

@@ -16,24 +16,27 @@ import type { CallResult } from '../../replica/calls.ts';
 import type { Items } from '../../replica/items.ts';
 import type { Replica } from '../../replica/replica.ts';
 import type { Split } from '../../requests/requestCodec.ts';
-import type { Look } from '../../transactions/draft.ts';
-import type { Hosting } from '../hosting/hosting.ts';
+import type { Lookup } from '../../transactions/draft.ts';
+import type { ReplicaHost } from '../hosting/hosting.ts';
 
 const textOf = (bytes: Uint8Array): string =>
   Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString();
 
-export const copyMissing = 'a replica is missing; try again once triad status shows none missing';
+export const replicaMissingMessage =
+  'a replica is missing; try again once triad status shows none missing';
 
-const refused = (why: string): CallResult => ({ status: 'failed', value: why });
+const failure = (why: string): CallResult => ({ status: 'failed', value: why });
 
 /**
  * The child's members, with its designated leader first: the follower with the most recent lease
  * grant, and then the longest log.
  */
-function membersOf({ group, acked, held }: State): readonly string[] {
-  const heardOf = (member: string): number => (member === group.id ? -1 : (held[member] ?? 0));
-  const heldBy = (member: string): number => acked[member] ?? 0;
-  return [...group.members].sort((a, b) => heardOf(b) - heardOf(a) || heldBy(b) - heldBy(a));
+function childMembers({ group, acked, held }: State): readonly string[] {
+  const lastGrantOf = (member: string): number => (member === group.id ? -1 : (held[member] ?? 0));
+  const logLengthOf = (member: string): number => acked[member] ?? 0;
+  return [...group.members].sort(
+    (a, b) => lastGrantOf(b) - lastGrantOf(a) || logLengthOf(b) - logLengthOf(a),
+  );
 }
 
 interface Fences {
@@ -54,12 +57,14 @@ async function appliedFences(items: Items): Promise<Fences> {
 }
 
 /** The fences as of the end of the log, since transactions change them all the time. */
-function fencesNow(applied: Fences, { log }: State, look: Look): readonly KeyValue[] {
+function latestFences(applied: Fences, { log }: State, lookUp: Lookup): readonly KeyValue[] {
   const since = log
     .slice(applied.slot + 1)
     .flatMap((command) => (command.kind === 'write' ? [command, ...(command.also ?? [])] : []));
   const keys = new Set([...applied.keys, ...since.map(({ key }) => key).filter(isFence)]);
-  return [...keys].map((key) => ({ key, value: look(key) })).filter(({ value }) => value !== null);
+  return [...keys]
+    .map((key) => ({ key, value: lookUp(key) }))
+    .filter(({ value }) => value !== null);
 }
 
 /** Idempotent: a repeated request splits the group only once. */
@@ -70,33 +75,33 @@ export async function splitGroup(
 ): Promise<CallResult> {
   if (items.range?.child?.group === child) return { status: 'ok', value: null };
   const { group, epoch } = replica.state;
-  if (group.storage.length < group.members.length) return refused(copyMissing);
-  const ask = { generation, at, group: child, members: membersOf(replica.state) };
+  if (group.storage.length < group.members.length) return failure(replicaMissingMessage);
+  const request = { generation, at, group: child, members: childMembers(replica.state) };
   const fences = await appliedFences(items);
-  if (fences.slot < replica.state.log.base) return refused('its log was just truncated');
+  if (fences.slot < replica.state.log.base) return failure('its log was just truncated');
   return new Promise((done) => {
     const { calls } = replica;
     const call = { token: `split ${child}`, key: rangeKey };
     calls.put(
       {
         ...call,
-        decide: (seen, _, look) => {
-          if (seen === null) return undefined;
-          const halves = split(readRange(seen), ask, replica.state.group);
-          const also = fencesNow(fences, replica.state, look);
+        decide: (current, _, lookUp) => {
+          if (current === null) return undefined;
+          const halves = split(readRange(current), request, replica.state.group);
+          const also = latestFences(fences, replica.state, lookUp);
           return halves && { value: rangeText(halves.parent), answer: null, also };
         },
       },
       (result) => {
-        const others = replica.state.epoch === epoch ? 'key ranges' : 'members';
-        done(result.status === 'failed' ? refused(`its ${others} have changed`) : result);
+        const whatChanged = replica.state.epoch === epoch ? 'key ranges' : 'members';
+        done(result.status === 'failed' ? failure(`its ${whatChanged} have changed`) : result);
       },
     );
   });
 }
 
 /** By this age, the control plane has discovered a new group and replaced any missing members. */
-const youngMs = 8_000;
+const youngChildMs = 8_000;
 
 /**
  * Whether the parent may reconfigure to the `staying` members. A majority of its newest child's
@@ -105,8 +110,8 @@ const youngMs = 8_000;
  * are in doubt would wait for it for ever. That second rule applies only while the child is young,
  * because the member may exist in the child after all and have lost only the parent.
  */
-export function isForked(replica: Replica, o: ForkedAsk): boolean {
-  const { items, hosting, staying } = o;
+export function mayReconfigureParent(replica: Replica, context: ReconfigureContext): boolean {
+  const { items, hosting, staying } = context;
   const { log, commit, group } = replica.state;
   const isPending = log
     .slice(commit + 1)
@@ -114,19 +119,19 @@ export function isForked(replica: Replica, o: ForkedAsk): boolean {
   if (isPending) return false;
   const child = items.range?.child?.group;
   if (child === undefined) return true;
-  const young = hosting.replicas.get(child) ?? hosting.doubts.replicaOf(child);
-  if (young === undefined) return !hosting.births.isAwaited(child);
-  const here = young.lasting;
-  if (!hasForked(here)) return false;
-  if (here.epoch !== 1) return true;
+  const childReplica = hosting.replicas.get(child) ?? hosting.doubts.replicaOf(child);
+  if (childReplica === undefined) return !hosting.births.isAwaited(child);
+  const childState = childReplica.stateWithoutLeases;
+  if (!hasForked(childState)) return false;
+  if (childState.epoch !== 1) return true;
   const isNeeded = (member: string): boolean =>
-    here.group.members.includes(member) && replica.floor.keptBy(member) < here.opened;
+    childState.group.members.includes(member) && replica.floor.keptBy(member) < childState.opened;
   const leaving = group.members.filter((member) => !staying.includes(member));
-  return young.ageMs > youngMs || !leaving.some(isNeeded);
+  return childReplica.ageMs > youngChildMs || !leaving.some(isNeeded);
 }
 
-export interface ForkedAsk {
+export interface ReconfigureContext {
   readonly staying: readonly string[];
   readonly items: Items;
-  readonly hosting: Pick<Hosting, 'replicas' | 'doubts' | 'births'>;
+  readonly hosting: Pick<ReplicaHost, 'replicas' | 'doubts' | 'births'>;
 }

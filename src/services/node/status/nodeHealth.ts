@@ -5,13 +5,13 @@
  * not fix a full disk, for example.
  */
 import type { LogMode } from '../../../storage/log/log.ts';
-import { certificateEnds } from '../../region/certificates.ts';
-import type { LogFindings } from '../disk/logScrubbing.ts';
-import { lacks } from './rejoining.ts';
-import type { Lack } from './rejoining.ts';
+import { certificateExpiryWarning } from '../../region/certificateHealth.ts';
+import type { LogFindings } from '../disk/logScrubScheduler.ts';
+import { rejoinBlockerMessages } from './rejoinMonitor.ts';
+import type { RejoinBlocker } from './rejoinMonitor.ts';
 
 /** The parts of a node that the health check reads. */
-export interface Looked {
+export interface HealthSubject {
   readonly mode: LogMode;
   /** Whether the node's disk is slow. */
   readonly slow: boolean;
@@ -44,72 +44,77 @@ export interface NodeHealth {
 }
 
 /** The most groups or files that one message lists. */
-const namedMax = 8;
+const listedMax = 8;
 
-function numbersOf(groups: readonly number[]): string {
-  const named = groups.slice(0, namedMax).join(', ');
-  const more = groups.length > namedMax ? ` and ${groups.length - namedMax} more` : '';
-  return `${groups.length === 1 ? 'group' : 'groups'} ${named}${more}`;
+function formatGroups(groups: readonly number[]): string {
+  const listed = groups.slice(0, listedMax).join(', ');
+  const more = groups.length > listedMax ? ` and ${groups.length - listedMax} more` : '';
+  return `${groups.length === 1 ? 'group' : 'groups'} ${listed}${more}`;
 }
 
 /** One message for each reason why the node has not rejoined, with the groups that it affects. */
-function lackingOf(lacking: ReadonlyMap<number, Lack>): string[] {
-  const groups = new Map<Lack, number[]>();
-  for (const [group, lack] of lacking) {
-    if (!groups.has(lack)) groups.set(lack, []);
-    groups.get(lack)!.push(group);
+function describeRejoinBlockers(lacking: ReadonlyMap<number, RejoinBlocker>): string[] {
+  const groups = new Map<RejoinBlocker, number[]>();
+  for (const [group, blocker] of lacking) {
+    if (!groups.has(blocker)) groups.set(blocker, []);
+    groups.get(blocker)!.push(group);
   }
-  return [...groups].map(([lack, all]) => `${lacks[lack]} ${numbersOf(all)}`);
+  return [...groups].map(
+    ([blocker, all]) => `${rejoinBlockerMessages[blocker]} ${formatGroups(all)}`,
+  );
 }
 
 /**
  * Describes the groups without a working replica. A log in doubt is not called damaged, because an
  * operator might then wipe data that its group needs.
  */
-function endedText(ended: readonly number[], { hosting }: Looked): string[] {
+function describeUnavailableGroups(
+  unavailable: readonly number[],
+  { hosting }: HealthSubject,
+): string[] {
   const overdue = new Set(hosting?.doubts?.overdue.map(({ group }) => group));
-  const doubtful = ended.filter((group) => overdue.has(group));
-  const damaged = ended.filter((group) => !overdue.has(group));
-  const said: string[] = [];
+  const doubtful = unavailable.filter((group) => overdue.has(group));
+  const damaged = unavailable.filter((group) => !overdue.has(group));
+  const messages: string[] = [];
   if (damaged.length > 0) {
-    said.push(`its data for ${numbersOf(damaged)} is damaged and has not been rebuilt yet`);
+    messages.push(`its data for ${formatGroups(damaged)} is damaged and has not been rebuilt yet`);
   }
   if (doubtful.length > 0) {
-    said.push(
-      `its log for ${numbersOf(doubtful)} is truncated, so it is waiting for all other ` +
+    messages.push(
+      `its log for ${formatGroups(doubtful)} is truncated, so it is waiting for all other ` +
         'members. Do not wipe it: start those members, or run triad recover if one is ' +
         'permanently lost',
     );
   }
-  return said;
+  return messages;
 }
 
 /**
  * Describes damaged log files. The node is still ready, because it has their contents in memory.
  */
-function logText({ logFindings }: Looked): string[] {
-  const { rotten = [], failure } = logFindings ?? {};
-  const said: string[] = [];
-  if (rotten.length > 0) {
-    said.push(
-      `its log is damaged on disk (${rotten.slice(0, namedMax).join(', ')}); this clears once ` +
+function describeLogDamage({ logFindings }: HealthSubject): string[] {
+  const { rotten: corruptFiles = [], failure } = logFindings ?? {};
+  const messages: string[] = [];
+  if (corruptFiles.length > 0) {
+    messages.push(
+      `its log is damaged on disk (${corruptFiles.slice(0, listedMax).join(', ')}); this clears once ` +
         'those records are archived. If it persists, restart only this node while all others are ' +
         "ready, and it will rebuild the missing data from them. If it is a group's only member, " +
         'keep it running and repair the archive',
     );
   }
-  if (failure !== undefined) said.push(`its log could not be scrubbed: ${failure.message}`);
-  return said;
+  if (failure !== undefined) messages.push(`its log could not be scrubbed: ${failure.message}`);
+  return messages;
 }
 
-export interface Around {
+export interface HealthContext {
   /** The number of other nodes in the region. */
   readonly others: number;
   /**
    * The groups that the node has not rejoined yet, and why: see
-   * src/services/node/status/rejoining.ts.
+   * src/services/node/status/rejoinMonitor.ts.
    */
-  readonly lacking: ReadonlyMap<number, Lack>;
+  readonly lacking: ReadonlyMap<number, RejoinBlocker>;
   /** The time until the node's certificate expires, or undefined if it has none. */
   readonly certificateLeftMs?: () => number | undefined;
   /** Why the node's key file could not be used, if so. */
@@ -117,8 +122,8 @@ export interface Around {
 }
 
 export function nodeHealth(
-  node: Looked,
-  { others, lacking, certificateLeftMs, unusableKeys }: Around,
+  node: HealthSubject,
+  { others, lacking, certificateLeftMs, unusableKeys }: HealthContext,
 ): NodeHealth {
   const unready: string[] = [];
   const { mode, slow, damagedGroups, connectedPeers, archiver } = node;
@@ -128,13 +133,13 @@ export function nodeHealth(
   }
   if (mode === 'down') unready.push('its log has stopped: the node is about to exit');
   // Damage does not matter in a group of which this node should hold no replica.
-  const ended = damagedGroups.filter((group) => {
+  const unavailable = damagedGroups.filter((group) => {
     return !stoppedGroups.includes(group) && lacking.has(group);
   });
-  unready.push(...endedText(ended, node));
+  unready.push(...describeUnavailableGroups(unavailable, node));
   if (stoppedGroups.length > 0) {
     unready.push(
-      `its data for ${numbersOf(stoppedGroups)} was found damaged; it is retained, and rebuilt ` +
+      `its data for ${formatGroups(stoppedGroups)} was found damaged; it is retained, and rebuilt ` +
         'once most other replicas are healthy. If those are damaged too, do not wipe any node: ' +
         'restart them, and they will serve their intact data',
     );
@@ -142,9 +147,13 @@ export function nodeHealth(
   if (others > 0 && connectedPeers.length === 0)
     unready.push('it has no connection to any other node');
   unready.push(...(node.handshakes?.refusals ?? []));
-  const told = new Set(ended);
-  unready.push(...lackingOf(new Map([...lacking].filter(([group]) => !told.has(group)))));
-  const reasons = [...unready, ...logText(node)];
+  const alreadyReported = new Set(unavailable);
+  unready.push(
+    ...describeRejoinBlockers(
+      new Map([...lacking].filter(([group]) => !alreadyReported.has(group))),
+    ),
+  );
+  const reasons = [...unready, ...describeLogDamage(node)];
   if (node.lowOnSpace === true && mode !== 'readOnly') {
     reasons.push(
       'its disk is almost full: a group rejects new data once most of its members are. ' +
@@ -157,9 +166,9 @@ export function nodeHealth(
     const why = archiver.failing.message;
     reasons.push(`archiving has stalled for ${seconds} s and logs are growing: ${why}`);
   }
-  const ofKeys = [certificateEnds(certificateLeftMs?.()), unusableKeys?.()];
-  reasons.push(...ofKeys.flatMap((why) => why ?? []));
+  const keyProblems = [certificateExpiryWarning(certificateLeftMs?.()), unusableKeys?.()];
+  reasons.push(...keyProblems.flatMap((why) => why ?? []));
   const short = node.hosting?.shortGroups ?? [];
-  const note = `a replica of ${numbersOf(short)} is missing: do not wipe any other node until it is rebuilt`;
+  const note = `a replica of ${formatGroups(short)} is missing: do not wipe any other node until it is rebuilt`;
   return { ready: unready.length === 0, reasons, notes: short.length > 0 ? [note] : [] };
 }

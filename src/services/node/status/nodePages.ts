@@ -8,26 +8,30 @@ import type { Registry } from 'prom-client';
 import { program } from '../../region/formats.ts';
 import { consumptionPage } from '../../admission/consumption.ts';
 import { jsonPage } from '../../region/httpServer.ts';
-import type { PageMaker } from '../../region/httpServer.ts';
+import type { GetHandler } from '../../region/httpServer.ts';
 import { nodeHealth } from './nodeHealth.ts';
-import type { Around } from './nodeHealth.ts';
+import type { HealthContext } from './nodeHealth.ts';
 import { nodeStatus, statusPage } from './nodeStatus.ts';
-import type { Notices } from './notices.ts';
+import type { NodeEventLogger } from './nodeEventLogger.ts';
 import { processRegistry } from '../../region/processMetrics.ts';
 import type { StorageNode } from '../storageNode.ts';
-import type { Space } from '../../../world/freeSpace.ts';
-import { randomName } from '../../../world/random.ts';
+import type { Space } from '../../../platform/freeSpace.ts';
+import { randomName } from '../../../platform/random.ts';
 
 /** Metrics of the replicas, the connections and the disk. */
 function nodeMetrics(node: StorageNode, registry: Registry): void {
-  const gauge = gaugesOf(registry);
+  const gauge = gaugeFactory(registry);
   const replicas = () => [...node.replicas.values()];
   gauge('groups', 'Replicas on this node', () => node.replicas.size);
   gauge('groups_led', 'Groups this node leads', () => {
-    return replicas().filter(({ lasting }) => lasting.phase === 'leader').length;
+    return replicas().filter(({ stateWithoutLeases }) => stateWithoutLeases.phase === 'leader')
+      .length;
   });
   gauge('slots_behind', 'Log slots not yet known to be committed', () =>
-    replicas().reduce((sum, { lasting: { log, commit } }) => sum + log.length - commit, 0),
+    replicas().reduce(
+      (sum, { stateWithoutLeases: { log, commit } }) => sum + log.length - commit,
+      0,
+    ),
   );
   gauge(
     'peers_connected',
@@ -52,36 +56,36 @@ function nodeMetrics(node: StorageNode, registry: Registry): void {
 
 /** Metrics of log scrubbing. */
 function logMetrics(node: StorageNode, registry: Registry): void {
-  const gauge = gaugesOf(registry);
+  const gauge = gaugeFactory(registry);
   gauge('log_files_damaged', 'Log files that are currently damaged on disk', () => {
     return node.logFindings?.rotten.length ?? 0;
   });
   gauge('log_scrub_age_seconds', 'Seconds since the last complete scrub of the log', () => {
     return (node.logFindings?.ageMs ?? 0) / 1_000;
   });
-  counter(registry, 'log_damage_found_total', 'Log files found damaged since startup', () => {
+  addCounter(registry, 'log_damage_found_total', 'Log files found damaged since startup', () => {
     return node.logFindings?.found ?? 0;
   });
 }
 
 /** Metrics of snapshot transfers between replicas. */
 function copyMetrics(node: StorageNode, registry: Registry): void {
-  const gauge = gaugesOf(registry);
+  const gauge = gaugeFactory(registry);
   gauge('copies_made', 'Incoming replica copies in progress', () => {
-    return node.hosting?.copies?.made.running ?? 0;
+    return node.hosting?.copies?.incoming.running ?? 0;
   });
   gauge('copies_served', 'Outgoing replica copies in progress', () => {
-    return node.hosting?.copies?.served.running ?? 0;
+    return node.hosting?.copies?.outgoing.running ?? 0;
   });
   gauge('copies_waiting', 'Incoming and outgoing replica copies that are queued', () => {
-    const { made, served } = node.hosting?.copies ?? {};
+    const { incoming: made, outgoing: served } = node.hosting?.copies ?? {};
     return (made?.waiting ?? 0) + (served?.waiting ?? 0);
   });
 }
 
 function archiveMetrics({ archiver }: StorageNode, registry: Registry): void {
   if (archiver === undefined) return;
-  const gauge = gaugesOf(registry);
+  const gauge = gaugeFactory(registry);
   gauge('archived_slots', 'Log slots archived since startup', () => archiver.slots);
   gauge(
     'archive_lag_slots',
@@ -100,12 +104,12 @@ function archiveMetrics({ archiver }: StorageNode, registry: Registry): void {
       return archiver.sinceWorkedMs / 1_000;
     },
   );
-  counter(registry, 'archive_failures_total', 'Failed archive attempts', () => {
+  addCounter(registry, 'archive_failures_total', 'Failed archive attempts', () => {
     return archiver.failures;
   });
 }
 
-function counter(registry: Registry, name: string, help: string, value: () => number): void {
+function addCounter(registry: Registry, name: string, help: string, value: () => number): void {
   new Counter({
     name: `triad_${name}`,
     help,
@@ -119,7 +123,7 @@ function counter(registry: Registry, name: string, help: string, value: () => nu
 
 /** Metrics of the file system that holds the node's data directory. */
 function spaceMetrics(space: () => Promise<Space>, registry: Registry): void {
-  const of = (name: string, help: string, bytesOf: (found: Space) => number): void => {
+  const addGauge = (name: string, help: string, bytesOf: (measured: Space) => number): void => {
     new Gauge({
       name: `triad_disk_${name}_bytes`,
       help,
@@ -129,11 +133,11 @@ function spaceMetrics(space: () => Promise<Space>, registry: Registry): void {
       },
     });
   };
-  of('free', 'Free disk space on this node, in bytes', ({ freeBytes }) => freeBytes);
-  of('size', 'Disk size on this node, in bytes', ({ sizeBytes }) => sizeBytes);
+  addGauge('free', 'Free disk space on this node, in bytes', ({ freeBytes }) => freeBytes);
+  addGauge('size', 'Disk size on this node, in bytes', ({ sizeBytes }) => sizeBytes);
 }
 
-const gaugesOf =
+const gaugeFactory =
   (registry: Registry) =>
   (name: string, help: string, value: () => number): void => {
     new Gauge({
@@ -149,56 +153,70 @@ const gaugesOf =
 /** Free space has its own page, because `/status` is sent only when it has changed. */
 export const spacePage = '/space';
 
-export interface Measured {
+export interface MetricSources {
   /** Undefined if the node runs in memory. */
   readonly space: (() => Promise<Space>) | undefined;
-  readonly notices: Pick<Notices, 'elected'>;
+  readonly notices: Pick<NodeEventLogger, 'elected'>;
 }
 
 export function nodePages(
   node: StorageNode,
-  around: Around,
-  { space, notices }: Measured,
-): Record<string, PageMaker> {
+  healthContext: HealthContext,
+  { space, notices }: MetricSources,
+): Record<string, GetHandler> {
   const registry = processRegistry();
   for (const metrics of [nodeMetrics, logMetrics, copyMetrics, archiveMetrics])
     metrics(node, registry);
   if (space !== undefined) spaceMetrics(space, registry);
-  gaugesOf(registry)(
+  gaugeFactory(registry)(
     'certificate_left_seconds',
     'Seconds until the mTLS certificate expires; +Inf without one',
     () => {
-      return (around.certificateLeftMs?.() ?? Infinity) / 1_000;
+      return (healthContext.certificateLeftMs?.() ?? Infinity) / 1_000;
     },
   );
-  counter(registry, 'elections_won_total', 'Times this node became the leader of a group', () => {
-    return notices.elected;
-  });
+  addCounter(
+    registry,
+    'elections_won_total',
+    'Times this node became the leader of a group',
+    () => {
+      return notices.elected;
+    },
+  );
   return {
-    ...statePages(node, around),
+    ...statePages(node, healthContext),
     ...(space !== undefined && { [spacePage]: async () => jsonPage(await space()) }),
     '/metrics': async () => ({
       type: 'text/plain; version=0.0.4',
-      body: `${await registry.metrics()}${node.times.text}${node.admission.consumption.metrics}`,
+      body: `${await registry.metrics()}${node.requestMetrics.text}${node.admission.consumption.metrics}`,
     }),
   };
 }
 
 /** The pages that the control plane and process supervisors read. */
-export function statePages(node: StorageNode, around: Around): Record<string, PageMaker> {
+export function statePages(
+  node: StorageNode,
+  healthContext: HealthContext,
+): Record<string, GetHandler> {
   const { id } = node.entry;
-  const run = randomName();
+  const processId = randomName();
   return {
     '/health': () => {
-      const { reasons } = nodeHealth(node, around);
-      return jsonPage({ healthy: reasons.length === 0, reasons, node: id, run, program });
+      const { reasons } = nodeHealth(node, healthContext);
+      return jsonPage({
+        healthy: reasons.length === 0,
+        reasons,
+        node: id,
+        run: processId,
+        program,
+      });
     },
     '/ready': () => {
-      const { ready, reasons, notes } = nodeHealth(node, around);
+      const { ready, reasons, notes } = nodeHealth(node, healthContext);
       const page = jsonPage({ ready, reasons: [...reasons, ...notes], node: id });
       return ready ? page : { ...page, status: 503 };
     },
     [consumptionPage]: () => jsonPage({ node: id, partitions: node.admission.consumption.all }),
-    '/status': statusPage(() => nodeStatus(node, nodeHealth(node, around)), run),
+    '/status': statusPage(() => nodeStatus(node, nodeHealth(node, healthContext)), processId),
   };
 }

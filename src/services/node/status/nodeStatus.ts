@@ -1,18 +1,18 @@
 /** The status that a storage node reports to `triad status` and the control plane. */
 import type { Ballot } from '../../../protocol/replication/ballot.ts';
 import { jsonPage } from '../../region/httpServer.ts';
-import type { KnownPage, Page } from '../../region/httpServer.ts';
+import type { NotModified, Page } from '../../region/httpServer.ts';
 import type { LogMode } from '../../../storage/log/log.ts';
 import type { NodeHealth } from './nodeHealth.ts';
-import { placedAfter } from '../../../storage/placement.ts';
+import { configuredGroupsMax } from '../../../storage/placement.ts';
 import type { RegionConfig } from '../../region/regionConfig.ts';
 import { fetchPage } from '../../region/fetchPage.ts';
-import { placedGroup } from '../../region/replicaNames.ts';
-import type { Lasting } from '../../replica/leaseShares.ts';
+import { groupFromMembers } from '../../region/replicaNames.ts';
+import type { StateWithoutLeases } from '../../replica/deferredLeases.ts';
 import type { Replica } from '../../replica/replica.ts';
-import type { Terms } from '../../region/terms.ts';
-import type { KeyRing } from '../../../world/keys.ts';
-import type { Address } from '../../../world/wire.ts';
+import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
+import type { KeyRing } from '../../../platform/keys.ts';
+import type { Address } from '../../../platform/wire.ts';
 import type { StorageNode } from '../storageNode.ts';
 
 export interface GroupStatus {
@@ -63,9 +63,9 @@ export interface NodeStatus {
   readonly reasons?: readonly string[];
   /**
    * The node's handshake: the settings on which all nodes must agree. See
-   * src/services/region/terms.ts.
+   * src/services/region/handshakeInfo.ts.
    */
-  readonly terms?: Terms;
+  readonly terms?: HandshakeInfo;
   /** The groups that are damaged on this node and have not been rebuilt yet. */
   readonly damaged?: readonly number[];
   /**
@@ -94,16 +94,19 @@ export interface NodeStatus {
 }
 
 /** Each replica's last status, and the state that it was computed from. */
-const told = new WeakMap<Replica, { readonly state: Lasting; readonly status: GroupStatus }>();
+const statusCache = new WeakMap<
+  Replica,
+  { readonly state: StateWithoutLeases; readonly status: GroupStatus }
+>();
 
 /**
  * Returns the same object as before if the replica has not changed, since most of a node's
  * thousands of replicas are idle.
  */
 function groupStatus(replica: Replica): GroupStatus {
-  const { group, leader, serving, lasting: state } = replica;
+  const { group, leader, serving, stateWithoutLeases: state } = replica;
   const { copied, pieces } = replica.progress;
-  const last = told.get(replica);
+  const last = statusCache.get(replica);
   if (last?.state === state) {
     const { status } = last;
     const isSame = status.leader === leader && status.serving === serving;
@@ -128,11 +131,11 @@ function groupStatus(replica: Replica): GroupStatus {
     base: state.log.base,
     commit: state.commit,
   };
-  told.set(replica, { state, status });
+  statusCache.set(replica, { state, status });
   return status;
 }
 
-const understood = { resumes: true, handsOver: true };
+const capabilities = { resumes: true, handsOver: true };
 
 export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStatus {
   const { entry, region } = node;
@@ -140,25 +143,35 @@ export function nodeStatus(node: StorageNode, { reasons }: NodeHealth): NodeStat
   const groups = [...node.replicas.values(), ...doubtful].map(groupStatus);
   const { mode, connectedPeers: peers, damagedGroups: damaged } = node;
   const { terms } = node.handshakes;
-  const about = { node: entry.id, zone: entry.zone, region, mode, peers, ...understood };
+  const common = { node: entry.id, zone: entry.zone, region, mode, peers, ...capabilities };
   const disk = node.hosting?.disk ?? '';
-  const inDoubt = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
+  const doubtfulField = doubtful.length > 0 && { doubtful: doubtful.map(({ group }) => group) };
   const overdue = (node.hosting?.doubts.overdue ?? []).map(groupStatus);
-  const inVain = overdue.length > 0 && { overdue };
-  const remains = node.hosting?.remains ?? [];
-  const left = remains.length > 0 && { remains };
-  return { ...about, disk, groups, reasons, damaged, ...inDoubt, ...inVain, ...left, terms };
+  const overdueField = overdue.length > 0 && { overdue };
+  const remains = node.hosting?.orphanedDamage ?? [];
+  const remainsField = remains.length > 0 && { remains };
+  return {
+    ...common,
+    disk,
+    groups,
+    reasons,
+    damaged,
+    ...doubtfulField,
+    ...overdueField,
+    ...remainsField,
+    terms,
+  };
 }
 
 /** Fetches the status of all nodes. The entry of a node that does not respond is undefined. */
-export async function nodeStatuses(
+export async function fetchNodeStatuses(
   { nodes }: RegionConfig,
   keys: KeyRing | undefined,
-  ask = (http: Address, path: string): Promise<unknown> => fetchPage(http, path, { keys }),
+  fetchJson = (http: Address, path: string): Promise<unknown> => fetchPage(http, path, { keys }),
 ): Promise<readonly (NodeStatus | undefined)[]> {
   return Promise.all(
     nodes.map(({ http }) =>
-      ask(http, '/status').then(
+      fetchJson(http, '/status').then(
         (page) => page as NodeStatus,
         () => undefined,
       ),
@@ -170,18 +183,18 @@ export async function nodeStatuses(
  * Omits the nodes that have left the region. They stay in the config for ever, but never respond
  * again.
  */
-export function withoutLeft<T>(
+export function withoutDepartedNodes<T>(
   { nodes }: Pick<RegionConfig, 'nodes'>,
-  seen: readonly (T | undefined)[],
+  statuses: readonly (T | undefined)[],
 ): readonly (T | undefined)[] {
-  return seen.filter((each, i) => each !== undefined || nodes[i]!.leaving !== true);
+  return statuses.filter((each, i) => each !== undefined || nodes[i]!.leaving !== true);
 }
 
 /**
  * The numbers of all groups of which a node holds any data, even damaged. No new group may reuse
  * one of them.
  */
-export function numbersOn(status: NodeStatus | undefined): readonly number[] {
+export function groupNumbersOn(status: NodeStatus | undefined): readonly number[] {
   const { groups = [], overdue = [], remains = [] } = status ?? {};
   return [...[...groups, ...overdue].map(({ group }) => group), ...remains];
 }
@@ -189,22 +202,25 @@ export function numbersOn(status: NodeStatus | undefined): readonly number[] {
 /**
  * Extends a region's config with the groups that were created at run time, according to its nodes.
  */
-export function withPlaced(
+export function withRuntimeGroups(
   region: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
+  statuses: readonly (NodeStatus | undefined)[],
 ): RegionConfig {
-  const placed = new Map<number, GroupStatus>();
-  const all = seen.flatMap((status) => [...(status?.groups ?? []), ...(status?.overdue ?? [])]);
+  const runtimeGroups = new Map<number, GroupStatus>();
+  const all = statuses.flatMap((status) => [...(status?.groups ?? []), ...(status?.overdue ?? [])]);
   for (const each of all) {
-    const other = placed.get(each.group);
-    if (each.group > placedAfter && (other?.epoch ?? -1) < each.epoch) placed.set(each.group, each);
+    const other = runtimeGroups.get(each.group);
+    if (each.group > configuredGroupsMax && (other?.epoch ?? -1) < each.epoch)
+      runtimeGroups.set(each.group, each);
   }
-  const groups = [...placed].map(([number, { members }]) => placedGroup(number, members));
+  const groups = [...runtimeGroups].map(([number, { members }]) =>
+    groupFromMembers(number, members),
+  );
   return { ...region, groups: [...region.groups, ...groups.sort((a, b) => a.number - b.number)] };
 }
 
 /** Lists every field of a group's status, so that omitting one is a compile error. */
-const compared: Readonly<Record<keyof GroupStatus, true>> = {
+const comparedFields: Readonly<Record<keyof GroupStatus, true>> = {
   group: true,
   replica: true,
   role: true,
@@ -222,12 +238,12 @@ const compared: Readonly<Record<keyof GroupStatus, true>> = {
   pieces: true,
   logBallot: true,
 };
-const fields = Object.keys(compared) as readonly (keyof GroupStatus)[];
+const fields = Object.keys(comparedFields) as readonly (keyof GroupStatus)[];
 
 /** Compares arrays by identity. A false negative only causes the page to be sent once more. */
 function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
-  const about = ({ groups: _, ...node }: NodeStatus): string => JSON.stringify(node);
-  if (about(a) !== about(b) || a.groups.length !== b.groups.length) return false;
+  const withoutGroups = ({ groups: _, ...node }: NodeStatus): string => JSON.stringify(node);
+  if (withoutGroups(a) !== withoutGroups(b) || a.groups.length !== b.groups.length) return false;
   return a.groups.every((one, i) => {
     const other = b.groups[i]!;
     return one === other || fields.every((field) => one[field] === other[field]);
@@ -236,20 +252,20 @@ function sameStatus(a: NodeStatus, b: NodeStatus): boolean {
 
 /**
  * Serves the status with an ETag, so that it is sent only when it has changed. For thousands of
- * idle groups, serializing it would cost more than all their other work. `run` identifies the
+ * idle groups, serializing it would cost more than all their other work. `processId` identifies the
  * process.
  */
 export function statusPage(
-  look: () => NodeStatus,
-  run: string,
-): (known: string) => Page | KnownPage {
+  getStatus: () => NodeStatus,
+  processId: string,
+): (known: string) => Page | NotModified {
   let last: NodeStatus | undefined;
   let changes = 0;
   return (known) => {
-    const status = look();
+    const status = getStatus();
     if (last === undefined || !sameStatus(last, status)) changes += 1;
     last = status;
-    const tag = `"${run} ${changes}"`;
+    const tag = `"${processId} ${changes}"`;
     return known === tag ? { known } : { ...jsonPage(status), tag };
   };
 }
@@ -258,11 +274,13 @@ export function statusPage(
  * The groups that were created at run time, or undefined if too few nodes responded to know all of
  * them.
  */
-export function placedIn(
+export function runtimeGroupsOf(
   region: RegionConfig,
-  seen: readonly (NodeStatus | undefined)[],
+  statuses: readonly (NodeStatus | undefined)[],
 ): RegionConfig['groups'] | undefined {
-  const asked = withoutLeft(region, seen);
-  const isEnough = 2 * asked.filter((each) => each !== undefined).length > asked.length;
-  return isEnough ? withPlaced(region, seen).groups.slice(region.groups.length) : undefined;
+  const current = withoutDepartedNodes(region, statuses);
+  const isMajority = 2 * current.filter((each) => each !== undefined).length > current.length;
+  return isMajority
+    ? withRuntimeGroups(region, statuses).groups.slice(region.groups.length)
+    : undefined;
 }

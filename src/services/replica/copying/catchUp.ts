@@ -9,105 +9,106 @@
  * - A replica enters an epoch only through the Install and Copy actions of src/protocol/membership.
  */
 import type { Command } from '../../../protocol/replication/commandLog.ts';
-import type { EpochMessage, Opening, State } from '../../../protocol/membership/state.ts';
+import type { EpochMessage, EpochStart, State } from '../../../protocol/membership/state.ts';
 import type { Join } from '../../../protocol/replication/state.ts';
-import { sizeOf } from '../commandCodec.ts';
+import { commandSize } from '../commandCodec.ts';
 import type { Items } from '../items.ts';
-import { ItemsCopy } from './itemsCopy.ts';
-import type { Copied } from './itemsCopy.ts';
+import { SnapshotReceiver } from './snapshotReceiver.ts';
+import type { ReceivedSnapshot } from './snapshotReceiver.ts';
 import type {
-  CopyAsk,
+  CopyRequest,
   CopyMessage,
   GroupMessage,
   ItemsMessage,
-  TakeUpMessage,
+  LogTruncatedMessage,
 } from '../messageCodec.ts';
-import type { TokenSlot } from '../tokens.ts';
-import type { Turns } from './turns.ts';
+import type { TokenSlot } from '../deduplicationTable.ts';
+import type { CopySemaphore } from './copySemaphore.ts';
 
 /** The log is sent and persisted in chunks of about this size. */
-const pieceBytes = 1 << 20;
+const chunkBytes = 1 << 20;
 /** The delay before an unanswered request is repeated. */
-const askMs = 50;
+const retryMs = 50;
 /** After a peer's request, the slots that it may still need are retained for this long. */
-const holdMs = 10_000;
+const retentionMs = 10_000;
 /** A source that is silent for this long may be replaced by a newly suggested one. */
-const silentMs = 3_000;
+const sourceTimeoutMs = 3_000;
 
 interface CatchUpOptions {
   readonly state: () => State;
   readonly nowMs: () => number;
   readonly sendTo: (node: string, message: GroupMessage) => void;
   /** Persists the entries that a replica has copied while it waits to become a member. */
-  readonly keep: (start: number, entries: readonly Command[]) => void;
+  readonly persistEntries: (start: number, entries: readonly Command[]) => void;
   /** Restarts the log after `slot`. This replica does not need the earlier slots. */
-  readonly takeUp: (slot: number, from: Opening, tokens: readonly TokenSlot[]) => void;
+  readonly takeUp: (slot: number, from: EpochStart, tokens: readonly TokenSlot[]) => void;
   /** The entries that were copied before the last restart. */
   readonly copied: readonly Command[];
   /** Limits the number of snapshots that this node receives at once. */
-  readonly turns: Turns;
+  readonly semaphore: CopySemaphore;
   /** Where a future storage replica applies what it copies. Undefined for a log replica. */
   readonly items: Items | undefined;
 }
 
 /** A replica's chosen log. Its items cover the slots up to `base`, and `entries` follow. */
-export interface ChosenLog extends Copied {
+export interface ChosenLog extends ReceivedSnapshot {
   readonly entries: readonly Command[];
 }
 
-interface Hold {
+interface Retention {
   readonly slot: number;
   readonly untilMs: number;
 }
 
 /** Returns the last slot of the chunk that follows `start`. */
-function pieceEnd(start: number, end: number, at: (slot: number) => Command): number {
+function chunkEnd(start: number, end: number, commandAt: (slot: number) => Command): number {
   let last = start;
-  for (let bytes = 0; last < end && bytes < pieceBytes; last += 1) bytes += sizeOf(at(last + 1));
+  for (let bytes = 0; last < end && bytes < chunkBytes; last += 1)
+    bytes += commandSize(commandAt(last + 1));
   return last;
 }
 
 export class CatchUp {
-  readonly #o: CatchUpOptions;
+  readonly #options: CatchUpOptions;
   /** The slot before the first copied entry. */
   #start: number;
   #entries: Command[];
-  #askedMs = -Infinity;
+  #lastRequestMs = -Infinity;
   /** When a request was last sent to a peer that was seen to be ahead. */
-  #toldMs = -Infinity;
+  #lastPeerRequestMs = -Infinity;
   #source: string | undefined;
-  #heardMs = -Infinity;
+  #lastResponseMs = -Infinity;
   /** True while other replicas are known to be ahead of this one. */
-  #behind = false;
-  #itemsCopy: ItemsCopy | undefined;
-  readonly #holds = new Map<string, Hold>();
+  #isBehind = false;
+  #snapshotReceiver: SnapshotReceiver | undefined;
+  readonly #retentionByNode = new Map<string, Retention>();
 
-  constructor(o: CatchUpOptions) {
-    this.#o = o;
-    this.#start = o.state().commit;
-    this.#entries = [...o.copied];
+  constructor(options: CatchUpOptions) {
+    this.#options = options;
+    this.#start = options.state().commit;
+    this.#entries = [...options.copied];
   }
 
   /** The number of slots that this replica holds and knows to be chosen. */
-  get have(): number {
-    return Math.max(this.#o.state().commit, this.#start + this.#entries.length);
+  get chosenThrough(): number {
+    return Math.max(this.#options.state().commit, this.#start + this.#entries.length);
   }
 
   /** Like `have`, but 0 while the items are missing. */
   get copied(): number {
-    return this.#lacksItems ? 0 : this.have;
+    return this.#lacksItems ? 0 : this.chosenThrough;
   }
 
   /** The number of chunks received of the snapshot that is being copied. */
   get pieces(): number {
-    return this.#itemsCopy?.pieces ?? 0;
+    return this.#snapshotReceiver?.chunkCount ?? 0;
   }
 
   /** True while a snapshot is being copied, or after a failed copy has discarded the items. */
   get #lacksItems(): boolean {
-    const { items, state } = this.#o;
+    const { items, state } = this.#options;
     if (items === undefined || state().epoch > 0) return false;
-    return this.#itemsCopy !== undefined || items.applied < this.have;
+    return this.#snapshotReceiver !== undefined || items.applied < this.chosenThrough;
   }
 
   /** The entries that a future member has copied, after any slots that it skipped. */
@@ -116,53 +117,59 @@ export class CatchUp {
   }
 
   /** Suggests a node from which to copy the log before this replica becomes a member. */
-  follow(source: string): void {
-    this.#itemsCopy?.couldAsk(source);
-    const silent = this.#o.nowMs() - this.#heardMs > silentMs;
-    if (this.#source === undefined || (silent && this.#itemsCopy === undefined)) {
+  suggestSource(source: string): void {
+    this.#snapshotReceiver?.onAlternativeSource(source);
+    const isSourceSilent = this.#options.nowMs() - this.#lastResponseMs > sourceTimeoutMs;
+    if (this.#source === undefined || (isSourceSilent && this.#snapshotReceiver === undefined)) {
       this.#source = source;
     }
   }
 
   /** Starts from the chosen log of its predecessor on this node, whose items are still in the store. */
   inherit({ base, from, tokens, entries }: ChosenLog): void {
-    if (base > 0) this.#takenUp(base, from, tokens);
+    if (base > 0) this.#skipTo(base, from, tokens);
     // The whole log may exceed the maximum record size, so persist it in chunks.
     for (let start = 0; start < entries.length;) {
-      const end = pieceEnd(start, entries.length, (slot) => entries[slot - 1]!);
-      this.#append(entries.slice(start, end));
-      start = end;
+      const chunkLast = chunkEnd(start, entries.length, (slot) => entries[slot - 1]!);
+      this.#append(entries.slice(start, chunkLast));
+      start = chunkLast;
     }
   }
 
   tick(): void {
-    this.#itemsCopy?.tick();
-    if (this.#source === undefined || this.#o.state().epoch > 0) return;
-    this.#behind = true;
-    if (this.#itemsCopy === undefined && this.#o.nowMs() - this.#askedMs >= askMs)
-      this.#ask(this.#source);
+    this.#snapshotReceiver?.tick();
+    if (this.#source === undefined || this.#options.state().epoch > 0) return;
+    this.#isBehind = true;
+    if (
+      this.#snapshotReceiver === undefined &&
+      this.#options.nowMs() - this.#lastRequestMs >= retryMs
+    )
+      this.#request(this.#source);
   }
 
   /**
    * Called when a replica on `node` is seen to be ahead. Retries to a silent source must not delay
    * asking that node, because its group may be unable to elect a leader without this replica.
    */
-  behind(node: string): void {
-    this.#behind = true;
-    this.#itemsCopy?.couldAsk(node);
-    const nowMs = this.#o.nowMs();
-    if (this.#itemsCopy !== undefined || nowMs - Math.max(this.#toldMs, this.#heardMs) < askMs)
+  onPeerAhead(node: string): void {
+    this.#isBehind = true;
+    this.#snapshotReceiver?.onAlternativeSource(node);
+    const nowMs = this.#options.nowMs();
+    if (
+      this.#snapshotReceiver !== undefined ||
+      nowMs - Math.max(this.#lastPeerRequestMs, this.#lastResponseMs) < retryMs
+    )
       return;
-    this.#toldMs = nowMs;
-    this.#ask(node);
+    this.#lastPeerRequestMs = nowMs;
+    this.#request(node);
   }
 
-  #ask(node: string): void {
-    this.#askedMs = this.#o.nowMs();
-    const { items } = this.#o;
+  #request(node: string): void {
+    this.#lastRequestMs = this.#options.nowMs();
+    const { items } = this.#options;
     if (items !== undefined && this.#lacksItems) return this.#copyItems(items, node);
-    const { epoch } = this.#o.state();
-    this.#o.sendTo(node, { type: 'copyAsk', epoch, have: this.have });
+    const { epoch } = this.#options.state();
+    this.#options.sendTo(node, { type: 'copyAsk', epoch, have: this.chosenThrough });
   }
 
   /**
@@ -170,133 +177,137 @@ export class CatchUp {
    * was truncated. Returns undefined if the peer is up to date. Retains the slots that the peer
    * will request next.
    */
-  answer({ have }: CopyAsk, node: string): CopyMessage | TakeUpMessage | undefined {
-    const { log, commit, opened, epoch, group } = this.#o.state();
+  answer(
+    { have: chosenThrough }: CopyRequest,
+    node: string,
+  ): CopyMessage | LogTruncatedMessage | undefined {
+    const { log, commit, opened, epoch, group } = this.#options.state();
     const chosen = Math.max(commit, opened);
-    const untilMs = this.#o.nowMs() + holdMs;
-    this.#holds.set(node, { slot: Math.max(have, log.base), untilMs });
-    if (have < log.base) {
+    const untilMs = this.#options.nowMs() + retentionMs;
+    this.#retentionByNode.set(node, { slot: Math.max(chosenThrough, log.base), untilMs });
+    if (chosenThrough < log.base) {
       const { members, storage } = group;
       return { type: 'takeUp', slot: log.base, from: { epoch, members, storage, opened } };
     }
-    if (have >= chosen) return undefined;
-    const last = pieceEnd(have, chosen, (slot) => log.at(slot));
-    return { type: 'copy', start: have, entries: log.slice(have + 1, last) };
+    if (chosenThrough >= chosen) return undefined;
+    const last = chunkEnd(chosenThrough, chosen, (slot) => log.at(slot));
+    return { type: 'copy', start: chosenThrough, entries: log.slice(chosenThrough + 1, last) };
   }
 
   /** The slots after this one must be retained, because peers are still copying them. */
-  get held(): number {
-    let least = Infinity;
-    const nowMs = this.#o.nowMs();
-    for (const [node, { slot, untilMs }] of this.#holds) {
-      if (untilMs < nowMs) this.#holds.delete(node);
-      else least = Math.min(least, slot);
+  get retainAfter(): number {
+    let lowest = Infinity;
+    const nowMs = this.#options.nowMs();
+    for (const [node, { slot, untilMs }] of this.#retentionByNode) {
+      if (untilMs < nowMs) this.#retentionByNode.delete(node);
+      else lowest = Math.min(lowest, slot);
     }
-    return least;
+    return lowest;
   }
 
   /** The chosen prefix that the replica on `node` last reported while copying, or 0 if none. */
-  heldBy(node: string): number {
-    return this.#holds.get(node)?.slot ?? 0;
+  copiedBy(node: string): number {
+    return this.#retentionByNode.get(node)?.slot ?? 0;
   }
 
-  receive(message: CopyMessage | TakeUpMessage | ItemsMessage, node: string): void {
+  receive(message: CopyMessage | LogTruncatedMessage | ItemsMessage, node: string): void {
     if (message.type === 'copy') this.#receiveCopy(message, node);
     else if (message.type === 'takeUp') this.#receiveTakeUp(message, node);
-    else this.#itemsCopy?.receive(message, node);
+    else this.#snapshotReceiver?.receive(message, node);
   }
 
   #receiveCopy({ start, entries }: CopyMessage, node: string): void {
-    const { have } = this;
-    const fresh = entries.slice(Math.max(0, have - start));
-    if (!this.#behind || this.#lacksItems || start > have || fresh.length === 0) return;
-    this.#heardMs = this.#o.nowMs();
-    this.#append(fresh);
-    this.#ask(node);
+    const { chosenThrough } = this;
+    const newEntries = entries.slice(Math.max(0, chosenThrough - start));
+    if (!this.#isBehind || this.#lacksItems || start > chosenThrough || newEntries.length === 0)
+      return;
+    this.#lastResponseMs = this.#options.nowMs();
+    this.#append(newEntries);
+    this.#request(node);
   }
 
-  #append(fresh: readonly Command[]): void {
-    const { have } = this;
-    const { commit, epoch } = this.#o.state();
+  #append(newEntries: readonly Command[]): void {
+    const { chosenThrough } = this;
+    const { commit, epoch } = this.#options.state();
     if (this.#start + this.#entries.length < commit) {
       this.#start = commit;
       this.#entries = [];
     }
-    for (const command of fresh) this.#entries.push(command);
+    for (const command of newEntries) this.#entries.push(command);
     if (epoch === 0) {
-      this.#o.keep(have, fresh);
-      this.#o.items?.copy(have + 1, fresh);
+      this.#options.persistEntries(chosenThrough, newEntries);
+      this.#options.items?.copy(chosenThrough + 1, newEntries);
     }
   }
 
   /** Handles the reply that the source has truncated the slots that this replica lacks. */
-  #receiveTakeUp({ slot, from }: TakeUpMessage, node: string): void {
-    if (!this.#behind || this.#o.state().epoch > 0 || slot <= this.have) return;
-    this.#heardMs = this.#o.nowMs();
-    const { items } = this.#o;
+  #receiveTakeUp({ slot, from }: LogTruncatedMessage, node: string): void {
+    if (!this.#isBehind || this.#options.state().epoch > 0 || slot <= this.chosenThrough) return;
+    this.#lastResponseMs = this.#options.nowMs();
+    const { items } = this.#options;
     if (items !== undefined) return this.#copyItems(items, node);
-    this.#takenUp(slot, from, []);
-    if (this.#behind) this.#ask(node);
+    this.#skipTo(slot, from, []);
+    if (this.#isBehind) this.#request(node);
   }
 
   #copyItems(items: Items, node: string): void {
-    const { nowMs, sendTo, turns } = this.#o;
-    this.#itemsCopy ??= new ItemsCopy({
+    const { nowMs, sendTo, semaphore } = this.#options;
+    this.#snapshotReceiver ??= new SnapshotReceiver({
       node,
-      turn: turns.turn(),
+      permit: semaphore.createPermit(),
       nowMs,
       sendTo,
-      install: (at, all) => items.install(at, all),
-      done: (copied) => this.#itemsCopied(copied, node),
+      install: (commandAt, all) => items.install(commandAt, all),
+      onDone: (copied) => this.#onItemsCopied(copied, node),
     });
   }
 
-  #itemsCopied(copied: Copied | undefined, node: string): void {
-    this.#itemsCopy = undefined;
-    if (copied === undefined || this.#o.state().epoch > 0) {
+  #onItemsCopied(copied: ReceivedSnapshot | undefined, node: string): void {
+    this.#snapshotReceiver = undefined;
+    if (copied === undefined || this.#options.state().epoch > 0) {
       // Forget this source, so that the next node suggested or heard from is asked for the items.
       if (this.#lacksItems) this.#source = undefined;
       return;
     }
-    this.#heardMs = this.#o.nowMs();
+    this.#lastResponseMs = this.#options.nowMs();
     this.#source = node;
-    this.#takenUp(copied.base, copied.from, copied.tokens);
-    if (this.#behind) this.#ask(node);
+    this.#skipTo(copied.base, copied.from, copied.tokens);
+    if (this.#isBehind) this.#request(node);
   }
 
-  #takenUp(slot: number, from: Opening, tokens: readonly TokenSlot[]): void {
+  #skipTo(slot: number, from: EpochStart, tokens: readonly TokenSlot[]): void {
     this.#start = slot;
     this.#entries = [];
-    this.#o.takeUp(slot, from, tokens);
+    this.#options.takeUp(slot, from, tokens);
   }
 
   /**
    * Prepends the copied entries to a message that carries the end of the log. Returns undefined if
    * a gap remains.
    */
-  completed<M extends EpochMessage | Join>(message: M): M | undefined {
-    const { commit } = this.#o.state();
+  completeMessage<M extends EpochMessage | Join>(message: M): M | undefined {
+    const { commit } = this.#options.state();
     if (this.#lacksItems) return undefined;
     if (message.start <= commit) return message;
-    if (message.start > this.have) return undefined;
+    if (message.start > this.chosenThrough) return undefined;
     const copied = this.#entries.slice(commit - this.#start, message.start - this.#start);
     return { ...message, start: commit, entries: [...copied, ...message.entries] };
   }
 
   /** Discards the copied entries once they are in the replica's log. */
-  taken(): void {
+  reset(): void {
     this.#start = 0;
     this.#entries = [];
-    this.#behind = false;
+    this.#isBehind = false;
   }
 
-  entered(): void {
-    this.taken();
+  onEpochEntered(): void {
+    this.reset();
     this.#source = undefined;
   }
 
   /** Aborts any snapshot copy, and resolves once it has stopped. */
-  async end(): Promise<void> {
-    await this.#itemsCopy?.end();
+  async close(): Promise<void> {
+    await this.#snapshotReceiver?.abort();
   }
 }

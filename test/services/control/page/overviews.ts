@@ -1,24 +1,24 @@
 /** Builds synthetic region overviews for the operators' page: empty, busy, and during an outage. */
 import { Availability } from '../../../../src/services/availability/availability.ts';
 import type { AvailabilityStatus } from '../../../../src/services/availability/availability.ts';
-import { addTo, noCounts, wholeService } from '../../../../src/services/availability/counts.ts';
+import { addTo, zeroCounts, wholeService } from '../../../../src/services/availability/counts.ts';
 import type { Row } from '../../../../src/services/availability/report.ts';
 import { windowMs } from '../../../../src/services/availability/series.ts';
-import { sumOf } from '../../../../src/services/control/consumers.ts';
-import type { TableUse } from '../../../../src/services/control/consumers.ts';
+import { sumUsage } from '../../../../src/services/control/consumers.ts';
+import type { TableUsage } from '../../../../src/services/control/consumers.ts';
 import type { Overview } from '../../../../src/services/control/page/overview.ts';
 import { archiveStatus } from '../../../../src/services/control/storageStatus.ts';
 import type { TableStatus } from '../../../../src/services/control/tableStatus.ts';
-import { placeLetters } from '../../../../src/storage/placement.ts';
-import type { Clock } from '../../../../src/world/clock.ts';
+import { keyHashAlphabet } from '../../../../src/storage/placement.ts';
+import type { Clock } from '../../../../src/platform/clock.ts';
 import { SeededRandom } from '../../../simulation/seededRandom.ts';
 
 const zones = ['z1', 'z2', 'z3'];
 const endMs = Date.UTC(2026, 4, 4, 14, 33, 20);
 const names = ['orders', 'carts', 'sessions', 'customers', 'inventory', 'payments', 'reviews'];
-const still = { cancel: () => undefined };
+const noopTimer = { cancel: () => undefined };
 
-interface Day {
+interface OverviewOptions {
   readonly tables: number;
   /** A node is down, and requests to `orders` fail. */
   readonly isBad?: boolean;
@@ -28,7 +28,7 @@ function tableOf(i: number, isBad: boolean): TableStatus {
   const count = [16, 8, 12, 4][i] ?? 1 + (i % 3);
   const partitions = Array.from({ length: count }, (_, j) => ({
     group: 100 + 20 * i + j,
-    from: j === 0 ? '' : placeLetters.charAt((j * placeLetters.length) / count),
+    from: j === 0 ? '' : keyHashAlphabet.charAt((j * keyHashAlphabet.length) / count),
     leader: isBad && i === 0 && j === 11 ? '' : `n${1 + (j % 3)}`,
   }));
   const table = names[i] ?? `tenant-${i}.${'events-of-the-day-'.repeat(i % 10 === 0 ? 12 : 0)}log`;
@@ -36,13 +36,13 @@ function tableOf(i: number, isBad: boolean): TableStatus {
   return { table, status: 'ACTIVE', splits: i === 1 ? 1 : 0, partitions, bytes };
 }
 
-function useOf({ table, partitions }: TableStatus, i: number, random: SeededRandom): TableUse {
-  const each = partitions.map(({ group }, j) => {
+function usageOf({ table, partitions }: TableStatus, i: number, random: SeededRandom): TableUsage {
+  const partitionUsages = partitions.map(({ group }, j) => {
     const isHot = i === 1 && j === 5;
     const write = isHot ? 1_000 : (random.below(26) ** 2 / (1 + i * i)) * Number(i < 40);
     return { group, read: 2.4 * write, write, throttled: isHot ? 42 : 0 };
   });
-  return { name: table, ...sumOf(each), partitions: each };
+  return { name: table, ...sumUsage(partitionUsages), partitions: partitionUsages };
 }
 
 const rowOf = (table: string, requests: number, failed = 0): Row => ({
@@ -54,14 +54,19 @@ const rowOf = (table: string, requests: number, failed = 0): Row => ({
 function availabilityOf(tables: readonly string[], isBad: boolean): AvailabilityStatus {
   const windows = tables.length === 0 ? 0 : 140;
   let nowMs = endMs - windows * windowMs;
-  const clock: Clock = { nowMs: () => nowMs, every: () => still, after: () => still, soon() {} };
+  const clock: Clock = {
+    nowMs: () => nowMs,
+    every: () => noopTimer,
+    after: () => noopTimer,
+    soon() {},
+  };
   const changed = (): void => undefined;
   const availability = new Availability({
     clock,
     nowMs: clock.nowMs,
     zones,
     canaries: [],
-    changed,
+    onAlarmChange: changed,
   });
   for (let number = 1; number <= windows; number += 1) {
     nowMs += windowMs;
@@ -73,40 +78,40 @@ function availabilityOf(tables: readonly string[], isBad: boolean): Availability
     const rows = tables
       .slice(0, 40)
       .map((table, i) => rowOf(table, Math.ceil(requests / (1 + i * i)), i === 0 ? failed : 0));
-    const sum = { table: wholeService, ...noCounts() };
+    const sum = { table: wholeService, ...zeroCounts() };
     for (const row of rows) addTo(sum, row);
     const reportOf = (reporter: string, ...all: readonly Row[]) => ({
       reporter,
       batches: [{ number, ageMs: 0, rows: all }],
     });
-    availability.take({ ...reportOf('e', sum, ...rows), by: 'endpoint' });
-    availability.take({ ...reportOf('c', sum, rows[0]!), by: 'client' });
+    availability.addReport({ ...reportOf('e', sum, ...rows), by: 'endpoint' });
+    availability.addReport({ ...reportOf('c', sum, rows[0]!), by: 'client' });
     for (const zone of zones) {
       const row = rowOf(wholeService, 300, isFailing && zone === 'z2' ? 23 : 0);
-      const about = { by: 'canary', zone, why: 'a write: no answer in 5 s', isLast: false };
-      availability.take({ ...reportOf(zone, row), ...about });
+      const canaryFields = { by: 'canary', zone, why: 'a write: no answer in 5 s', isLast: false };
+      availability.addReport({ ...reportOf(zone, row), ...canaryFields });
     }
     if (isFailing || number === 54) availability.status();
   }
   return availability.status({ withWindows: true });
 }
 
-export function overviewOf({ tables: count, isBad = false }: Day): Overview {
+export function overviewOf({ tables: count, isBad = false }: OverviewOptions): Overview {
   const random = new SeededRandom(7);
   const tables = Array.from({ length: count }, (_, i) => tableOf(i, isBad));
-  const own = [1, 2, 3].map((group) => ({ group, leader: `n${group}` }));
-  const groups = [...own, ...tables.flatMap(({ partitions }) => partitions)];
+  const configGroups = [1, 2, 3].map((group) => ({ group, leader: `n${group}` }));
+  const groups = [...configGroups, ...tables.flatMap(({ partitions }) => partitions)];
   const nodes = ['n1', 'n2', 'n3', 'l1'].map((node, i) => {
     const up = !(isBad && node === 'n2');
     const leads = groups.filter(({ leader }) => leader === node).length;
-    const held =
+    const counts =
       up && node !== 'l1' ? { replicas: groups.length, leads } : { replicas: 0, leads: 0 };
     return {
       node,
       zone: zones[i] ?? 'z3',
       up,
       mode: up ? 'up' : 'down',
-      ...held,
+      ...counts,
       reasons: [],
       ...(up && {
         disk: { sizeBytes: 500e9, freeBytes: node === 'l1' ? 498e9 : (362 - 7 * i) * 1e9 },
@@ -126,7 +131,7 @@ export function overviewOf({ tables: count, isBad = false }: Day): Overview {
     tables,
     archive: archiveStatus(endMs - (isBad ? 200_000 : 7_000), 0, endMs),
     metadata: [{ node: 'm1', up: true }],
-    uses: tables.map((table, i) => useOf(table, i, random)),
+    uses: tables.map((table, i) => usageOf(table, i, random)),
     availability: availabilityOf(
       tables.map(({ table }) => table),
       isBad,

@@ -2,21 +2,21 @@
 import { describe, expect, it } from 'vitest';
 import { CommandLog, noop } from '../../../../src/protocol/replication/commandLog.ts';
 import type { Command } from '../../../../src/protocol/replication/commandLog.ts';
-import { spreadMs } from '../../../../src/services/node/archiving/archivePace.ts';
+import { backlogClearMs } from '../../../../src/services/node/archiving/archivePacer.ts';
 import {
   Archiver,
-  barrierAgeMs,
+  noopAgeMs,
   segmentAgeMs,
-  segmentBytesEnough,
+  segmentBytesTarget,
 } from '../../../../src/services/node/archiving/archiver.ts';
 import type { ArchivedReplica } from '../../../../src/services/node/archiving/archivedReplica.ts';
 import { readCommand } from '../../../../src/services/replica/commandCodec.ts';
 import { Archive } from '../../../../src/storage/archive/archive.ts';
 import { diskStore } from '../../../../src/storage/archive/objectStore.ts';
 import type { ObjectStore } from '../../../../src/storage/archive/objectStore.ts';
-import { ByteReader } from '../../../../src/world/bytes.ts';
-import type { Clock } from '../../../../src/world/clock.ts';
-import { memoryDisk } from '../../../../src/world/memoryDisk.ts';
+import { ByteReader } from '../../../../src/platform/bytes.ts';
+import type { Clock } from '../../../../src/platform/clock.ts';
+import { memoryDisk } from '../../../../src/platform/memoryDisk.ts';
 
 /** A manual clock, whose timers run when the test advances past them. */
 function steppedClock() {
@@ -63,12 +63,12 @@ interface TestReplica extends ArchivedReplica {
   state: { phase: string; commit: number; log: CommandLog };
 }
 
-const leading = (log: CommandLog, commit = log.length): TestReplica => ({
+const leaderWith = (log: CommandLog, commit = log.length): TestReplica => ({
   serving: true,
   state: { phase: 'leader', commit, log },
 });
 
-function archiving(replicas: ReadonlyMap<number, ArchivedReplica>, store: ObjectStore) {
+function setUpArchiver(replicas: ReadonlyMap<number, ArchivedReplica>, store: ObjectStore) {
   const { clock, advance } = steppedClock();
   const archive = new Archive(store);
   const reports: string[] = [];
@@ -81,7 +81,7 @@ function archiving(replicas: ReadonlyMap<number, ArchivedReplica>, store: Object
     let isIdle = false;
     void archiver.idle().then(() => (isIdle = true));
     while (!isIdle) {
-      await new Promise((turn) => setImmediate(turn));
+      await new Promise((resolve) => setImmediate(resolve));
       if (!isIdle) advance(1);
     }
   };
@@ -89,16 +89,16 @@ function archiving(replicas: ReadonlyMap<number, ArchivedReplica>, store: Object
 }
 
 /** Wraps a store so that each put takes `putMs`, and tracks the peak number of concurrent puts. */
-function slowly(inner: ObjectStore, putMs: number) {
-  let [now, most] = [0, 0];
-  const slow = { clock: steppedClock().clock, peak: () => most };
+function withSlowPuts(inner: ObjectStore, putMs: number) {
+  let [inFlight, peak] = [0, 0];
+  const slow = { clock: steppedClock().clock, peak: () => peak };
   const store: ObjectStore = {
     ...inner,
     async put(name, bytes) {
-      most = Math.max(most, (now += 1));
-      await new Promise<void>((done) => slow.clock.after(putMs, done));
+      peak = Math.max(peak, (inFlight += 1));
+      await new Promise<void>((resolve) => slow.clock.after(putMs, resolve));
       await inner.put(name, bytes);
-      now -= 1;
+      inFlight -= 1;
     },
   };
   return { store, slow };
@@ -114,9 +114,9 @@ async function commandsOf(archive: Archive, group: number, last: number): Promis
 
 describe('the archiver', () => {
   it('archives chosen entries in one segment once they are old enough, and nothing else', async () => {
-    const replica = leading(logOf(12), 9);
+    const replica = leaderWith(logOf(12), 9);
     const disk = memoryDisk();
-    const { archive, archiver, pass } = archiving(new Map([[7, replica]]), diskStore(disk));
+    const { archive, archiver, pass } = setUpArchiver(new Map([[7, replica]]), diskStore(disk));
     await pass(segmentAgeMs - 500);
     expect([archiver.archivedOf(7), archiver.lag]).toEqual([0, 9]);
     await pass(1_000);
@@ -128,9 +128,9 @@ describe('the archiver', () => {
   });
 
   it('defers leaders’ no-op barriers until a write, an explicit request or a timeout', async () => {
-    const replica = leading(CommandLog.of([noop, noop]));
+    const replica = leaderWith(CommandLog.of([noop, noop]));
     const disk = memoryDisk();
-    const { archiver, pass } = archiving(new Map([[1, replica]]), diskStore(disk));
+    const { archiver, pass } = setUpArchiver(new Map([[1, replica]]), diskStore(disk));
     await pass(2 * segmentAgeMs);
     expect([await disk.list(), archiver.lag]).toEqual([[], 0]);
     replica.state = { phase: 'leader', commit: 3, log: replica.state.log.append(write(3)) };
@@ -140,35 +140,35 @@ describe('the archiver', () => {
     replica.state = { phase: 'leader', commit: 4, log: replica.state.log.append(noop) };
     archiver.changed(1);
     await pass(2 * segmentAgeMs);
-    expect([archiver.archivedOf(1), await archiver.request(1)]).toEqual([3, 4]);
+    expect([archiver.archivedOf(1), await archiver.archiveNow(1)]).toEqual([3, 4]);
     replica.state = { phase: 'leader', commit: 5, log: replica.state.log.append(noop) };
     archiver.changed(1);
-    await pass(barrierAgeMs + segmentAgeMs);
+    await pass(noopAgeMs + segmentAgeMs);
     expect(archiver.archivedOf(1)).toBe(5);
   });
 
   it('archives a large backlog at once, in several segments if it is very large', async () => {
-    const replica = leading(logOf(100, segmentBytesEnough / 20));
+    const replica = leaderWith(logOf(100, segmentBytesTarget / 20));
     const disk = memoryDisk();
-    const { archive, pass } = archiving(new Map([[1, replica]]), diskStore(disk));
+    const { archive, pass } = setUpArchiver(new Map([[1, replica]]), diskStore(disk));
     await pass(500);
-    expect(await archive.through(1)).toBe(100);
+    expect(await archive.lastSegmentSlot(1)).toBe(100);
     expect((await disk.list()).length).toBe(1 + 3);
   });
 
   it('continues where another replica left off, and skips groups that it does not serve', async () => {
     const store = diskStore(memoryDisk());
     const log = logOf(30);
-    const first = archiving(new Map([[1, leading(log, 20)]]), store);
+    const first = setUpArchiver(new Map([[1, leaderWith(log, 20)]]), store);
     await first.pass(2 * segmentAgeMs);
     const follower: TestReplica = { serving: false, state: { phase: 'follower', commit: 30, log } };
-    const away = leading(log);
-    away.serving = false;
-    const second = archiving(
+    const notServing = leaderWith(log);
+    notServing.serving = false;
+    const second = setUpArchiver(
       new Map([
-        [1, leading(log.truncate(20))],
+        [1, leaderWith(log.truncate(20))],
         [2, follower],
-        [3, away],
+        [3, notServing],
       ]),
       store,
     );
@@ -176,18 +176,21 @@ describe('the archiver', () => {
     expect(second.archiver.archivedOf(1)).toBe(30);
     expect(second.archiver.slots).toBe(10);
     expect(await commandsOf(second.archive, 1, 30)).toEqual(log.slice(1, 30));
-    expect([await second.archive.through(2), await second.archive.through(3)]).toEqual([0, 0]);
+    expect([
+      await second.archive.lastSegmentSlot(2),
+      await second.archive.lastSegmentSlot(3),
+    ]).toEqual([0, 0]);
   });
 
   it('continues after the slots that another leader archived and truncated in the meantime', async () => {
     const store = diskStore(memoryDisk());
     const log = logOf(30);
-    const [one, other] = [leading(log, 10), leading(log, 20)];
-    const first = archiving(new Map([[1, one]]), store);
-    await first.archiver.request(1);
-    await archiving(new Map([[1, other]]), store).archiver.request(1);
-    one.state = { phase: 'leader', commit: 30, log: log.truncate(20) };
-    expect(await first.archiver.request(1)).toBe(30);
+    const [firstLeader, secondLeader] = [leaderWith(log, 10), leaderWith(log, 20)];
+    const first = setUpArchiver(new Map([[1, firstLeader]]), store);
+    await first.archiver.archiveNow(1);
+    await setUpArchiver(new Map([[1, secondLeader]]), store).archiver.archiveNow(1);
+    firstLeader.state = { phase: 'leader', commit: 30, log: log.truncate(20) };
+    expect(await first.archiver.archiveNow(1)).toBe(30);
     expect([await commandsOf(first.archive, 1, 30), first.reports]).toEqual([log.slice(1), []]);
   });
 
@@ -196,36 +199,38 @@ describe('the archiver', () => {
   it('loses nothing if two leaders archive one group concurrently', async () => {
     const store = diskStore(memoryDisk());
     const log = logOf(60);
-    const leaders = [leading(log, 5), leading(log, 8)];
-    const both = leaders.map((replica) => archiving(new Map([[1, replica]]), store));
+    const leaders = [leaderWith(log, 5), leaderWith(log, 8)];
+    const archivers = leaders.map((replica) => setUpArchiver(new Map([[1, replica]]), store));
     for (let slot = 10; slot <= 60; slot += 1) {
       leaders[slot % 2]!.state.commit = slot;
-      const known = await Promise.all(both.map(({ archiver }) => archiver.request(1)));
-      const through = await new Archive(store).through(1);
-      expect(through).toBeGreaterThanOrEqual(Math.max(...known));
+      const reportedSlots = await Promise.all(
+        archivers.map(({ archiver }) => archiver.archiveNow(1)),
+      );
+      const through = await new Archive(store).lastSegmentSlot(1);
+      expect(through).toBeGreaterThanOrEqual(Math.max(...reportedSlots));
     }
     expect(await commandsOf(new Archive(store), 1, 60)).toEqual(log.slice(1));
     expect(await new Archive(store).verify(1)).toEqual([]);
   });
 
   it('does not poll a fully archived replica until it is notified of a change', async () => {
-    const replica = leading(logOf(20), 10);
-    let looks = 0;
+    const replica = leaderWith(logOf(20), 10);
+    let stateReads = 0;
     const watched: ArchivedReplica = {
       get serving() {
         return replica.serving;
       },
       get state() {
-        looks += 1;
+        stateReads += 1;
         return replica.state;
       },
     };
-    const { archiver, pass } = archiving(new Map([[1, watched]]), diskStore(memoryDisk()));
+    const { archiver, pass } = setUpArchiver(new Map([[1, watched]]), diskStore(memoryDisk()));
     await pass(2 * segmentAgeMs);
     await pass(1_000);
-    const before = looks;
+    const before = stateReads;
     await pass(10 * segmentAgeMs);
-    expect([archiver.archivedOf(1), looks]).toEqual([10, before]);
+    expect([archiver.archivedOf(1), stateReads]).toEqual([10, before]);
     replica.state.commit = 20;
     archiver.changed(1);
     await pass(2 * segmentAgeMs);
@@ -247,8 +252,8 @@ describe('the archiver', () => {
         return broken ? Promise.reject(new Error('no such host')) : inner.put(name, bytes);
       },
     };
-    const replicas = new Map([[1, leading(logOf(5))]]);
-    const { archiver, pass, reports } = archiving(replicas, store);
+    const replicas = new Map([[1, leaderWith(logOf(5))]]);
+    const { archiver, pass, reports } = setUpArchiver(replicas, store);
     for (let minute = 0; minute < 10; minute += 1) await pass(60_000);
     expect(archiver.archivedOf(1)).toBe(0);
     expect(puts).toBeGreaterThan(3);
@@ -260,7 +265,7 @@ describe('the archiver', () => {
     replicas.clear();
     await pass(1_000);
     expect(archiver.failing).toBe(undefined);
-    replicas.set(1, leading(logOf(5)));
+    replicas.set(1, leaderWith(logOf(5)));
     archiver.changed(1);
     broken = false;
     await pass(60_000);
@@ -272,23 +277,23 @@ describe('the archiver', () => {
   it('stops reporting a failure of a group that another node now leads', async () => {
     const put = (): Promise<never> => Promise.reject(new Error('no such host'));
     const store: ObjectStore = { ...diskStore(memoryDisk()), put };
-    const replicas = new Map([1, 2, 3, 4, 5, 6].map((group) => [group, leading(logOf(5))]));
-    const { archiver, pass } = archiving(replicas, store);
-    const begun = pass(2 * segmentAgeMs);
+    const replicas = new Map([1, 2, 3, 4, 5, 6].map((group) => [group, leaderWith(logOf(5))]));
+    const { archiver, pass } = setUpArchiver(replicas, store);
+    const advancing = pass(2 * segmentAgeMs);
     // Some groups are being archived, and the others are queued.
     for (const [group, replica] of replicas) {
       replica.state = { ...replica.state, phase: 'follower' };
       archiver.changed(group);
     }
-    await Promise.all([begun, pass(1_000)]);
+    await Promise.all([advancing, pass(1_000)]);
     expect(archiver.failures).toBe(6);
     await pass(1_000);
     expect(archiver.failing).toBe(undefined);
   });
 
   it('explains the remedy if the archive has lost slots that the log has truncated', async () => {
-    const replica = leading(logOf(10).truncate(6));
-    const { archive, archiver, pass, reports } = archiving(
+    const replica = leaderWith(logOf(10).truncate(6));
+    const { archive, archiver, pass, reports } = setUpArchiver(
       new Map([[1, replica]]),
       diskStore(memoryDisk()),
     );
@@ -296,13 +301,13 @@ describe('the archiver', () => {
     expect(reports[0]).toMatch(
       /group 1 has lost slots: it ends at slot 0, .* begin after slot 6.*seeded again/,
     );
-    expect([archiver.archivedOf(1), await archive.through(1)]).toEqual([0, 0]);
+    expect([archiver.archivedOf(1), await archive.lastSegmentSlot(1)]).toEqual([0, 0]);
   });
 
   it('writes a bounded number of segments at once, and eventually archives all groups', async () => {
-    const { store, slow } = slowly(diskStore(memoryDisk()), 100);
-    const groups = Array.from({ length: 100 }, (_, i) => [i + 1, leading(logOf(3))] as const);
-    const { archiver, clock, pass } = archiving(new Map(groups), store);
+    const { store, slow } = withSlowPuts(diskStore(memoryDisk()), 100);
+    const groups = Array.from({ length: 100 }, (_, i) => [i + 1, leaderWith(logOf(3))] as const);
+    const { archiver, clock, pass } = setUpArchiver(new Map(groups), store);
     slow.clock = clock;
     await pass(2 * segmentAgeMs);
     expect(groups.every(([group]) => archiver.archivedOf(group) === 3)).toBe(true);
@@ -310,10 +315,10 @@ describe('the archiver', () => {
   });
 
   it('writes large segments one at a time, and pauses between their chunks', async () => {
-    const { store, slow } = slowly(diskStore(memoryDisk()), 100);
-    const large = (): TestReplica => leading(logOf(600, 1_024));
+    const { store, slow } = withSlowPuts(diskStore(memoryDisk()), 100);
+    const large = (): TestReplica => leaderWith(logOf(600, 1_024));
     const groups = [1, 2, 3].map((group) => [group, large()] as const);
-    const { archiver, clock, pass } = archiving(new Map(groups), store);
+    const { archiver, clock, pass } = setUpArchiver(new Map(groups), store);
     slow.clock = clock;
     await pass(segmentAgeMs);
     const dueMs = clock.nowMs();
@@ -322,24 +327,30 @@ describe('the archiver', () => {
     expect(archiver.slots).toBe(3 * 600);
     expect(slow.peak()).toBe(1);
     // The backlog is spread over this time, and the store's latency adds to it.
-    expect(clock.nowMs() - dueMs).toBeGreaterThan(0.75 * spreadMs);
+    expect(clock.nowMs() - dueMs).toBeGreaterThan(0.75 * backlogClearMs);
   });
 
   it('keeps its pace for the remaining backlog after some segments have been written', async () => {
-    const replica = leading(logOf(700, 64 << 10));
-    const { archiver, clock, pass } = archiving(new Map([[1, replica]]), diskStore(memoryDisk()));
+    const replica = leaderWith(logOf(700, 64 << 10));
+    const { archiver, clock, pass } = setUpArchiver(
+      new Map([[1, replica]]),
+      diskStore(memoryDisk()),
+    );
     await pass(segmentAgeMs);
     expect([archiver.archivedOf(1), archiver.lag]).toEqual([700, 0]);
-    expect(clock.nowMs()).toBeLessThan(segmentAgeMs + 4 * spreadMs);
+    expect(clock.nowMs()).toBeLessThan(segmentAgeMs + 4 * backlogClearMs);
   });
 
   it('skips its pauses while a caller waits for a group to be archived', async () => {
-    const { store, slow } = slowly(diskStore(memoryDisk()), 1);
-    const { archiver, clock, pass } = archiving(new Map([[1, leading(logOf(900, 1_024))]]), store);
+    const { store, slow } = withSlowPuts(diskStore(memoryDisk()), 1);
+    const { archiver, clock, pass } = setUpArchiver(
+      new Map([[1, leaderWith(logOf(900, 1_024))]]),
+      store,
+    );
     slow.clock = clock;
-    const asked = archiver.request(1);
+    const requested = archiver.archiveNow(1);
     await pass(1);
-    expect(await asked).toBe(900);
+    expect(await requested).toBe(900);
     expect(clock.nowMs()).toBeLessThan(600);
   });
 });

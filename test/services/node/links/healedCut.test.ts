@@ -7,8 +7,8 @@ import { SteppedRegion } from '../../replica/steppedRegion.ts';
 
 const leaseMs = 2_000;
 const cutMs = 60_000;
-const away = 'n1';
-const all = ['n1', 'n2', 'n3'];
+const isolated = 'n1';
+const nodeIds = ['n1', 'n2', 'n3'];
 
 describe('a node that was cut off', () => {
   let region: SteppedRegion;
@@ -18,17 +18,17 @@ describe('a node that was cut off', () => {
   });
   afterEach(() => region.close());
 
-  const linksOf = (node: string): number => region.nodes.get(node)!.connectedPeers.length;
+  const countLinks = (node: string): number => region.nodes.get(node)!.connectedPeers.length;
 
   it('knows that it is isolated, and reconnects within a second after the partition heals', async () => {
-    region.cut(away);
-    region.deafen(away);
+    region.cut(isolated);
+    region.blackholeLinks(isolated);
     await region.pass(leaseMs + 2_000);
-    const alone = all.map(linksOf);
+    const linksWhileCut = nodeIds.map(countLinks);
     await region.pass(cutMs);
-    region.mend();
+    region.healNetwork();
     await region.pass(1_000);
-    expect([alone, all.map(linksOf)]).toEqual([
+    expect([linksWhileCut, nodeIds.map(countLinks)]).toEqual([
       [0, 1, 1],
       [2, 2, 2],
     ]);
@@ -43,14 +43,14 @@ describe('a node that was cut off', () => {
     const client = region.client('user', 30_000);
     const write = async (value: string): Promise<number> => {
       let isDone = false;
-      const done = client.put('k', value).finally(() => (isDone = true));
+      const written = client.put('k', value).finally(() => (isDone = true));
       let ms = 0;
       for (; !isDone; ms += 100) await region.pass(100);
-      await done;
+      await written;
       return ms;
     };
     await write('before');
-    region.deafen('user');
+    region.blackholeLinks('user');
     expect(await write('after')).toBeLessThan(8_000);
     client.close();
   });

@@ -5,10 +5,10 @@ import { noop } from '../../../../src/protocol/replication/commandLog.ts';
 import { readMessage } from '../../../../src/services/replica/messageCodec.ts';
 import type { GroupMessage } from '../../../../src/services/replica/messageCodec.ts';
 import { Peers } from '../../../../src/services/node/links/peers.ts';
-import { termsOf } from '../../../../src/services/region/terms.ts';
-import { ByteReader } from '../../../../src/world/bytes.ts';
-import type { Clock } from '../../../../src/world/clock.ts';
-import type { Wire } from '../../../../src/world/wire.ts';
+import { buildHandshakeInfo } from '../../../../src/services/region/handshakeInfo.ts';
+import { ByteReader } from '../../../../src/platform/bytes.ts';
+import type { Clock } from '../../../../src/platform/clock.ts';
+import type { Wire } from '../../../../src/platform/wire.ts';
 import { threeNodes } from '../../region/threeNodes.ts';
 
 const ballot: Ballot = { epoch: 1, round: 1, replica: 'n1-1' };
@@ -25,7 +25,7 @@ const accepted = (length: number): GroupMessage => ({
  * Connects n1 to n2. `frames` collects what n2 receives after the handshake, `turn` runs one event
  * loop turn, and `connections` counts the calls of the `connected` callback.
  */
-async function connected(takes = () => true): Promise<{
+async function connectPeers(isAccepting = () => true): Promise<{
   peers: Peers;
   turn: () => void;
   frames: Uint8Array[];
@@ -45,25 +45,25 @@ async function connected(takes = () => true): Promise<{
     listen: () => Promise.reject(new Error('nobody listens here')),
     connect: () =>
       Promise.resolve({
-        send: (content) => takes() && frames.push(content) > 0,
+        send: (content) => isAccepting() && frames.push(content) > 0,
         heardBy: () => undefined,
         close: () => undefined,
         remote: 'n2',
       }),
   };
   const address = { host: 'localhost', port: 1 };
-  const peers = await new Promise<Peers>((done) => {
-    const made: Peers = new Peers({
+  const peers = await new Promise<Peers>((resolve) => {
+    const instance: Peers = new Peers({
       self: 'n1',
       region: 'test',
       wire,
       clock,
       nodes: [{ id: 'n2', address }],
-      terms: () => termsOf(threeNodes({ leaseMs: 100, driftMs: 0 }), 'n1', ''),
-      flushSoon: () => clock.soon(() => made.flush()),
+      terms: () => buildHandshakeInfo(threeNodes({ leaseMs: 100, driftMs: 0 }), 'n1', ''),
+      flushSoon: () => clock.soon(() => instance.flush()),
       connected: () => {
         connections += 1;
-        done(made);
+        resolve(instance);
       },
     });
   });
@@ -77,13 +77,13 @@ async function connected(takes = () => true): Promise<{
 function messagesOf(frame: Uint8Array): { group: number; message: GroupMessage }[] {
   const from = new ByteReader(frame);
   const messages = [];
-  while (from.left > 0) messages.push(readMessage(from));
+  while (from.remaining > 0) messages.push(readMessage(from));
   return messages;
 }
 
 describe('Peers', () => {
   it('sends the messages of one turn in one frame, in order', async () => {
-    const { peers, turn, frames } = await connected();
+    const { peers, turn, frames } = await connectPeers();
 
     for (const slot of [1, 2, 3]) peers.send('n2', 7, accept(slot));
     const before = frames.length;
@@ -97,7 +97,7 @@ describe('Peers', () => {
   });
 
   it('omits a message that a later one of the same group supersedes, and no others', async () => {
-    const { peers, turn, frames } = await connected();
+    const { peers, turn, frames } = await connectPeers();
 
     peers.send('n2', 7, commit(1));
     peers.send('n2', 8, commit(5));
@@ -115,7 +115,7 @@ describe('Peers', () => {
   });
 
   it('batches the renewals and grants of all groups, and lists the groups only once', async () => {
-    const { peers, turn, frames } = await connected();
+    const { peers, turn, frames } = await connectPeers();
 
     for (const sentAtMs of [1, 668]) {
       for (let group = 1; group <= 500; group += 1) {
@@ -126,13 +126,13 @@ describe('Peers', () => {
     }
 
     expect(frames).toHaveLength(4);
-    const [renewals, grants, ...again] = frames.map(({ length }) => length);
+    const [renewals, grants, ...repeatedSizes] = frames.map(({ length }) => length);
     expect(Math.min(renewals!, grants!)).toBeGreaterThan(500);
-    expect(Math.max(...again)).toBeLessThan(20);
+    expect(Math.max(...repeatedSizes)).toBeLessThan(20);
   });
 
   it('does not suppress a message that repeats one from an earlier turn', async () => {
-    const { peers, turn, frames } = await connected();
+    const { peers, turn, frames } = await connectPeers();
 
     peers.send('n2', 7, commit(1));
     turn();
@@ -143,7 +143,7 @@ describe('Peers', () => {
   });
 
   it('ends a frame before it grows much beyond a megabyte', async () => {
-    const { peers, turn, frames } = await connected();
+    const { peers, turn, frames } = await connectPeers();
     const value = 'v'.repeat(600_000);
 
     for (const slot of [1, 2, 3, 4]) {
@@ -158,19 +158,19 @@ describe('Peers', () => {
 
   // A message that a full link dropped counts as sent, and an idle group would never resend it.
   it('reports possible message loss once a full link accepts frames again', async () => {
-    let takes = true;
-    const { peers, turn, frames, connections } = await connected(() => takes);
-    const said = (slot: number): unknown => {
+    let isAccepting = true;
+    const { peers, turn, frames, connections } = await connectPeers(() => isAccepting);
+    const sendCommit = (slot: number): unknown => {
       peers.send('n2', 1, commit(slot));
       turn();
       return [frames.length, connections()];
     };
-    expect(said(1)).toEqual([1, 1]);
-    takes = false;
-    expect(said(2)).toEqual([1, 1]);
-    takes = true;
+    expect(sendCommit(1)).toEqual([1, 1]);
+    isAccepting = false;
+    expect(sendCommit(2)).toEqual([1, 1]);
+    isAccepting = true;
     // The handshake is also sent again.
-    expect(said(3)).toEqual([3, 2]);
-    expect(said(4)).toEqual([4, 2]);
+    expect(sendCommit(3)).toEqual([3, 2]);
+    expect(sendCommit(4)).toEqual([4, 2]);
   });
 });

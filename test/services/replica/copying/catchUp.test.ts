@@ -3,9 +3,9 @@ import { describe, expect, it } from 'vitest';
 import { init } from '../../../../src/protocol/membership/state.ts';
 import { CatchUp } from '../../../../src/services/replica/copying/catchUp.ts';
 import { Items } from '../../../../src/services/replica/items.ts';
-import { sumOf } from '../../../../src/services/replica/copying/itemsSource.ts';
+import { chunkChecksum } from '../../../../src/services/replica/copying/snapshotSender.ts';
 import type { GroupMessage, ItemsMessage } from '../../../../src/services/replica/messageCodec.ts';
-import { Turns } from '../../../../src/services/replica/copying/turns.ts';
+import { CopySemaphore } from '../../../../src/services/replica/copying/copySemaphore.ts';
 import { memoryEngine } from '../../../../src/storage/items/itemEngine.ts';
 import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
 
@@ -15,10 +15,10 @@ const write = (slot: number) => {
 };
 
 /**
- * Creates a replica that has copied slots 1 and 2 from node a. If `isDropped`, node a has truncated
+ * Creates a replica that has copied slots 1 and 2 from node a. If `isTruncated`, node a has truncated
  * the rest of its log and directs the replica to copy a snapshot.
  */
-async function copier(isDropped = true) {
+async function createNewReplica(isTruncated = true) {
   const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 1 << 20 });
   const items = new Items(store, 1, () => 0);
   const requests: [string, GroupMessage['type']][] = [];
@@ -28,24 +28,28 @@ async function copier(isDropped = true) {
     state: () => init({ id: 'c-1', leaseMs: 0, driftMs: 0 }),
     nowMs: () => nowMs,
     sendTo: (node, { type }) => requests.push([node, type]),
-    keep: () => undefined,
+    persistEntries: () => undefined,
     takeUp: (slot) => takenUp.push(slot),
     copied: [],
     items,
-    turns: new Turns(1),
+    semaphore: new CopySemaphore(1),
   });
-  catchUp.follow('a');
+  catchUp.suggestSource('a');
   catchUp.tick();
   catchUp.receive({ type: 'copy', start: 0, entries: [write(1), write(2)] }, 'a');
-  if (isDropped) catchUp.receive({ type: 'takeUp', slot: 7, from }, 'a');
-  const piece = (key: string, after: string | null, more: Partial<ItemsMessage>): ItemsMessage => {
-    const held = [{ key, value: 'v9' }];
-    const sum = sumOf(held);
+  if (isTruncated) catchUp.receive({ type: 'takeUp', slot: 7, from }, 'a');
+  const piece = (
+    key: string,
+    after: string | null,
+    overrides: Partial<ItemsMessage>,
+  ): ItemsMessage => {
+    const chunkItems = [{ key, value: 'v9' }];
+    const sum = chunkChecksum(chunkItems);
     const rest = { copy: 5, slot: 9, base: 7, from, last: false, tokens: [] };
-    return { type: 'items', ...rest, after, items: held, sum, ...more };
+    return { type: 'items', ...rest, after, items: chunkItems, sum, ...overrides };
   };
-  const waitUntil = async (until: () => boolean): Promise<void> => {
-    while (!until()) await new Promise((turn) => setImmediate(turn));
+  const waitUntil = async (condition: () => boolean): Promise<void> => {
+    while (!condition()) await new Promise((resolve) => setImmediate(resolve));
   };
   const advance = (ms: number): void => {
     nowMs += ms;
@@ -56,13 +60,13 @@ async function copier(isDropped = true) {
 
 describe('a replica that copies a snapshot', () => {
   it('accepts no log entries and no epoch until the snapshot is complete', async () => {
-    const { store, items, takenUp, catchUp, piece, waitUntil } = await copier();
+    const { store, items, takenUp, catchUp, piece, waitUntil } = await createNewReplica();
     catchUp.receive(piece('k', null, {}), 'a');
     // A late response from another node.
     catchUp.receive({ type: 'copy', start: 2, entries: [write(3)] }, 'b');
-    expect([catchUp.have, catchUp.copied, catchUp.pieces]).toEqual([2, 0, 1]);
+    expect([catchUp.chosenThrough, catchUp.copied, catchUp.pieces]).toEqual([2, 0, 1]);
     const epoch = { ...from, type: 'epoch', epoch: 2, start: 2, entries: [write(3)] } as const;
-    expect(catchUp.completed(epoch)).toBe(undefined);
+    expect(catchUp.completeMessage(epoch)).toBe(undefined);
     catchUp.receive(piece('l', 'k', { last: true }), 'a');
     await waitUntil(() => {
       catchUp.receive(piece('l', 'k', { last: true }), 'a');
@@ -74,7 +78,7 @@ describe('a replica that copies a snapshot', () => {
   });
 
   it('copies the snapshot from another node if the transfer is aborted', async () => {
-    const { store, items, requests, catchUp, piece, waitUntil, advance } = await copier();
+    const { store, items, requests, catchUp, piece, waitUntil, advance } = await createNewReplica();
     catchUp.receive(piece('k', null, {}), 'a');
     catchUp.receive(piece('k', null, { copy: 6 }), 'a');
     await waitUntil(() => items.applied === 0);
@@ -82,7 +86,7 @@ describe('a replica that copies a snapshot', () => {
     advance(100);
     await waitUntil(() => {
       advance(4_000);
-      catchUp.follow('b');
+      catchUp.suggestSource('b');
       return requests.at(-1)?.[0] === 'b';
     });
     expect(requests.at(-1)).toEqual(['b', 'itemsAsk']);
@@ -101,31 +105,31 @@ describe('a replica whose source has stopped responding', () => {
   it.each([
     ['the log', false, 100],
     ['the items', true, 4_000],
-  ])('asks a candidate for %s', async (_, isDropped, withinMs) => {
-    const { store, requests, catchUp, advance } = await copier(isDropped);
+  ])('asks a candidate for %s', async (_, isTruncated, withinMs) => {
+    const { store, requests, catchUp, advance } = await createNewReplica(isTruncated);
     for (let ms = 0; ms < withinMs; ms += 100) {
       advance(100);
-      catchUp.behind('b');
+      catchUp.onPeerAhead('b');
     }
     expect(requests).toContainEqual(['b', 'copyAsk']);
     await store.close();
   });
 
   it('requests the snapshot from the node that the control plane names', async () => {
-    const { store, requests, catchUp, advance } = await copier();
+    const { store, requests, catchUp, advance } = await createNewReplica();
     for (let ms = 0; ms < 4_500; ms += 100) {
       advance(100);
-      catchUp.follow('b');
+      catchUp.suggestSource('b');
     }
     expect(requests).toContainEqual(['b', 'copyAsk']);
     await store.close();
   });
 
   it('continues a snapshot transfer whose source is merely slow', async () => {
-    const { store, requests, catchUp, advance } = await copier();
+    const { store, requests, catchUp, advance } = await createNewReplica();
     for (let ms = 0; ms < 3_000; ms += 100) {
       advance(100);
-      catchUp.behind('b');
+      catchUp.onPeerAhead('b');
     }
     expect(requests.map(([node]) => node)).not.toContain('b');
     await store.close();

@@ -6,13 +6,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { AdapterPool, AdapterProcess } from '../../../../conformance/replay/exec/adapterProcess.ts';
-import { hasJava, presentJar } from '../../tlcPresent.ts';
-import { ended, refuseOldBuild } from '../../toyProject.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
+import { waitForExit, assertBuildIsFresh } from '../../toyProject.ts';
 import { adapter, MailProject } from './mailProject.ts';
 
 const mail = new MailProject();
-const tours = ['--mode', 'tours'];
-const eventually = { timeout: 120_000, interval: 50 };
+const toursMode = ['--mode', 'tours'];
+const waitOptions = { timeout: 120_000, interval: 50 };
 afterEach(() => vi.waitFor(() => expect(mail.survivors()).toEqual([]), { timeout: 20_000 }));
 afterAll(() => mail.toy.remove());
 
@@ -28,11 +28,11 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
   });
 
   it('does not prevent the command from exiting after the report', async () => {
-    refuseOldBuild();
+    assertBuildIsFresh();
     const args = ['replay', 'mail/Mail.tla', '--exec', adapter('crashes')];
-    const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await presentJar()).path });
+    const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await testJar()).path });
     onTestFinished(() => void bisim.kill('SIGKILL'));
-    expect((await ended(bisim)).exitCode).toBe(1);
+    expect((await waitForExit(bisim)).exitCode).toBe(1);
   });
 
   it('fails even if the crash does not recur', async () => {
@@ -72,13 +72,13 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
   });
 
   it('fails if it exits with an error after its last reply', async () => {
-    const { exitCode, failure } = await mail.replay(adapter('exits-badly'), ...tours);
+    const { exitCode, failure } = await mail.replay(adapter('exits-badly'), ...toursMode);
     expect(exitCode).toBe(1);
     expect(failure!.summary).toBe('the adapter exited with code 66 after its last reply');
   });
 
   it('may log to stdout, which --debug shows on stderr', async () => {
-    const { report, stderr } = await mail.replay(adapter('logs'), ...tours, '--debug');
+    const { report, stderr } = await mail.replay(adapter('logs'), ...toursMode, '--debug');
     expect(report.verdict).toBe('ok');
     expect(stderr).toContain('reading\nwithout a newline');
   });
@@ -86,27 +86,30 @@ describe.skipIf(!hasJava)('an adapter that fails during a path', () => {
   it.each([
     ['SIGINT', 130],
     ['SIGKILL', null],
-  ] as const)('is killed with its child processes when Bisim receives %s', async (signal, exitCode) => {
-    refuseOldBuild();
-    mail.forget();
-    const args = ['replay', 'mail/Mail.tla', '--exec', adapter('hangs', 'child')];
-    const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await presentJar()).path });
-    const result = ended(bisim);
-    const hanging = join(mail.toy.root, 'hanging');
-    await vi.waitFor(() => expect(existsSync(hanging)).toBe(true), eventually);
-    expect(mail.survivors()).toHaveLength(2);
-    bisim.kill(signal);
-    expect((await result).exitCode).toBe(exitCode);
-  });
+  ] as const)(
+    'is killed with its child processes when Bisim receives %s',
+    async (signal, exitCode) => {
+      assertBuildIsFresh();
+      mail.clearLogs();
+      const args = ['replay', 'mail/Mail.tla', '--exec', adapter('hangs', 'child')];
+      const bisim = mail.toy.start(args, { TLA2TOOLS_JAR: (await testJar()).path });
+      const result = waitForExit(bisim);
+      const hanging = join(mail.toy.root, 'hanging');
+      await vi.waitFor(() => expect(existsSync(hanging)).toBe(true), waitOptions);
+      expect(mail.survivors()).toHaveLength(2);
+      bisim.kill(signal);
+      expect((await result).exitCode).toBe(exitCode);
+    },
+  );
 });
 
 describe('an adapter that does not complete the handshake', () => {
   it('is not waited for after an interruption', async () => {
     const pool = new AdapterPool({ words: ['./nothing'], cwd: mail.toy.root }, 'Mail');
-    const asked = vi.spyOn(AdapterProcess.prototype, 'ask');
-    onTestFinished(() => asked.mockRestore());
+    const askSpy = vi.spyOn(AdapterProcess.prototype, 'sendRequest');
+    onTestFinished(() => askSpy.mockRestore());
     await expect(pool.open(AbortSignal.abort())).rejects.toThrow('interrupted');
-    expect(asked).not.toHaveBeenCalled();
+    expect(askSpy).not.toHaveBeenCalled();
   });
 
   it.each([

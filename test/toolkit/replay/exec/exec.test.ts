@@ -11,7 +11,7 @@ import { hasJava } from '../../tlcPresent.ts';
 import { adapter, MailProject } from './mailProject.ts';
 
 const mail = new MailProject();
-const tours = ['--mode', 'tours'];
+const toursMode = ['--mode', 'tours'];
 afterEach(() => expect(mail.survivors()).toEqual([]));
 afterAll(() => mail.toy.remove());
 
@@ -21,16 +21,16 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges, cached: false });
     expect(exitCode).toBe(0);
     expect(report.knownBad.length).toBeGreaterThanOrEqual(2);
-    const requests = mail.lines('requests');
+    const requests = mail.readLines('requests');
     const count = (start: string): number => requests.filter((r) => r.startsWith(start)).length;
     expect(count('{"start"')).toBeLessThanOrEqual(report.paths + 10);
     expect(count('{"steps"')).toBeLessThanOrEqual(count('{"start"') + 10);
   });
 
   it('passes the values that actions pick from the state', async () => {
-    await mail.replay(adapter(), ...tours);
+    await mail.replay(adapter(), ...toursMode);
     const steps = mail
-      .lines('requests')
+      .readLines('requests')
       .flatMap((line) => (JSON.parse(line) as { steps?: object[] }).steps ?? []);
     const m = { to: 'bob', n: 2 };
     expect(steps).toContainEqual({ action: 'Receive', args: { m } });
@@ -39,9 +39,9 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
   });
 
   it('passes picked values from a hidden variable, with several adapter processes', async () => {
-    const { report } = await mail.replay(adapter('hides'), ...tours, '--parallel', '2');
+    const { report } = await mail.replay(adapter('hides'), ...toursMode, '--parallel', '2');
     expect(report).toMatchObject({ verdict: 'ok', replayed: report.edges });
-    expect(mail.lines('pids').length).toBeGreaterThan(1);
+    expect(mail.readLines('pids').length).toBeGreaterThan(1);
   });
 
   it('passes picked values in simulated behaviours', async () => {
@@ -52,7 +52,7 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
   it('lets the code make its own choice if the handshake asks for that', async () => {
     const { report } = await mail.replay(adapter('chooses'), '--steps', '100');
     expect(report.verdict).toBe('ok');
-    expect(mail.lines('requests').join()).toContain('{"action":"Lose","args":{}}');
+    expect(mail.readLines('requests').join()).toContain('{"action":"Lose","args":{}}');
   });
 
   it('finds a step that the code lacks, and shrinks it', async () => {
@@ -65,9 +65,9 @@ describe.skipIf(!hasJava)('replay through an adapter', () => {
     const { failure } = await mail.replay(adapter('lax'), '--save', 'failures');
     expect(failure).toMatchObject({ kind: 'forbidden', action: 'Receive', steps: 3 });
     expect(failure!.falseGuards).toEqual(['inbox[m.to] = <<>>']);
-    const again = await mail.run(commandWords(failure!.repeat).slice(1));
-    expect(again.stdout).toContain('forbidden: ');
-    expect(again.exitCode).toBe(1);
+    const repeated = await mail.run(commandWords(failure!.repeat).slice(1));
+    expect(repeated.stdout).toContain('forbidden: ');
+    expect(repeated.exitCode).toBe(1);
     const fixed = await mail.replay(adapter(), '--trace', failure!.saved!);
     expect(fixed.report.verdict).toBe('ok');
   });
@@ -105,7 +105,7 @@ Next == Win \/ Lose
     });
     const run = (...words: string[]) => {
       const command = [process.execPath, 'try.mjs', ...words].map(shellWord).join(' ');
-      return mail.run(['replay', 'try/Try.tla', '--exec', command, ...tours]);
+      return mail.run(['replay', 'try/Try.tla', '--exec', command, ...toursMode]);
     };
     expect((await run('Lose')).exitCode).toBe(0);
     expect((await run()).stdout).toContain('the code can do Win here, the model cannot');

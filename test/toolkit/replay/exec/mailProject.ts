@@ -6,28 +6,28 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { replayReportSchema } from '../../../../conformance/report/schemas/replayReport.ts';
 import { shellWord } from '../../../../conformance/sources/shellWord.ts';
-import { commandHere } from '../../commandHere.ts';
-import { presentJar } from '../../tlcPresent.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 
-const own = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
+const readFixture = (name: string): string => readFileSync(new URL(name, import.meta.url), 'utf8');
 
 export const adapter = (...faults: string[]): string =>
   [process.execPath, 'mail.mjs', ...faults].map(shellWord).join(' ');
 
 export class MailProject {
   readonly toy = new ToyProject({
-    'mail/Mail.tla': own('Mail.tla'),
-    'mail/Mail.cfg': own('Mail.cfg'),
+    'mail/Mail.tla': readFixture('Mail.tla'),
+    'mail/Mail.cfg': readFixture('Mail.cfg'),
     'mail/models.json': {
       models: [{ model: 'Mail', cfg: 'Mail.cfg', mode: 'check', replay: true }],
     },
-    'mail.mjs': own('mail.mjs'),
+    'mail.mjs': readFixture('mail.mjs'),
   });
 
   async run(args: readonly string[]) {
-    this.forget();
-    return commandHere(this.toy, args, { TLA2TOOLS_JAR: (await presentJar()).path });
+    this.clearLogs();
+    return runInProcess(this.toy, args, { TLA2TOOLS_JAR: (await testJar()).path });
   }
 
   async replay(command: string, ...flags: string[]) {
@@ -44,19 +44,19 @@ export class MailProject {
     return { ...result, report, failure: report.failures[0] };
   }
 
-  forget(): void {
+  clearLogs(): void {
     for (const name of ['pids', 'requests', 'crashed', 'hanging'])
       rmSync(join(this.toy.root, name), { force: true });
   }
 
-  lines(name: string): string[] {
+  readLines(name: string): string[] {
     const path = join(this.toy.root, name);
     return existsSync(path) ? readFileSync(path, 'utf8').trimEnd().split('\n') : [];
   }
 
   /** Returns the IDs of the last run's processes that are still alive. */
   survivors(): string[] {
-    return this.lines('pids').filter((pid) => isAlive(Number(pid)));
+    return this.readLines('pids').filter((pid) => isAlive(Number(pid)));
   }
 }
 

@@ -4,7 +4,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { commandWords } from '../../../../conformance/replay/exec/commandWords.ts';
-import { Replies } from '../../../../conformance/replay/exec/replies.ts';
+import { ReplyDecoder } from '../../../../conformance/replay/exec/replyDecoder.ts';
 import { StateShape } from '../../../../conformance/replay/exec/stateShape.ts';
 import { toJson } from '../../../../conformance/replay/exec/protocol.ts';
 import { shellWord } from '../../../../conformance/sources/shellWord.ts';
@@ -14,16 +14,18 @@ import type { TlaValue } from '../../../../conformance/value/value.ts';
 
 const table = new ValueTable();
 const valueOf = (text: string): TlaValue => table.value(table.parse(text));
-const seeded = { seed: 1, numRuns: 300 };
+const runOptions = { seed: 1, numRuns: 300 };
 
 /**
  * Decodes a reply in which `x` is `json`, for a model in which `x` takes the values in `model`.
  * Returns the TLA+ text of the value, or the error message.
  */
-function read(model: readonly string[], json: unknown): string | undefined {
+function decodeReply(model: readonly string[], json: unknown): string | undefined {
   const shape = new StateShape();
   for (const text of model) shape.addEntry('x', valueOf(text));
-  const { view, invalid } = new Replies(shape, ['x']).read(JSON.stringify({ state: { x: json } }));
+  const { view, invalid } = new ReplyDecoder(shape, ['x']).read(
+    JSON.stringify({ state: { x: json } }),
+  );
   return invalid ?? table.format(table.intern(view!['x'] as TlaValue));
 }
 
@@ -40,7 +42,7 @@ describe('the JSON of a state', () => {
     ['[a |-> "r1", b |-> r1]', { a: 'r1', b: 'r1' }],
   ])('encodes %s as plain JSON and decodes it again', (text, json) => {
     expect(toJson(valueOf(text))).toEqual(json);
-    expect(read([text], json)).toBe(canonical(text));
+    expect(decodeReply([text], json)).toBe(canonical(text));
   });
 
   it.each([
@@ -53,12 +55,12 @@ describe('the JSON of a state', () => {
     [['<<1, 2>>'], [2, 1], '<<2, 1>>'],
     [['1'], '1', '"1"'],
   ])('uses the model values %j to decode %j', (model, json, text) => {
-    expect(read(model, json)).toBe(canonical(text));
+    expect(decodeReply(model, json)).toBe(canonical(text));
   });
 
   it('rejects JSON that would lose information, and reports its location', () => {
-    expect(read(['[a |-> Nil]'], { a: null })).toContain('x.a is null');
-    expect(read(['<<1>>'], [2 ** 53])).toContain('x[0] is 9007199254740992');
+    expect(decodeReply(['[a |-> Nil]'], { a: null })).toContain('x.a is null');
+    expect(decodeReply(['<<1>>'], [2 ** 53])).toContain('x[0] is 9007199254740992');
   });
 
   it('is always either decoded or rejected, and never causes an exception', () => {
@@ -67,8 +69,8 @@ describe('the JSON of a state', () => {
       fc.constantFrom('#set', '#map', '#tup', '__proto__'),
       fc.jsonValue(),
     );
-    const isAnswered = (json: unknown): boolean => typeof read(model, json) === 'string';
-    fc.assert(fc.property(fc.oneof(fc.jsonValue(), tagged), isAnswered), seeded);
+    const hasResult = (json: unknown): boolean => typeof decodeReply(model, json) === 'string';
+    fc.assert(fc.property(fc.oneof(fc.jsonValue(), tagged), hasResult), runOptions);
   });
 });
 
@@ -84,9 +86,9 @@ describe('the words of a command line', () => {
   );
 
   it("round-trip through Bisim's shell quoting", () => {
-    const isRead = (words: string[]): void => {
+    const expectRoundTrip = (words: string[]): void => {
       expect(commandWords(['go', ...words.map(shellWord)].join(' '))).toEqual(['go', ...words]);
     };
-    fc.assert(fc.property(fc.array(fc.string()), isRead), seeded);
+    fc.assert(fc.property(fc.array(fc.string()), expectRoundTrip), runOptions);
   });
 });

@@ -14,8 +14,8 @@ import {
   replayReportSchema,
 } from '../../../../conformance/report/schemas/replayReport.ts';
 import { verifyReportSchema } from '../../../../conformance/report/schemas/verifyReport.ts';
-import { commandHere } from '../../commandHere.ts';
-import { hasJava, presentJar } from '../../tlcPresent.ts';
+import { runInProcess } from '../../runInProcess.ts';
+import { hasJava, testJar } from '../../tlcPresent.ts';
 import { ToyProject } from '../../toyProject.ts';
 import { type Bug, type Mail, mailFiles, pureMail, runningMail } from './mail.ts';
 
@@ -33,7 +33,7 @@ beforeAll(async () => {
     'test/mail.ts': bindingFile('pureMail()'),
     'test/empty.ts': '',
   });
-  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await presentJar()).path);
+  if (hasJava) vi.stubEnv('TLA2TOOLS_JAR', (await testJar()).path);
   vi.stubEnv('BISIM_CACHE', toy.cache);
 });
 afterAll(() => {
@@ -45,8 +45,12 @@ async function walk(
   binding: object,
   { cfg = 'Mail', ...options }: ReplayBindingOptions & { cfg?: string } = {},
 ): Promise<ReplayReport> {
-  const given = { path: join(toy.root, 'test/empty.ts'), cfg: `specs/${cfg}.cfg`, from: toy.root };
-  const bound = await boundModel(binding as AnyBinding | AnyRunningBinding, given);
+  const bindingOptions = {
+    path: join(toy.root, 'test/empty.ts'),
+    cfg: `specs/${cfg}.cfg`,
+    from: toy.root,
+  };
+  const bound = await boundModel(binding as AnyBinding | AnyRunningBinding, bindingOptions);
   const defaults = { mode: 'guided', steps: 250, from: toy.root, here: true } as const;
   return replayReportSchema.parse((await replayBinding(bound, { ...defaults, ...options })).report);
 }
@@ -120,13 +124,13 @@ describe.skipIf(!hasJava).each([
       ignored: ['Send', 'Receive', 'Drop'],
     };
     expect((await walk(ignored)).failures).toMatchObject([{ kind: 'empty' }]);
-    const blind = {
+    const allHidden = {
       ...mailWith(),
       hidden: ['sent', 'msgs', 'last', 'coin'],
       view: () => ({}),
       observe: () => ({}),
     };
-    expect((await walk(blind, { steps: 50 })).verdict).toBe('violation');
+    expect((await walk(allHidden, { steps: 50 })).verdict).toBe('violation');
   });
 });
 
@@ -134,9 +138,9 @@ describe.skipIf(!hasJava)('guided walks', () => {
   it('stop when their time budget runs out, and are inconclusive if interrupted earlier', async () => {
     const timed = await walk(pureMail(), { steps: 1e9, budgetMs: 100 });
     expect(timed).toMatchObject({ verdict: 'ok', guided: { endedBy: 'time' } });
-    const stop = new AbortController();
-    const view = (state: Mail) => (state.sent > 2 && stop.abort(), pureMail().view(state));
-    const stopped = await walk({ ...pureMail(), view }, { steps: 1e9, signal: stop.signal });
+    const controller = new AbortController();
+    const view = (state: Mail) => (state.sent > 2 && controller.abort(), pureMail().view(state));
+    const stopped = await walk({ ...pureMail(), view }, { steps: 1e9, signal: controller.signal });
     expect(stopped).toMatchObject({ verdict: 'unknown', guided: { endedBy: 'interruption' } });
   });
 
@@ -169,7 +173,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
     toy.write({ 'test/overflows.ts': bindingFile("pureMail('overflows')") });
     const reporters = ['junit=out.xml', 'html=out.html'].flatMap((each) => ['--reporter', each]);
     const args = ['replay', 'test/overflows.ts', '--json'];
-    const found = await commandHere(toy, [
+    const found = await runInProcess(toy, [
       ...args,
       '--mode',
       'guided',
@@ -182,18 +186,18 @@ describe.skipIf(!hasJava)('guided walks', () => {
     expect(failure!.falseGuards).toEqual(['Cardinality(msgs) < 3']);
     for (const file of ['out.xml', 'out.html'])
       expect(readFileSync(join(toy.root, file), 'utf8')).toContain('the code can do Send');
-    const again = await commandHere(toy, [...args, '--trace', failure!.saved!]);
-    expect(JSON.parse(again.stdout)).toMatchObject({ failures: [{ kind: 'forbidden' }] });
+    const repeated = await runInProcess(toy, [...args, '--trace', failure!.saved!]);
+    expect(JSON.parse(repeated.stdout)).toMatchObject({ failures: [{ kind: 'forbidden' }] });
   });
 
   it('run in verify, without counting the model as model-checked', async () => {
-    const passed = await commandHere(toy, ['verify']);
+    const passed = await runInProcess(toy, ['verify']);
     expect(passed.stdout).toMatch(/Mail .* ok \(sampled\)/);
     expect(passed.stdout).toMatch(/Guided walks +Mail: 300 steps, not exhaustive/);
     expect(passed.exitCode).toBe(0);
     toy.write({ 'test/mail.ts': bindingFile("runningMail('stalls')") });
     toy.write({ 'specs/models.json': { models: [{ ...row, guided: { steps: 20_000 } }] } });
-    const failed = await commandHere(toy, ['verify', '--json']);
+    const failed = await runInProcess(toy, ['verify', '--json']);
     const { models, problems } = verifyReportSchema.parse(JSON.parse(failed.stdout));
     expect(models).toMatchObject([{ verdict: 'violation', modelChecked: false }]);
     expect(problems).toEqual([expect.stringContaining('missing: the model can do Send')]);
@@ -204,7 +208,7 @@ describe.skipIf(!hasJava)('guided walks', () => {
     [{ expect: { distinct: 5 } }, 'not available in guided mode'],
   ])('reject a models.json row with %j', async (change, message) => {
     toy.write({ 'specs/models.json': { models: [{ ...row, ...change }] } });
-    const { exitCode, stdout, stderr } = await commandHere(toy, ['verify']);
+    const { exitCode, stdout, stderr } = await runInProcess(toy, ['verify']);
     expect([exitCode, stdout + stderr]).toEqual([2, expect.stringContaining(message)]);
   });
 });

@@ -70,12 +70,13 @@ type Args = Readonly<Record<string, unknown>>;
 type Action = (state: Mail, args: Args, choice: unknown) => Mail | undefined;
 
 function actionsWith(bug: Bug | undefined): Record<'Send' | 'Receive' | 'Drop', Action> {
-  const shows = (which: Bug, { sent }: Mail): boolean => bug === which && sent >= 6;
+  const isTriggered = (which: Bug, { sent }: Mail): boolean => bug === which && sent >= 6;
   return {
     Send: (s, { u }) => {
-      if (shows('throws', s)) throw new Error('out of IDs');
-      if (shows('stalls', s) || (s.msgs.length >= 3 && !shows('overflows', s))) return undefined;
-      const id = s.sent + (shows('miscounts', s) ? 2 : 1);
+      if (isTriggered('throws', s)) throw new Error('out of IDs');
+      if (isTriggered('stalls', s) || (s.msgs.length >= 3 && !isTriggered('overflows', s)))
+        return undefined;
+      const id = s.sent + (isTriggered('miscounts', s) ? 2 : 1);
       return { ...s, sent: s.sent + 1, msgs: [...s.msgs, { id, to: u as string }] };
     },
     Receive: (s, { u }, choice) => {
@@ -87,12 +88,12 @@ function actionsWith(bug: Bug | undefined): Record<'Send' | 'Receive' | 'Drop', 
 }
 
 const common = { name: 'mail', spec: 'specs/Mail.tla', model: 'specs/Mail.cfg', hidden: ['coin'] };
-const empty: Mail = { sent: 0, msgs: [], last: { a: 0, b: 0, c: 0 } };
+const initialState: Mail = { sent: 0, msgs: [], last: { a: 0, b: 0, c: 0 } };
 const view = ({ sent, msgs, last }: Mail) => ({ sent, msgs: new Set(msgs), last });
 
 export const pureMail = (bug?: Bug): Binding<Mail> => ({
   ...common,
-  init: () => empty,
+  init: () => initialState,
   view,
   choices: { Receive: ({ msgs }) => msgs, Drop: ({ msgs }) => msgs },
   actions: actionsWith(bug),
@@ -103,7 +104,7 @@ export interface Server {
 }
 
 export function runningMail(bug?: Bug): RunningBinding<Server> {
-  const served = (action: Action) => async (server: Server, args: Args, choice: unknown) => {
+  const toAsyncAction = (action: Action) => async (server: Server, args: Args, choice: unknown) => {
     const next = await Promise.resolve(action(server.state, args, choice));
     if (next !== undefined) server.state = next;
     return next !== undefined;
@@ -111,9 +112,13 @@ export function runningMail(bug?: Bug): RunningBinding<Server> {
   const { Send, Receive, Drop } = actionsWith(bug);
   return {
     ...common,
-    start: () => ({ state: empty }),
+    start: () => ({ state: initialState }),
     observe: ({ state }) => view(state),
     choices: { Receive: ({ state }) => state.msgs, Drop: ({ state }) => state.msgs },
-    actions: { Send: served(Send), Receive: served(Receive), Drop: served(Drop) },
+    actions: {
+      Send: toAsyncAction(Send),
+      Receive: toAsyncAction(Receive),
+      Drop: toAsyncAction(Drop),
+    },
   };
 }

@@ -10,7 +10,7 @@ import { loadProject, type Model } from '../../../../conformance/model/project.t
 import type { StateGraph } from '../../../../conformance/graph/graph.ts';
 import { labelText } from '../../../../conformance/replay/coverage.ts';
 import { GrowingGraph } from '../../../../conformance/replay/guided/growingGraph.ts';
-import { guidedModel } from '../../../../conformance/replay/guided/guidedModel.ts';
+import { loadGuidedModel } from '../../../../conformance/replay/guided/guidedModel.ts';
 import { loadSteppedModel } from '../../../../conformance/replay/guided/steppedModel.ts';
 import { cacheFolder } from '../../../../conformance/sources/cacheFolder.ts';
 import { hasJava } from '../../tlcPresent.ts';
@@ -46,21 +46,21 @@ async function compare(model: Model, libraryPaths: readonly string[]): Promise<v
     timeoutMs: 600_000,
     memoryMb: 2_048,
   };
-  const { graph: whole } = await modelGraph(files, settings);
-  const stepped = await loadSteppedModel(await guidedModel(files, settings));
+  const { graph: tlcGraph } = await modelGraph(files, settings);
+  const stepped = await loadSteppedModel(await loadGuidedModel(files, settings));
   const unseen = new Map(
-    Array.from({ length: whole.nodeCount }, (_, node) => [stateText(whole, node), node]),
+    Array.from({ length: tlcGraph.nodeCount }, (_, node) => [stateText(tlcGraph, node), node]),
   );
   const queue = stepped.initialStates();
   const graph = new GrowingGraph(stepped, queue.slice(0, 1));
   for (const visit of queue) {
     const { steps, isBound } = stepped.successors(visit);
     graph.reset();
-    graph.begin(0, [visit]);
+    graph.enterInitial(0, [visit]);
     const node = graph.enter([0], isBound ? [] : steps);
     const text = stateText(graph, node);
     if (!unseen.has(text)) continue;
-    expect(edgeTexts(graph, node), model.name).toEqual(edgeTexts(whole, unseen.get(text)!));
+    expect(edgeTexts(graph, node), model.name).toEqual(edgeTexts(tlcGraph, unseen.get(text)!));
     unseen.delete(text);
     if (!isBound) queue.push(...steps);
   }

@@ -1,0 +1,259 @@
+// Finds where the engine diverges from TLC. It walks TLC's counterexample or graph as the engine's
+// own search would, up to the first point at which the two disagree.
+//
+// Invariant: no divergence is reported if the two agree.
+
+import type { StateGraph } from '../graph/graph.ts';
+import type { Span } from '../spec/syntax.ts';
+import {
+  formatActionCall,
+  falseConjunctSpans,
+  matchesActionLabel,
+  nearestReason,
+  type ActionLabel,
+} from './oracle.ts';
+import { expansionEvaluation, withErrorPosition, type Program, type State } from './program.ts';
+import { StateTable } from './stateTable.ts';
+import { parseState } from './tlaValues.ts';
+import { ValueIds } from './valueIds.ts';
+
+type Property = Program['invariants'][number];
+
+export interface Divergence {
+  /** The location of the diverging expression. Undefined means the initial predicate. */
+  readonly at: Span | undefined;
+  /** Describes what the engine and TLC each conclude. */
+  readonly description: string;
+  /** The state in which they diverge, or the two states of the step. */
+  readonly states: readonly State[];
+}
+
+export interface Counterexample {
+  readonly kind?: string | null | undefined;
+  readonly property?: string | null | undefined;
+  readonly trace: readonly (ActionLabel & { readonly state: Readonly<Record<string, string>> })[];
+}
+
+/** An initial state or successor that the engine finds. */
+interface Successor {
+  readonly state: State;
+  /** The first constraint and the first property that are false in this state. */
+  readonly falseConstraint: Property | undefined;
+  readonly falseProperty: Property | undefined;
+}
+
+const firstFalse = (...properties: readonly (readonly Property[])[]): Property | undefined =>
+  properties.flat().find(({ holds }) => !holds());
+
+const stepStates = (now: State | undefined, next: State): readonly State[] =>
+  now === undefined ? [next] : [now, next];
+
+/**
+ * Computes the engine's successors, and describes each kind of divergence from TLC. `now` is
+ * undefined for the initial states.
+ */
+class Comparison {
+  readonly #program: Program;
+  readonly #states: StateTable;
+
+  constructor(program: Program) {
+    this.#program = program;
+    this.#states = new StateTable(program.variables.length);
+  }
+
+  idOf(state: State): number {
+    return this.#states.numberOf(state);
+  }
+
+  from(now: State | undefined): ReadonlyMap<number, Successor> {
+    const program = this.#program;
+    const { constraints, stepConstraints, invariants, beginnings, steps } = program;
+    const successorsById = new Map<number, Successor>();
+    const onSuccessor = (): void => {
+      const state = [...program.next];
+      const falseConstraint = firstFalse(constraints, now === undefined ? [] : stepConstraints);
+      const falseProperty = firstFalse(invariants, now === undefined ? beginnings : steps);
+      successorsById.set(this.idOf(state), { state, falseConstraint, falseProperty });
+    };
+    try {
+      if (now === undefined) program.init(onSuccessor);
+      else program.step(now, onSuccessor);
+    } catch (error) {
+      throw withErrorPosition(error, program, expansionEvaluation(now ?? []));
+    }
+    return successorsById;
+  }
+
+  stepOnlyInTlc(now: State | undefined, next: State, label: ActionLabel): Divergence {
+    const states = stepStates(now, next);
+    if (now === undefined)
+      return {
+        at: undefined,
+        description: 'TLC begins in this state, the engine does not',
+        states,
+      };
+    const reasons = this.#program.reasons(now, next);
+    const matchingReasons = reasons.filter((each) => matchesActionLabel(each, label));
+    const reason = nearestReason(matchingReasons.length > 0 ? matchingReasons : reasons);
+    const at = reason && (falseConjunctSpans(reason)[0] ?? reason.span);
+    const name = reason === undefined ? 'Next' : formatActionCall(reason);
+    const description = `TLC takes this step, the engine rejects it as a step of ${name}`;
+    return { at: at ?? this.#program.behaviour.next, description, states };
+  }
+
+  taken(now: State | undefined, next: State): Divergence {
+    const { constraints, stepConstraints, behaviour } = this.#program;
+    const bounds = [...constraints, ...stepConstraints].map(({ name }) => name);
+    const constraintsText = bounds.length === 0 ? '' : ` within ${bounds.join(', ')}`;
+    const states = stepStates(now, next);
+    if (now === undefined)
+      return {
+        at: undefined,
+        description: `the engine begins in this state${constraintsText}, TLC does not`,
+        states,
+      };
+    const reason = nearestReason(this.#program.reasons(now, next));
+    const name = reason === undefined ? 'Next' : formatActionCall(reason);
+    const description = `the engine takes this step of ${name}${constraintsText}, TLC does not`;
+    return { at: reason?.span ?? behaviour.next, description, states };
+  }
+
+  falseOnlyInEngine({ name, span }: Property, states: readonly State[]): Divergence {
+    return { at: span, description: `the engine finds ${name} false, TLC does not`, states };
+  }
+
+  falseOnlyInTlc(
+    property: Counterexample['property'],
+    states: readonly State[],
+  ): Divergence | undefined {
+    const { invariants, beginnings, steps } = this.#program;
+    // TLC reports a violated refinement by location rather than by name, so fall back to the first
+    // action property.
+    const culprit = [...invariants, ...steps, ...beginnings].find(({ name }) => name === property);
+    const { name, span } = culprit ?? steps[0] ?? {};
+    return (
+      span && { at: span, description: `TLC finds ${name} false, the engine does not`, states }
+    );
+  }
+}
+
+/**
+ * Compares the engine with TLC along TLC's counterexample. Returns undefined if the engine accepts
+ * it too, or if its states lack variables, as under an ALIAS.
+ */
+export function* divergenceAlongTrace(
+  program: Program,
+  { kind, property, trace }: Counterexample,
+): Generator<void, Divergence | undefined> {
+  const comparison = new Comparison(program);
+  let now: State | undefined;
+  for (const step of trace) {
+    if (program.variables.some((name) => step.state[name] === undefined)) return undefined;
+    const next = parseState(program.variables, step.state);
+    const found = comparison.from(now).get(comparison.idOf(next));
+    if (found === undefined) return comparison.stepOnlyInTlc(now, next, step);
+    const states = stepStates(now, next);
+    // TLC also checks properties in a state that violates the constraints.
+    if (step === trace.at(-1) && (kind === 'invariant' || kind === 'action-property'))
+      return found.falseProperty === undefined
+        ? comparison.falseOnlyInTlc(property, states)
+        : undefined;
+    const culprit = found.falseProperty ?? found.falseConstraint;
+    if (culprit !== undefined) return comparison.falseOnlyInEngine(culprit, states);
+    now = next;
+    yield;
+  }
+  if (kind !== 'deadlock' && kind !== 'empty') return undefined;
+  const [successor] = comparison.from(now).values();
+  return successor && comparison.taken(now, successor.state);
+}
+
+interface TlcStep extends ActionLabel {
+  readonly state: State;
+}
+
+function divergenceAtState(
+  comparison: Comparison,
+  now: State | undefined,
+  steps: readonly TlcStep[],
+): Divergence | undefined {
+  const successors = comparison.from(now);
+  // TLC's graph may omit stuttering steps.
+  const tlcStateIds = new Set(now === undefined ? [] : [comparison.idOf(now)]);
+  for (const step of steps) {
+    const id = comparison.idOf(step.state);
+    const found = successors.get(id);
+    if (found === undefined) return comparison.stepOnlyInTlc(now, step.state, step);
+    if (found.falseConstraint !== undefined)
+      return comparison.falseOnlyInEngine(found.falseConstraint, stepStates(now, step.state));
+    tlcStateIds.add(id);
+  }
+  for (const [id, { state, falseConstraint, falseProperty }] of successors) {
+    if (!tlcStateIds.has(id) && falseConstraint === undefined) return comparison.taken(now, state);
+    if (falseProperty !== undefined)
+      return comparison.falseOnlyInEngine(falseProperty, stepStates(now, state));
+  }
+  return undefined;
+}
+
+/** Converts the nodes of TLC's graph to states of the program. */
+export function graphStateReader(
+  program: Program,
+  { values, variables, states }: StateGraph,
+): (node: number) => State {
+  const columns = program.variables.map((name) => variables.indexOf(name));
+  const ids = new ValueIds(values);
+  return (node) => columns.map((column) => ids.value(states[node * variables.length + column]!));
+}
+
+/**
+ * Compares the engine with TLC's graph, breadth first. TLC must have found no violation, and must
+ * not have merged states.
+ */
+export function* divergenceInGraph(
+  program: Program,
+  graph: StateGraph,
+): Generator<void, Divergence | undefined> {
+  const { values, edgeOffset, edgeTarget, edgeLabel } = graph;
+  const stateOf = graphStateReader(program, graph);
+  const labels = graph.labels.map(({ action, args }): ActionLabel => {
+    // The graph has no arguments if Next cannot be split into actions.
+    const texts = args.map((arg) => values.format(values.intern(arg)));
+    return { action, args: texts.length === 0 ? undefined : texts };
+  });
+  const comparison = new Comparison(program);
+  const reached = new Set(graph.initial);
+  const initial = Array.from(reached, (node) => ({ state: stateOf(node) }));
+  let divergence = divergenceAtState(comparison, undefined, initial);
+  // A Set iterator also visits the elements that are added during iteration.
+  for (const node of reached) {
+    if (divergence !== undefined) break;
+    const steps: TlcStep[] = [];
+    for (let edge = edgeOffset[node]!; edge < edgeOffset[node + 1]!; edge++) {
+      reached.add(edgeTarget[edge]!);
+      steps.push({ ...labels[edgeLabel[edge]!], state: stateOf(edgeTarget[edge]!) });
+    }
+    divergence = divergenceAtState(comparison, stateOf(node), steps);
+    yield;
+  }
+  return divergence;
+}
+
+/**
+ * Describes the divergence at the end of the engine's own counterexample: a property that it finds
+ * false, or a deadlock.
+ */
+export function* divergenceAtTraceEnd(
+  program: Program,
+  trace: readonly State[],
+): Generator<void, Divergence | undefined> {
+  const [last, before] = trace.toReversed();
+  if (last === undefined) return undefined;
+  const comparison = new Comparison(program);
+  const falseProperty = comparison.from(before).get(comparison.idOf(last))?.falseProperty;
+  if (falseProperty !== undefined)
+    return comparison.falseOnlyInEngine(falseProperty, stepStates(before, last));
+  yield;
+  const description = 'the engine finds no step from this state, TLC no deadlock';
+  return { at: program.behaviour.next, description, states: [last] };
+}

@@ -1,0 +1,60 @@
+// The engine's errors. Their `name` strings are visible to users of `createOracle`, and are therefore fixed.
+
+import type { Span } from '../spec/syntax.ts';
+
+/** A construct that the engine does not implement. */
+export class UnsupportedError extends Error {
+  override readonly name = 'Refused';
+
+  constructor(
+    readonly what: string,
+    readonly span?: Span,
+  ) {
+    const location =
+      span === undefined || span.line === 0 ? '' : ` (${span.module}.tla:${span.line})`;
+    super(`the engine does not support ${what}${location}`);
+  }
+}
+
+/** A value in a message may be a set of a million elements. */
+const messageLengthMax = 400;
+
+/** An expression that has no value: TLC stops there too, and explains it. */
+export class EvaluationError extends Error {
+  override readonly name = 'NoValue';
+
+  constructor(message: string, options?: ErrorOptions) {
+    super(
+      message.length > messageLengthMax ? `${message.slice(0, messageLengthMax)}…` : message,
+      options,
+    );
+  }
+}
+
+/** The condition of an `Assert` is false. */
+export class AssertFailed extends EvaluationError {}
+
+/** The expression may be defined, but the engine cannot compute it. */
+export class NotComputable extends EvaluationError {}
+
+/** A search exceeded its time or memory limit. */
+export class LimitReached extends Error {
+  override readonly name = 'LimitReached';
+}
+
+/** Whether the caller should fall back to TLC. */
+export const shouldFallBackToTlc = (error: unknown): boolean =>
+  error instanceof UnsupportedError ||
+  error instanceof EvaluationError ||
+  error instanceof LimitReached;
+
+/** Caused by an operator that recurses too deeply, perhaps without end. */
+export const isStackOverflow = (error: unknown): boolean =>
+  error instanceof RangeError && /call stack/i.test(error.message);
+
+/** Whether the engine found no value for an expression of the spec. */
+export const isEvaluationFailure = (error: unknown): error is Error =>
+  error instanceof EvaluationError || isStackOverflow(error);
+
+export const evaluationErrorMessage = (error: Error): string =>
+  isStackOverflow(error) ? 'the recursion is too deep' : error.message;

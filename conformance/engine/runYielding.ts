@@ -1,0 +1,29 @@
+// Runs a long search without blocking its thread. The search yields to the event loop periodically,
+// and ends when it is aborted or exceeds its limits.
+
+import { setImmediate } from 'node:timers/promises';
+import { budgetOf, within, type Allowance } from './value/budget.ts';
+
+export interface Limits extends Allowance {
+  readonly signal: AbortSignal;
+}
+
+const timeSliceMs = 50;
+
+export async function runYielding<T>(search: Generator<void, T>, limits: Limits): Promise<T> {
+  const budget = budgetOf(limits);
+  for (;;) {
+    const { done, value } = within(budget, () => runTimeSlice(search));
+    if (done === true) return value;
+    await setImmediate();
+    limits.signal.throwIfAborted();
+  }
+}
+
+function runTimeSlice<T>(search: Generator<void, T>): IteratorResult<void, T> {
+  const deadline = performance.now() + timeSliceMs;
+  for (;;) {
+    const step = search.next();
+    if (step.done === true || performance.now() >= deadline) return step;
+  }
+}

@@ -1,0 +1,138 @@
+// Runtime helpers for compiled specs that do not belong to one kind of value.
+
+import {
+  AssertFailed,
+  isEvaluationFailure,
+  NotComputable,
+  EvaluationError,
+  UnsupportedError,
+} from '../errors.ts';
+import { asFunction, fromPairs, LazyFcn } from './functions.ts';
+import { spend } from './budget.ts';
+import { asSet, elements } from './sets.ts';
+import {
+  Atom,
+  Composite,
+  Fcn,
+  hashOf,
+  kindOf,
+  setOf,
+  SetValue,
+  show,
+  string,
+  type SetLike,
+  type TlcOrder,
+  type Value,
+} from './value.ts';
+
+export function truth(value: Value): boolean {
+  return value === true || (value !== false && throwNotBoolean(value));
+}
+
+function throwNotBoolean(value: Value): never {
+  throw new EvaluationError(`${kindOf(value)} ${show(value)} where TRUE or FALSE should be`);
+}
+
+/** Evaluates a predicate, and returns false if its evaluation fails. */
+export function falseOnError(evaluate: () => boolean): boolean {
+  try {
+    return evaluate();
+  } catch (error) {
+    if (isEvaluationFailure(error)) return false;
+    throw error;
+  }
+}
+
+/** Returns the list of conjunct results that starts with more true values, or `other` on a tie. */
+export function longerTruePrefix(
+  one: readonly boolean[],
+  other: readonly boolean[] | undefined,
+): readonly boolean[] {
+  const truePrefixLength = (row: readonly boolean[]): number => {
+    const at = row.indexOf(false);
+    return at < 0 ? row.length : at;
+  };
+  return other === undefined || truePrefixLength(one) > truePrefixLength(other) ? one : other;
+}
+
+/** A cheap, one-sided comparison: true proves that the values differ, but false proves nothing. */
+export const hashesDiffer = (a: Value, b: Value): boolean => a !== b && hashOf(a) !== hashOf(b);
+
+export function throwUnsupported({ text }: Atom): never {
+  throw new UnsupportedError(text);
+}
+
+export function throwNoCaseArm(): never {
+  throw new EvaluationError('no condition of the CASE holds');
+}
+
+export function throwUnassigned(variable: number): never {
+  throw new NotComputable(`the next value of variable ${variable + 1} is not assigned yet`);
+}
+
+export function checkAssert(holds: boolean, message: () => Value): true {
+  if (holds) return true;
+  throw new AssertFailed(`Assert: ${show(message())}`);
+}
+
+/** Returns the elements of a tuple that is destructured into `count` names. */
+export function tupleElements(value: Value, count: number): readonly Value[] {
+  const { values, domain } = asFunction(value);
+  if (domain.isSequence && values.length === count) return values;
+  throw new EvaluationError(`${show(value)} where a tuple of ${count} should be`);
+}
+
+export function choose(from: Value, holds: (each: Value) => boolean, order: TlcOrder): Value {
+  const set = asSet(from).made();
+  const { guesses } = order;
+  const items = set.items.length < 2 ? set.items : set.ordered(order);
+  const isGuessed = order.guesses > guesses;
+  for (let i = 0; i < items.length; i++) {
+    if (!holds(items[i]!)) continue;
+    if (isGuessed && items.slice(i + 1).some((each) => holds(each)))
+      throw new UnsupportedError(
+        'the order in which CHOOSE tries strings that appear in no module',
+      );
+    return items[i]!;
+  }
+  throw new EvaluationError(`CHOOSE finds no matching element in ${show(set)}`);
+}
+
+/** Returns the minimum or maximum of a set of integers, or undefined for any other set. */
+export function minOrMax(from: Value, isLeast: boolean): number | undefined {
+  const items = elements(from);
+  spend(items.length);
+  let found: number | undefined;
+  for (let i = 0; i < items.length; i++) {
+    const each = items[i]!;
+    if (typeof each !== 'number') return undefined;
+    if (found === undefined || each < found === isLeast) found = each;
+  }
+  return found;
+}
+
+export const singletonFunction = (key: Value, value: Value): Fcn => fromPairs([[key, value]]);
+export const identity = (value: Value): Value => value;
+/**
+ * ToString. Sets and functions are not supported, because TLC prints their parts in its own order.
+ */
+export function toTlaString(value: Value): Value {
+  if (value instanceof Composite) throw new UnsupportedError('ToString of a set or a function');
+  return string(show(value));
+}
+
+/** Returns the set of all bijections from a set to itself. */
+export function permutations(value: Value): SetLike {
+  const items = elements(value);
+  const { domain } = asSet(value).made();
+  const results: Value[] = [];
+  const extend = (chosen: readonly Value[]): void => {
+    spend(items.length);
+    if (chosen.length === items.length) results.push(new Fcn(domain, chosen));
+    for (const each of items) if (!chosen.includes(each)) extend([...chosen, each]);
+  };
+  extend([]);
+  return setOf(results);
+}
+
+export { Atom, Fcn, EvaluationError, LazyFcn, SetValue, spend };

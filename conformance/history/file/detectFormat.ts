@@ -1,0 +1,98 @@
+/**
+ * Detects the format of a history from its first bytes. File names are ignored, because every tool
+ * means something different by `history.txt`. Text that matches no other format is treated as
+ * Bisim's JSON Lines, whose reader reports what it expected.
+ */
+import { recognizeFields } from './foreign/fieldNames.ts';
+
+export type Format =
+  'lines' | 'json' | 'edn' | 'jepsen-log' | 'csv' | 'session-lines' | 'session-json';
+
+const ednStart = /^(?:[\s([,]|;[^\n]*\n)*(?:#[\w./-]+\s*)?\{\s*:/;
+
+/** A line of a Jepsen log or history.txt: process, type, function and value. */
+export const jepsenLogLine =
+  /(?:^|\s)(\d+|:nemesis)\s+:(invoke|ok|fail|info)\s+:?(\S+)(?:\s+(.*))?$/;
+
+/**
+ * A read or write with its key, value, session and transaction. Some tools append an operation
+ * number.
+ */
+export const sessionLine = /^([rw])\((-?\d+),(-?\d+),(\d+),(-?\d+)(?:,\d+)?\)$/;
+
+/** JSON preceded by comment lines that start with `#`. */
+const jsonAfterComments = /^(?:#[^\n]*\n\s*)+[[{]/;
+
+/**
+ * A list of sessions, each a list of transactions, either at the top level or in an object's `data`
+ * field.
+ */
+const sessionsStart =
+  /^(?:\{[^[]*"data"\s*:\s*)?\[\s*(?:\[\s*\]\s*,\s*)*\[\s*\{\s*"(?:events|committed)"/;
+
+/** The number of lines to search for a table's header or a log's first operation. */
+const preambleLinesMax = 200;
+
+export function detectFormat(head: string): Format {
+  const text = head.trimStart();
+  if (ednStart.test(text)) return 'edn';
+  if (sessionsStart.test(text)) return 'session-json';
+  if (text.startsWith('[') || jsonAfterComments.test(text)) return 'json';
+  if (text.startsWith('{')) return startsWithNativeLine(text) ? 'lines' : 'json';
+  const lines = text.split('\n', preambleLinesMax).map((line) => line.trimEnd());
+  if (sessionLine.test(lines[0] ?? '')) return 'session-lines';
+  if (lines.some((line) => jepsenLogLine.test(line))) return 'jepsen-log';
+  return findHeader(lines) === undefined ? 'lines' : 'csv';
+}
+
+/**
+ * Returns true if the first line is a record in Bisim's format, or is invalid JSON that Bisim's
+ * reader should report.
+ */
+function startsWithNativeLine(text: string): boolean {
+  const end = text.indexOf('\n');
+  const first = end === -1 ? text : text.slice(0, end);
+  let parsed: unknown;
+  try {
+    parsed = JSON.parse(first);
+  } catch {
+    // A first line with only the opening brace, or the start of a field, indicates JSON that spans
+    // several lines.
+    return !/^\{\s*(?:"[^"]*"\s*:\s*[^{}]*,?\s*)?$/.test(first) || end === -1;
+  }
+  return isNativeRecord(parsed as Record<string, unknown>);
+}
+
+/** Returns true for an operation or event in Bisim's format, which needs no conversion. */
+export function isNativeRecord(record: Record<string, unknown>): boolean {
+  const { op, type } = record;
+  if (type === 'invoke' || type === 'return') return !('f' in record) && !hasJepsenValue(record);
+  if (typeof type === 'string') {
+    return 'process' in record && !('f' in record) && !('value' in record);
+  }
+  return typeof op === 'string' && 'invoke' in record && ('return' in record || 'status' in record);
+}
+
+/** Elle's events have no `f` field. They are recognized by having a value but no `op`. */
+function hasJepsenValue({ op, value }: Record<string, unknown>): boolean {
+  return op === undefined && value !== undefined;
+}
+
+interface Header {
+  /** The one-based line number. */
+  readonly line: number;
+  readonly delimiter: string;
+}
+
+/** Finds the table header, which is the first line that names the fields of an operation. */
+export function findHeader(lines: readonly string[]): Header | undefined {
+  for (const [at, line] of lines.entries()) {
+    // Split at its commas, a JSON or EDN record can look like a header.
+    if (/^[\s[(]*\{/.test(line)) continue;
+    for (const delimiter of [',', ';', '\t', '|']) {
+      const names = line.split(delimiter).map((name) => name.trim().replace(/^"(.*)"$/, '$1'));
+      if (names.length > 2 && recognizeFields(names).size > 2) return { line: at + 1, delimiter };
+    }
+  }
+  return undefined;
+}

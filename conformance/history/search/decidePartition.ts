@@ -1,0 +1,121 @@
+/**
+ * Decides whether one partition is linearizable. It tries the shortcuts first (zones, then stale
+ * reads), and then the search. A hash collision can make the search report a false violation, so
+ * every violation is confirmed with a second seed.
+ */
+import type { Machine, Partition } from '../model.ts';
+import { narrowIntervals } from './narrow.ts';
+import type { NarrowedPartition } from './narrow.ts';
+import { Search } from './search.ts';
+import type { SearchVerdict } from './search.ts';
+import { findStaleRead } from './staleReads.ts';
+import type { StaleRead } from './staleReads.ts';
+import type { Switches } from './switches.ts';
+import type { Coroutine } from '../coroutine.ts';
+import { findZoneClash } from './zones.ts';
+import type { ZoneClash } from './zones.ts';
+
+const secondSeed = 0x5bd1e995;
+/** The number of search steps between two yields. */
+const sliceSteps = 1000;
+
+export class Decision {
+  readonly partition: Partition;
+  readonly machine: Machine;
+  readonly #switches: Switches;
+  readonly #seed: number;
+  #verdict: SearchVerdict | undefined;
+  #search: Search | undefined;
+  #narrowed: NarrowedPartition | undefined;
+  #isConfirming = false;
+  #earlierSteps = 0;
+  stale: StaleRead | undefined;
+  clash: ZoneClash | undefined;
+
+  private constructor(partition: Partition, machine: Machine, switches: Switches, seed: number) {
+    this.partition = partition;
+    this.machine = machine;
+    this.#switches = switches;
+    this.#seed = seed;
+  }
+
+  /** Creates a decision and tries the shortcuts. The search starts only when `run` is called. */
+  static *create(
+    partition: Partition,
+    machine: Machine,
+    switches: Switches,
+    seed: number,
+  ): Coroutine<Decision> {
+    const decision = new Decision(partition, machine, switches, seed);
+    decision.#verdict = yield* decision.#tryShortcuts();
+    return decision;
+  }
+
+  get steps(): number {
+    return this.#earlierSteps + (this.#search?.steps ?? 0);
+  }
+
+  get memoryBytes(): number {
+    return (this.#search?.memoryBytes ?? 0) + 48 * this.partition.rows.length;
+  }
+
+  /** The search, or undefined if it has not been needed. */
+  get search(): Search | undefined {
+    return this.#search;
+  }
+
+  /** Returns the rows of the best order that the search has found. */
+  bestRows(): number[] {
+    const { rows } = this.#narrowed?.partition ?? this.partition;
+    return Array.from(this.#search?.best ?? [], (op) => rows[op] as number);
+  }
+
+  /** Continues the search for about `steps` steps. */
+  *run(steps: number): Coroutine<SearchVerdict> {
+    if (this.#verdict !== undefined) return this.#verdict;
+    if (this.#search === undefined) {
+      this.#search = yield* this.#startSearch(this.#seed);
+      yield;
+    }
+    let verdict = this.#search.run(Math.min(steps, sliceSteps));
+    for (
+      let remaining = steps - sliceSteps;
+      verdict === 'paused' && remaining > 0;
+      remaining -= sliceSteps
+    ) {
+      yield;
+      verdict = this.#search.run(Math.min(remaining, sliceSteps));
+    }
+    if (verdict === 'paused') return 'paused';
+    if (verdict === 'ok' || this.#isConfirming) {
+      this.#verdict = verdict;
+      return verdict;
+    }
+    this.#isConfirming = true;
+    this.#earlierSteps += this.#search.steps;
+    this.#search = yield* this.#startSearch(this.#seed ^ secondSeed);
+    return yield* this.run(steps);
+  }
+
+  *#startSearch(seed: number): Coroutine<Search> {
+    const { partition, machine } = this;
+    this.#narrowed ??= this.#switches.narrowing
+      ? yield* narrowIntervals(partition, machine)
+      : { partition, machine };
+    return yield* Search.create(
+      this.#narrowed.partition,
+      this.#narrowed.machine,
+      this.#switches,
+      seed,
+    );
+  }
+
+  *#tryShortcuts(): Coroutine<SearchVerdict | undefined> {
+    const { uniqueValues, staleReads } = this.#switches;
+    const clash = uniqueValues ? yield* findZoneClash(this.partition, this.machine) : undefined;
+    if (clash === null) return 'ok';
+    this.clash = clash;
+    if (staleReads) this.stale = yield* findStaleRead(this.partition, this.machine);
+    return clash === undefined && this.stale === undefined ? undefined : 'violation';
+  }
+}

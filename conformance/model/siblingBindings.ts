@@ -1,0 +1,31 @@
+/**
+ * Discovers the binding of a new spec in the folders of the bindings that the config names. A file is
+ * loaded only if its text suggests that it is such a binding.
+ */
+import { readdirSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+const isSource = (name: string): boolean =>
+  /\.[cm]?[jt]s$/.test(name) && !/\.(test|spec|types|d)\.[cm]?[jt]s$/.test(name);
+
+/**
+ * Finds other files in the folders of `configured` that bind the given spec. Pure bindings take
+ * precedence.
+ */
+export function findSiblingBindings(configured: readonly string[], spec: string): string[] {
+  const folders = [...new Set(configured.map((path) => dirname(path)))];
+  const siblings = folders
+    .flatMap((folder) =>
+      readdirSync(folder)
+        .filter(isSource)
+        .map((name) => join(folder, name)),
+    )
+    .filter((path) => !configured.includes(path));
+  const filesMatching = (definition: RegExp): string[] =>
+    siblings.filter((path) => {
+      const text = readFileSync(path, 'utf8');
+      return definition.test(text) && text.includes(spec);
+    });
+  const pure = filesMatching(/\bdefineBinding\b/);
+  return pure.length > 0 ? pure : filesMatching(/\bdefineRunningBinding\b/);
+}

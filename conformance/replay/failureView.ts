@@ -1,0 +1,68 @@
+/**
+ * Presents a replay failure as a behaviour for the report: the path to the state where code and
+ * model diverge, and the diverging step with the result on each side.
+ */
+import type { BehaviourView, StepView } from '../report/reportPage.ts';
+import type { ReplayReport } from '../report/schemas/replayReport.ts';
+import { toStepViews } from '../report/stepView.ts';
+import type { GivenStep } from '../value/stepText.ts';
+import { overlapLabel } from './overlap/overlapReport.ts';
+import { extraInitialState, type Failure } from './failure.ts';
+
+/** A failure as replay returns it, or as it appears in the JSON report. */
+type FailedReplay = Failure | Omit<ReplayReport['failures'][number], 'repeat'>;
+
+export function failureView(
+  failure: FailedReplay,
+  { title, repeat }: { readonly title: string; readonly repeat: string },
+): BehaviourView {
+  const { initial, path = [], state = initial, after, action, args = [], differences } = failure;
+  const before = [
+    ...(initial === undefined ? [] : [{ state: initial }]),
+    ...path.map((step) => ({ action: step.action, args: step.args, state: step.state ?? {} })),
+  ];
+  const hasFailingStep = action !== undefined || differences.length > 0;
+  const { overlap } = failure;
+  const call = overlap?.orders
+    ? { action: overlapLabel(overlap.calls) }
+    : { ...(action && { action }), args };
+  const last = { ...call, state: { ...state, ...after } };
+  const steps = toStepViews(hasFailingStep ? [...before, last] : before);
+  const modelSteps = modelPath(before, call, failure);
+  return { title, reason: failure.text, steps: withDivergence(steps, failure), modelSteps, repeat };
+}
+
+/**
+ * Returns the path for the explorer. It ends in the state that only one side reaches, because the
+ * explorer asks the other side to reach that state.
+ */
+function modelPath(
+  before: readonly GivenStep[],
+  call: GivenStep,
+  failure: FailedReplay,
+): GivenStep[] {
+  const { summary: problem, state, after, differences, kind } = failure;
+  if (problem === extraInitialState) return [{ state: after, problem }];
+  const expected = Object.fromEntries(differences.map(({ variable, model }) => [variable, model]));
+  const path = before.length > 0 ? before : [{ state: state ?? expected }];
+  if (call.action === undefined) return path.with(-1, { ...path.at(-1), problem });
+  const isForbidden = kind === 'forbidden';
+  return [...path, { ...call, state: isForbidden ? after : { ...after, ...expected }, problem }];
+}
+
+/** Annotates the last step with the differences between the code's result and the model's. */
+function withDivergence(steps: readonly StepView[], failure: FailedReplay): StepView[] {
+  const { differences, comparedWith = 'its state' } = failure;
+  const parts = differences.map((each) => each.parts).flat();
+  const last = steps.at(-1);
+  if (last === undefined || parts.length === 0) return [...steps];
+  const divergence = {
+    model: comparedWith,
+    parts: parts.map(({ at, code, model }) => ({
+      at,
+      ...(code !== undefined && { code }),
+      ...(model !== undefined && { model }),
+    })),
+  };
+  return [...steps.slice(0, -1), { ...last, apart: divergence }];
+}

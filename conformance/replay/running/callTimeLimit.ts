@@ -1,0 +1,120 @@
+/**
+ * Enforces the time limit on calls to running code. A call that does not settle in time is rejected
+ * with `NoAnswer`, and its late result is ignored.
+ *
+ * A single timer counts ticks for all pending calls. A timer per call would cost more than the call
+ * itself. Counting ticks also means that a descheduled process sees few of them, so its code is not
+ * blamed for the delay.
+ */
+// Not the globals, which the code under test may replace with fake timers.
+import { clearInterval, setInterval } from 'node:timers';
+import type { BindingPhase } from '../actionInvoker.ts';
+
+export type Awaitable<T> = T | PromiseLike<T>;
+
+export const defaultStepMs = 5_000;
+const ticksPerLimit = 10;
+
+/** A call to the code under test timed out. */
+export class NoAnswer extends Error {
+  readonly during: BindingPhase;
+
+  constructor(during: BindingPhase, ms: number) {
+    super(`${during} timed out after ${ms} ms`);
+    this.name = 'NoAnswer';
+    this.during = during;
+  }
+}
+
+/** The run ended while a call to the code under test was pending. */
+export class RunEnded extends Error {
+  override readonly name = 'RunEnded';
+}
+
+interface PendingCall {
+  readonly since: number;
+  readonly during: BindingPhase;
+  readonly reject: (reason: Error) => void;
+}
+
+export class CallTimeLimit {
+  private readonly pending = new Set<PendingCall>();
+  private timer: NodeJS.Timeout | undefined;
+  private tick = 0;
+  private ended = false;
+
+  /** `signal` ends the run. */
+  constructor(
+    private readonly ms: number = defaultStepMs,
+    private readonly signal?: AbortSignal,
+  ) {}
+
+  /**
+   * Applies the time limit to a call's result. A result that is not a promise is returned as is.
+   */
+  within<T>(during: BindingPhase, result: Awaitable<T>): Awaitable<T> {
+    if (!isPromise(result)) return result;
+    if ((this.ended || this.signal?.aborted === true) && during !== 'stop')
+      return rejectAsEnded(result);
+    return new Promise<T>((resolve, reject) => {
+      const entry: PendingCall = { since: this.tick, during, reject };
+      this.pending.add(entry);
+      if (this.timer === undefined) this.signal?.addEventListener('abort', this.end);
+      this.timer ??= setInterval(() => this.onTick(), Math.max(1, this.ms / ticksPerLimit));
+      this.timer.ref();
+      result.then(
+        (value) => {
+          if (this.removePending(entry)) resolve(value);
+        },
+        (error: unknown) => {
+          if (this.removePending(entry)) reject(error);
+        },
+      );
+    });
+  }
+
+  /** Rejects all pending and future calls, except those to `stop`, which keep their time limit. */
+  readonly end = (): void => {
+    this.ended = true;
+    for (const entry of this.pending) {
+      if (entry.during === 'stop') continue;
+      this.pending.delete(entry);
+      entry.reject(new RunEnded('the run has ended'));
+    }
+    if (this.pending.size === 0) this.stopTimer();
+  };
+
+  /** Removes a call that has settled. Returns false if it was already rejected. */
+  private removePending(entry: PendingCall): boolean {
+    const wasPending = this.pending.delete(entry);
+    // The next tick may be days away, and must not keep the process alive.
+    if (this.pending.size === 0) this.timer?.unref();
+    return wasPending;
+  }
+
+  private onTick(): void {
+    this.tick += 1;
+    for (const entry of this.pending) {
+      if (this.tick - entry.since <= ticksPerLimit) continue;
+      this.pending.delete(entry);
+      entry.reject(new NoAnswer(entry.during, this.ms));
+    }
+    if (this.pending.size === 0) this.stopTimer();
+  }
+
+  private stopTimer(): void {
+    this.signal?.removeEventListener('abort', this.end);
+    clearInterval(this.timer);
+    this.timer = undefined;
+  }
+}
+
+function rejectAsEnded<T>(result: PromiseLike<T>): Promise<T> {
+  result.then(undefined, () => undefined);
+  return Promise.reject(new RunEnded('the run has ended'));
+}
+
+export function isPromise<T>(value: Awaitable<T>): value is PromiseLike<T> {
+  if ((typeof value !== 'object' && typeof value !== 'function') || value === null) return false;
+  return typeof (value as { then?: unknown }).then === 'function';
+}

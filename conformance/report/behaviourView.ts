@@ -1,0 +1,123 @@
+/**
+ * Converts a TLC counterexample or a trace to the form that reports display, in which each step has
+ * its action, its named arguments and its changes.
+ */
+import { stateText } from '../graph/graph.ts';
+import type { NamedTrace } from '../graph/traces/traceFile.ts';
+import type { Trace } from '../graph/traces/simulation.ts';
+import type { TlcResult, TlcTraceStep } from '../tlc/result.ts';
+import type { StepText } from '../value/stepText.ts';
+import type { BehaviourView } from './reportPage.ts';
+import { toStepViews } from './stepView.ts';
+
+interface BehaviourViewOptions {
+  /** The parameter names of each action. */
+  readonly parameterNames?: Readonly<Record<string, readonly string[]>>;
+  readonly title?: string;
+  readonly reason?: string;
+  /** The command that reproduces the behaviour. */
+  readonly repeat?: string;
+}
+
+type TlcFinding = Pick<
+  TlcResult,
+  'verdict' | 'kind' | 'property' | 'message' | 'location' | 'trace' | 'lasso' | 'back'
+>;
+
+/**
+ * Converts TLC's counterexample. If TLC was not run with named arguments, call `labelCounterexample` first.
+ */
+export function toBehaviourView(
+  tlc: TlcFinding,
+  options: BehaviourViewOptions = {},
+): BehaviourView {
+  const steps = (tlc.trace ?? []).map(({ state, reads, ...call }) => ({
+    ...namedCall(call, options),
+    state,
+    ...(reads === undefined ? {} : { reads }),
+  }));
+  const unaliased = (tlc.trace ?? []).map((step) => step.unaliased);
+  return {
+    title: options.title ?? titleOf(tlc),
+    reason: options.reason ?? reasonOf(tlc),
+    steps: toStepViews(steps),
+    ...(unaliased.some(Boolean) && {
+      modelSteps: steps.map((step, i) => ({ ...step, state: unaliased[i] ?? step.state })),
+    }),
+    ...(tlc.lasso === undefined ? {} : { lasso: tlc.lasso }),
+    ...(tlc.back === undefined ? {} : { back: namedCall(tlc.back, options) }),
+    ...(options.repeat === undefined ? {} : { repeat: options.repeat }),
+  };
+}
+
+function namedCall(
+  { action, args = [] }: Pick<TlcTraceStep, 'action' | 'args'>,
+  { parameterNames }: BehaviourViewOptions,
+): Omit<StepText, 'state'> {
+  const hasNames = action !== undefined && parameterNames !== undefined;
+  const names =
+    hasNames && Object.hasOwn(parameterNames, action) ? parameterNames[action] : undefined;
+  return {
+    ...(action === undefined ? {} : { action }),
+    args: args.map((value, index) => ({ name: names?.[index] ?? '', value })),
+  };
+}
+
+function titleOf({ kind, property, verdict }: TlcFinding): string {
+  switch (kind) {
+    case 'invariant':
+      return `${property ?? 'An invariant'} does not hold`;
+    case 'action-property':
+      return `${property ?? 'An action property'} does not hold`;
+    case 'liveness':
+      return `${property ?? 'A temporal property'} does not hold`;
+    case 'doubtful':
+      return `${property ?? 'A temporal property'} may well hold`;
+    case 'deadlock':
+      return 'A state has no successor';
+    case 'postcondition':
+      return `${property ?? 'A postcondition'} does not hold`;
+    case 'assume':
+      return 'An ASSUME is false';
+    case 'assert':
+      return 'An Assert failed';
+    default:
+      return property ?? kind ?? verdict;
+  }
+}
+
+function reasonOf({ message, location, property, kind, verdict }: TlcFinding): string {
+  const text = message ?? `TLC: ${property ?? kind ?? verdict}`;
+  if (location === undefined) return text;
+  const { file, line, column } = location;
+  const module = file.endsWith('.tla') ? file : `${file}.tla`;
+  return `${text}\nat ${module}, line ${line}, column ${column}`;
+}
+
+/** Converts a simulated behaviour, a trace file or a failing path. */
+export function traceToBehaviourView(
+  trace: Trace & Partial<Pick<NamedTrace, 'named' | 'loop'>>,
+  options: BehaviourViewOptions & { readonly title: string; readonly reason: string },
+): BehaviourView {
+  const { values, length } = trace;
+  const text = (value: Parameters<typeof values.intern>[0]) => values.format(values.intern(value));
+  const steps = Array.from({ length }, (_, k): StepText => {
+    const state = stateText(trace, k);
+    const [label, named] = [trace.labels[k - 1], trace.named?.[k - 1]];
+    const hasFullLabel = label !== undefined && (label.args.length > 0 || !named?.args.size);
+    if (hasFullLabel)
+      return { ...namedCall({ ...label, args: label.args.map(text) }, options), state };
+    if (named === undefined) return { args: [], state };
+    const args = [...named.args].map(([name, value]) => ({ name, value: text(value) }));
+    return { action: named.action, args, state };
+  });
+  const { loop } = trace;
+  const lasso = loop === undefined ? undefined : loop === length - 1 ? 'stuttering' : loop + 1;
+  return {
+    title: options.title,
+    reason: options.reason,
+    steps: toStepViews(steps),
+    ...(lasso === undefined ? {} : { lasso }),
+    ...(options.repeat === undefined ? {} : { repeat: options.repeat }),
+  };
+}

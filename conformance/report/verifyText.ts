@@ -1,0 +1,297 @@
+/**
+ * The text report that `bisim verify` prints: models, edges, behaviours, histories, mutants, the
+ * skipped checks with their reasons, and every failure in full.
+ */
+import { formatColumns, formatInteger, formatSeconds } from './columns.ts';
+import {
+  combinationsDetails,
+  combinationsSummary,
+  combinationsWarnings,
+} from './combinationsText.ts';
+import { guidedSummary } from './guidedText.ts';
+import { harnessTable } from './harnessText.ts';
+import { proofSummary, proofWarnings } from './proofText.ts';
+import type { CombinationsReport } from './schemas/combinationsReport.ts';
+import type {
+  ModelReport,
+  MutantReport,
+  VerifiedProof,
+  VerifyReport,
+} from './schemas/verifyReport.ts';
+import { secondOpinionSummary } from './secondOpinionText.ts';
+
+const listedMax = 8;
+const listedInSummaryMax = 1;
+
+export interface PageOptions {
+  /** List every model, even in a project with several spec directories. */
+  readonly verbose?: boolean;
+  /** The file to which the HTML report of this run is written. */
+  readonly htmlFile?: string | undefined;
+}
+
+export function formatVerifyReport(
+  report: VerifyReport,
+  { verbose = false, htmlFile }: PageOptions = {},
+): string {
+  const directories = new Set(report.models.map(({ room }) => room));
+  // An interrupted run omits its unfinished models, so it has no verdict on a whole protocol.
+  const isSummary = !verbose && directories.size > 1 && report.verdict !== 'interrupted';
+  const parts = [
+    heading(report),
+    isSummary ? protocolTable(report) : modelTable(report),
+    harnessTable(report.harnesses ?? [], verbose),
+    proofTable(report),
+    ...(verbose ? (report.combinations ?? []).map(combinationsDetails) : []),
+    totals(report).join('\n'),
+    skippedList(report, verbose ? Infinity : isSummary ? listedInSummaryMax : listedMax),
+    warningList(report),
+    problemList(report),
+    htmlFile === undefined ? '' : `HTML report: ${htmlFile}`,
+    closingLine(report),
+  ];
+  return `${parts.filter((part) => part !== '').join('\n\n')}\n`;
+}
+
+function heading({ environment, seed }: VerifyReport): string {
+  const java = environment.java === null ? 'no Java' : `Java ${environment.java}`;
+  const tlc = environment.tlc === null ? 'no TLC' : `TLC ${environment.tlc}`;
+  return `bisim verify: ${tlc}, ${java}, Node ${environment.node}, seed ${seed}`;
+}
+
+function modelTable({ models }: VerifyReport): string {
+  if (models.length === 0) return '';
+  const rows = [['model', 'states', 'depth', 'TLC s', 'edges', 'replayed', 'histories', 'verdict']];
+  for (const model of models) {
+    const graph =
+      model.edges === 0 ? ['', ''] : [formatInteger(model.edges), formatInteger(model.replayed)];
+    rows.push([
+      model.name,
+      model.distinct === 0 ? '' : formatInteger(model.distinct),
+      model.depth === 0 ? '' : formatInteger(model.depth),
+      model.source === 'tlc' ? formatSeconds(model.seconds) : '',
+      ...graph,
+      model.histories === 0 ? '' : formatInteger(model.histories),
+      verdictText(model),
+    ]);
+  }
+  return ['Models', ...formatColumns(rows, { right: [1, 2, 3, 4, 5, 6] })].join('\n');
+}
+
+function proofTable({ proofs = [] }: VerifyReport): string {
+  const rows = proofs.map((proof) => [
+    proof.name,
+    proofSummary(proof) + (proof.cached ? ' (cached)' : ''),
+  ]);
+  return rows.length === 0 ? '' : ['Proofs', ...formatColumns(rows)].join('\n');
+}
+
+// Replaying a recorded graph does not check the model, so that case is not reported as "ok".
+function verdictText(model: VerifyReport['models'][number]): string {
+  const isRecorded = model.source === 'recording';
+  const word = isRecorded && model.verdict === 'ok' ? 'replayed, not checked' : model.verdict;
+  const notes = [
+    isRecorded ? 'recorded graph' : model.mode === 'guided' ? 'sampled' : '',
+    model.cached ? 'cached' : '',
+  ];
+  const suffix = notes.filter((note) => note !== '').join(', ');
+  return suffix === '' ? word : `${word} (${suffix})`;
+}
+
+function percent(part: number, whole: number): string {
+  if (whole === 0) return '0 %';
+  const value = (100 * part) / whole;
+  return part < whole ? `${Math.min(value, 99.99).toFixed(2)} %` : '100 %';
+}
+
+function totals(report: VerifyReport): string[] {
+  const { edges, edgesTotal, mutants, knownBad } = report;
+  const share = percent(edges, edgesTotal);
+  const opinions = report.models.flatMap(({ secondOpinion }) => secondOpinion ?? []);
+  const rows = [
+    ...(opinions.length === 0
+      ? []
+      : [['Safety', `${opinions.length} ok by TLC: ${secondOpinionSummary(opinions)}`]]),
+    [
+      'Edges',
+      `${formatInteger(edges)} of ${formatInteger(edgesTotal)} replayed (${share}), both directions${leastReplayed(report)}`,
+    ],
+    ...report.models.flatMap(({ name, guided }) =>
+      guided
+        ? [
+            [
+              'Guided walks',
+              `${name}: ${formatInteger(guided.steps)} steps, ${guidedSummary(guided)}`,
+            ],
+          ]
+        : [],
+    ),
+    ...(report.combinations?.length
+      ? [['Combinations', combinationsSummary(report.combinations)]]
+      : []),
+    ['Behaviours', `${formatInteger(report.behaviours)} run on the code`],
+    ['Histories', `${formatInteger(report.histories)} checked for linearizability`],
+    [
+      'Mutants',
+      `${mutants.killed} of ${mutants.total} killed (${killsByKind(mutants.list)})${judgedByNote(mutants.list)}${cachedNote(mutants.list)}`,
+    ],
+    ...breachRows(mutants.list),
+    ['Known bad', `${knownBad.rejected} of ${knownBad.total} cases rejected`],
+  ];
+  return formatColumns(rows, { indent: '' });
+}
+
+// Names the action with the fewest replayed edges, which is the weakest evidence in the report.
+function leastReplayed({ models }: VerifyReport): string {
+  const sums = new Map<string, number>();
+  for (const { room, actions } of models) {
+    for (const { action, replayed } of actions) {
+      const key = `${action} (${room})`;
+      sums.set(key, (sums.get(key) ?? 0) + replayed);
+    }
+  }
+  const [least] = [...sums].sort(([, a], [, b]) => a - b);
+  return least === undefined ? '' : `; least replayed: ${least[0]} ${formatInteger(least[1])}`;
+}
+
+function killsByKind(list: readonly MutantReport[]): string {
+  const countKills = (kind: string, mutants: readonly MutantReport[]): string =>
+    `${kind} ${mutants.filter(({ verdict }) => verdict === 'killed').length} of ${mutants.length}`;
+  return [
+    countKills(
+      'spec',
+      list.filter(({ file }) => file.endsWith('.tla')),
+    ),
+    countKills(
+      'code',
+      list.filter(({ file }) => !file.endsWith('.tla')),
+    ),
+  ].join(', ');
+}
+
+/** A row that counts which parts of the spec the code mutants break. Only the long tier has it. */
+function breachRows(list: readonly MutantReport[]): string[][] {
+  const analysed = list.filter(({ breaks }) => breaks !== undefined);
+  if (analysed.length === 0) return [];
+  const [guards, effects, refusals] = (['guard', 'effect', 'refusal'] as const).map(
+    (kind) => analysed.filter(({ breaks }) => breaks?.what === kind).length,
+  );
+  const identified = analysed.filter(({ breaks }) => breaks !== null).length;
+  const breakdown = `${guards} by a false guard, ${effects} by a false effect, ${refusals} by the action that they refuse`;
+  return [['Code mutants', `${identified} of ${analysed.length} explained: ${breakdown}`]];
+}
+
+/** Counts the mutants that the engine judged, and how many of those TLC confirmed. */
+function judgedByNote(list: readonly MutantReport[]): string {
+  const countJudgedBy = (judge: MutantReport['judgedBy']): number =>
+    list.filter(({ judgedBy }) => judgedBy === judge).length;
+  const both = countJudgedBy('engine and tlc');
+  const all = countJudgedBy('engine') + both;
+  return all === 0 ? '' : `, ${all} by the engine, of which ${both} by TLC too`;
+}
+
+function cachedNote(list: readonly MutantReport[]): string {
+  const cached = list.filter((mutant) => mutant.cached).length;
+  return cached === 0 ? '' : `, ${cached} cached`;
+}
+
+// Lists skipped checks, grouped by reason. Long lists are truncated, but complete in the JSON.
+function skippedList({ skipped }: VerifyReport, limit: number): string {
+  if (skipped.length === 0) return 'Skipped     nothing';
+  const byReason = new Map<string, string[]>();
+  for (const { what, reason } of skipped) {
+    byReason.set(reason, [...(byReason.get(reason) ?? []), what]);
+  }
+  const lines = [...byReason].map(([reason, list]) => {
+    // Even with --verbose, users need no list of everything that they did not select.
+    const listed = reason.startsWith('not chosen') ? Math.min(limit, listedMax) : limit;
+    const more = list.length > listed ? ` and ${list.length - listed} more` : '';
+    return `  ${list.slice(0, listed).join(', ')}${more}: ${reason}`;
+  });
+  return ['Skipped', ...lines].join('\n');
+}
+
+function warningList({ models, proofs = [], combinations = [] }: VerifyReport): string {
+  const passed = proofs
+    .filter(({ verdict }) => verdict === 'ok')
+    .map((proof) => ({ name: proof.name, warnings: proofWarnings(proof) }));
+  const searched = combinations.map((each) => ({ ...each, warnings: combinationsWarnings(each) }));
+  const lines = [...models, ...passed, ...searched].flatMap(({ name, warnings = [] }) =>
+    warnings.map((text) => `- ${name}: ${text.replaceAll('\n', '\n  ')}`),
+  );
+  return lines.length === 0 ? '' : ['Warnings', ...lines].join('\n');
+}
+
+function problemList({ problems }: VerifyReport): string {
+  if (problems.length === 0) return '';
+  return ['Problems', ...problems.map((text) => `- ${text.replaceAll('\n', '\n  ')}`)].join('\n');
+}
+
+function closingLine(report: VerifyReport): string {
+  const words = {
+    ok: 'conforms',
+    violation: 'VIOLATION',
+    error: 'ERROR',
+    unknown: 'INCONCLUSIVE',
+    interrupted: 'INTERRUPTED',
+  };
+  const cached = report.cached ? ', all from the cache' : '';
+  return `${words[report.verdict]} in ${formatSeconds(report.seconds)} s${cached} (exit ${report.exitCode})`;
+}
+
+/** A table with one row for each spec directory, which the JSON report calls a `room`. */
+function protocolTable({
+  models,
+  mutants,
+  proofs = [],
+  combinations = [],
+  titles = {},
+}: VerifyReport): string {
+  const rows = [['Protocol', 'models', 'states', 'edges replayed', 'mutants killed', 'verdict']];
+  for (const directory of new Set(
+    [...models, ...proofs, ...combinations].map(({ room }) => room),
+  )) {
+    const ownModels = models.filter(({ room }) => room === directory);
+    const ownProofs = proofs.filter(({ room }) => room === directory);
+    const ownCombinations = combinations.filter(({ room }) => room === directory);
+    const names = new Set([...ownModels, ...ownProofs].map(({ name }) => name));
+    const ownMutants = mutants.list.filter(({ model }) => names.has(model));
+    const killed = ownMutants.filter(({ verdict }) => verdict === 'killed');
+    const total = (field: 'distinct' | 'edges' | 'replayed'): number =>
+      ownModels.reduce((sum, model) => sum + model[field], 0);
+    rows.push([
+      Object.hasOwn(titles, directory) ? titles[directory]! : directory || '.',
+      formatInteger(ownModels.length),
+      formatInteger(total('distinct')),
+      fraction(total('replayed'), total('edges')),
+      fraction(killed.length, ownMutants.length),
+      worstVerdict(ownModels, [...ownProofs, ...ownCombinations, ...ownMutants]),
+    ]);
+  }
+  return formatColumns(rows, { indent: '', right: [1, 2, 3, 4] }).join('\n');
+}
+
+function fraction(part: number, whole: number): string {
+  if (whole === 0) return '-';
+  return part === whole
+    ? formatInteger(whole)
+    : `${formatInteger(part)} of ${formatInteger(whole)}`;
+}
+
+/** The worst verdict wins, so that a summary never hides a failed or skipped check. */
+function worstVerdict(
+  models: readonly ModelReport[],
+  others: readonly (CombinationsReport | MutantReport | VerifiedProof)[],
+): string {
+  const verdicts = [...models, ...others].map(({ verdict }) => verdict);
+  if (verdicts.includes('violation') || verdicts.includes('survived')) return 'violation';
+  if (verdicts.includes('error')) return 'error';
+  if (verdicts.includes('unknown')) return 'unknown';
+  const skipped = verdicts.filter((verdict) => verdict === 'skipped').length;
+  if (skipped === verdicts.length) return 'skipped';
+  const isRecorded = models.some(({ source }) => source === 'recording');
+  const isSampled = models.length > 0 && models.every(({ mode }) => mode === 'guided');
+  const word = isRecorded ? 'replayed, not checked' : isSampled ? 'ok, sampled' : 'ok';
+  if (skipped > 0) return `${word} (${skipped} skipped)`;
+  return [...models, ...others].every(({ cached }) => cached) ? `${word} (cached)` : word;
+}

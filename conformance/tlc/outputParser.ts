@@ -1,0 +1,681 @@
+// Parses TLC's messages incrementally into a result.
+//
+// Invariants:
+// - The verdict is `ok` only if TLC reported that it found no error, or a simulation ended without
+//   one.
+// - The first error determines the kind.
+// - Memory use is bounded.
+
+import { code, classifyError, classifyExitCode, type TlcOutcome } from './codes.ts';
+import type { Frame, FrameEvent } from './frames.ts';
+import {
+  zeroCounts,
+  type TlcCoverage,
+  type TlcExpression,
+  type TlcLocation,
+  type TlcProgress,
+  type TlcOutput,
+  type TlcTraceStep,
+  type TlcViolation,
+} from './result.ts';
+import { SanyMessages } from './sanyMessages.ts';
+
+/** Bounds memory if a spec prints endlessly. Later lines are dropped with a warning. */
+const printLinesMax = 200_000;
+
+/**
+ * An integer with the separators of Java's locale. A match never starts inside a number, because a
+ * line of digits would then take quadratic time.
+ */
+const number = "(?<!\\d)(-?\\d[\\d.,'’\\u00a0\\u202f]{0,26})";
+const parseCount = (text: string | undefined): number =>
+  Number((text ?? '0').replaceAll(/[^-\d]/g, ''));
+
+const statisticsPattern = new RegExp(
+  `${number} states generated(?: \\([^)]*\\))?, ${number} distinct states found(?: \\([^)]*\\))?(?:, ${number} states left)?`,
+);
+const initialCountPattern = new RegExp(`initial states: ${number} distinct states? generated`);
+const initialCountsPattern = new RegExp(
+  `initial states: ${number} states generated, with ${number} of them distinct`,
+);
+const depthPattern = new RegExp(`search is ${number}`);
+const computedPattern = new RegExp(`^Computed ${number}`);
+/**
+ * Matches `4 states generated` during a simulation, and `The number of states generated: 4` at its
+ * end.
+ */
+const simulationCountPattern = new RegExp(`${number} states|states generated: ${number}`);
+const levelPattern = new RegExp(`^Starting level ${number}`);
+const progress = new RegExp(`^Progress\\(${number}\\)`);
+
+export class TlcReader {
+  readonly #onProgress: ((progress: TlcProgress) => void) | undefined;
+  readonly #counts = zeroCounts();
+  readonly #coverage = new CoverageReader();
+  readonly #findings = new FindingCollector();
+  readonly #prints: string[] = [];
+  /**
+   * Output before TLC's version line comes from the JVM, such as errors about the heap size or a
+   * missing class.
+   */
+  readonly #jvmOutput: string[] = [];
+  readonly #warnings: string[] = [];
+  readonly #sany = new SanyMessages();
+  #inSany = false;
+  #printsDropped = 0;
+  #version = '';
+  #succeeded = false;
+  #finished = false;
+  #simulating = false;
+  #simulated = false;
+  #depthFirst = false;
+  #serverDone = false;
+  #phase: TlcProgress['phase'] = 'search';
+
+  constructor(onProgress?: (progress: TlcProgress) => void) {
+    this.#onProgress = onProgress;
+  }
+
+  handleEvent(event: FrameEvent): void {
+    if (event.type === 'line') {
+      if (event.text.startsWith('Terminating due to java.lang.OutOfMemoryError')) {
+        this.#findings.override(findingOf({ verdict: 'unknown', kind: 'memory' }, event.text));
+      } else if (this.#inSany) this.#sany.line(event.text);
+      else this.#handlePlainLine(event.text);
+      return;
+    }
+    if (event.severity === 4) this.#handleState(event);
+    else if (event.severity === 1 || event.severity === 2) this.#handleError(event);
+    else this.#handleInfo(event);
+  }
+
+  /** Whether TLC has finished without an error, so that only the JVM's shutdown remains. */
+  get concluded(): boolean {
+    return this.#succeeded && this.#finished && this.#findings.first === undefined;
+  }
+
+  /**
+   * Returns the result after the output has ended. `exitCode` is undefined if the run was killed.
+   */
+  finish(exitCode: number | undefined): TlcOutput {
+    const { first } = this.#findings;
+    const end = first ?? this.#outcomeFromExit(exitCode);
+    const meaning = end.meaning;
+    const parse = meaning.kind === 'parse' ? this.#sany.problem() : undefined;
+    const message = parse?.message ?? end.message;
+    const location = parse?.location ?? first?.location;
+    if (this.#printsDropped > 0) {
+      this.#warnings.push(
+        `${this.#printsDropped} printed lines beyond ${printLinesMax} were dropped`,
+      );
+    }
+    return {
+      ...meaning,
+      ...(first?.property === undefined ? {} : { property: first.property }),
+      ...(message === undefined ? {} : { message }),
+      ...(location ? { location } : {}),
+      ...this.#counts,
+      ...this.#coverage.read(),
+      further: this.#findings.laterViolations(),
+      violations: this.#findings.count,
+      ...(first && first.trace.length > 0 ? { trace: first.trace } : {}),
+      ...(first?.lasso === undefined ? {} : { lasso: first.lasso }),
+      ...(first?.back === undefined ? {} : { back: first.back }),
+      prints: this.#version === '' ? this.#jvmOutput : this.#prints,
+      warnings: [...this.#sany.warnings(), ...this.#warnings],
+      version: this.#version,
+    };
+  }
+
+  /**
+   * Derives the outcome of a run without an error message from the exit code and the JVM's output.
+   */
+  #outcomeFromExit(exitCode: number | undefined): {
+    meaning: TlcOutcome | { verdict: 'ok'; kind?: never };
+    message?: string;
+  } {
+    const finished =
+      this.#succeeded || this.#simulated || this.#depthFirst || this.#hasServerSucceeded();
+    if (exitCode === 0 && finished) return { meaning: { verdict: 'ok' } };
+    const exitOutcome = exitCode === undefined ? undefined : classifyExitCode(exitCode);
+    if (exitOutcome) return { meaning: exitOutcome };
+    if (exitCode === undefined) {
+      return { meaning: { verdict: 'unknown', kind: 'crash' }, message: 'TLC was stopped.' };
+    }
+    const jvmMessage = this.#version === '' ? this.#jvmOutput.slice(0, 3).join(' ') : '';
+    const message = `TLC ended with ${exitCode} and no verdict. ${jvmMessage}`.trim();
+    const isHeapFailure = /maximum heap|reserve enough space/.test(jvmMessage);
+    const meaning: TlcOutcome = isHeapFailure
+      ? { verdict: 'unknown', kind: 'memory' }
+      : { verdict: 'error', kind: 'crash' };
+    return { meaning, message };
+  }
+
+  /** The distributed server prints no success message. It only reports that its work is done. */
+  #hasServerSucceeded(): boolean {
+    return this.#serverDone && this.#counts.distinct > 0 && this.#counts.queue === 0;
+  }
+
+  #handlePlainLine(text: string): void {
+    // The distributed server prints its version outside a frame.
+    const serverVersion = /^TLC2 TLC Server Version (\S+)/.exec(text)?.[1];
+    const lines = this.#version === '' ? this.#jvmOutput : this.#prints;
+    if (serverVersion !== undefined && this.#version === '') this.#version = serverVersion;
+    else if (lines.length < printLinesMax) lines.push(text);
+    else this.#printsDropped += 1;
+  }
+
+  #handleState(frame: Frame): void {
+    const head = frame.lines[0] ?? '';
+    if (frame.code === code.stuttering) this.#findings.setLasso('stuttering');
+    else if (frame.code === code.backToState) {
+      const { number: state = 1, action } = readHeader(head) ?? {};
+      this.#findings.setLasso(state, action);
+    } else {
+      const step = readStep(frame.lines);
+      if (step) this.#findings.addStep(step);
+    }
+  }
+
+  #handleError(frame: Frame): void {
+    const { first } = this.#findings;
+    if (frame.code === code.nested) {
+      if (first) first.location ??= innermostLocation(frame.lines);
+      return;
+    }
+    if (frame.code === code.traceHead && !first) {
+      // The distributed server prints a counterexample without saying which property it violates.
+      const message = 'A worker found a behaviour that the spec forbids.';
+      this.#findings.add(findingOf({ verdict: 'violation', kind: 'invariant' }, message));
+      return;
+    }
+    const { message, location, state } = parseErrorText(frame.lines);
+    const meaning = classifyError(frame.code, frame.lines.join('\n'), frame.reasons);
+    if (!meaning) return;
+    const finding = findingOf(meaning, message, propertyOf(message));
+    finding.location = location;
+    if (state !== undefined) finding.trace.push({ state });
+    if (!first || (first.meaning.verdict === 'violation' && meaning.verdict === 'violation')) {
+      this.#findings.add(finding);
+    } else if (meaning.verdict === 'unknown') {
+      // Running out of memory or disk space overrides the errors that TLC reports before and after
+      // it.
+      this.#findings.override(finding);
+    } else if (first.meaning.verdict === 'violation') {
+      // An error after a violation, such as the reason why it has no trace, becomes a warning.
+      this.#warnings.push(message);
+    } else {
+      first.location ??= location;
+      first.message = mergeMessages(first.message, message);
+    }
+  }
+
+  #handleInfo(frame: Frame): void {
+    const text = frame.lines.join('\n');
+    if (frame.severity === 3 && frame.code !== code.collectorAdvice)
+      this.#warnings.push(text.trimEnd());
+    switch (frame.code) {
+      case code.version:
+        this.#version = /Version (\S+)/.exec(text)?.[1] ?? '';
+        break;
+      case code.sanyStart:
+        this.#inSany = true;
+        break;
+      case code.sanyEnd:
+        this.#inSany = false;
+        break;
+      case code.success:
+        this.#succeeded = true;
+        break;
+      case code.depth:
+        this.#counts.depth = parseCount(depthPattern.exec(text)?.[1]);
+        break;
+      case code.temporal:
+        this.#phase = 'liveness';
+        this.#reportProgress();
+        this.#phase = 'search';
+        break;
+      case code.simulationStart:
+        this.#simulating = true;
+        break;
+      case code.simulationInit:
+        this.#counts.initial = parseCount(computedPattern.exec(text)?.[1]);
+        break;
+      case code.finished:
+        this.#finished = true;
+        // One in ten very short simulations ends before TLC prints any statistics (measured on
+        // 2.18).
+        if (this.#simulating && this.#counts.initial > 0) this.#simulated = true;
+        break;
+      case code.simulationProgress:
+      case code.simulationStats:
+        this.#simulated = true;
+        this.#phase = 'simulation';
+        this.#handleSimulationCount(text);
+        this.#reportProgress();
+        break;
+      case code.serverDone:
+        this.#serverDone = true;
+        break;
+      case code.depthFirstLevel:
+        this.#counts.depth = parseCount(levelPattern.exec(text)?.[1]);
+        break;
+      default:
+        if (this.#coverage.handleMessage(frame.code, text)) break;
+        this.#handleCounts(frame.code, text);
+    }
+  }
+
+  #handleCounts(messageCode: number, text: string): void {
+    const counts = this.#counts;
+    switch (messageCode) {
+      case code.initDone:
+      case code.initDoneTwo:
+      case code.depthFirstInit: {
+        const bothCounts = initialCountsPattern.exec(text);
+        counts.initial = parseCount(
+          bothCounts ? bothCounts[2] : initialCountPattern.exec(text)?.[1],
+        );
+        counts.initialGenerated = bothCounts ? parseCount(bothCounts[1]) : counts.initial;
+        break;
+      }
+      case code.depthFirstProgress:
+      case code.depthFirstStats:
+        this.#depthFirst = true;
+        this.#handleStatistics(text);
+        this.#reportProgress();
+        break;
+      case code.finalStats:
+        this.#handleStatistics(text);
+        break;
+      case code.progress:
+        this.#handleStatistics(text);
+        counts.depth = parseCount(progress.exec(text)?.[1]);
+        this.#reportProgress();
+    }
+  }
+
+  #handleSimulationCount(text: string): void {
+    const match = simulationCountPattern.exec(text);
+    if (match) this.#counts.generated = parseCount(match[1] ?? match[2]);
+  }
+
+  #handleStatistics(text: string): void {
+    const match = statisticsPattern.exec(text);
+    if (!match) return;
+    this.#counts.generated = parseCount(match[1]);
+    this.#counts.distinct = parseCount(match[2]);
+    // A depth-first search has no queue, and TLC reports its size as -1.
+    this.#counts.queue = Math.max(0, parseCount(match[3]));
+  }
+
+  #reportProgress(): void {
+    const { depth, generated, distinct, queue } = this.#counts;
+    this.#onProgress?.({ phase: this.#phase, depth, generated, distinct, queue });
+  }
+}
+
+/**
+ * The innermost location in a list of lines such as `0. Line 39, column 3 to line 43, column 21 in
+ * Voting`.
+ */
+function innermostLocation(lines: readonly string[]): TlcLocation | undefined {
+  const match = lines
+    .map((line) => /^\d+\. Line (\d+), column (\d+) to line \d+, column \d+ in (\S+)$/.exec(line))
+    .filter((found) => found !== null)
+    .at(-1);
+  if (!match) return undefined;
+  return { file: `${match[3]}.tla`, line: Number(match[1]), column: Number(match[2]) };
+}
+
+/**
+ * Joins two messages without repetition. TLC reports some errors twice, the second time with more
+ * context.
+ */
+function mergeMessages(first: string, second: string): string {
+  if (second.includes(first)) return second;
+  return first.includes(second) ? first : `${first}\n${second}`;
+}
+
+function propertyOf(text: string): string | undefined {
+  const match =
+    /^(?:Invariant|Action property|Property|Temporal property) (.+?) (?:is|was) violated/.exec(
+      text,
+    ) ??
+    /^Postcondition (\w+) at /.exec(text) ??
+    /^Evaluating (?:invariant|action property) (.+?) failed\./.exec(text);
+  return match?.[1];
+}
+
+// Collects the errors of one run, each with the trace that TLC prints after it. Invariants: the
+// first error determines the run's result. With -continue TLC reports a property many times, and
+// only its first, shortest trace is retained.
+
+const traceStepsMax = 100_000;
+/** Violations of further properties are counted, but not retained. */
+const violationsMax = 64;
+
+interface Finding {
+  readonly meaning: TlcOutcome;
+  message: string;
+  readonly property: string | undefined;
+  location: TlcLocation | undefined;
+  readonly trace: TlcTraceStep[];
+  lasso: 'stuttering' | number | undefined;
+  back: { readonly action: string } | undefined;
+}
+
+function findingOf(meaning: TlcOutcome, message: string, property?: string): Finding {
+  return {
+    meaning,
+    message,
+    property,
+    location: undefined,
+    trace: [],
+    lasso: undefined,
+    back: undefined,
+  };
+}
+
+class FindingCollector {
+  readonly #retained: Finding[] = [];
+  readonly #seen = new Set<string>();
+  /**
+   * The finding that receives the next states. It is discarded if it repeats an earlier violation.
+   */
+  #current: Finding | undefined;
+  #count = 0;
+
+  get first(): Finding | undefined {
+    return this.#retained[0];
+  }
+
+  get count(): number {
+    return this.#count;
+  }
+
+  /**
+   * Replaces all findings with one that makes the run inconclusive. The first finding's trace is
+   * retained.
+   */
+  override(finding: Finding): void {
+    const trace = this.first?.trace ?? [];
+    this.#retained.splice(0, this.#retained.length, { ...finding, trace });
+    this.#current = undefined;
+  }
+
+  add(finding: Finding): void {
+    this.#count += finding.meaning.verdict === 'violation' ? 1 : 0;
+    const key = `${finding.meaning.kind} ${finding.property ?? ''}`;
+    const isNew = !this.#seen.has(key) && this.#retained.length < violationsMax;
+    this.#seen.add(key);
+    this.#current = finding;
+    if (isNew) this.#retained.push(finding);
+  }
+
+  addStep(traceStep: TlcTraceStep): void {
+    const trace = this.#current?.trace;
+    if (trace !== undefined && trace.length < traceStepsMax) trace.push(traceStep);
+  }
+
+  setLasso(end: 'stuttering' | number, action?: string): void {
+    if (!this.#current) return;
+    this.#current.lasso = end;
+    this.#current.back = action === undefined ? undefined : { action };
+  }
+
+  laterViolations(): TlcViolation[] {
+    return this.#retained.slice(1).map(({ meaning, property, message, trace }) => ({
+      kind: meaning.kind,
+      ...(property === undefined ? {} : { property }),
+      message,
+      trace,
+    }));
+  }
+}
+
+// The parsed text of a TLC error: the reason without TLC's boilerplate for exceptions, and the
+// location and state that it names. Invariant: no text that explains the error is omitted.
+
+interface ErrorText {
+  readonly message: string;
+  readonly location?: TlcLocation;
+  /** The state that TLC was evaluating, if the message includes it. */
+  readonly state?: Readonly<Record<string, string>>;
+}
+
+/** Java stack frames say nothing about the spec. */
+const stackLine = /^\s+at |^\s*\.\.\. \d+ more$/;
+
+/**
+ * The headings that precede a state at the end of a message. The first only introduces the state,
+ * and is removed from the message.
+ */
+const initialStateHeading = 'While working on the initial state:';
+const violatingStateHeading = /(?:is violated by the initial state|by the initial predicate):$/;
+
+/**
+ * A location within a message: `Evaluating assumption line 4, col 8 to line 4, col 21 of module K
+ * failed.`
+ */
+const embeddedLocationPattern = /line \d+, col \d+ to line \d+, col \d+ of module \w+/;
+
+function parseErrorText(lines: readonly string[]): ErrorText {
+  const relevantLines = lines.filter((line) => !stackLine.test(line));
+  const headingIndex = relevantLines.findIndex(
+    (line) => line === initialStateHeading || violatingStateHeading.test(line),
+  );
+  const state = headingIndex < 0 ? {} : readState(relevantLines.slice(headingIndex + 1));
+  const hasState = Object.keys(state).length > 0;
+  const messageLines =
+    hasState && relevantLines[headingIndex] === initialStateHeading
+      ? relevantLines.slice(0, headingIndex)
+      : relevantLines;
+  const message = explainUnassigned(moveReasonFirst(messageLines).join('\n').trim(), state);
+  const location = readLocation(embeddedLocationPattern.exec(message)?.[0] ?? '');
+  return { message, ...(location ? { location } : {}), ...(hasState ? { state } : {}) };
+}
+
+/**
+ * TLC prints null for a variable that Init does not assign, without explaining it. This adds the
+ * explanation.
+ */
+function explainUnassigned(message: string, state: Readonly<Record<string, string>>): string {
+  const missing = Object.keys(state).filter((name) => state[name] === 'null');
+  const needsExplanation = message === 'current state is not a legal state' && missing.length > 0;
+  return needsExplanation ? `${message}: Init gives no value to ${missing.join(', ')}` : message;
+}
+
+const exceptionBoilerplate = [
+  'TLC threw an unexpected exception.',
+  'This was probably caused by an error in the spec or model.',
+  'See the User Output or TLC Console for clues to what happened.',
+];
+const exceptionPattern = /^The exception was an? (\S+)$/;
+/** Exceptions that TLC throws for an error in the spec or the cfg. Their text gives the reason. */
+const specExceptionPattern =
+  /^(?:java\.lang\.RuntimeException|tlc2\.tool\.(?:Eval|ConfigFile)Exception|util\.Assert\$\w+)$/;
+
+/** TLC's own explanation of a stack overflow, which it omits if the exception has no text. */
+const stackOverflowExplanation =
+  'This was a Java StackOverflowError. It was probably the result of an incorrect recursive function definition ' +
+  'that caused TLC to enter an infinite loop when trying to compute the function or its application to an element ' +
+  'in its putative domain.';
+
+/**
+ * Reorders a message to give the reason first, and then what TLC was doing. An exception that is
+ * not caused by the spec is left unchanged.
+ */
+function moveReasonFirst(lines: readonly string[]): readonly string[] {
+  const at =
+    lines[0] === exceptionBoilerplate[0]
+      ? lines.findIndex((line) => exceptionPattern.test(line))
+      : -1;
+  const name = exceptionPattern.exec(lines[at] ?? '')?.[1];
+  if (name === undefined) return lines;
+  const contextLines = lines.slice(0, at).filter((line) => !exceptionBoilerplate.includes(line));
+  if (name.endsWith('StackOverflowError')) return [stackOverflowExplanation, ...contextLines];
+  const [first = '', ...rest] = lines.slice(at + 1);
+  const reason = [first.replace(/^: (?:(?:\w+\.)+\w*Exception: )*/, ''), ...rest];
+  const hasSpecReason =
+    specExceptionPattern.test(name) && reason.some((line) => line.trim() !== '');
+  return hasSpecReason ? [...reason, ...contextLines] : lines;
+}
+
+// The following functions parse the states and headers of a counterexample. Invariant: a value is
+// retained exactly as TLC printed it, even if it spans several lines.
+
+/** `x = 0` or `/\ x = 0` at the start of a line; continuation lines of a wrapped value never look like this. */
+const conjunct = /^(?:\/\\ )?([A-Za-z0-9_!]+) = ?(.*)$/;
+
+/** Parses the variables of a printed state. A state with one variable has no `/\`. */
+function readState(lines: readonly string[]): Record<string, string> {
+  const state: Record<string, string> = Object.create(null) as Record<string, string>;
+  const bulleted = lines.some((line) => line.startsWith('/\\ '));
+  let name: string | undefined;
+  for (const line of lines) {
+    const isStart = bulleted ? line.startsWith('/\\ ') : name === undefined;
+    const match = isStart ? conjunct.exec(line) : null;
+    if (match?.[1] !== undefined) {
+      name = match[1];
+      state[name] = match[2] ?? '';
+    } else if (name !== undefined && line !== '') {
+      state[name] += `\n${line}`;
+    }
+  }
+  return state;
+}
+
+const locationPattern = /line (\d+), col (\d+) to line \d+, col \d+ of module (\S+?)>?$/;
+
+/** Parses a location such as `line 7, col 8 to line 7, col 49 of module K`. */
+function readLocation(text: string): TlcLocation | undefined {
+  const match = locationPattern.exec(text);
+  if (!match) return undefined;
+  return { file: `${match[3]}.tla`, line: Number(match[1]), column: Number(match[2]) };
+}
+
+interface StepHeader {
+  readonly number: number;
+  readonly action?: string;
+  readonly location?: TlcLocation;
+}
+
+/**
+ * Parses a header such as `2: <Inc line 7, col 8 to line 7, col 49 of module K>` or `1: <Initial
+ * predicate>`.
+ */
+function readHeader(line: string): StepHeader | undefined {
+  const match = /^(\d+): ?(.*)$/.exec(line);
+  if (!match) return undefined;
+  const rest = (match[2] ?? '').replace(/^Back to state: ?/, '');
+  const label = /^<([^\s(]+)(?:\(.*\))? line /.exec(rest)?.[1];
+  const location = readLocation(rest);
+  return {
+    number: Number(match[1]),
+    ...(label === undefined ? {} : { action: label }),
+    ...(location ? { location } : {}),
+  };
+}
+
+/** Parses a state message: its header line, then the state. */
+function readStep(lines: readonly string[]): TlcTraceStep | undefined {
+  const header = readHeader(lines[0] ?? '');
+  if (!header) return undefined;
+  const { number: _number, ...rest } = header;
+  return { ...rest, state: readState(lines.slice(1)) };
+}
+
+// Collects TLC's coverage statistics. Invariants: TLC prints them repeatedly, and the last complete
+// set is used. TLC prints a message for each disjunct of an action and for each use of an operator,
+// and their counts are summed.
+
+/** Bounds memory. A real spec has a few thousand expressions. */
+const expressionsMax = 100_000;
+
+/**
+ * The parentheses after the name hold the parameters, and those after the module hold the
+ * disjunct's location.
+ */
+const actionRow = new RegExp(
+  `^<([^\\s(]+)(?:\\(.*\\))? (line [^>]*?)(?: \\([\\d ]*\\))?>: ${number}:${number}`,
+);
+/**
+ * `  ||line 7, col 6 to line 7, col 10 of module K: 18`, with `: 18:36` if TLC also reports the
+ * cost.
+ */
+const expressionRow = new RegExp(`^\\s*(\\|*)(line .*?): ${number}(?::${number})?\\s*$`);
+
+interface Statistics {
+  readonly actions: Map<string, TlcCoverage>;
+  readonly expressions: Map<string, TlcExpression>;
+}
+
+const emptyStatistics = (): Statistics => ({ actions: new Map(), expressions: new Map() });
+
+class CoverageReader {
+  #inProgress = emptyStatistics();
+  #lastComplete: Statistics | undefined;
+
+  /** Consumes a coverage message. Returns false for any other message. */
+  handleMessage(messageCode: number, text: string): boolean {
+    switch (messageCode) {
+      case code.coverageStart:
+        this.#inProgress = emptyStatistics();
+        return true;
+      case code.coverageEnd:
+      case code.coverageEndWithOverhead:
+        this.#lastComplete = this.#inProgress;
+        return true;
+      case code.coverageAction:
+        this.#addAction(text, {});
+        return true;
+      case code.coverageInit:
+        this.#addAction(text, { initial: true });
+        return true;
+      case code.coverageValue:
+      case code.coverageCost:
+        this.#addExpression(text);
+        return true;
+      default:
+        return false;
+    }
+  }
+
+  read(): { coverage: readonly TlcCoverage[]; expressions: readonly TlcExpression[] } {
+    const { actions, expressions } = this.#lastComplete ?? this.#inProgress;
+    return { coverage: [...actions.values()], expressions: [...expressions.values()] };
+  }
+
+  #addAction(text: string, kind: { initial?: true }): void {
+    const match = actionRow.exec(text);
+    const location = match && readLocation(match[2] ?? '');
+    if (!match || !location) return;
+    const action = match[1] ?? '';
+    const key = `${action} ${location.file}:${location.line}:${location.column}`;
+    const { distinct, generated } = this.#inProgress.actions.get(key) ?? {
+      distinct: 0,
+      generated: 0,
+    };
+    this.#inProgress.actions.set(key, {
+      action,
+      module: location.file.slice(0, -'.tla'.length),
+      location,
+      distinct: distinct + parseCount(match[3]),
+      generated: generated + parseCount(match[4]),
+      ...kind,
+    });
+  }
+
+  #addExpression(text: string): void {
+    const { expressions } = this.#inProgress;
+    const match = expressionRow.exec(text);
+    const location = match && readLocation(match[2] ?? '');
+    if (!match || !location) return;
+    const key = (match[2] ?? '') + (match[1] ?? '');
+    const existing = expressions.get(key);
+    if (existing === undefined && expressions.size >= expressionsMax) return;
+    const depth = match[1]?.length ?? 0;
+    expressions.set(key, { location, depth, count: (existing?.count ?? 0) + parseCount(match[3]) });
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * Deletes obsolete replication marks. A mark records that an item still has to be sent to a member,
+ * so the marks for a member that has left the global table would otherwise remain forever.
+ *
+ * Invariants:
+ * - The marks are deleted only after every group has stopped writing new ones.
+ * - Any endpoint can restart the sweep, and two may safely run at once.
+ */
+import { encodeMultiWrite } from '../../item/change.ts';
+import type { Context } from '../context.ts';
+import { allKeys, storageKey, readMetadataPage } from './itemSteps.ts';
+import { reloadReplica, fenceReplica, updateReplica } from './record.ts';
+import { remoteMembers, withReplication } from '../table/replication.ts';
+import type { Replica } from '../table/replication.ts';
+
+/** Returns the ids of former members for which marks may remain. */
+export function unsweptMemberIds(table: Replica): readonly string[] {
+  const { members, own, swept = [] } = table.replication;
+  const excluded = [own, ...swept, ...remoteMembers(table).map(({ id }) => id)];
+  return members.flatMap(({ id }) => (excluded.includes(id) ? [] : id));
+}
+
+/**
+ * Deletes the keys with one log entry per group. Returns false if a group has split meanwhile and
+ * therefore deleted none of its keys.
+ */
+async function deleteAll({ items }: Context, keys: readonly string[]): Promise<boolean> {
+  const groups = new Set(keys.map((key) => items.groupOf(key)));
+  const deleted = [...groups].map((group) => {
+    const [first, ...others] = keys.filter((key) => items.groupOf(key) === group);
+    const also = others.map((key) => ({ key, value: null }));
+    return items.change(first!, encodeMultiWrite({ value: null, also }), group);
+  });
+  return (await Promise.all(deleted)).every(({ isDone }) => isDone);
+}
+
+export async function sweepMarks(
+  context: Context,
+  { id, ...request }: { readonly table: Replica; readonly id: string },
+  signal: AbortSignal,
+): Promise<void> {
+  const table = await fenceReplica(context, await reloadReplica(context, request.table));
+  if (!unsweptMemberIds(table).includes(id)) return;
+  for (let { from } = allKeys; from !== allKeys.until;) {
+    if (signal.aborted) return;
+    const { found, until } = await readMetadataPage(context, { ...allKeys, from, id });
+    const keys = found.map(({ end: keySuffix }) => storageKey(id, keySuffix));
+    if (await deleteAll(context, keys)) from = until;
+  }
+  await updateReplica(context, table, (latest) => {
+    const { swept = [] } = latest.replication;
+    return swept.includes(id) ? latest : withReplication(latest, { swept: [...swept, id] });
+  });
+}

@@ -1,0 +1,57 @@
+/**
+ * Starts and stops this endpoint's index feeders, the loops that propagate one group's writes to
+ * global indexes. Every dedicated group of a table with global indexes has a feeder for as long as
+ * the table exists, even while the tables cannot be listed. A write starts its group's feeder
+ * immediately, and periodic listing finds the updates that other endpoints left.
+ */
+import { configuredGroupsMax } from '../../services/requests/keyLayout.ts';
+import { sleep } from '../../platform/clock.ts';
+import type { Context } from '../context.ts';
+
+const listIntervalMs = 1_000;
+/** The listing in progress and the next one, which may be cached, can both predate a new table. */
+const outdatedListings = 2;
+
+interface Feeder {
+  readonly stop: AbortController;
+  /** How many more listings may omit the feeder's group before the feeder is stopped. */
+  grace: number;
+}
+
+async function indexedGroups({ tables, items }: Context): Promise<ReadonlySet<number>> {
+  const groups = new Set<number>();
+  for (const { id, parts, status, global } of await tables.all())
+    if (status === 'ACTIVE' && global !== undefined && parts !== undefined)
+      for (const group of items.groupsOf(id)) groups.add(group);
+  return groups;
+}
+
+/** Starts and stops index propagation as the groups of indexed tables come and go. */
+export async function runIndexPropagation(context: Context, signal: AbortSignal): Promise<void> {
+  const { feed, runInBackground } = context;
+  const feeders = new Map<number, Feeder>();
+  const start = (group: number, grace: number): void => {
+    if (feeders.has(group) || signal.aborted) return;
+    const stop = new AbortController();
+    feeders.set(group, { stop, grace });
+    runInBackground(() => feed.run(group, stop.signal));
+  };
+  const update = (groups: ReadonlySet<number>): void => {
+    for (const [group, feeder] of feeders) {
+      feeder.grace -= 1;
+      if (groups.has(group) || feeder.grace >= 0) continue;
+      feeder.stop.abort();
+      feeders.delete(group);
+    }
+    for (const group of groups) start(group, 0);
+  };
+  feed.onWrite = (group) => {
+    // The shared groups of the config have permanent feeders.
+    if (group > configuredGroupsMax) start(group, outdatedListings);
+  };
+  signal.addEventListener('abort', () => feeders.forEach(({ stop }) => stop.abort()));
+  while (!signal.aborted) {
+    await indexedGroups(context).then(update, context.reportError);
+    await sleep(context.clock, listIntervalMs, signal);
+  }
+}

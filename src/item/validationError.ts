@@ -1,0 +1,7 @@
+/** The request is invalid. The message is the one that AWS returns, without its prefix. */
+export class ValidationError extends Error {
+  override readonly name = 'ValidationError';
+}
+
+export const invalidValues = (reason: string): ValidationError =>
+  new ValidationError(`One or more parameter values were invalid: ${reason}`);

@@ -1,0 +1,108 @@
+/**
+ * A lock file that a process holds for as long as it lives. See kernelLock.ts.
+ *
+ * Invariants:
+ * - At most one of any concurrent contenders gets the lock, even across containers.
+ * - A contender that fails changes nothing.
+ * - Only the holder of a file's lock replaces or removes that file.
+ */
+import { randomUUID } from 'node:crypto';
+import { link, readdir, readFile, realpath, rename, rm, writeFile } from 'node:fs/promises';
+import { basename, dirname, join } from 'node:path';
+import { hasCode, kernelLock } from './kernelLock.ts';
+import type { KernelLock } from './kernelLock.ts';
+import { hasLiveOwner, formatLockOwner } from './lockOwner.ts';
+import { refuseNetworkFolder } from './networkFolder.ts';
+
+/**
+ * The locks that this process holds or is acquiring. A second attempt from the same process must
+ * fail too.
+ */
+const held = new Set<string>();
+/** An attempt is repeated only if another process took or released the lock at the same moment. */
+const attemptsMax = 100;
+
+/** Returns the function that releases the lock, or undefined if a live process holds it. */
+export async function lockFile(path: string): Promise<(() => Promise<void>) | undefined> {
+  const folder = await realpath(dirname(path));
+  const name = join(folder, basename(path));
+  if (held.has(name)) return undefined;
+  held.add(name);
+  let lock: KernelLock | undefined;
+  try {
+    await refuseNetworkFolder(folder);
+    lock = await acquire(name);
+  } finally {
+    if (lock === undefined) held.delete(name);
+  }
+  if (lock === undefined) return undefined;
+  const { isAt, release } = lock;
+  const unlock = async (): Promise<void> => {
+    try {
+      if (await isAt(name)) await rm(name);
+    } finally {
+      await release();
+      held.delete(name);
+    }
+  };
+  let unlocking: Promise<void> | undefined;
+  return () => (unlocking ??= unlock());
+}
+
+async function acquire(name: string): Promise<KernelLock | undefined> {
+  const ownText = await formatLockOwner();
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const text = await readFile(name, 'utf8').catch((error: unknown) => {
+      if (hasCode(error, 'ENOENT')) return undefined;
+      throw error;
+    });
+    if (text === undefined) {
+      await installLockFile(name, ownText, link);
+      continue;
+    }
+    if (text !== ownText && (await hasLiveOwner(text, dirname(name)))) return undefined;
+    const lock = await kernelLock(name, `${name}.`);
+    if (lock === 'taken') return undefined;
+    if (lock === 'missing') continue;
+    const isCurrentFile = await lock.isAt(name);
+    if (isCurrentFile && text === ownText) {
+      await removeLeftovers(name);
+      return lock;
+    }
+    // A dead process left this file. No other process can replace it while we hold its kernel lock.
+    if (isCurrentFile) await installLockFile(name, ownText, rename);
+    await lock.release();
+  }
+  // Another process won every race, so treat the lock as held.
+  return undefined;
+}
+
+/**
+ * Deletes the temporary files of contenders that were killed. A live contender that loses its files
+ * retries, and finds the lock held.
+ */
+async function removeLeftovers(name: string): Promise<void> {
+  const leftovers = (await readdir(dirname(name))).filter((entry) => {
+    return entry.startsWith(`${basename(name)}.`);
+  });
+  for (const entry of leftovers) {
+    const removal = rm(join(dirname(name), entry), { recursive: true, force: true });
+    // A contender is writing to it right now, so leave it for a later cleanup.
+    await removal.catch(() => undefined);
+  }
+}
+
+/**
+ * Creates or replaces the lock file atomically. Losing a race to another process is not an error.
+ */
+async function installLockFile(name: string, text: string, install: typeof link): Promise<void> {
+  const temporaryName = `${name}.${randomUUID()}`;
+  try {
+    await writeFile(temporaryName, text, { mode: 0o600 });
+    await install(temporaryName, name);
+  } catch (error) {
+    if (!hasCode(error, 'EEXIST', 'ENOENT')) throw error;
+  } finally {
+    await rm(temporaryName, { force: true });
+  }
+}

@@ -1,0 +1,77 @@
+/**
+ * Writes and checks the owner that a lock file records. The kernel lock is the primary mechanism,
+ * but the kernel drops it if the holder closes any other descriptor of the file, for example by
+ * copying the folder. Earlier versions also relied on the file's contents alone.
+ *
+ * Invariant: This version and earlier ones detect each other's running processes, even from other
+ * containers.
+ */
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { hasCode, kernelLock } from './kernelLock.ts';
+
+/**
+ * Returns the lock file's contents for this process. Earlier versions parse a process id and a
+ * start time, and consider process 0 alive from any container. If this process is killed, they
+ * therefore reject the folder until the file is removed.
+ */
+export async function formatLockOwner(): Promise<string> {
+  return `0 kernel:${process.pid}:${await startTimeOf(process.pid)}\n`;
+}
+
+/**
+ * Returns whether a live process owns the lock file that contains `text` and is located in
+ * `folder`.
+ */
+export async function hasLiveOwner(text: string, folder: string): Promise<boolean> {
+  const [, pid, started] = /^0 kernel:(\d+):(\S+)\n$/.exec(text) ?? [];
+  if (pid === undefined) return isHeldByEarlierVersion(text, folder);
+  return started !== 'unknown' && (await startTimeOf(Number(pid))) === started;
+}
+
+async function isHeldByEarlierVersion(text: string, folder: string): Promise<boolean> {
+  const [, pid = '', started = ''] = /^([1-9]\d*) (\S+)\n$/.exec(text) ?? [];
+  if (started !== '') {
+    const currentStart = await startTimeOf(Number(pid));
+    if (currentStart !== '' && (currentStart === started || currentStart === 'unknown'))
+      return true;
+  }
+  // Earlier versions always held a kernel lock on their item stores, so probe the store of this
+  // node, or those of a region's nodes.
+  const entries = await readdir(folder, { withFileTypes: true });
+  const nodes = entries.filter((entry) => entry.isDirectory()).map(({ name }) => name);
+  for (const node of ['.', ...nodes]) {
+    const store = join(folder, node, 'items', 'LOCK');
+    const lock = await kernelLock(store, `${store}.`).catch((error: unknown) => {
+      if (hasCode(error, 'ENOENT', 'ENOTDIR')) return 'missing' as const;
+      throw error;
+    });
+    if (lock === 'taken') return true;
+    if (lock !== 'missing') await lock.release();
+  }
+  return false;
+}
+
+/**
+ * Returns a process's start time, '' if the process is gone, or 'unknown' if the system does not
+ * report it.
+ */
+async function startTimeOf(pid: number): Promise<string> {
+  try {
+    const stat = await readFile(`/proc/${pid}/stat`, 'utf8');
+    // The command name, in parentheses, may itself contain spaces.
+    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+    return 'ZX'.includes(fields[0] ?? 'X') ? '' : (fields[19] ?? '');
+  } catch {
+    return isAlive(pid) ? 'unknown' : '';
+  }
+}
+
+function isAlive(pid: number): boolean {
+  try {
+    process.kill(pid, 0);
+    return true;
+  } catch (error) {
+    return hasCode(error, 'EPERM');
+  }
+}

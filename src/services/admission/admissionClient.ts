@@ -1,0 +1,235 @@
+/**
+ * Admission control at an endpoint. A request pays twice: with its table's tokens, which come from
+ * a `GlobalAdmission` server, and with a capacity charge at the partition that serves it.
+ *
+ * Invariant: All capacity that a request turns out to have consumed is charged, either with that
+ * request or with the next one.
+ */
+import type { Kind } from '../../protocol/partitionAdmission.ts';
+import type { Clock } from '../../platform/clock.ts';
+import { HashRing } from './hashRing.ts';
+import { partitionMax, tokensPerUnit } from './limits.ts';
+import { PeakTracker } from './peak.ts';
+import type { TokenResponse, TokenRequest } from './tableBuckets.ts';
+import { onDemandUnits } from './tableLimits.ts';
+import type { TableRate } from './tableLimits.ts';
+import { TableTokens } from './tableTokens.ts';
+import type { CapacityCharge } from './capacityCharge.ts';
+
+/** The read or the write capacity of a table or global index. */
+export interface Payer extends TableRate {
+  /** The ID of the table or index. */
+  readonly id: string;
+  readonly kind: Kind;
+  /** The number of its partitions. */
+  readonly partitions: number;
+}
+
+/** `by` is `partition` if the table has capacity left but the request's partition does not. */
+export class Throttled extends Error {
+  override readonly name = 'Throttled';
+  readonly by: 'table' | 'partition';
+
+  constructor(by: 'table' | 'partition') {
+    super(`the ${by} has no capacity left`);
+    this.by = by;
+  }
+}
+
+/** A request that was sent to a partition. */
+export interface SentRequest {
+  readonly group: number;
+  /** The capacity units that the table paid for the request. */
+  readonly units: number;
+  readonly toll: CapacityCharge;
+}
+
+/** A rate that a table or index is known to support, in units per second. */
+export type ReachedRate = Pick<Payer, 'id' | 'kind' | 'units'>;
+
+export interface AdmissionClientOptions {
+  readonly clock: Clock;
+  /** A name that is unique to this run of this endpoint. */
+  readonly router: string;
+  /** If true, requests above the limits are throttled. Otherwise they are only counted. */
+  readonly isEnforced: boolean;
+  /** The nodes that may run a token server. */
+  readonly servers: readonly string[];
+  /** Resolves to undefined if the node has no token server or does not respond. */
+  readonly requestFromServer: (
+    server: string,
+    request: TokenRequest,
+  ) => Promise<TokenResponse | undefined>;
+}
+
+/** The name of a table's bucket at its server. */
+const bucketName = ({ id, kind }: Pick<Payer, 'id' | 'kind'>): string => `${kind} ${id}`;
+
+export function parseBucketName(bucket: string): Pick<Payer, 'id' | 'kind'> {
+  const [kind, id = ''] = bucket.split(' ');
+  return { id, kind: kind === 'read' ? kind : 'write' };
+}
+
+const toMilliUnits = (units: number): number => Math.ceil(units * 1_000);
+/** A server that did not respond is skipped for this long. */
+const serverBackoffMs = 5_000;
+/** A table that is unused for this long is evicted, since it may be deleted. */
+const idleMs = 3_600_000;
+
+const peaksMax = 10_000;
+
+export class AdmissionClient {
+  readonly #options: AdmissionClientOptions;
+  readonly #ring: HashRing;
+  readonly #backoffUntilMs = new Map<string, number>();
+  readonly #tables = new Map<string, TableTokens>();
+  /** The tokens that were consumed but not yet charged, by kind of request and by group. */
+  readonly #debts = { read: new Map<number, number>(), write: new Map<number, number>() };
+  /**
+   * Peaks by table or index. Used only if throttling is off, since no server then sees the
+   * consumption.
+   */
+  readonly #peaks = { read: new Map<string, PeakTracker>(), write: new Map<string, PeakTracker>() };
+  #lastEvictionMs = 0;
+
+  constructor(options: AdmissionClientOptions) {
+    this.#options = options;
+    this.#ring = new HashRing(options.servers);
+  }
+
+  get isEnforced(): boolean {
+    return this.#options.isEnforced;
+  }
+
+  /** Takes tokens from the table, and returns the charge for the partition. Throws `Throttled`. */
+  take(payer: Payer, units: number): CapacityCharge | Promise<CapacityCharge> {
+    const cost = Math.round(units * tokensPerUnit);
+    const result = this.#tokensOf(payer).take(cost);
+    return typeof result === 'string'
+      ? this.#createCharge(payer, cost, result)
+      : result.then((awaited) => this.#createCharge(payer, cost, awaited));
+  }
+
+  #createCharge({ kind, units, partitions }: Payer, cost: number, result: string): CapacityCharge {
+    if (result === 'throttled') throw new Throttled('table');
+    const partitionLimit = partitionMax[kind];
+    // If no server enforces the table's limit, each partition is limited to an equal share of it.
+    const share = toMilliUnits(
+      result === 'alone' ? Math.min(partitionLimit, units / partitions) : partitionLimit,
+    );
+    return { cost, share, isHeld: true };
+  }
+
+  /** Returns a charge that the partition only counts, for use when throttling is off. */
+  createUnenforcedCharge(group: number, kind: Kind, units: number): CapacityCharge {
+    return this.includeDebt(group, kind, {
+      cost: Math.round(units * tokensPerUnit),
+      share: 0,
+      isHeld: false,
+    });
+  }
+
+  /** Measures a table's consumption when throttling is off. */
+  measure({ id, kind }: Payer, units: number): void {
+    if (this.#options.isEnforced || units <= 0) return;
+    const peaks = this.#peaks[kind];
+    const nowMs = this.#options.clock.nowMs();
+    let peak = peaks.get(id);
+    if (peak === undefined) {
+      if (peaks.size >= peaksMax) peaks.delete(peaks.keys().next().value!);
+      peaks.set(id, (peak = new PeakTracker(nowMs, false)));
+    }
+    peak.record(units, nowMs);
+  }
+
+  /**
+   * The rates that exceed those of a new on-demand table. With throttling on, these are the rates
+   * that the servers allow: a measured rate includes bursts, and allowing it would let a table grow
+   * without waiting.
+   */
+  reachedRates(): readonly ReachedRate[] {
+    const nowMs = this.#options.clock.nowMs();
+    const allowed = [...this.#tables].flatMap(([bucket, { rate }]) =>
+      rate.isOnDemand ? { ...parseBucketName(bucket), units: rate.units } : [],
+    );
+    const measured = (['read', 'write'] as const).flatMap((kind) =>
+      [...this.#peaks[kind]].map(([id, peak]) => ({ id, kind, units: peak.highestRate(nowMs) })),
+    );
+    return [...allowed, ...measured]
+      .map((rate) => ({ ...rate, units: Math.floor(rate.units) }))
+      .filter(({ kind, units }) => units > onDemandUnits[kind]);
+  }
+
+  /** Adds the group's outstanding debt to a charge, and clears that debt. */
+  includeDebt(group: number, kind: Kind, capacityCharge: CapacityCharge): CapacityCharge {
+    const debt = this.#debts[kind].get(group);
+    if (debt === undefined) return capacityCharge;
+    this.#debts[kind].delete(group);
+    return { ...capacityCharge, cost: capacityCharge.cost + debt };
+  }
+
+  /**
+   * Handles a request that its partition did not serve: refunds the table's tokens, and restores
+   * the debt that the charge included.
+   */
+  refund(payer: Payer, { group, units, toll: capacityCharge }: SentRequest): void {
+    const cost = Math.round(units * tokensPerUnit);
+    this.#addGroupDebt(group, payer.kind, capacityCharge.cost - cost);
+    this.#tokensOf(payer).refund(cost);
+  }
+
+  #addGroupDebt(group: number, kind: Kind, cost: number): void {
+    const debts = this.#debts[kind];
+    if (cost > 0) debts.set(group, (debts.get(group) ?? 0) + cost);
+  }
+
+  /** Records that a request consumed `units` more than it paid for. */
+  addDebt(payer: Payer, group: number, units: number): void {
+    if (units <= 0) return;
+    this.measure(payer, units);
+    const cost = Math.round(units * tokensPerUnit);
+    this.#addGroupDebt(group, payer.kind, cost);
+    if (this.#options.isEnforced) this.#tokensOf(payer).addDebt(cost);
+  }
+
+  /** Charges the table or index for consumption that no request carries to a partition. */
+  charge(payer: Payer, units: number): void {
+    this.measure(payer, units);
+    if (this.#options.isEnforced && units > 0)
+      this.#tokensOf(payer).charge(Math.round(units * tokensPerUnit));
+  }
+
+  #tokensOf({ id, kind, units, isOnDemand }: Payer): TableTokens {
+    const bucket = bucketName({ id, kind });
+    let tokens = this.#tables.get(bucket);
+    if (tokens === undefined) {
+      const { router, clock } = this.#options;
+      this.#evictIdle(clock.nowMs());
+      const askServer = (request: TokenRequest) => this.#requestTokens(request);
+      tokens = new TableTokens(
+        { units, isOnDemand },
+        { bucket, router, clock, requestTokens: askServer },
+      );
+      this.#tables.set(bucket, tokens);
+    } else tokens.rate = { units, isOnDemand };
+    return tokens;
+  }
+
+  #evictIdle(nowMs: number): void {
+    if (nowMs - this.#lastEvictionMs < idleMs) return;
+    this.#lastEvictionMs = nowMs;
+    for (const [bucket, tokens] of this.#tables)
+      if (tokens.isIdleSince(nowMs - idleMs)) this.#tables.delete(bucket);
+  }
+
+  async #requestTokens(request: TokenRequest): Promise<TokenResponse | undefined> {
+    const { clock, requestFromServer } = this.#options;
+    for (const server of this.#ring.serversOf(request.bucket)) {
+      if ((this.#backoffUntilMs.get(server) ?? -Infinity) > clock.nowMs()) continue;
+      const response = await requestFromServer(server, request);
+      if (response !== undefined) return response;
+      this.#backoffUntilMs.set(server, clock.nowMs() + serverBackoffMs);
+    }
+    return undefined;
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * Encodes routers' token requests and decodes servers' responses. A request travels as the key of a
+ * read that is addressed to no group.
+ *
+ * Invariant: Decoding validates its input, whichever process sent it.
+ */
+import { z } from 'zod/v3';
+import type { TokenResponse, TokenRequest } from './tableBuckets.ts';
+
+const requestPrefix = 'tokens ';
+
+export const encodeTokenRequest = (request: TokenRequest): string =>
+  requestPrefix + JSON.stringify(request);
+
+const count = z.number().int().min(0);
+
+const requestSchema = z.object({
+  bucket: z.string(),
+  router: z.string(),
+  number: z.number().int(),
+  wanted: z.number().min(0),
+  refused: count,
+  restarts: z.number().int().optional(),
+  seen: z.object({ run: z.string(), left: count, agoMs: count }).optional(),
+  units: z.number().positive(),
+  isOnDemand: z.boolean(),
+});
+
+const responseSchema = z.object({
+  run: z.string(),
+  tokens: count,
+  laterMs: z.number().optional(),
+  units: z.number(),
+  left: count.optional(),
+});
+
+/** Parses and validates JSON from another node. Returns undefined if it is invalid. */
+export function parseValidJson<T>(schema: z.ZodType<T>, text: string): T | undefined {
+  try {
+    return schema.parse(JSON.parse(text));
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns undefined if the key is not a token request. */
+export const decodeTokenRequest = (key: string): TokenRequest | undefined =>
+  key.startsWith(requestPrefix)
+    ? (parseValidJson(requestSchema, key.slice(requestPrefix.length)) as TokenRequest | undefined)
+    : undefined;
+
+/**
+ * Returns undefined if the response comes from a node of an earlier version, which has no token
+ * server.
+ */
+export const decodeTokenResponse = (text: string | null): TokenResponse | undefined =>
+  text === null ? undefined : (parseValidJson(responseSchema, text) as TokenResponse | undefined);

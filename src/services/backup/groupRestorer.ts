@@ -1,0 +1,238 @@
+/**
+ * Restores one group, as it was at a given slot, into the nodes and the archive of a new region.
+ */
+import { base } from '../../protocol/membership/state.ts';
+import { noBallot } from '../../protocol/replication/ballot.ts';
+import { ArchiveDamaged } from '../../storage/archive/archive.ts';
+import type { Archive, ArchivedPart } from '../../storage/archive/archive.ts';
+import type { ItemStore } from '../../storage/items/itemStore.ts';
+import { configuredGroupsMax } from '../../storage/placement.ts';
+import { readAhead } from '../../storage/readAhead.ts';
+import {
+  decodeArchivedCommand,
+  encodeArchivedCommand,
+  archivedItemWrites,
+} from '../node/archiving/archivedCommand.ts';
+import type { GroupConfig } from '../region/regionConfig.ts';
+import { newGroupRecord, toLogEntry, imageRecord, replicaRecord } from '../replica/groupRecords.ts';
+import type { TokenSlot } from '../replica/deduplicationTable.ts';
+import type { FilledNode } from './filledNode.ts';
+import type { RequeuedUpdates } from './requeuedUpdates.ts';
+import { readGroupRange } from './restoredRanges.ts';
+import type { RestoredRanges } from './restoredRanges.ts';
+import type { RestoreFindings } from './restoreFindings.ts';
+
+export interface GroupRestorerOptions {
+  readonly from: Archive;
+  /** The new region's archive. */
+  readonly to: Archive;
+  readonly nodes: ReadonlyMap<string, FilledNode>;
+  readonly ranges: RestoredRanges;
+  readonly updates: RequeuedUpdates;
+  readonly findings: RestoreFindings;
+  readonly atMs: number;
+}
+
+/** Entries are archived again in parts of this size, however small the original parts were. */
+const partBytes = 4 << 20;
+/**
+ * The number of recent entries whose idempotency tokens are restored. The new region uses them to
+ * recognize the archive as its own.
+ */
+const recentEntriesMax = 1_000;
+
+export class GroupRestorer {
+  readonly #group: GroupConfig;
+  readonly #options: GroupRestorerOptions;
+  #recentEntries: ArchivedPart['entries'] = [];
+  /** The last slot that has been applied. */
+  #slot = 0;
+
+  constructor(group: GroupConfig, options: GroupRestorerOptions) {
+    this.#group = group;
+    this.#options = options;
+  }
+
+  /**
+   * Restores the group through slot `upTo`, and returns its last slot. That is lower in a partial
+   * restore, and higher if index updates were queued again.
+   */
+  async restore(upTo: number): Promise<number> {
+    const { number, members } = this.#group;
+    const { nodes, ranges, to, atMs } = this.#options;
+    const [first, ...others] = members
+      .filter(({ role }) => role === 'storage')
+      .flatMap(({ node }) => nodes.get(node)!.items ?? []);
+    if (first === undefined) throw new Error(`group ${number} has no storage member`);
+    this.#slot = await this.#installSnapshot(first, upTo);
+    for await (const part of readAhead(mergeSmallParts(this.#readLog(upTo))))
+      await this.#applyAndArchive(first, part);
+    if (this.#slot > (await to.lastArchivedSlot(number)))
+      await to.snapshots(number).addBirth({ slot: this.#slot, atMs });
+    await this.#requeue(first);
+    const slot = this.#slot;
+    const filterOwnItems = ranges.recordRange(first, number);
+    // Copy the items to the other stores. If a split left items that belong to another group, they
+    // are filtered out, and the first store is rewritten last because it is the source.
+    for (const store of slot === 0
+      ? []
+      : filterOwnItems === undefined
+        ? others
+        : [...others, first]) {
+      const copy = first.snapshot(number);
+      const items = filterOwnItems === undefined ? copy.items() : filterOwnItems(copy.items());
+      await store.install(number, slot, items).finally(() => copy.close());
+    }
+    for (const member of members) await this.#initializeMember(member, slot);
+    return slot;
+  }
+
+  /** Reads the log from the snapshot onward, as far as it is intact. */
+  async *#readLog(upTo: number): AsyncGenerator<ArchivedPart> {
+    const { number } = this.#group;
+    const { from, findings } = this.#options;
+    const snapshotSlot = this.#slot;
+    // Include the snapshot's own slot if it exists: the new region recognizes its archive by that
+    // entry.
+    try {
+      if (snapshotSlot > 0) yield* from.parts(number, snapshotSlot, snapshotSlot);
+    } catch (error) {
+      if (!(error instanceof ArchiveDamaged)) throw error;
+    }
+    if (snapshotSlot === upTo) return;
+    if (
+      snapshotSlot + 1 < (await from.firstListedSlot(number)) ||
+      (await from.lastSegmentSlot(number)) === 0
+    ) {
+      findings.addMissing(
+        `the base snapshot of group ${number} (triad scrub --mend takes a new one)`,
+      );
+      return findings.refuseIfMissing();
+    }
+    try {
+      yield* from.parts(number, snapshotSlot + 1, upTo);
+    } catch (error) {
+      findings.addDamage(error);
+    }
+  }
+
+  async #applyAndArchive(items: ItemStore, { entries, marks }: ArchivedPart): Promise<void> {
+    const { number } = this.#group;
+    this.#recentEntries = [...this.#recentEntries, ...entries.slice(-recentEntriesMax)].slice(
+      -recentEntriesMax,
+    );
+    const fresh = entries.filter(({ slot }) => slot > this.#slot);
+    if (fresh.length > 0) {
+      const [first, last] = [fresh[0]!.slot, fresh.at(-1)!.slot];
+      items.apply(number, { first, last, writes: fresh.flatMap(archivedItemWrites) });
+      this.#slot = last;
+    }
+    await Promise.all([items.commit(), this.#options.to.add(number, entries, { marks })]);
+  }
+
+  /**
+   * Queues index updates again, as log entries, so that the new region's items and archive agree.
+   */
+  async #requeue(items: ItemStore): Promise<void> {
+    const { number } = this.#group;
+    const { updates, atMs } = this.#options;
+    const commands = updates.commandsOf(number, readGroupRange(items, number));
+    if (commands.length === 0) return;
+    const entries = commands.map((command, i) =>
+      encodeArchivedCommand(this.#slot + 1 + i, command),
+    );
+    await this.#applyAndArchive(items, { entries, marks: [{ slot: entries.at(-1)!.slot, atMs }] });
+  }
+
+  /**
+   * Installs the latest intact snapshot at or before `slot`. Returns its slot, or 0 if there is
+   * none.
+   */
+  async #installSnapshot(items: ItemStore, slot: number): Promise<number> {
+    const { number } = this.#group;
+    const [snapshots, copies] = [
+      this.#options.from.snapshots(number),
+      this.#options.to.snapshots(number),
+    ];
+    for (const snapshotSlot of [...(await snapshots.slots())].reverse()) {
+      if (snapshotSlot > slot) continue;
+      try {
+        await items.install(number, snapshotSlot, snapshots.items(snapshotSlot, copies));
+        const birth = (await snapshots.births()).find((each) => each.slot === snapshotSlot);
+        if (birth !== undefined) await copies.addBirth(birth);
+        return snapshotSlot;
+      } catch (error) {
+        if (!(error instanceof ArchiveDamaged)) throw error;
+        await items.remove(number);
+        await copies.remove(snapshotSlot);
+      }
+    }
+    return 0;
+  }
+
+  get #tokens(): readonly TokenSlot[] {
+    return this.#recentEntries.flatMap((entry) => {
+      const command = decodeArchivedCommand(entry);
+      return command?.kind === 'write' ? [{ token: command.call, slot: entry.slot }] : [];
+    });
+  }
+
+  /** Writes the log record with which a member starts after `slot`, in the first epoch. */
+  async #initializeMember(
+    { replica, node }: GroupConfig['members'][number],
+    slot: number,
+  ): Promise<void> {
+    const { number, members } = this.#group;
+    const names = (all: GroupConfig['members']): string[] => all.map((each) => each.replica);
+    const configuration = {
+      epoch: 1,
+      opened: 0,
+      members: names(members),
+      storage: names(members.filter(({ role }) => role === 'storage')),
+    };
+    // A group that the config lists gets its first epoch from there; any other group must record
+    // it.
+    const ballot = number > configuredGroupsMax ? base(1) : noBallot;
+    const empty =
+      number > configuredGroupsMax
+        ? newGroupRecord(replica, names(members))
+        : replicaRecord(replica);
+    const record =
+      slot === 0
+        ? empty
+        : imageRecord({
+            replica,
+            promised: ballot,
+            logBallot: ballot,
+            base: slot,
+            kept: slot,
+            configuration,
+            tokens: this.#tokens,
+          });
+    await this.#options.nodes.get(node)!.log.append(toLogEntry(number, record));
+  }
+}
+
+/** Merges small parts. Parts without timestamps are not merged with parts that have them. */
+async function* mergeSmallParts(parts: AsyncIterable<ArchivedPart>): AsyncGenerator<ArchivedPart> {
+  let [entries, marks, bytes]: [
+    ArchivedPart['entries'][number][],
+    ArchivedPart['marks'][number][],
+    number,
+  ] = [[], [], 0];
+  for await (const part of parts) {
+    const differsInTimestamps = part.marks.length > 0 !== marks.length > 0;
+    if (entries.length > 0 && (differsInTimestamps || bytes >= partBytes)) {
+      yield { entries, marks };
+      [entries, marks, bytes] = [[], [], 0];
+    }
+    for (const entry of part.entries) {
+      entries.push(entry);
+      bytes += entry.body.length;
+    }
+    // The clocks of successive leaders differ, so keep the timestamps from going backwards.
+    const sinceMs = marks.at(-1)?.atMs ?? 0;
+    for (const { slot, atMs } of part.marks) marks.push({ slot, atMs: Math.max(atMs, sinceMs) });
+  }
+  if (entries.length > 0) yield { entries, marks };
+}

@@ -1,0 +1,70 @@
+/**
+ * Tracks the child groups of splits in a table's placement record. Spec:
+ * specs/placement/ChildPlacement.tla.
+ *
+ * Invariants:
+ * - A child's number is listed in the record before its parent is asked to split.
+ * - A child that may still be created is removed from the record only together with its table.
+ */
+import type { State } from '../../protocol/placement.ts';
+import type { Range } from '../../protocol/split.ts';
+
+interface ReservedChild {
+  readonly number: number;
+  /** The first key hash of the child's range. */
+  readonly from: string;
+  /** The parent's members, as last observed. */
+  readonly members: readonly string[];
+  /**
+   * The parent's generation. The split is requested in this generation only, so the child cannot be
+   * created once the generation has ended. Undefined in records written by earlier versions.
+   */
+  readonly generation?: number;
+}
+
+/** Lists the child in the record. The caller then asks the parent to split. */
+export function reserveChild(state: State, child: ReservedChild): State | undefined {
+  const { table, groups } = state;
+  if (table !== 'active' || groups.some(({ number }) => number === child.number)) return undefined;
+  return { ...state, groups: [...groups, { ...child, phase: 'making' }] };
+}
+
+/**
+ * The generation in which to request the split. It is the reserved one rather than the parent's
+ * current one, because a splitter that saw the reserved generation end may be removing the child.
+ */
+export const generationForSplit = (child: ReservedChild, parent: Range): number =>
+  child.generation ?? parent.generation;
+
+/** `born`: the child exists. `open`: the split may still happen. `over`: it never will. */
+export type SplitOutcome = 'born' | 'open' | 'over';
+
+export function splitOutcome(parent: Range, child: number, generation: number): SplitOutcome {
+  if (parent.child?.group === child) return 'born';
+  return parent.generation === generation ? 'open' : 'over';
+}
+
+/** Records that the child exists, which adds a partition to its table. */
+export function confirmChild(state: State, number: number): State | undefined {
+  const child = state.groups.find((each) => each.number === number && each.phase === 'making');
+  if (child === undefined) return undefined;
+  const groups = state.groups.map((each) =>
+    each === child ? ({ ...child, phase: 'made' } as const) : each,
+  );
+  return { ...state, groups, parts: [...state.parts, child.from].sort() };
+}
+
+/**
+ * Removes a child that will never exist, because its parent refused the split or its key range has
+ * changed.
+ */
+export function refuseChild(state: State, number: number): State | undefined {
+  const isChild = (each: State['groups'][number]): boolean =>
+    each.number === number && each.phase === 'making';
+  if (state.table !== 'active' || !state.groups.some(isChild)) return undefined;
+  return { ...state, groups: state.groups.filter((each) => !isChild(each)) };
+}
+
+/** The reserved children whose outcome has not been recorded yet. */
+export const pendingChildren = ({ table, groups }: State): readonly ReservedChild[] =>
+  table === 'active' ? groups.filter(({ phase }) => phase === 'making') : [];

@@ -1,0 +1,241 @@
+/**
+ * Checks that an archive belongs to this region. The archive's owner record must name this region
+ * and its history ID. The last entries archived for a group must also match what the group chose,
+ * because the nodes' data may be older than the archive.
+ *
+ * Invariant: the node adds nothing to the archive of another region or history, and counts nothing
+ * in it as archived, so no log is truncated on its account.
+ */
+import { sameCommand } from '../../../protocol/replication/commandLog.ts';
+import type { Command } from '../../../protocol/replication/commandLog.ts';
+import type { Archive } from '../../../storage/archive/archive.ts';
+import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
+import { sleep } from '../../../platform/clock.ts';
+import type { Clock, Timer } from '../../../platform/clock.ts';
+import { decodeArchivedCommand } from './archivedCommand.ts';
+import type { ArchivedReplica } from './archivedReplica.ts';
+
+/** The archive belongs to another region, or cannot be shown to belong to this one. */
+export class ForeignArchive extends Error {
+  override readonly name = 'ForeignArchive';
+}
+
+export interface ArchiveOwnershipOptions {
+  readonly archive: Archive;
+  readonly clock: Clock;
+  /** The archive's location, as given in the config. */
+  readonly location: string;
+  /** This region's identity. Its history ID is '' until the node has learned it. */
+  readonly owner: () => ArchiveOwner;
+  readonly replicas: ReadonlyMap<number, ArchivedReplica>;
+  /**
+   * Called when the periodic check finds a foreign archive, even if there is nothing to archive
+   * yet.
+   */
+  readonly onForeign: (error: ForeignArchive) => void;
+  /** This process bootstraps the region, so an empty archive has lost nothing. */
+  readonly fresh?: boolean;
+  readonly wallMs?: () => number;
+}
+
+/** Ownership is checked this long after startup, and then periodically. */
+const firstCheckMs = 5_000;
+const checkIntervalMs = 60_000;
+const settleMs = 1_000;
+
+const remedy =
+  'Set `archive` in region.json to an empty location, the same on all ' +
+  'nodes, or move the existing contents away';
+
+const describeOwner = ({ region, history }: ArchiveOwner): string =>
+  `the region '${region}' (history ID ${history})`;
+
+export class ArchiveOwnership {
+  readonly #options: ArchiveOwnershipOptions;
+  readonly #verifiedGroups = new Set<number>();
+  #fault: Error | undefined;
+  #timer: Timer;
+  #closed = false;
+  #wasOwned = false;
+
+  constructor(options: ArchiveOwnershipOptions) {
+    this.#options = options;
+    this.#timer = options.clock.after(firstCheckMs, () => this.#check());
+  }
+
+  /** The result of the periodic check: why nothing can be archived, or undefined. */
+  get fault(): Error | undefined {
+    return this.#fault;
+  }
+
+  #check(): void {
+    const onChecked = (error?: unknown): void => {
+      if (this.#closed) return;
+      // Other errors, such as an unreachable store, are reported when there is something to
+      // archive.
+      const fault = error instanceof ForeignArchive ? error : undefined;
+      if (fault !== undefined && this.#fault === undefined) this.#options.onForeign(fault);
+      this.#fault = fault;
+      const delayMs = fault === undefined ? checkIntervalMs : firstCheckMs;
+      this.#timer = this.#options.clock.after(delayMs, () => this.#check());
+    };
+    this.isOwned().then(() => onChecked(), onChecked);
+  }
+
+  close(): void {
+    this.#closed = true;
+    this.#timer.cancel();
+  }
+
+  /**
+   * Returns true if the archive is this region's and false if it has no owner. Throws if it is
+   * another region's.
+   */
+  async isOwned(): Promise<boolean> {
+    const { archive, location, owner: ownIdentity } = this.#options;
+    const [owner, ours] = [await archive.owner(), ownIdentity()];
+    if (owner === undefined) return false;
+    if (ours.history === '') throw new ForeignArchive(this.#unknownHistoryMessage);
+    if (owner.region !== ours.region || owner.history !== ours.history) {
+      throw new ForeignArchive(
+        `the archive at ${location} belongs to ${describeOwner(owner)}, but this is ${describeOwner(ours)}. ${remedy}.`,
+      );
+    }
+    this.#wasOwned = true;
+    return true;
+  }
+
+  get #unknownHistoryMessage(): string {
+    const { region } = this.#options.owner();
+    return (
+      `the history ID of the region '${region}' is not known yet: its first storage node ` +
+      'assigns it after contacting all other nodes. Start the nodes that are down.'
+    );
+  }
+
+  /**
+   * Returns the last archived slot of a group, after checking that the archive is this region's.
+   * Returns undefined if this node no longer leads the group.
+   */
+  async lastSegmentSlot(group: number): Promise<number | undefined> {
+    const { archive } = this.#options;
+    let through = await archive.lastSegmentSlot(group);
+    // Read before the check, because another group may claim the archive meanwhile, which does not
+    // indicate a loss.
+    const wasOwned = this.#wasOwned;
+    // Checked after reading the slot, so that an archive that was emptied meanwhile does not count
+    // as owned.
+    const isOwned = await this.isOwned();
+    if (!isOwned) {
+      // A node that has restarted since the loss can recognize its own segments only by their
+      // contents.
+      await archive.removeLeftovers(async () => wasOwned || this.#anyGroupMatchesLog());
+      through = await archive.lastSegmentSlot(group);
+    }
+    const matchesLog = through > 0 && (await this.#matchesLog(group, through));
+    if (this.#options.replicas.get(group)?.serving !== true) return undefined;
+    if (!isOwned) await this.#claim(matchesLog, wasOwned);
+    return through;
+  }
+
+  /** Claims an archive that has no owner, provided that it is empty or agrees with the logs. */
+  async #claim(matchesLog: boolean, wasOwned: boolean): Promise<void> {
+    const { archive, clock, location, owner, fresh, wallMs } = this.#options;
+    const ours = owner();
+    if (ours.history === '') {
+      // Without a history ID, behave as versions without owner records did: trust a matching
+      // archive.
+      if (matchesLog) return;
+      throw new ForeignArchive(this.#unknownHistoryMessage);
+    }
+    const isEmpty = !matchesLog && (await archive.isEmpty());
+    if (!matchesLog && !isEmpty && !(await this.#anyGroupMatchesLog())) {
+      throw new ForeignArchive(
+        `the archive at ${location} has no owner record, and its contents ` +
+          `cannot be matched to ${describeOwner(ours)}. ${remedy}.`,
+      );
+    }
+    const isClaimedLate = isEmpty && wallMs !== undefined && (fresh !== true || wasOwned);
+    const record: ArchiveOwner = {
+      ...ours,
+      ...(isClaimedLate && { sinceMs: wallMs() }),
+      // Completeness marks are optional only in an archive that had data before it ever had an
+      // owner.
+      ...((isEmpty || wasOwned) && { needsMarks: true }),
+    };
+    if (!(await this.isOwned())) await archive.setOwner(record);
+    // Another region may have found the archive empty at the same time. The last writer wins, so
+    // check again.
+    await sleep(clock, settleMs);
+    await this.isOwned();
+  }
+
+  async #anyGroupMatchesLog(): Promise<boolean> {
+    for (const group of this.#options.replicas.keys()) {
+      const through = await this.#options.archive.lastSegmentSlot(group);
+      if (through > 0 && (await this.#matchesLog(group, through))) return true;
+    }
+    return false;
+  }
+
+  /**
+   * Whether the last archived entries are known to be those that the group chose. Throws if they
+   * differ.
+   */
+  async #matchesLog(group: number, through: number): Promise<boolean> {
+    if (this.#verifiedGroups.has(group)) return true;
+    const { archive, replicas } = this.#options;
+    const replica = replicas.get(group);
+    if (replica === undefined) return false;
+    const { commit } = replica.state;
+    if (through > commit) {
+      // A follower's commit index may lag behind its leader's.
+      if (!replica.serving) return false;
+      const why = `it ends at slot ${through}, but the group has chosen ${commit} slots`;
+      throw new ForeignArchive(this.#divergedMessage(group, why));
+    }
+    for await (const entries of archive.newestFirst(group)) {
+      for (const entry of [...entries].reverse()) {
+        const matches = isChosen(replica, entry.slot, decodeArchivedCommand(entry));
+        if (matches === undefined) continue;
+        if (!matches) {
+          const why = `it differs from the group's log at slot ${entry.slot}`;
+          throw new ForeignArchive(this.#divergedMessage(group, why));
+        }
+        this.#verifiedGroups.add(group);
+        return true;
+      }
+    }
+    return false;
+  }
+
+  #divergedMessage(group: number, why: string): string {
+    const { location } = this.#options;
+    return (
+      `the archive at ${location} has diverged from the nodes' data: in group ${group}, ${why}. ` +
+      `Another region wrote to it, or the nodes were restored from an older backup. ${remedy}. ` +
+      '`triad restore` gives a restored region its own archive.'
+    );
+  }
+}
+
+/**
+ * Whether `command` was chosen in `slot`. Undefined if the comparison would prove nothing, or the
+ * replica no longer knows.
+ */
+function isChosen(
+  { state: { log }, calls }: ArchivedReplica,
+  slot: number,
+  command: Command | undefined,
+): boolean | undefined {
+  // No-ops look the same in every history.
+  if (command === undefined || command.kind === 'noop') return undefined;
+  if (slot > log.base) return sameCommand(log.at(slot), command);
+  if (command.kind !== 'write' || calls === undefined) return undefined;
+  const { tokens } = calls;
+  const knownSlot = tokens.slotOf(command.call);
+  if (knownSlot !== undefined) return knownSlot === slot;
+  // The deduplication table evicts its oldest tokens, so a missing token counts only if older ones
+  // remain.
+  return tokens.through(slot).length > 0 ? false : undefined;
+}

@@ -1,0 +1,292 @@
+/**
+ * Tracks the last log position that each other node has reported, to detect rollbacks. A node whose
+ * data directory was restored from an older copy has forgotten what it promised and acknowledged.
+ * It cannot detect that itself, but its peers can.
+ *
+ * Invariant: a peer that knows a node to be behind its reported position ignores that node's
+ * messages, so that no majority counts it. The peer also informs the node, which then stops. A
+ * wiped node starts a new log, and does not count as rolled back.
+ */
+import { z } from 'zod/v3';
+import { openJson, sealJson } from '../../../storage/sealedJson.ts';
+import type { FileKind } from '../../../storage/fileFormat.ts';
+import { readWhole, replaceFile } from '../../../storage/wholeFile.ts';
+import { Malformed } from '../../../platform/bytes.ts';
+import type { Clock, Timer } from '../../../platform/clock.ts';
+import type { Disk } from '../../../platform/disk.ts';
+import { randomName } from '../../../platform/random.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import type { Peers } from '../links/peers.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+
+/** A log has a unique name, and its positions only grow. */
+export interface LogPosition {
+  readonly log: string;
+  readonly position: number;
+}
+
+/**
+ * A node's log position and start count. The count exposes an old copy even if little was written
+ * after it.
+ */
+export interface NodePosition extends LogPosition {
+  readonly starts: number;
+}
+
+const positionSchema = z.object({
+  log: z.string(),
+  position: z.number(),
+  starts: z.number(),
+  /**
+   * A random ID of the process. Two processes with the same start count run on different copies of
+   * a directory.
+   */
+  run: z.string(),
+});
+type ReportedPosition = Readonly<z.infer<typeof positionSchema>>;
+
+const peerRecordSchema = positionSchema.extend({
+  /** The names of the node's previous logs, oldest first. */
+  former: z.array(z.string()).readonly(),
+});
+type PeerRecord = Readonly<z.infer<typeof peerRecordSchema>>;
+
+/**
+ * The report that a node sends to a peer: its own position, and in `known` the peer's last known
+ * position.
+ */
+const reportSchema = positionSchema.extend({
+  known: peerRecordSchema.optional(),
+  /**
+   * A sequence number within the process, since reports on successive connections may arrive in any
+   * order.
+   */
+  number: z.number().optional(),
+  /** The sender considers the receiver rolled back, and drops its messages. */
+  isUnheard: z.boolean().optional(),
+});
+type PositionReport = Readonly<z.infer<typeof reportSchema>>;
+
+function parseReport(json: string): PositionReport {
+  try {
+    return reportSchema.parse(JSON.parse(json));
+  } catch {
+    throw new Malformed('invalid log position');
+  }
+}
+
+/** A reserved group number. Earlier versions ignore messages for it. */
+const logPositionGroup = 2 ** 32 + 2;
+const reportIntervalMs = 250;
+/**
+ * The interval between saves. A killed process loses what it learned since the last save, but other
+ * nodes know that too.
+ */
+const saveIntervalMs = 5_000;
+const formerLogsMax = 100;
+export const otherLogsName = 'other-logs';
+export const otherLogsKind: FileKind = { magic: 'triadoth', format: 1 };
+
+/** Whether a node at position `now` has lost state that it had reported earlier. */
+export function isBehind(now: ReportedPosition, known: PeerRecord | undefined): boolean {
+  if (known === undefined) return false;
+  if (known.log !== now.log) return known.former.includes(now.log);
+  if (now.starts === known.starts && now.run !== known.run) return true;
+  return now.starts < known.starts || now.position < known.position;
+}
+
+/** Updates the record of a node with its newly reported position. */
+export function updatePeerRecord(
+  { log, position, starts, run }: ReportedPosition,
+  known: PeerRecord | undefined,
+): PeerRecord {
+  const former = known?.former ?? [];
+  const isNewLog = known !== undefined && known.log !== log;
+  const all = isNewLog ? [...former, known.log].slice(-formerLogsMax) : former;
+  return { log, position, starts, run, former: all };
+}
+
+/** This node's data directory is older than the position that its peers remember. */
+export class FolderBehind extends Error {
+  override readonly name = 'FolderBehind';
+}
+
+export interface PeerLogTrackerOptions {
+  readonly disk: Disk;
+  readonly clock: Clock;
+  readonly node: string;
+  readonly region: Pick<RegionConfig, 'nodes'>;
+  /** This node's own durable position. */
+  readonly ownPosition: () => NodePosition;
+  readonly peers: Pick<Peers, 'send' | 'flush'>;
+  /** Called when this node has been rolled back, and must not continue with its data directory. */
+  readonly onRolledBack: (error: FolderBehind) => void;
+  /** Called when a peer may have dropped the messages sent to it so far. */
+  readonly onMessagesLost: () => void;
+}
+
+export class PeerLogTracker {
+  readonly #options: PeerLogTrackerOptions;
+  readonly #peerRecords: Map<string, PeerRecord>;
+  readonly #rolledBack = new Set<string>();
+  readonly #timers: readonly Timer[];
+  readonly #processId = randomName();
+  /** The process ID and sequence number of each node's latest report. */
+  readonly #latestReports = new Map<string, Pick<PositionReport, 'run' | 'number'>>();
+  #sequence = 0;
+  #reportedPosition = -1;
+  #changed = false;
+  #writing: Promise<void> = Promise.resolve();
+
+  private constructor(options: PeerLogTrackerOptions, known: Map<string, PeerRecord>) {
+    this.#options = options;
+    this.#peerRecords = known;
+    this.#timers = [
+      options.clock.every(reportIntervalMs, () => {
+        if (options.ownPosition().position !== this.#reportedPosition) this.reportToAll();
+      }),
+      options.clock.every(saveIntervalMs, () => {
+        this.#save();
+        // This also clears a node that is ignored by mistake and was never informed of it.
+        this.reportToAll();
+      }),
+    ];
+  }
+
+  static async open(options: PeerLogTrackerOptions): Promise<PeerLogTracker> {
+    const bytes = await readWhole(options.disk, otherLogsName);
+    // If the file is damaged, start empty: the other nodes still know the positions.
+    const saved =
+      bytes && (openJson(otherLogsKind, bytes, otherLogsName) as [string, PeerRecord][]);
+    const tracker = new PeerLogTracker(options, new Map(saved));
+    // Nothing has been sent yet on the connections that are already open, so this report goes
+    // first.
+    tracker.reportToAll();
+    options.peers.flush();
+    return tracker;
+  }
+
+  /** The nodes that have been rolled back, whose messages are ignored. */
+  get rolledBackNodes(): readonly string[] {
+    return [...this.#rolledBack];
+  }
+
+  /** Call this on a new connection to a node, so that the report precedes all other messages. */
+  onConnected(node: string): void {
+    this.#reportTo(node);
+    this.#options.peers.flush();
+  }
+
+  /**
+   * Marks nodes as permanently lost. They are ignored if they ever return with their current logs.
+   */
+  async giveUp(nodes: readonly string[]): Promise<void> {
+    for (const node of nodes) {
+      const known = this.#peerRecords.get(node);
+      // This is called once per group. Repeating it would push the log out of the bounded list of
+      // former logs.
+      if (known === undefined || known.log === '') continue;
+      const { log, former } = known;
+      this.#peerRecords.set(node, {
+        ...known,
+        log: '',
+        former: [...former, log].slice(-formerLogsMax),
+      });
+      this.#changed = true;
+    }
+    this.#save();
+    await this.#writing;
+  }
+
+  /** Reports this node's position to all other nodes. */
+  reportToAll(): void {
+    const { region, node, ownPosition } = this.#options;
+    this.#reportedPosition = ownPosition().position;
+    for (const { id } of region.nodes) if (id !== node) this.#reportTo(id);
+  }
+
+  get #currentPosition(): ReportedPosition {
+    return { run: this.#processId, ...this.#options.ownPosition() };
+  }
+
+  #reportTo(node: string): void {
+    this.#sequence += 1;
+    const isUnheard = this.#rolledBack.has(node);
+    const report: PositionReport = {
+      known: this.#peerRecords.get(node),
+      number: this.#sequence,
+      ...this.#currentPosition,
+      ...(isUnheard && { isUnheard }),
+    };
+    this.#options.peers.send(node, logPositionGroup, {
+      type: 'question',
+      from: JSON.stringify(report),
+      number: 0,
+    });
+  }
+
+  /**
+   * Consumes position reports. Returns whether the message should be delivered to this node's
+   * replicas.
+   */
+  shouldDeliver(node: string, group: number, message: GroupMessage): boolean {
+    if (group !== logPositionGroup) return !this.#rolledBack.has(node);
+    if (message.type === 'question') this.#receive(node, parseReport(message.from));
+    return false;
+  }
+
+  /**
+   * Whether a later report has arrived already. An old connection may deliver data after a new one
+   * has opened.
+   */
+  #isStale(node: string, { run, number }: PositionReport): boolean {
+    const last = this.#latestReports.get(node);
+    if (last?.run === run && (number ?? Infinity) < (last.number ?? 0)) return true;
+    this.#latestReports.set(node, { run, number });
+    return false;
+  }
+
+  #receive(node: string, report: PositionReport): void {
+    if (this.#isStale(node, report)) return;
+    const { node: self, onRolledBack: rolledBackNodes } = this.#options;
+    if (isBehind(this.#currentPosition, report.known)) {
+      rolledBackNodes(
+        new FolderBehind(
+          `${node} has seen ${self} at a later log position than its folder contains: it was ` +
+            'restored from an older copy, or its disk lost synced writes',
+        ),
+      );
+    } else if (report.isUnheard === true) {
+      // The peer mistook an old report, such as one from an exited process, for a current one.
+      this.#reportTo(node);
+      this.#options.onMessagesLost();
+    }
+    const known = this.#peerRecords.get(node);
+    if (isBehind(report, known)) {
+      this.#rolledBack.add(node);
+      this.#reportTo(node);
+      return;
+    }
+    this.#rolledBack.delete(node);
+    this.#peerRecords.set(node, updatePeerRecord(report, known));
+    this.#changed = true;
+  }
+
+  #save(): void {
+    if (!this.#changed) return;
+    this.#changed = false;
+    const { disk } = this.#options;
+    const bytes = sealJson(otherLogsKind, [...this.#peerRecords]);
+    this.#writing = this.#writing
+      .then(() => replaceFile(disk, otherLogsName, bytes))
+      .then(() => disk.syncFolder())
+      // The log reports a disk that rejects writes.
+      .catch(() => undefined);
+  }
+
+  async close(): Promise<void> {
+    for (const timer of this.#timers) timer.cancel();
+    this.#save();
+    await this.#writing;
+  }
+}

@@ -1,0 +1,194 @@
+/**
+ * Creates the child replicas of splits. When a parent replica applies a split, the child's replica
+ * starts on the same disk in the same event loop turn.
+ *
+ * Invariants:
+ * - A disk creates each group at most once, even if the split is applied again.
+ * - If a crash rolled back the items of both child and parent, the child waits until the parent has
+ *   applied the split again.
+ *
+ * The child starts with a designated leader, once durable, because an election took 130 ms or more.
+ * After a crash, either both groups exist on disk or the parent repeats the split.
+ */
+import * as birth from '../../../protocol/birth.ts';
+import type { State } from '../../../protocol/membership/state.ts';
+import { CommandLog } from '../../../protocol/replication/commandLog.ts';
+import { rangeKey } from '../../../storage/placement.ts';
+import { readRange } from '../../../storage/rangeText.ts';
+import type { DeduplicationState } from '../../replica/calls.ts';
+import { toLogEntry, imageRecord } from '../../replica/groupRecords.ts';
+import type { GroupImage } from '../../replica/imageReader.ts';
+import type { AppliedSplit, Items } from '../../replica/items.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { NodeStorage } from '../disk/nodeStorage.ts';
+
+/** The initial state of a child replica, as recorded in the log. */
+export interface ChildState {
+  readonly id: string;
+  readonly image: GroupImage;
+  readonly isNew?: boolean;
+  readonly inherited?: DeduplicationState;
+  /** The replica starts in doubt: see src/services/node/hosting/doubtTracker.ts. */
+  readonly isDoubtful?: boolean;
+}
+
+export interface ChildReplicasOptions {
+  readonly storage: NodeStorage;
+  readonly replicas: ReadonlyMap<number, Replica>;
+  readonly replicasInDoubt: () => readonly Replica[];
+  /**
+   * Whether a member with this ID may be created here. Returning true also records the creation, so
+   * ask only once.
+   */
+  readonly tryCreate: (group: number, id: string, members: readonly string[]) => boolean;
+  readonly hostReplica: (group: number, childState: ChildState) => Replica;
+  /** Called when a child's log does not continue from its parent's items. */
+  readonly onItemsLost: (group: number) => void;
+}
+
+/** The child groups that the unapplied part of a log will create. */
+function pendingChildrenIn({ log }: Pick<State, 'log'>, applied: number): readonly number[] {
+  return log.slice(Math.max(applied, log.base) + 1).flatMap((command) => {
+    if (command.kind !== 'write' || command.key !== rangeKey || command.value === null) return [];
+    return readRange(command.value).child?.group ?? [];
+  });
+}
+
+export class ChildReplicas {
+  readonly #options: ChildReplicasOptions;
+  /**
+   * Children that wait for their parent to apply the split again, or for their first record to be
+   * durable.
+   */
+  readonly #awaited = new Map<number, ChildState>();
+
+  constructor(options: ChildReplicasOptions) {
+    this.#options = options;
+  }
+
+  /** Whether the group is a child that will start on this node but has not yet. */
+  isAwaited(group: number): boolean {
+    return this.#awaited.has(group);
+  }
+
+  /**
+   * Defers a child whose items are missing until its parent splits again. Returns false if no
+   * replica here will do so.
+   */
+  awaitParent(group: number, childState: Pick<ChildState, 'id' | 'isDoubtful'>): boolean {
+    const { storage, replicas, replicasInDoubt } = this.#options;
+    const image = storage.imageOf(group);
+    if (
+      image === undefined ||
+      !this.expectedChildren([...replicas.values(), ...replicasInDoubt()]).has(group)
+    )
+      return false;
+    this.#awaited.set(group, { ...childState, image });
+    return true;
+  }
+
+  /** The child groups that these replicas have yet to create. */
+  expectedChildren(parents: readonly Replica[]): ReadonlySet<number> {
+    const { storage } = this.#options;
+    return new Set([
+      ...parents.flatMap(({ state, group }) =>
+        pendingChildrenIn(state, storage.itemsOf(group).applied),
+      ),
+      // A waiting child may itself be a parent.
+      ...[...this.#awaited.values()].flatMap(({ image }) =>
+        pendingChildrenIn(image, image.log.base),
+      ),
+    ]);
+  }
+
+  /** The child's state as an earlier process left it in the log. */
+  #recoverFromLog(group: number): ChildState | undefined {
+    const { storage } = this.#options;
+    const isDoubtful = storage.modeOf(group) === 'quarantined';
+    const id = isDoubtful ? storage.resumeInDoubt(group) : (storage.replicaOf(group) ?? '');
+    const image = id === '' ? undefined : storage.imageOf(group);
+    return image && { id, image, isDoubtful };
+  }
+
+  /**
+   * Stops waiting for a child, because another replica has replaced it or the group was dropped.
+   */
+  forget(group: number): void {
+    this.#awaited.delete(group);
+  }
+
+  /**
+   * Subscribes to a replica's splits. Call it before constructing the replica, whose constructor
+   * may apply log entries. Then pass the replica to the returned function in the same event loop
+   * turn.
+   */
+  watchSplits(items: Items, id: string): (parent: Replica) => void {
+    let parentReplica: Replica | undefined;
+    const deferredStarts: ((parent: Replica) => void)[] = [];
+    items.onSplit = (fork) => {
+      const startChild = this.#prepareChild(fork, id);
+      if (parentReplica === undefined) deferredStarts.push(startChild);
+      else startChild(parentReplica);
+    };
+    return (parent) => {
+      parentReplica = parent;
+      for (const startChild of deferredStarts) startChild(parent);
+    };
+  }
+
+  #prepareChild(fork: AppliedSplit, id: string): (parent: Replica) => void {
+    const { storage, replicas, tryCreate, onItemsLost, hostReplica } = this.#options;
+    const { group } = fork.child;
+    const exists = replicas.has(group) || storage.itemsOf(group).applied > 0;
+    const childState = exists
+      ? undefined
+      : (this.#awaited.get(group) ?? this.#recoverFromLog(group));
+    this.#awaited.delete(group);
+    if (childState?.image.log.base === fork.slot) {
+      fork.transferItemsTo(group);
+      return () => hostReplica(group, childState);
+    }
+    if (childState === undefined && !exists && tryCreate(group, id, fork.members)) {
+      fork.transferItemsTo(group);
+      return (parent) => this.#createChild(fork, parent);
+    }
+    fork.transferItemsTo(undefined);
+    return () => childState && onItemsLost(group);
+  }
+
+  #createChild({ child: { group }, slot, members }: AppliedSplit, parent: Replica): void {
+    const { storage, hostReplica } = this.#options;
+    const { id } = parent.stateWithoutLeases.group;
+    const inherited = parent.calls.fork(slot);
+    const facts = birth.begin(id, members, slot);
+    const record = imageRecord({ ...facts, tokens: inherited.tokens.encodedThrough(slot) });
+    const image = { ...facts, log: CommandLog.of([], slot), tokens: [] };
+    const isDoubtful = storage.modeOf(group) === 'quarantined';
+    const childState = { id, image, inherited, isNew: !isDoubtful, isDoubtful };
+    const durable = storage.log.append(toLogEntry(group, record));
+    // A failure can be ignored: if the log has stopped, this node sends no messages either.
+    if (isDoubtful || !birth.waitsForDisk(facts)) {
+      durable.catch(() => undefined);
+      hostReplica(group, childState);
+      return;
+    }
+    this.#awaited.set(group, childState);
+    durable.then(
+      () => {
+        if (this.#awaited.get(group) !== childState) return;
+        this.#awaited.delete(group);
+        const { calls } = hostReplica(group, childState);
+        // Once this write is chosen, a majority of the members is known to exist, as with an
+        // elected leader's no-op.
+        const decide = (value: string | null) => ({ value, answer: null });
+        calls.put({ token: `begins ${group}`, key: rangeKey, decide }, () => undefined);
+      },
+      () => undefined,
+    );
+  }
+
+  /** Prevents waiting children from starting. */
+  close(): void {
+    this.#awaited.clear();
+  }
+}

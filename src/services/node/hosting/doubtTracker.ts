@@ -1,0 +1,433 @@
+/**
+ * Handles replicas that are in doubt: after a torn write, their log may lack their last promises
+ * and accepted entries. This file covers both those replicas and how healthy members treat them.
+ * The rules are in src/protocol/doubt.ts.
+ *
+ * Invariants:
+ * - A replica in doubt takes part only in elections, and serves no clients.
+ * - Its promise counts only together with the promises of all other members.
+ * - It becomes a normal replica once it has joined a ballot that all members promised.
+ * - Only an operator can declare a member lost, so that it is no longer waited for.
+ */
+import { answer, init, join, lead, mayGiveUp, stand, tell } from '../../../protocol/doubt.ts';
+import type { State as Doubt, Step } from '../../../protocol/doubt.ts';
+import { compareBallots, sameBallot } from '../../../protocol/replication/ballot.ts';
+import type { Ballot } from '../../../protocol/replication/ballot.ts';
+import { end } from '../../../protocol/replication/operators.ts';
+import type { PromiseMessage } from '../../../protocol/replication/state.ts';
+import { hasDisk } from '../../region/replicaNames.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { startupLeaseEndMs } from '../../replica/startupLease.ts';
+
+/**
+ * Messages about doubt are sent under the group's number plus this offset. No real group has such a
+ * number, so earlier versions ignore them. A `question` asks either what the receiver has promised,
+ * which `accepted` answers, or for a new ballot. A `promise` comes from a replica in doubt.
+ */
+const doubtChannel = 2 ** 33;
+/** The `number` field of each kind of question. */
+const questionNumbers = { promised: 0, ballot: 1 } as const;
+/** The interval between requests for another member's promised ballot. */
+const promiseQueryMs = 300;
+/**
+ * The interval between requests for a new ballot. Each one leaves the group briefly without a
+ * leader.
+ */
+const ballotRequestMs = 3_000;
+/** A replica that is in doubt for longer than this is replaced like a lost member. */
+const doubtTimeoutMs = 15_000;
+
+export interface DoubtTrackerOptions {
+  /** The replicas that are not in doubt. */
+  readonly replicas: ReadonlyMap<number, Replica>;
+  readonly send: (node: string, group: number, message: GroupMessage) => void;
+  readonly nodeOf: (group: number, replica: string) => string;
+  /** Whether enough members have disk space for an election without the given member. */
+  readonly canElect?: ((replica: Replica, excluded: string) => boolean) | undefined;
+  /** Called when a replica is no longer in doubt. */
+  readonly onDoubtResolved: (group: number, replica: Replica) => void;
+}
+
+interface ReplicaInDoubt {
+  readonly replica: Replica;
+  doubt: Doubt;
+  lastAskedMs: number;
+  /**
+   * When its timeout started, which restarts whenever another member first answers. Undefined
+   * before the first tick.
+   */
+  waitingSinceMs: number | undefined;
+}
+
+interface HeldPromise {
+  readonly promise: PromiseMessage;
+  /** The length of the sender's log. */
+  readonly length: number;
+  readonly message: GroupMessage;
+  readonly node: string;
+}
+
+/** The promise in a message, which may be the first part of a multi-part one. */
+function promiseIn(message: GroupMessage): Pick<HeldPromise, 'promise' | 'length'> | undefined {
+  if (message.type === 'promise') return { promise: message, length: end(message) };
+  if (message.type !== 'partly' || message.message.type !== 'promise') return undefined;
+  return { promise: message.message, length: end(message.message) + message.left };
+}
+
+/** The ballot that a message asks the receiver to join. */
+function ballotToJoin(message: GroupMessage): Ballot | undefined {
+  if (message.type === 'join') return message.ballot;
+  const isJoin = message.type === 'partly' && message.message.type === 'join';
+  return isJoin ? message.message.ballot : undefined;
+}
+
+/**
+ * Messages that a replica in doubt may handle, because they make no member rely on it: failure
+ * detection, the end of a ballot, and catching up with a later epoch.
+ */
+const safeInDoubt: ReadonlySet<GroupMessage['type']> = new Set([
+  ...(['question', 'answer', 'relinquish', 'holds', 'epoch', 'copy', 'copyAsk'] as const),
+]);
+
+export class DoubtTracker {
+  readonly #options: DoubtTrackerOptions;
+  readonly #inDoubt = new Map<number, ReplicaInDoubt>();
+  /** The time of the last tick. */
+  #nowMs = 0;
+  /** For each group, the promises that are held back until all members have promised, by sender. */
+  readonly #heldPromises = new Map<number, Map<string, HeldPromise>>();
+  /**
+   * For each group, the members declared permanently lost. This is not persisted, so the operator
+   * must repeat it after a restart.
+   */
+  readonly #lostMembers = new Map<number, readonly string[]>();
+
+  constructor(options: DoubtTrackerOptions) {
+    this.#options = options;
+  }
+
+  /** Registers a replica as being in doubt. */
+  add(group: number, replica: Replica): void {
+    const doubt = init(true);
+    this.#inDoubt.set(group, { replica, doubt, lastAskedMs: -Infinity, waitingSinceMs: undefined });
+  }
+
+  /**
+   * The replicas whose doubt may end soon. Like members that have just restarted, they are not
+   * replaced.
+   */
+  get waiting(): readonly Replica[] {
+    return [...this.#inDoubt.values()].flatMap((one) => (this.#isWaiting(one) ? one.replica : []));
+  }
+
+  /** The replicas whose doubt has timed out. They are rebuilt if their group has a leader. */
+  get overdue(): readonly Replica[] {
+    return [...this.#inDoubt.values()].flatMap((one) => (this.#isWaiting(one) ? [] : one.replica));
+  }
+
+  isWaiting(group: number): boolean {
+    const member = this.#inDoubt.get(group);
+    return member !== undefined && this.#isWaiting(member);
+  }
+
+  /** Whether the replica is waiting, and knows that it is a member of an epoch. */
+  isWaitingMember(group: number): boolean {
+    return this.isWaiting(group) && this.replicaOf(group)!.stateWithoutLeases.epoch > 0;
+  }
+
+  #isWaiting({ waitingSinceMs }: ReplicaInDoubt): boolean {
+    return this.#nowMs - (waitingSinceMs ?? this.#nowMs) < doubtTimeoutMs;
+  }
+
+  /** The group's replica on this node, if it is in doubt. */
+  replicaOf(group: number): Replica | undefined {
+    return this.#inDoubt.get(group)?.replica;
+  }
+
+  /**
+   * Declares members of a group permanently lost. Returns false if the group is not on this node,
+   * or too few members would remain.
+   */
+  proceedWithout(group: number, lost: readonly string[]): boolean {
+    const member = this.#inDoubt.get(group);
+    const replica = member?.replica ?? this.#options.replicas.get(group);
+    if (replica === undefined || !mayGiveUp(replica.state.group.members, lost)) return false;
+    this.#lostMembers.set(group, lost);
+    if (member !== undefined) {
+      member.lastAskedMs = -Infinity;
+      member.waitingSinceMs = undefined;
+    }
+    return true;
+  }
+
+  /**
+   * The other members that must respond. A member that could never start is excluded, since it has
+   * promised and stored nothing.
+   */
+  #requiredPeers({ group, state }: Replica): readonly string[] {
+    const { id, members } = state.group;
+    const lost = this.#lostMembers.get(group) ?? [];
+    return members.filter((member) => member !== id && hasDisk(member) && !lost.includes(member));
+  }
+
+  /** Closes a replica in doubt, because it is being replaced or the node is shutting down. */
+  async remove(group: number): Promise<void> {
+    const member = this.#inDoubt.get(group);
+    this.#inDoubt.delete(group);
+    this.#lostMembers.delete(group);
+    await member?.replica.close();
+  }
+
+  async close(): Promise<void> {
+    await Promise.all([...this.#inDoubt.keys()].map((group) => this.remove(group)));
+  }
+
+  /**
+   * Sends a message for a local replica. The promises of a replica in doubt use the doubt channel.
+   */
+  send(node: string, group: number, message: GroupMessage): void {
+    const isPromiseInDoubt = this.#inDoubt.has(group) && promiseIn(message) !== undefined;
+    this.#options.send(node, isPromiseInDoubt ? group + doubtChannel : group, message);
+  }
+
+  /**
+   * The ballot with which a local replica may campaign: `next` or a higher one. Undefined if it may
+   * not campaign yet.
+   */
+  ballotForCampaign(group: number, next: Ballot): Ballot | undefined {
+    const member = this.#inDoubt.get(group);
+    if (member === undefined) return next;
+    const { replica, doubt } = member;
+    const rounds = Object.values(doubt.told).map(({ epoch, round }) => {
+      return epoch === next.epoch ? round + 1 : 0;
+    });
+    const ballot = { ...next, round: Math.max(next.round, ...rounds) };
+    const requiredPeers = this.#requiredPeers(replica);
+    const isAllowed = this.#applyStep(member, stand(doubt, { ballot, fellows: requiredPeers }));
+    return isAllowed ? ballot : undefined;
+  }
+
+  #applyStep(member: ReplicaInDoubt, step: Step | undefined): boolean {
+    if (step !== undefined) member.doubt = step.state;
+    return step !== undefined;
+  }
+
+  /**
+   * Ticks the group's replica in doubt. Returns when to tick it again, or undefined if there is
+   * none.
+   */
+  tick(group: number, nowMs: number): number | undefined {
+    const member = this.#inDoubt.get(group);
+    if (member === undefined) return undefined;
+    this.#nowMs = nowMs;
+    member.waitingSinceMs ??= nowMs;
+    this.#queryPeers(group, member, nowMs);
+    member.replica.tick(nowMs);
+    return nowMs;
+  }
+
+  /**
+   * Asks the other members what they have promised. Once all have answered, asks the leader for a
+   * new ballot.
+   */
+  #queryPeers(group: number, member: ReplicaInDoubt, nowMs: number): void {
+    const { replica, doubt, lastAskedMs } = member;
+    const requiredPeers = this.#requiredPeers(replica);
+    const unanswered = requiredPeers.filter((other) => doubt.told[other] === undefined);
+    const haveAllAnswered = unanswered.length === 0;
+    // A leader elected with this replica's vote would have to wait out its startup lease, so let
+    // the current leader serve until then.
+    if (haveAllAnswered && nowMs < startupLeaseEndMs(replica.state)) {
+      member.waitingSinceMs = nowMs;
+      return;
+    }
+    if (nowMs - lastAskedMs < (haveAllAnswered ? ballotRequestMs : promiseQueryMs)) return;
+    if (haveAllAnswered && !this.#isWaiting(member)) return;
+    member.lastAskedMs = nowMs;
+    const number = haveAllAnswered ? questionNumbers.ballot : questionNumbers.promised;
+    const question = { type: 'question', from: replica.state.group.id, number } as const;
+    for (const other of haveAllAnswered ? requiredPeers : unanswered)
+      this.#sendOnDoubtChannel(group, other, question);
+  }
+
+  #sendOnDoubtChannel(group: number, to: string, message: GroupMessage): void {
+    this.#options.send(this.#options.nodeOf(group, to), group + doubtChannel, message);
+  }
+
+  /**
+   * Handles a message that is about doubt or for a replica in doubt. Returns false for any other
+   * message.
+   */
+  intercept(group: number, message: GroupMessage, node: string, nowMs: number): boolean {
+    if (this.#lostMembers.size > 0) this.#markAlive(group % doubtChannel, node);
+    if (group >= doubtChannel) {
+      this.#receiveOnDoubtChannel(group - doubtChannel, message, node, nowMs);
+      return true;
+    }
+    const member = this.#inDoubt.get(group);
+    if (member !== undefined) this.#receiveInDoubt(group, member, message, node, nowMs);
+    else if (!this.#heldPromises.has(group) || promiseIn(message) === undefined) return false;
+    else {
+      // This may be the last promise that the held ones were waiting for.
+      this.#options.replicas.get(group)?.receive(message, node, nowMs);
+      this.#releasePromises(group, nowMs);
+    }
+    return true;
+  }
+
+  /**
+   * A member that sends a message is not lost after all. It may come to hold entries that only one
+   * other member has.
+   */
+  #markAlive(group: number, node: string): void {
+    const lost = this.#lostMembers
+      .get(group)
+      ?.filter((member) => this.#options.nodeOf(group, member) !== node);
+    if (lost?.length === 0) this.#lostMembers.delete(group);
+    else if (lost !== undefined) this.#lostMembers.set(group, lost);
+  }
+
+  #receiveOnDoubtChannel(group: number, message: GroupMessage, node: string, nowMs: number): void {
+    const member = this.#inDoubt.get(group);
+    const replica = member?.replica ?? this.#options.replicas.get(group);
+    if (replica === undefined) return;
+    const { promised: ballot, group: membership } = replica.state;
+    if (message.type === 'question' && message.number === questionNumbers.ballot) {
+      // If no new leader could be elected, the current one continues to serve reads.
+      if (member === undefined && this.#options.canElect?.(replica, message.from) !== false)
+        stepDownFor(replica, message.from, this.#requiredPeers(replica));
+    } else if (message.type === 'question') {
+      this.#options.send(node, group + doubtChannel, {
+        type: 'accepted',
+        ballot,
+        from: membership.id,
+        length: 0,
+      });
+    } else if (message.type === 'accepted') {
+      if (member === undefined) return;
+      const report = { by: message.from, promised: message.ballot };
+      // Restart the timeout, since machines may come up minutes apart. After the last answer, ask
+      // for a ballot at once.
+      if (this.#applyStep(member, tell(member.doubt, report))) {
+        member.lastAskedMs = -Infinity;
+        member.waitingSinceMs = nowMs;
+      }
+      // If the sender is in a later epoch, this makes the replica ask how that epoch started.
+      if (message.ballot.epoch > ballot.epoch) replica.receive(message, node, nowMs);
+    } else this.#holdPromise(group, message, node, nowMs);
+  }
+
+  #receiveInDoubt(
+    group: number,
+    member: ReplicaInDoubt,
+    message: GroupMessage,
+    node: string,
+    nowMs: number,
+  ): void {
+    const { replica, doubt } = member;
+    const joining = ballotToJoin(message);
+    if (promiseIn(message) !== undefined) return this.#holdPromise(group, message, node, nowMs);
+    if (message.type === 'prepare' && message.ballot.epoch === replica.state.epoch) {
+      const { ballot } = message;
+      if (!this.#applyStep(member, answer(doubt, { ballot, by: ballot.replica }))) return;
+    } else if (joining !== undefined) {
+      if (join(doubt, { ballot: joining }) === undefined) return;
+    } else if (!safeInDoubt.has(message.type) && !isFromLaterEpoch(message, replica)) return;
+    replica.receive(message, node, nowMs);
+    this.#resolveIfJoined(group, member);
+  }
+
+  /** Holds back a promise that counts only together with those of all other members. */
+  #holdPromise(group: number, message: GroupMessage, node: string, nowMs: number): void {
+    const member = this.#inDoubt.get(group);
+    const replica = member?.replica ?? this.#options.replicas.get(group);
+    const found = promiseIn(message);
+    if (replica === undefined || found === undefined) return;
+    const { ballot, phase } = replica.state;
+    const { promise } = found;
+    if (phase === 'follower' || !sameBallot(ballot, promise.ballot)) {
+      // The promise is not for this replica's campaign, and only informs it of another ballot.
+      if (promise.ballot.replica !== replica.state.group.id) replica.receive(message, node, nowMs);
+      return;
+    }
+    this.#heldPromisesFor(group, ballot).set(promise.from, { ...found, message, node });
+    this.#releasePromises(group, nowMs);
+  }
+
+  /** Delivers the held promises once all members have promised. */
+  #releasePromises(group: number, nowMs: number): void {
+    const member = this.#inDoubt.get(group);
+    const replica = member?.replica ?? this.#options.replicas.get(group);
+    if (replica === undefined) return;
+    const held = this.#heldPromisesFor(group, replica.state.ballot);
+    if (held.size === 0 || !this.#mayLead(replica, member?.doubt ?? init(false), held)) return;
+    this.#heldPromises.delete(group);
+    // The first promise delivered may complete a quorum, so it must be the one with the best log.
+    for (const one of [...held.values()].sort(bestLogFirst)) {
+      replica.receive(one.message, one.node, nowMs);
+      // The promise omits slots beyond the candidate's commit index, so it was not counted. The
+      // candidate must not win without it.
+      if (!hasCountedPromise(replica, one.promise.from)) break;
+    }
+    if (member !== undefined) this.#resolveIfJoined(group, member);
+  }
+
+  #heldPromisesFor(group: number, ballot: Ballot): Map<string, HeldPromise> {
+    const held = this.#heldPromises.get(group);
+    const [one] = held?.values() ?? [];
+    if (held !== undefined && one !== undefined && sameBallot(one.promise.ballot, ballot))
+      return held;
+    const empty = new Map<string, HeldPromise>();
+    this.#heldPromises.set(group, empty);
+    return empty;
+  }
+
+  #mayLead(replica: Replica, doubt: Doubt, held: ReadonlyMap<string, HeldPromise>): boolean {
+    const { group, votes, acked } = replica.state;
+    const heard = new Set([group.id, ...votes.map(({ from }) => from)]);
+    for (const [member, length] of Object.entries(acked)) if (length > 0) heard.add(member);
+    const sure = [...heard].flatMap((from) => (held.has(from) ? [] : { from, sure: true }));
+    const unsure = [...held.keys()].map((from) => ({ from, sure: false }));
+    const members = group.members.filter(hasDisk);
+    const lost = this.#lostMembers.get(replica.group) ?? [];
+    return lead(doubt, { members, lost, heard: [...sure, ...unsure] }) !== undefined;
+  }
+
+  /**
+   * Ends the doubt once the replica has the log of a ballot that all members promised, as its
+   * leader or by joining it.
+   */
+  #resolveIfJoined(group: number, { replica, doubt }: ReplicaInDoubt): void {
+    const { phase, logBallot } = replica.state;
+    if (phase !== 'leader' && join(doubt, { ballot: logBallot }) === undefined) return;
+    this.#inDoubt.delete(group);
+    this.#options.onDoubtResolved(group, replica);
+  }
+}
+
+/** Whether the candidate has counted this member's promise. */
+const hasCountedPromise = ({ state: { phase, votes } }: Replica, from: string): boolean =>
+  phase === 'leader' || votes.some((vote) => vote.from === from);
+
+/**
+ * Makes a leader step down once all other members have joined it, so that the replica in doubt can
+ * join the next ballot with them. That replica may have forgotten what it acknowledged in the
+ * current ballot.
+ */
+function stepDownFor(replica: Replica, from: string, requiredPeers: readonly string[]): void {
+  const { phase, acked, group } = replica.state;
+  const rest = requiredPeers.filter((other) => other !== from);
+  if (phase !== 'leader' || !group.members.includes(from)) return;
+  if (rest.every((other) => (acked[other] ?? 0) > 0)) replica.relinquish();
+}
+
+/**
+ * Whether the message is from a later epoch. Such a message only informs the replica that the epoch
+ * exists.
+ */
+const isFromLaterEpoch = (message: GroupMessage, { state }: Replica): boolean =>
+  'ballot' in message && message.ballot.epoch > state.epoch;
+
+const bestLogFirst = (a: HeldPromise, b: HeldPromise): number =>
+  compareBallots(b.promise.logBallot, a.promise.logBallot) || b.length - a.length;

@@ -1,0 +1,119 @@
+/**
+ * The node's side of forced recovery, in which an operator declares members of a group lost. See
+ * src/services/replica/force.ts and src/services/node/hosting/doubtTracker.ts.
+ *
+ * Invariants:
+ * - Before changing anything else, the node durably records that the lost nodes must be ignored if
+ *   they return with their old data.
+ * - Recovery from a single replica does not proceed while the archive cannot be read.
+ */
+import type { State } from '../../../protocol/membership/state.ts';
+import { noop } from '../../../protocol/replication/commandLog.ts';
+import type { Command } from '../../../protocol/replication/commandLog.ts';
+import type { Archive } from '../../../storage/archive/archive.ts';
+import type { ArchiveOwner } from '../../../storage/archive/archiveOwner.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { CallResult } from '../../replica/calls.ts';
+import type { Replica } from '../../replica/replica.ts';
+import type { Force, AbandonMembers } from '../../requests/requestCodec.ts';
+import { decodeArchivedCommand } from '../archiving/archivedCommand.ts';
+import type { DoubtTracker } from './doubtTracker.ts';
+import type { PeerLogTracker } from '../disk/peerLogTracker.ts';
+
+export interface ForcedRecoveryContext {
+  readonly replica: Replica | undefined;
+  readonly doubts: Pick<DoubtTracker, 'proceedWithout'> | undefined;
+  readonly clock: Clock;
+  readonly archive: Archive | undefined;
+  /** This region's identity. */
+  readonly owner: ArchiveOwner;
+  readonly peerLogs: Pick<PeerLogTracker, 'giveUp'> | undefined;
+}
+
+const failure = (value: string): CallResult => ({ status: 'failed', value });
+
+export function forceRecovery(
+  group: number,
+  op: Force | AbandonMembers,
+  node: ForcedRecoveryContext,
+): Promise<CallResult> {
+  const done =
+    op.kind === 'force'
+      ? recoverFromReplica(group, op, node)
+      : proceedWithoutMembers(group, op, node);
+  return done.catch((error: unknown) => failure((error as Error).message));
+}
+
+async function proceedWithoutMembers(
+  group: number,
+  op: AbandonMembers,
+  node: ForcedRecoveryContext,
+): Promise<CallResult> {
+  await node.peerLogs?.giveUp(op.lost);
+  if (node.doubts?.proceedWithout(group, op.members) === true) return { status: 'ok', value: null };
+  return failure('its members have changed: try again');
+}
+
+async function recoverFromReplica(
+  group: number,
+  op: Force,
+  node: ForcedRecoveryContext,
+): Promise<CallResult> {
+  const { replica, clock, peerLogs } = node;
+  if (replica === undefined) return failure('it has no replica of the group');
+  if (replica.serving) return failure('the group has a serving leader and needs no recovery');
+  const after = replica.state.commit;
+  const commands = await archivedAfter(group, replica.state, node);
+  await peerLogs?.giveUp(op.lost);
+  const { epoch, members, storage } = op;
+  const args = { epoch, members, storage, archived: { after, commands } };
+  if (replica.force({ ...args, nowMs: clock.nowMs() })) return { status: 'ok', value: null };
+  return failure('its members have changed, or a lease may still be valid: try again');
+}
+
+/**
+ * The commands that the replica lacks up to `archiveBase`, the slot of the archive's first snapshot. The
+ * archive has no entries for them.
+ */
+function commandsBeforeArchive(
+  group: number,
+  { epoch, opened, commit, log }: State,
+  archiveBase: number,
+): Command[] {
+  if (archiveBase <= commit) return [];
+  // A child's first slot changes no item, whichever leader filled it: see
+  // src/services/node/hosting/childReplicas.ts.
+  const isUnwritten = epoch === 1 && opened > 0 && commit === opened;
+  if (isUnwritten && archiveBase === commit + 1)
+    return [log.length > commit ? log.at(archiveBase) : noop];
+  throw new Error(
+    `its replica ends at slot ${commit}, but the archive of group ${group} begins with a ` +
+      'later snapshot. The archive is more complete: restore the region with triad restore --to',
+  );
+}
+
+async function archivedAfter(
+  group: number,
+  state: State,
+  { archive, owner }: ForcedRecoveryContext,
+): Promise<readonly Command[]> {
+  const archiveOwner = await archive?.owner();
+  if (archive === undefined || archiveOwner === undefined) return [];
+  if (archiveOwner.region !== owner.region || archiveOwner.history !== owner.history) {
+    throw new Error('the archive belongs to another region: correct `archive` in the config');
+  }
+  const through = await archive.lastSegmentSlot(group);
+  const archiveBase =
+    through > 0
+      ? (await archive.firstListedSlot(group)) - 1
+      : ((await archive.snapshots(group).births()).at(-1)?.slot ?? 0);
+  const commands = commandsBeforeArchive(group, state, archiveBase);
+  const after = state.commit + commands.length;
+  if (through <= after) return commands;
+  for await (const entry of archive.entries(group, after + 1, through)) {
+    const command = decodeArchivedCommand(entry);
+    if (command === undefined) throw new Error(`slot ${entry.slot} was written by a newer version`);
+    commands.push(command);
+  }
+  return commands;
+}

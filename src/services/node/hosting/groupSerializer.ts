@@ -1,0 +1,15 @@
+/** Serializes asynchronous work per group. Different groups do not wait for each other. */
+export class GroupSerializer {
+  readonly #tails = new Map<number, Promise<void>>();
+
+  runExclusive<T>(group: number, work: () => Promise<T>): Promise<T> {
+    const previous = this.#tails.get(group) ?? Promise.resolve();
+    const done = previous.then(work);
+    const cleanUp = (): void => {
+      if (this.#tails.get(group) === settled) this.#tails.delete(group);
+    };
+    const settled = done.then(cleanUp, cleanUp);
+    this.#tails.set(group, settled);
+    return done;
+  }
+}

@@ -1,0 +1,32 @@
+/**
+ * Encodes a node's handshake, which is sent after its greeting and again whenever it changes.
+ *
+ * Invariant: earlier versions, which have no handshake, ignore this frame.
+ */
+import { ByteReader, ByteWriter, Malformed } from '../../../platform/bytes.ts';
+import { parseHandshakeInfo } from '../../region/handshakeInfo.ts';
+import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
+import { readMessage, writeMessage } from '../../replica/messageCodec.ts';
+
+/** A reserved group number. Earlier versions ignore messages for groups that they do not hold. */
+const handshakeGroup = 2 ** 32 + 1;
+const handshakePrefix = new ByteWriter().count(handshakeGroup).take();
+
+export function encodeHandshake(handshake: HandshakeInfo): Buffer {
+  const to = new ByteWriter();
+  writeMessage(to, handshakeGroup, {
+    type: 'question',
+    from: JSON.stringify(handshake),
+    number: 0,
+  });
+  return to.take();
+}
+
+/** Returns undefined if the frame is not a handshake. */
+export function decodeHandshake(frame: Buffer): HandshakeInfo | undefined {
+  if (!frame.subarray(0, handshakePrefix.length).equals(handshakePrefix)) return undefined;
+  const { message } = readMessage(new ByteReader(frame));
+  const handshake = message.type === 'question' ? parseHandshakeInfo(message.from) : undefined;
+  if (handshake === undefined) throw new Malformed('malformed handshake terms');
+  return handshake;
+}

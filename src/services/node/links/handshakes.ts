@@ -1,0 +1,201 @@
+/**
+ * Tracks the handshakes between this node and its peers, and decides whether their configs are
+ * compatible. See src/services/region/handshakeInfo.ts.
+ *
+ * Invariants:
+ * - A peer is ignored if working with it could produce wrong results.
+ * - Only one node, the founder, assigns the region's history ID, so all nodes have the same one.
+ */
+import { newHistoryId } from '../../../storage/identity.ts';
+import { Malformed } from '../../../platform/bytes.ts';
+import type { Clock } from '../../../platform/clock.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import { founderOf } from '../disk/nodeIdentity.ts';
+import type { NodeIdentity } from '../disk/nodeIdentity.ts';
+import { effectiveLeaseMs } from '../../region/leaseDuration.ts';
+import { advertisedFormats } from '../../region/formats.ts';
+import {
+  findIncompatibility,
+  findOutdatedFormat,
+  buildHandshakeInfo,
+} from '../../region/handshakeInfo.ts';
+import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
+import { FormatGate } from './formatGate.ts';
+
+/**
+ * The most frames that are deferred until the region's identity is known. More would be stale by
+ * then.
+ */
+const deferredFramesMax = 1_024;
+/**
+ * How long a rejection is reported. A rejected node reconnects sooner than this, unless it has
+ * stopped.
+ */
+const rejectionTtlMs = 10_000;
+
+export interface HandshakesOptions {
+  readonly clock: Clock;
+  readonly region: RegionConfig;
+  readonly node: string;
+  readonly fresh: boolean;
+  readonly own: NodeIdentity;
+  /** Called when this node's handshake has changed, and must be sent to its peers again. */
+  readonly onChanged: () => void;
+  /** Whether a connection from the given node to this one is open. */
+  readonly isConnectedFrom: (node: string) => boolean;
+  /** Called once for each node whose config or data is incompatible. */
+  readonly refused: (why: string) => void;
+}
+
+type DiskFlags = Pick<HandshakeInfo, 'isFull' | 'isLow'>;
+
+function setMembership(
+  nodes: readonly string[],
+  node: string,
+  isMember: boolean,
+): readonly string[] {
+  const others = nodes.filter((each) => each !== node);
+  return isMember ? [...others, node].sort() : others;
+}
+
+export class Handshakes {
+  readonly formats: FormatGate;
+  readonly #options: HandshakesOptions;
+  readonly #founder: string;
+  /** The handshake of each accepted peer. Undefined for an earlier version that sends none. */
+  readonly #peerHandshakes = new Map<string, HandshakeInfo | undefined>();
+  readonly #refusals = new Map<string, { readonly why: string; readonly atMs: number }>();
+  readonly #deferred: (() => void)[] = [];
+  #ownHandshake: HandshakeInfo;
+  /** The nodes whose disks are full, including this one. */
+  #fullNodes: readonly string[] = [];
+  /** The nodes whose disks are low on space or full, including this one. */
+  #lowSpaceNodes: readonly string[] = [];
+
+  constructor(options: HandshakesOptions) {
+    this.#options = options;
+    this.#founder = founderOf(options.region);
+    this.formats = new FormatGate(options);
+    this.#ownHandshake = buildHandshakeInfo(options.region, options.node, options.own.history);
+  }
+
+  /**
+   * Call this when the node starts listening. A region's only node has no handshakes to wait for.
+   */
+  start(): void {
+    this.#learnHistory(undefined);
+  }
+
+  get terms(): HandshakeInfo {
+    const isFull = this.#fullNodes.includes(this.#options.node);
+    const isLow = this.#lowSpaceNodes.includes(this.#options.node);
+    const disk = { ...(isFull && { isFull }), ...(isLow && { isLow }) };
+    return { ...this.#ownHandshake, formats: this.formats.announcement, ...disk };
+  }
+
+  get fullNodes(): readonly string[] {
+    return this.#fullNodes;
+  }
+
+  get lowSpaceNodes(): readonly string[] {
+    return this.#lowSpaceNodes;
+  }
+
+  /** Announces a change in this node's free disk space to its peers. */
+  announceDisk(disk: DiskFlags): void {
+    this.#recordDiskFlags(this.#options.node, disk);
+    this.#options.onChanged();
+  }
+
+  #recordDiskFlags(node: string, { isFull = false, isLow = false }: DiskFlags): void {
+    this.#fullNodes = setMembership(this.#fullNodes, node, isFull);
+    this.#lowSpaceNodes = setMembership(this.#lowSpaceNodes, node, isLow || isFull);
+  }
+
+  /** Why peers are currently being rejected or deferred. */
+  get refusals(): readonly string[] {
+    const sinceMs = this.#options.clock.nowMs() - rejectionTtlMs;
+    const all = [...this.#refusals.values()].flatMap(({ why, atMs }) => {
+      return atMs > sinceMs ? [why] : [];
+    });
+    if (this.#deferred.length === 0) return all;
+    const waitingMessage = `it is bootstrapping and waiting for the region's identity from ${this.#founder}`;
+    return [...all, `${waitingMessage}. Start ${this.#founder}.`];
+  }
+
+  /** The shortest time for which a local leader can rely on any peer's lease grant. */
+  get leaseMs(): number {
+    const all = [...this.#peerHandshakes.values()].flatMap((theirs) => theirs ?? []);
+    return Math.min(
+      this.#ownHandshake.leaseMs,
+      ...all.map((theirs) => effectiveLeaseMs(this.#ownHandshake, theirs)),
+    );
+  }
+
+  /**
+   * Handles a peer's handshake, which is undefined for an earlier version. Returns why the peer is
+   * rejected, or undefined if it is accepted.
+   */
+  receiveHandshake(node: string, theirs: HandshakeInfo | undefined): string | undefined {
+    const why = theirs
+      ? findIncompatibility(this.terms, theirs)
+      : findOutdatedFormat(node, theirs, this.terms);
+    if (why === undefined) {
+      this.#peerHandshakes.set(node, theirs);
+      this.#recordDiskFlags(node, theirs ?? {});
+      this.#refusals.delete(node);
+      this.#learnHistory(theirs);
+      this.formats.hear(node, advertisedFormats(theirs));
+    } else {
+      if (this.#refusals.get(node)?.why !== why) this.#options.refused(why);
+      this.#refusals.set(node, { why, atMs: this.#options.clock.nowMs() });
+    }
+    return why;
+  }
+
+  /**
+   * Whether a bootstrapping node must defer this peer's frames. The peer's data may be from an
+   * older region, which would then survive in the new one, so only the founder's history ID is
+   * trusted.
+   */
+  mustDefer({ node, history }: HandshakeInfo): boolean {
+    if (!this.#options.fresh || this.#ownHandshake.history !== '') return false;
+    return history !== '' && node !== this.#founder;
+  }
+
+  /**
+   * Runs the callback once this node knows its region's history ID. Callbacks run in the order of
+   * registration.
+   */
+  defer(redeliver: () => void): void {
+    if (this.#deferred.length >= deferredFramesMax)
+      throw new Malformed("it has not received the region's identity yet");
+    this.#deferred.push(redeliver);
+  }
+
+  #learnHistory(theirs: HandshakeInfo | undefined): void {
+    const { region, node } = this.#options;
+    if (this.#ownHandshake.history !== '') return;
+    if (theirs !== undefined && theirs.history !== '') return this.#adoptHistory(theirs.history);
+    // The region predates history IDs, or its founder lost its disk during bootstrap.
+    const isFounder =
+      node === this.#founder && this.#peerHandshakes.size === region.nodes.length - 1;
+    const anyPeerHasHistory = [...this.#peerHandshakes.values()].some(
+      (handshake) => (handshake?.history ?? '') !== '',
+    );
+    if (isFounder && !anyPeerHasHistory) this.#adoptHistory(newHistoryId());
+  }
+
+  #adoptHistory(history: string): void {
+    const { own, region, node, onChanged } = this.#options;
+    own.setHistory(history).then(
+      () => {
+        this.#ownHandshake = buildHandshakeInfo(region, node, own.history);
+        onChanged();
+        for (const redeliver of this.#deferred.splice(0)) redeliver();
+      },
+      // If the disk rejects the write, the next handshake retries it.
+      () => undefined,
+    );
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * The state of an inbound connection: who is at the other end, and any partly received frame.
+ *
+ * Invariants:
+ * - Nothing but the greeting is read from a sender in another region.
+ * - A client of another region is sent this node's region name, so that it can report why it was
+ *   rejected.
+ */
+import { ByteWriter, Malformed } from '../../../platform/bytes.ts';
+import type { Identity } from '../../../platform/keys.ts';
+import type { Link } from '../../../platform/wire.ts';
+import { readHello } from '../../requests/hello.ts';
+import { decodeHandshake } from './handshakeFrame.ts';
+import type { Hello } from '../../requests/hello.ts';
+import type { Handshakes } from './handshakes.ts';
+import { LeaseReader } from './leaseRoundCodec.ts';
+import type { GroupMessage } from '../../replica/messageCodec.ts';
+import type { RegionConfig } from '../../region/regionConfig.ts';
+import { FrameAssembler } from './frameParts.ts';
+import { effectiveLeaseMs } from '../../region/leaseDuration.ts';
+import type { HandshakeInfo } from '../../region/handshakeInfo.ts';
+import { helloResponseId, writeResponse } from '../../requests/requestCodec.ts';
+
+/**
+ * An inbound connection. A peer's messages are not delivered while its handshake is missing or
+ * incompatible.
+ */
+export class InboundConnection {
+  readonly hello: Hello;
+  readonly leases = new LeaseReader();
+  /** The client has been rejected. Its connection is closing, and none of its frames are read. */
+  readonly refused: boolean;
+  readonly #assembler = new FrameAssembler();
+  readonly #handshakes: Handshakes;
+  #hasHandshake = false;
+  #isDeferred = false;
+  /** The handshake was rejected, and the connection is closing. */
+  #isRejected = false;
+  /** False if this node has an archive and the peer does not. */
+  #trustsFloor = true;
+  /** How much earlier than usual a local leader must stop relying on this peer's lease grants. */
+  #leaseShorteningMs = 0;
+
+  constructor(hello: Hello, refused: boolean, handshakes: Handshakes) {
+    this.hello = hello;
+    this.refused = refused;
+    this.#handshakes = handshakes;
+  }
+
+  /**
+   * Handles a frame from a peer. Returns a complete batch of replica messages, or undefined if
+   * there is none yet. If the frame must wait until the region's identity is known, `redeliver` is
+   * called then.
+   */
+  receiveFrame(frame: Buffer, redeliver: () => void): Buffer | undefined {
+    if (this.#isRejected) return undefined;
+    const terms = decodeHandshake(frame);
+    if (terms !== undefined) this.#isDeferred = this.#handshakes.mustDefer(terms);
+    if (this.#isDeferred) {
+      this.#handshakes.defer(redeliver);
+      return undefined;
+    }
+    if (terms !== undefined || !this.#hasHandshake) this.#acceptHandshake(terms);
+    return terms === undefined ? this.#assembler.add(frame) : undefined;
+  }
+
+  #acceptHandshake(theirs: HandshakeInfo | undefined): void {
+    const { from } = this.hello;
+    if (theirs !== undefined && theirs.node !== from)
+      throw new Malformed(`${from} is another node`);
+    const why = this.#handshakes.receiveHandshake(from, theirs);
+    this.#isRejected = why !== undefined;
+    if (why !== undefined) throw new Malformed(why);
+    this.#hasHandshake = true;
+    const { terms } = this.#handshakes;
+    if (theirs === undefined) return;
+    this.#leaseShorteningMs = terms.leaseMs - effectiveLeaseMs(terms, theirs);
+    this.#trustsFloor = theirs.archives || !terms.archives;
+  }
+
+  /**
+   * Adapts a message to the peer's config, or drops it. A grant is shortened to the time for which
+   * the grantor honours it. A truncation floor from a leader without an archive is dropped, since
+   * that leader does not know what must be archived first.
+   */
+  adaptMessage(message: GroupMessage): GroupMessage | undefined {
+    if (message.type === 'floor' && !this.#trustsFloor) return undefined;
+    if (message.type !== 'grant' || this.#leaseShorteningMs === 0) return message;
+    return { ...message, sentAtMs: this.effectiveGrantStartMs(message.sentAtMs) };
+  }
+
+  /** The effective start of a lease grant that was requested at `sentAtMs`. */
+  effectiveGrantStartMs(sentAtMs: number): number {
+    return sentAtMs - this.#leaseShorteningMs;
+  }
+}
+
+/**
+ * Whether a greeting matches the sender's certificate. A peer may use only its own name. Nodes may
+ * also send control plane requests.
+ */
+function matchesCertificate({ role, from }: Hello, identity: Identity | undefined): boolean {
+  if (identity === undefined || role === 'client') return true;
+  if (role === 'peer') return identity.role === 'node' && identity.name === from;
+  return identity.role !== 'client';
+}
+
+/**
+ * Handles the first frame of a connection. Throws if it is not a valid greeting, which closes the
+ * connection.
+ */
+export function acceptConnection(
+  content: Uint8Array,
+  link: Link,
+  { region, nodes }: RegionConfig,
+  handshakes: Handshakes,
+): InboundConnection {
+  const hello = readHello(content);
+  if (!matchesCertificate(hello, link.identity))
+    throw new Malformed(`its certificate does not belong to ${hello.from}`);
+  const isPeer = hello.role === 'peer';
+  const known = !isPeer || nodes.some(({ id }) => id === hello.from);
+  const refused = hello.region !== region || !known;
+  if (refused && isPeer) throw new Malformed('it belongs to another region');
+  if (refused) {
+    const answer = new ByteWriter();
+    writeResponse(answer, { id: helloResponseId, status: 'refused', value: region, leader: '' });
+    link.send(answer.take());
+    link.close();
+  }
+  return new InboundConnection(hello, refused, handshakes);
+}

@@ -1,0 +1,154 @@
+/**
+ * Encodes the lease renewals, or grants, of all groups between two nodes as one frame, called a
+ * round. Consecutive rounds usually differ only in their timestamp, so a list of leases that the
+ * receiver already has is sent as just its number.
+ *
+ * Invariants:
+ * - The reader yields the messages that the writer was given, in order.
+ * - A list's number is used only on the connection that carried the list.
+ *
+ * Individual renewals would cost an idle node with 2,000 groups 8,000 messages per second.
+ */
+import type { Ballot } from '../../../protocol/replication/ballot.ts';
+import { Malformed } from '../../../platform/bytes.ts';
+import type { ByteReader } from '../../../platform/bytes.ts';
+import { readBallot, writeBallot } from '../../replica/commandCodec.ts';
+import { LeaseRound } from '../../replica/deferredLeases.ts';
+import type { LeaseMessage } from '../../replica/deferredLeases.ts';
+import { startSpecialFrame } from '../../replica/messageCodec.ts';
+
+/** A type's tag on the wire is its index in this array. */
+const types = ['renew', 'grant'] as const;
+/** The most leases in one round. Any others are sent as ordinary messages. */
+const roundMax = 65_536;
+
+interface Lease {
+  readonly group: number;
+  readonly ballot: Ballot;
+  /** The grantor, or '' in a renewal. */
+  readonly from: string;
+}
+
+const grantorOf = (message: LeaseMessage): string => (message.type === 'grant' ? message.from : '');
+
+/** Encodes the rounds of one message type for one peer. */
+export class LeaseWriter {
+  readonly #type: LeaseMessage['type'];
+  /** The list that the receiver has, and its number. */
+  #sentList: readonly Lease[] = [];
+  #listNumber = 0;
+  /**
+   * The current round's list. Undefined while the round is still a prefix of the last list sent.
+   */
+  #newList: Lease[] | undefined;
+  #count = 0;
+  #sentAtMs = 0;
+  /** The number of rounds sent. */
+  #rounds = 0;
+
+  constructor(type: LeaseMessage['type']) {
+    this.#type = type;
+  }
+
+  get length(): number {
+    return this.#count;
+  }
+
+  get rounds(): number {
+    return this.#rounds;
+  }
+
+  /** Makes the current round, which must be empty, a repeat of the last one. */
+  repeat(sentAtMs: number): void {
+    this.#count = this.#sentList.length;
+    this.#sentAtMs = sentAtMs;
+  }
+
+  /**
+   * Returns false if the message does not fit the round, because its timestamp differs or the round
+   * is full.
+   */
+  add(group: number, message: LeaseMessage): boolean {
+    const { ballot, sentAtMs } = message;
+    if (this.#count === 0) this.#sentAtMs = sentAtMs;
+    else if (this.#sentAtMs !== sentAtMs || this.#count >= roundMax) return false;
+    const from = grantorOf(message);
+    if (this.#newList === undefined) {
+      const sent = this.#sentList[this.#count];
+      const isSame = sent?.group === group && sent.ballot === ballot && sent.from === from;
+      if (!isSame) this.#newList = this.#sentList.slice(0, this.#count);
+    }
+    this.#newList?.push({ group, ballot, from });
+    this.#count += 1;
+    return true;
+  }
+
+  /** Encodes the round as a frame, and starts the next one. */
+  take(): Buffer {
+    if (this.#count < this.#sentList.length) this.#newList ??= this.#sentList.slice(0, this.#count);
+    const list = this.#newList;
+    if (list !== undefined) this.#listNumber += 1;
+    const to = startSpecialFrame('leases').byte(types.indexOf(this.#type)).count(this.#listNumber);
+    to.count(this.#sentAtMs).flag(list !== undefined);
+    if (list !== undefined) {
+      this.#sentList = list;
+      to.list(list, (each, { group, ballot, from }) => {
+        each.count(group);
+        writeBallot(each, ballot);
+        if (this.#type === 'grant') each.text(from);
+      });
+    }
+    this.#newList = undefined;
+    this.#count = 0;
+    this.#rounds += 1;
+    return to.take();
+  }
+}
+
+interface LeaseList {
+  readonly number: number;
+  readonly leases: readonly Lease[];
+  readonly round: LeaseRound;
+}
+
+/** A decoded round, with an iterator over its messages. */
+export interface DecodedLeaseRound {
+  readonly type: LeaseMessage['type'];
+  readonly sentAtMs: number;
+  /** Stays the same object for as long as the sender repeats the list. */
+  readonly round: LeaseRound;
+  readonly count: number;
+  readonly each: (visit: (group: number, message: LeaseMessage) => void) => void;
+}
+
+/** Decodes the rounds of one connection. */
+export class LeaseReader {
+  readonly #lists: (LeaseList | undefined)[] = [];
+
+  read(from: ByteReader): DecodedLeaseRound {
+    const tag = from.byte();
+    const type = types[tag];
+    if (type === undefined) throw new Malformed(`unknown lease round tag: ${tag}`);
+    const number = from.count();
+    const sentAtMs = from.count();
+    if (from.flag()) {
+      const leases = from.list((each) => ({
+        group: each.count(),
+        ballot: readBallot(each),
+        from: type === 'grant' ? each.text() : '',
+      }));
+      this.#lists[tag] = { number, leases, round: new LeaseRound() };
+    }
+    from.end();
+    const list = this.#lists[tag];
+    if (list?.number !== number) throw new Malformed(`unknown lease list ${number}`);
+    const { leases, round } = list;
+    const each: DecodedLeaseRound['each'] = (visit) => {
+      for (const { group, ballot, from: grantor } of leases) {
+        if (type === 'renew') visit(group, { type, ballot, sentAtMs });
+        else visit(group, { type, ballot, from: grantor, sentAtMs });
+      }
+    };
+    return { type, sentAtMs, round, count: leases.length, each };
+  }
+}

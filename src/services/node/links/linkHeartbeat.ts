@@ -1,0 +1,108 @@
+/**
+ * Detects dead connections with heartbeats. During a network partition TCP backs off its
+ * retransmissions, so after the partition heals an old connection can stay silent for as long
+ * again, whereas a new one works at once. A node therefore sends a heartbeat on each connection
+ * twice a second, and the receiver echoes it.
+ *
+ * Invariants:
+ * - A connection is closed even if it was cut before its first echo.
+ * - The timeout for an earlier version, which never echoes, grows with each reconnection.
+ * - The timeout counts heartbeats rather than time, so a process that was paused does not blame its
+ *   peers.
+ */
+import { ByteWriter } from '../../../platform/bytes.ts';
+import { writeMessage } from '../../replica/messageCodec.ts';
+
+/** A reserved group number. Earlier versions ignore messages for it. */
+const heartbeatGroup = 2 ** 32 + 3;
+const encodedHeartbeat = encodeHeartbeat();
+
+function encodeHeartbeat(): Buffer {
+  const to = new ByteWriter();
+  writeMessage(to, heartbeatGroup, { type: 'question', from: '', number: 0 });
+  return to.take();
+}
+
+/** The interval between heartbeats. */
+export const heartbeatIntervalMs = 500;
+/**
+ * A connection is closed after this many unanswered heartbeats. The limit doubles for each further
+ * connection.
+ */
+const missedMin = 4;
+const missedMax = 60;
+const silentAfterMissed = 2;
+/**
+ * Data sent meanwhile delays the echo on a slow network, so one extra heartbeat is allowed per this
+ * many bytes, up to a limit.
+ */
+const bytesPerExtraBeat = 512 << 10;
+const extraBeatsMax = 12;
+
+/** The frame that serves as both heartbeat and echo. */
+export const heartbeatFrame = (): Buffer => encodedHeartbeat;
+export const isHeartbeatFrame = (frame: Buffer): boolean => frame.equals(encodedHeartbeat);
+
+export class Heartbeat {
+  readonly #initialMissedLimit: number;
+  /** The current limit on unanswered heartbeats. */
+  #missedLimit: number;
+  #missed = 0;
+  #sentBytes = 0;
+  #hasAnswered = false;
+
+  /**
+   * An isolated leader steps down within `minTimeoutMs`, and needs its connections until then to announce
+   * that.
+   */
+  constructor(minTimeoutMs = 0) {
+    this.#initialMissedLimit = Math.min(
+      missedMax,
+      Math.max(missedMin, Math.ceil(minTimeoutMs / heartbeatIntervalMs)),
+    );
+    this.#missedLimit = this.#initialMissedLimit;
+  }
+
+  /** Call this when a connection has opened. */
+  reset(): void {
+    this.#missed = 0;
+    this.#sentBytes = 0;
+    this.#hasAnswered = false;
+  }
+
+  recordEcho(): void {
+    this.#missedLimit = this.#initialMissedLimit;
+    this.reset();
+    this.#hasAnswered = true;
+  }
+
+  /**
+   * Whether the peer has answered on this connection but no longer does. The other nodes may move
+   * on without this one before the connection is closed.
+   */
+  get hasFallenSilent(): boolean {
+    return this.#hasAnswered && this.#hasMissedMoreThan(silentAfterMissed);
+  }
+
+  #hasMissedMoreThan(beats: number): boolean {
+    return (
+      this.#missed >
+      beats + Math.min(extraBeatsMax, Math.floor(this.#sentBytes / bytesPerExtraBeat))
+    );
+  }
+
+  recordSent(bytes: number): void {
+    this.#sentBytes += bytes;
+  }
+
+  /**
+   * Counts a heartbeat. Returns false if so many are unanswered that the connection should be
+   * closed.
+   */
+  tick(): boolean {
+    this.#missed += 1;
+    if (!this.#hasMissedMoreThan(this.#missedLimit)) return true;
+    this.#missedLimit = Math.min(missedMax, 2 * this.#missedLimit);
+    return false;
+  }
+}

@@ -1,0 +1,132 @@
+/**
+ * Turns a batch of transaction steps into one entry of their group's log.
+ *
+ * Invariants:
+ * - The steps are answered only once everything that they read is chosen.
+ * - If none of them writes, no entry is logged and the batch is a strongly consistent read.
+ */
+import { channel } from 'node:diagnostics_channel';
+import type { Decide } from '../../../protocol/replication/calls.ts';
+import { valueIn } from '../../../protocol/replication/commandLog.ts';
+import type { CommandLog } from '../../../protocol/replication/commandLog.ts';
+import { ItemsDamaged } from '../../../storage/items/itemCodec.ts';
+import { rangeKey } from '../../../storage/placement.ts';
+import type { Replica } from '../../replica/replica.ts';
+import { Draft } from '../../transactions/draft.ts';
+import { executeItemStep } from '../../transactions/itemSteps.ts';
+import type { StepContext } from '../../transactions/itemSteps.ts';
+import { executeLedgerStep } from '../../transactions/ledgerSteps.ts';
+import { parseSteps } from '../../transactions/parseSteps.ts';
+import { stepsKey } from '../../transactions/steps.ts';
+import type { Answer, Step } from '../../transactions/steps.ts';
+import type { NodeAdmission } from './nodeAdmission.ts';
+import { stepAddsData } from './growth.ts';
+import { ownsKey } from './keyOwnership.ts';
+import { parseClientInput } from './writePlan.ts';
+import type { Write, WritePlan } from './writePlan.ts';
+
+/**
+ * An entry ends with the step that brings its reads, writes and responses to this size. Log records
+ * are limited in size, and the node does nothing else while it builds one.
+ */
+const entryLengthTarget = 1 << 19;
+/**
+ * How far back the log is searched to validate the second round of a read. An older read counts as
+ * overwritten.
+ */
+const lookBackSlotsMax = 10_000;
+const retryAnswer: Answer = { is: 'again' };
+
+export interface StepsContext {
+  readonly bornMs: number | undefined;
+  readonly replica: Replica;
+  readonly admission: Pick<NodeAdmission, 'charge'>;
+  /** Why steps that add data are rejected, if they are. */
+  readonly whyNoGrowth?: string | undefined;
+}
+
+/** A step that a leader has just applied to a draft entry, which may never be chosen. */
+export interface StepTaken {
+  readonly replica: Replica;
+  readonly call: string;
+  readonly draft: Draft;
+  readonly step: Step;
+  readonly answer: Answer;
+  /** Whether this is the last step of its request. */
+  readonly isLast: boolean;
+}
+
+/**
+ * Publishes each `StepTaken` for trace validation, since a log entry holds only the combined writes
+ * of its steps.
+ */
+export const stepsTaken = channel('triad.steps');
+
+function mayBeWrittenSince(log: CommandLog, position: number, key: string): boolean {
+  if (position < Math.max(log.base, log.length - lookBackSlotsMax)) return true;
+  return log.slice(position + 1).some((command) => valueIn(command, key) !== undefined);
+}
+
+function applyStep(step: Step, position: StepContext, context: StepsContext): Answer {
+  const { replica, admission, whyNoGrowth } = context;
+  if (step.is === 'mark') {
+    position.draft.set(stepsKey, null);
+    return { is: 'marked', slot: position.slot };
+  }
+  if (!('key' in step)) return executeLedgerStep(step, position.draft);
+  const { key } = step;
+  const range = position.draft.get(rangeKey);
+  if (!ownsKey(replica.calls.rangeIn(range), key)) return { is: 'moved', range: range! };
+  if (whyNoGrowth !== undefined && stepAddsData(step)) return { is: 'broken', why: whyNoGrowth };
+  const capacityCharge = 'toll' in step ? step.toll : undefined;
+  const kind = step.is === 'read' ? 'read' : 'write';
+  if (capacityCharge !== undefined && !admission.charge(replica, { key, kind, capacityCharge }))
+    return { is: 'throttled' };
+  return executeItemStep(step, position);
+}
+
+function tryApplyStep(step: Step, position: StepContext, context: StepsContext): Answer {
+  try {
+    return applyStep(step, position, context);
+  } catch (error) {
+    if (error instanceof ItemsDamaged) throw error;
+    return { is: 'broken', why: (error as Error).message };
+  }
+}
+
+export function planSteps(
+  { token, change }: Extract<Write, { kind: 'change' }>,
+  context: StepsContext,
+): WritePlan {
+  const steps = parseClientInput(() => parseSteps(change));
+  let answer: string | null = null;
+  const decide: Decide = (_, slot, lookUp) => {
+    const draft = new Draft(lookUp);
+    const { replica } = context;
+    const { log } = replica.state;
+    const isWrittenSince = (position: number, key: string): boolean =>
+      mayBeWrittenSince(log, position, key);
+    let length = 0;
+    const answers = steps.map((step, index) => {
+      const isFull = length + draft.length >= entryLengthTarget;
+      const stepAnswer = isFull
+        ? retryAnswer
+        : tryApplyStep(step, { draft, slot, nth: index, isWrittenSince }, context);
+      if (stepsTaken.hasSubscribers) {
+        const isLast = index === steps.length - 1;
+        const taken: StepTaken = { replica, call: token, draft, step, answer: stepAnswer, isLast };
+        stepsTaken.publish(taken);
+      }
+      const text = JSON.stringify(stepAnswer);
+      length += text.length;
+      return text;
+    });
+    answer = `[${answers.join()}]`;
+    const also = draft.writes;
+    return also.length === 0 ? undefined : { value: null, answer, also };
+  };
+  return {
+    call: { token, key: stepsKey, bornMs: context.bornMs, decide, isPlain: true },
+    toResponse: (result) => (result.status === 'failed' ? { status: 'ok', value: answer } : result),
+  };
+}

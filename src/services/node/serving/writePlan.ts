@@ -1,0 +1,120 @@
+/**
+ * Translates a client's write into a call for the group's leader to decide, and the call's result
+ * into the client's response.
+ *
+ * Invariant: no write touches a key that belongs to another group, or that a transaction has
+ * locked.
+ */
+import { prepareChange } from '../../../item/change.ts';
+import type { FenceLookup } from '../../../item/change.ts';
+import type { Decide } from '../../../protocol/replication/calls.ts';
+import type { Range } from '../../../protocol/split.ts';
+import { fenceOf, rangeKey } from '../../../storage/placement.ts';
+import { rangeText } from '../../../storage/rangeText.ts';
+import { Malformed } from '../../../platform/bytes.ts';
+import { encodeWrittenUnits } from '../../admission/writtenUnits.ts';
+import { replicaWrites } from '../../global/copies.ts';
+import type { CallResult, CallTracker, PutCall } from '../../replica/calls.ts';
+import type { Request, Response } from '../../requests/requestCodec.ts';
+import type { Lookup } from '../../transactions/draft.ts';
+import {
+  readGuardIfPresent,
+  encodeHolder,
+  guardWritesForPlainWrite,
+} from '../../transactions/guards.ts';
+import type { Holder } from '../../transactions/guards.ts';
+import { ownsKey } from './keyOwnership.ts';
+
+export type Write = Extract<Request['op'], { readonly token: string }>;
+export type ClientResponse = Pick<Response, 'status' | 'value'>;
+
+export interface WritePlan {
+  readonly call: PutCall;
+  readonly toResponse: (result: CallResult) => ClientResponse;
+}
+
+export interface WriteContext {
+  readonly key: string;
+  readonly bornMs: number | undefined;
+  readonly calls: CallTracker;
+  /** Whether the request carried a capacity charge. */
+  readonly isCharged: boolean;
+}
+
+/**
+ * The response for a key that the group does not own. It includes the group's range, from which the
+ * client finds the owner.
+ */
+export const wrongGroupResponse = (range: Range | undefined): ClientResponse => {
+  return { status: 'refused', value: range === undefined ? null : rangeText(range) };
+};
+
+/** Runs a parser on client input, and converts any error into `Malformed`. */
+export function parseClientInput<T>(parse: () => T): T {
+  try {
+    return parse();
+  } catch (cause) {
+    throw new Malformed((cause as Error).message, { cause });
+  }
+}
+
+/**
+ * Looks up fence versions. It caches the last one, because consecutive keys often belong to the
+ * same table or index.
+ */
+function fenceLookup(lookUp: Lookup): FenceLookup {
+  let last = '';
+  let version = 0;
+  return (key) => {
+    const fence = fenceOf(key);
+    if (fence !== last) [last, version] = [fence, Number(lookUp(fence))];
+    return version;
+  };
+}
+
+/**
+ * Plans an item change. If the change reads the item, its response is the previous item, or '' if
+ * there was none. A blind write with a capacity charge instead returns the units consumed, if the
+ * change alone does not determine them.
+ */
+function planChange(
+  { token, change }: Extract<Write, { kind: 'change' }>,
+  { key, bornMs, calls, isCharged }: WriteContext,
+): WritePlan {
+  const { decision, isBlind, isPlain, indexing } = parseClientInput(() =>
+    prepareChange(change, key),
+  );
+  let touchesOtherGroup = false;
+  let holder: Holder | undefined;
+  const decide: Decide = (current, slot, lookUp) => {
+    const range = calls.rangeIn(lookUp(rangeKey));
+    if (!ownsKey(range, key)) return undefined;
+    const item = readGuardIfPresent(key, lookUp);
+    holder = item?.holder;
+    const decided = decision(current, slot, fenceLookup(lookUp));
+    if (decided === undefined) return undefined;
+    const { value, also = [] } = decided;
+    const guards = item === undefined ? [] : guardWritesForPlainWrite(key, item, value);
+    touchesOtherGroup = also.some((each) => !ownsKey(range, each.key));
+    if (touchesOtherGroup || guards === undefined) return undefined;
+    const units = isBlind && isCharged && !isPlain ? encodeWrittenUnits(current, value) : null;
+    const stamps = replicaWrites(key, { indexing, value }, lookUp);
+    return { value, also: also.concat(guards, stamps), answer: isBlind ? units : (current ?? '') };
+  };
+  const toResponse = (result: CallResult): ClientResponse => {
+    if (result.status !== 'failed') return result;
+    // The write may have been refused because of a split that was pending then, and is chosen now.
+    if (touchesOtherGroup || !ownsKey(calls.range, key)) return wrongGroupResponse(calls.range);
+    return holder === undefined ? result : { status: 'failed', value: encodeHolder(holder) };
+  };
+  return { call: { token, key, bornMs, decide, isPlain }, toResponse };
+}
+
+const passThrough = (result: CallResult): ClientResponse => result;
+
+export function planWrite(op: Write, context: WriteContext): WritePlan {
+  if (op.kind === 'change') return planChange(op, context);
+  const call = { token: op.token, key: context.key, bornMs: context.bornMs, value: op.value };
+  if (op.kind === 'put') return { call, toResponse: passThrough };
+  return { call: { ...call, condition: { expected: op.expected } }, toResponse: passThrough };
+}

@@ -1,0 +1,168 @@
+/**
+ * The config summary that nodes exchange in their handshake, and the checks that two summaries are
+ * compatible.
+ *
+ * Invariant: Two nodes refuse to cooperate if their configs differ in a way that could produce
+ * wrong results. Both report the setting, its two values and the remedy. Lease settings may differ:
+ * see src/services/region/leaseDuration.ts.
+ */
+import { createHash } from 'node:crypto';
+import { z } from 'zod/v3';
+import { init } from '../../protocol/deployment.ts';
+import { legacyFormatFlags, describeFormat, newestFormat, advertisedFormats } from './formats.ts';
+import type { GroupConfig, RegionConfig } from './regionConfig.ts';
+import { configuredGroupsMax, placement } from '../../storage/placement.ts';
+
+const handshakeSchema = z.object({
+  node: z.string(),
+  region: z.string(),
+  role: z.enum(['storage', 'log']),
+  /** Distinguishes regions with the same name; see src/storage/identity.ts. '' if not yet known. */
+  history: z.string(),
+  groups: z.number(),
+  /** A digest of the groups' initial members. */
+  members: z.string(),
+  placement: z.string(),
+  inMemory: z.boolean(),
+  archives: z.boolean(),
+  leaseMs: z.number(),
+  driftMs: z.number(),
+  /** The node's disk is full, so it cannot persist promises. */
+  isFull: z.boolean().optional(),
+  /** The node's disk has only its reserve left: see src/services/node/disk/diskSpace.ts. */
+  isLow: z.boolean().optional(),
+  /** See src/protocol/deployment.ts. */
+  formats: z.object({ reads: z.number(), pinned: z.number(), inUse: z.number() }).optional(),
+  // Older versions send these flags instead of `formats`: see src/services/region/formats.ts.
+  readsSeveral: z.boolean().optional(),
+  splits: z.boolean().optional(),
+  transacts: z.boolean().optional(),
+  streams: z.boolean().optional(),
+  /** The nodes in this node's config. It communicates with no others. */
+  nodes: z.array(z.string()).readonly().optional(),
+});
+
+export type HandshakeInfo = Readonly<z.infer<typeof handshakeSchema>>;
+
+/** Parses a node's handshake. Returns undefined if it is invalid. */
+export function parseHandshakeInfo(json: string): HandshakeInfo | undefined {
+  try {
+    return handshakeSchema.parse(JSON.parse(json));
+  } catch {
+    return undefined;
+  }
+}
+
+/** A canonical description of a group's initial members. */
+export function describeInitialMembers({ members }: GroupConfig): string {
+  const names = members.map(({ replica, node, role }) => `${replica} on ${node} (${role})`);
+  return names.sort().join(', ');
+}
+
+const digestLength = 12;
+
+/** Sorted by group number, because the order of groups in the config is irrelevant. */
+export function initialMemberships(groups: readonly GroupConfig[]): readonly string[] {
+  return [...groups].sort((a, b) => a.number - b.number).map(describeInitialMembers);
+}
+
+export function buildHandshakeInfo(
+  region: RegionConfig,
+  node: string,
+  history: string,
+): HandshakeInfo {
+  // Exclude groups created at run time, which are not in any config file.
+  const groups = region.groups.filter(({ number }) => number <= configuredGroupsMax);
+  const memberships = initialMemberships(groups);
+  const { leaseMs, driftMs, inMemory } = region;
+  return {
+    node,
+    region: region.region,
+    history,
+    groups: groups.length,
+    placement,
+    role: region.nodes.find(({ id }) => id === node)?.role ?? 'storage',
+    members: createHash('sha256')
+      .update(memberships.join('\n'))
+      .digest('hex')
+      .slice(0, digestLength),
+    inMemory,
+    archives: region.archive !== undefined,
+    leaseMs,
+    driftMs,
+    ...legacyFormatFlags,
+    formats: { ...init, reads: newestFormat },
+    nodes: region.nodes.map(({ id }) => id),
+  };
+}
+
+const sameConfigHint = (node: string, peer: string): string =>
+  `Give ${node} and ${peer} the region's original region.json, ` +
+  'and restart the one whose file differed';
+
+/** The fields that must match, each with its name in messages and the remedy for a mismatch. */
+const mustMatch: readonly {
+  readonly field: keyof HandshakeInfo;
+  readonly name: string;
+  readonly hint: (node: string, peer: string) => string;
+}[] = [
+  { field: 'region', name: 'region', hint: sameConfigHint },
+  {
+    field: 'history',
+    name: "the region's history ID",
+    hint: () =>
+      'One of them has data from another region with the same name: stop that node, ' +
+      'move its folder away, and start it without --fresh',
+  },
+  { field: 'groups', name: 'the number of groups', hint: sameConfigHint },
+  { field: 'members', name: 'the digest of the group membership', hint: sameConfigHint },
+  { field: 'placement', name: 'the key placement scheme', hint: sameConfigHint },
+  { field: 'inMemory', name: 'inMemory', hint: sameConfigHint },
+];
+
+/**
+ * Explains why `node` is too old for the format that `peer` knows to be in use, or returns undefined.
+ * `handshake` is undefined for a version that sends no handshake.
+ */
+export function findOutdatedFormat(
+  node: string,
+  handshake: HandshakeInfo | undefined,
+  peer: HandshakeInfo,
+): string | undefined {
+  const [{ reads }, { inUse }] = [advertisedFormats(handshake), advertisedFormats(peer)];
+  if (reads >= inUse) return undefined;
+  return (
+    `${describeFormat(inUse)} is in use, but ${node} only reads up to ` +
+    `${describeFormat(reads)}. Upgrade that node.`
+  );
+}
+
+/** Explains why two nodes are incompatible, or returns undefined if they are compatible. */
+export function findIncompatibility(own: HandshakeInfo, theirs: HandshakeInfo): string | undefined {
+  for (const { field, name, hint } of mustMatch) {
+    const [ownValue, peerValue] = [own[field], theirs[field]];
+    // A node that does not know the history ID yet learns it from its peer.
+    if (ownValue === peerValue || (field === 'history' && (ownValue === '' || peerValue === '')))
+      continue;
+    const { node } = own;
+    const { node: peer } = theirs;
+    return `${name} is ${ownValue} on ${node} and ${peerValue} on ${peer}. ${hint(node, peer)}.`;
+  }
+  return findOutdatedFormat(theirs.node, theirs, own) ?? findOutdatedFormat(own.node, own, theirs);
+}
+
+/**
+ * Explains how a node's config differs from the control plane's, or returns undefined. The control
+ * plane must not change such a node.
+ */
+export function findControlPlaneMismatch(
+  region: RegionConfig,
+  theirs: HandshakeInfo,
+): string | undefined {
+  const { node, role } = theirs;
+  const own = buildHandshakeInfo(region, node, '');
+  if (own.role !== role) {
+    return `the role of ${node} is ${own.role} at the control plane and ${role} on ${node}. ${sameConfigHint('the control plane', node)}.`;
+  }
+  return findIncompatibility({ ...own, node: 'the control plane' }, theirs);
+}

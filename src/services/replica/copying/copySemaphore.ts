@@ -1,0 +1,85 @@
+/**
+ * A FIFO semaphore that limits how many snapshot copies run at once across the groups of a node.
+ *
+ * Invariants: The number of permits held never exceeds the limit. A waiter starts as soon as a
+ * permit is released or becomes preemptible.
+ */
+export interface Permit {
+  /** Calls `run` once the permit is acquired, synchronously if one is free. */
+  acquire(run: () => void): void;
+  /**
+   * Keeps the permit only until another copy needs it. The permit is then revoked, and the callback
+   * is called.
+   */
+  allowPreemption(onPreempted: () => void): void;
+  /** Releases the permit, or stops waiting for it. */
+  release(): void;
+}
+
+interface Holder {
+  run: () => void;
+  onPreempted: (() => void) | undefined;
+}
+
+export class CopySemaphore {
+  readonly #limit: number;
+  readonly #running = new Set<Holder>();
+  /**
+   * Bounded by the callers: there is one entry per copy, and a group receives one copy and sends
+   * only a few.
+   */
+  readonly #waiting = new Set<Holder>();
+
+  constructor(limit: number) {
+    this.#limit = limit;
+  }
+
+  /**
+   * The number of active copies. Holders of preemptible permits have finished, and are not counted.
+   */
+  get running(): number {
+    return [...this.#running].filter(({ onPreempted }) => onPreempted === undefined).length;
+  }
+
+  get waiting(): number {
+    return this.#waiting.size;
+  }
+
+  createPermit(): Permit {
+    const holder: Holder = { run: () => undefined, onPreempted: undefined };
+    return {
+      acquire: (run) => {
+        holder.run = run;
+        this.#waiting.add(holder);
+        this.#startWaiters();
+      },
+      allowPreemption: (onPreempted) => {
+        holder.onPreempted = onPreempted;
+        this.#startWaiters();
+      },
+      release: () => {
+        this.#waiting.delete(holder);
+        if (this.#running.delete(holder)) this.#startWaiters();
+      },
+    };
+  }
+
+  #startWaiters(): void {
+    for (const holder of this.#waiting) {
+      if (this.#running.size >= this.#limit && !this.#preempt()) return;
+      this.#waiting.delete(holder);
+      this.#running.add(holder);
+      holder.run();
+    }
+  }
+
+  #preempt(): boolean {
+    for (const holder of this.#running) {
+      if (holder.onPreempted === undefined) continue;
+      this.#running.delete(holder);
+      holder.onPreempted();
+      return true;
+    }
+    return false;
+  }
+}

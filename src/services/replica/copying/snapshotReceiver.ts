@@ -1,0 +1,210 @@
+/**
+ * Receives a snapshot of a group's items from another node, for a replica that will become a
+ * storage replica. All chunks reflect the same slot, and the next chunk is requested while earlier
+ * ones are being written.
+ *
+ * Invariants:
+ * - The snapshot takes effect only once it is complete.
+ * - If the source disappears or starts a different snapshot, the copy is aborted and discarded.
+ * - A slow copy continues, and retries back off so that duplicate replies do not delay later
+ *   chunks.
+ * - At most `bufferedChunksMax` chunks wait to be written.
+ * - Nothing is requested before the copy has acquired its permit on this node.
+ */
+import type { EpochStart } from '../../../protocol/membership/state.ts';
+import type { Item } from '../../../storage/items/itemSnapshot.ts';
+import { chunkChecksum } from './snapshotSender.ts';
+import type { ItemsRequest, ItemsMessage } from '../messageCodec.ts';
+import type { TokenSlot } from '../deduplicationTable.ts';
+import type { Permit } from './copySemaphore.ts';
+
+/**
+ * The initial timeout for a chunk, which doubles with each retry. The copy is aborted after a
+ * number of attempts instead of a total time, so that a stall of this node is not mistaken for a
+ * silent source.
+ */
+const initialTimeoutMs = 500;
+const timeoutMsMax = 4_000;
+const attemptsMax = 6;
+/** The attempt limit if another node that has the items is known to be reachable. */
+const attemptsWithAlternativeMax = 3;
+/** The maximum number of chunks that have been received but not yet written. */
+const bufferedChunksMax = 2;
+
+interface SnapshotReceiverOptions {
+  readonly node: string;
+  /** This copy's permit among the snapshots that this node receives. */
+  readonly permit: Permit;
+  readonly nowMs: () => number;
+  readonly sendTo: (node: string, message: ItemsRequest) => void;
+  /** Replaces the local items with a snapshot taken at `slot`. */
+  readonly install: (slot: number, items: AsyncIterable<Item>) => Promise<void>;
+  /** Called once, with the snapshot's metadata, or with undefined if the copy failed. */
+  readonly onDone: (received: ReceivedSnapshot | undefined) => void;
+}
+
+export interface ReceivedSnapshot {
+  /** The log continues after this slot. */
+  readonly base: number;
+  /** The source's epoch when it took the snapshot. */
+  readonly from: EpochStart;
+  readonly tokens: readonly TokenSlot[];
+}
+
+class CopyAborted extends Error {
+  override readonly name = 'CopyEnded';
+}
+
+export class SnapshotReceiver {
+  readonly #options: SnapshotReceiverOptions;
+  #copyId = 0;
+  /** The last key received. The next chunk starts after it. */
+  #lastKey: string | null = null;
+  #isRequestPending = false;
+  #requestedMs = 0;
+  #attempts = 0;
+  #timeoutMs = initialTimeoutMs;
+  readonly #buffer: ItemsMessage[] = [];
+  #chunkCount = 0;
+  #isComplete = false;
+  #isAborted = false;
+  #installing: Promise<void> | undefined;
+  /** Set while the writer is waiting for the next chunk. */
+  #waitingWriter:
+    { resolve: (chunk: ItemsMessage) => void; reject: (error: Error) => void } | undefined;
+
+  constructor(options: SnapshotReceiverOptions) {
+    this.#options = options;
+    options.permit.acquire(() => this.#requestChunk());
+  }
+
+  get node(): string {
+    return this.#options.node;
+  }
+
+  /** The number of chunks received. */
+  get chunkCount(): number {
+    return this.#chunkCount;
+  }
+
+  #requestChunk(): void {
+    this.#isRequestPending = true;
+    this.#attempts += 1;
+    this.#requestedMs = this.#options.nowMs();
+    this.#options.sendTo(this.#options.node, {
+      type: 'itemsAsk',
+      copy: this.#copyId,
+      after: this.#lastKey,
+    });
+  }
+
+  receive(message: ItemsMessage, node: string): void {
+    if (this.#isAborted || this.#isComplete || node !== this.#options.node) return;
+    const { copy, after } = message;
+    const isOtherCopy = this.#copyId !== 0 && copy !== this.#copyId;
+    // Ignore a duplicate reply.
+    if (!isOtherCopy && (!this.#isRequestPending || after !== this.#lastKey)) return;
+    if (chunkChecksum(message.items) !== message.sum) return;
+    if (isOtherCopy) this.#abortInBackground();
+    else this.#acceptChunk(message);
+  }
+
+  #acceptChunk(chunk: ItemsMessage): void {
+    this.#isRequestPending = false;
+    this.#timeoutMs =
+      this.#attempts > 1 ? this.#timeoutMs : Math.max(initialTimeoutMs, this.#timeoutMs / 2);
+    this.#attempts = 0;
+    this.#lastKey = chunk.items.at(-1)?.key ?? this.#lastKey;
+    this.#isComplete = chunk.last;
+    this.#chunkCount += 1;
+    this.#buffer.push(chunk);
+    if (this.#copyId === 0) this.#startInstall(chunk);
+    this.#pump();
+  }
+
+  /**
+   * Passes a chunk to the writer if it is waiting, and requests another if the buffer has space.
+   */
+  #pump(): void {
+    const chunk = this.#waitingWriter === undefined ? undefined : this.#buffer.shift();
+    if (chunk !== undefined) {
+      this.#waitingWriter?.resolve(chunk);
+      this.#waitingWriter = undefined;
+    }
+    if (!this.#isComplete && !this.#isRequestPending && this.#buffer.length < bufferedChunksMax)
+      this.#requestChunk();
+  }
+
+  #startInstall(first: ItemsMessage): void {
+    this.#copyId = first.copy;
+    let tokens: readonly TokenSlot[] = [];
+    const onLastChunk = (chunk: ItemsMessage): void => {
+      tokens = chunk.tokens;
+    };
+    const { slot, base, from } = first;
+    this.#installing = this.#options.install(slot, this.#streamItems(onLastChunk)).then(
+      () => this.#finish(this.#isAborted ? undefined : { base, from, tokens }),
+      () => this.#finish(undefined),
+    );
+  }
+
+  #finish(received: ReceivedSnapshot | undefined): void {
+    this.#options.onDone(received);
+    this.#options.permit.release();
+  }
+
+  async *#streamItems(onLastChunk: (last: ItemsMessage) => void): AsyncGenerator<Item> {
+    for (;;) {
+      const chunk = await this.#nextChunk();
+      for (const { key, value } of chunk.items) {
+        yield { key: Buffer.from(key), value: Buffer.from(value) };
+      }
+      if (!chunk.last) continue;
+      onLastChunk(chunk);
+      return;
+    }
+  }
+
+  /** Resolves to the next chunk. Called once the previous chunk has been written. */
+  #nextChunk(): Promise<ItemsMessage> {
+    if (this.#isAborted) return Promise.reject(new CopyAborted('the copy has ended'));
+    return new Promise((resolve, reject) => {
+      this.#waitingWriter = { resolve, reject };
+      this.#pump();
+    });
+  }
+
+  tick(): void {
+    if (this.#isAborted || !this.#isRequestPending) return;
+    if (this.#options.nowMs() - this.#requestedMs <= this.#timeoutMs) return;
+    if (this.#attempts >= attemptsMax) {
+      this.#abortInBackground();
+      return;
+    }
+    this.#timeoutMs = Math.min(timeoutMsMax, 2 * this.#timeoutMs);
+    this.#requestChunk();
+  }
+
+  /**
+   * Reports that `node` is reachable and also has the items. A stalled copy is then aborted early.
+   */
+  onAlternativeSource(node: string): void {
+    if (node !== this.#options.node && this.#attempts > attemptsWithAlternativeMax)
+      this.#abortInBackground();
+  }
+
+  /** Aborts without waiting. The completion callback reports the outcome. */
+  #abortInBackground(): void {
+    this.abort().catch(() => undefined);
+  }
+
+  /** Aborts the copy, and resolves once its writes have stopped. */
+  async abort(): Promise<void> {
+    if (!this.#isAborted) {
+      this.#isAborted = true;
+      this.#waitingWriter?.reject(new CopyAborted('the copy has ended'));
+      if (this.#installing === undefined) this.#finish(undefined);
+    }
+    await this.#installing;
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * A client operation that is retried at one node after another, and the timeout of each attempt.
+ */
+import type { CapacityCharge } from '../admission/capacityCharge.ts';
+import { attemptTimeoutMs } from './nodeLink.ts';
+import type { Answer, NodeLink } from './nodeLink.ts';
+import type { Request } from './requestCodec.ts';
+
+/** Options for a request that names its group, instead of being routed by its key. */
+export interface GroupRequestOptions {
+  /**
+   * Called with a group's range if the group does not own the key. Returns the group to try next,
+   * or undefined to pass the response to the caller.
+   */
+  readonly moved?: ((range: string) => number | undefined) | undefined;
+  /**
+   * The capacity charge. If the partition cannot cover it, the response's status is `throttled`.
+   */
+  readonly toll?: CapacityCharge | undefined;
+}
+
+export interface PendingRequest extends GroupRequestOptions {
+  readonly group: number;
+  readonly op: Request['op'];
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal | undefined;
+  readonly endMs: number;
+  /** The age of a request that was already tried at another group. */
+  readonly ageMs?: () => number;
+}
+
+/** A write's timeout grows by one `attemptTimeoutMs` for each this many characters of payload. */
+const charactersPerTimeout = 100_000;
+/** Close to the time that an election takes anyway, should the leader really be gone. */
+const writeTimeoutMsMax = 3_000;
+
+type Write = Extract<Request['op'], { readonly token: string }>;
+
+function payloadLength(op: Write): number {
+  if (op.kind === 'change') return op.change.length;
+  return (op.value?.length ?? 0) + (op.kind === 'cas' ? (op.expected?.length ?? 0) : 0);
+}
+
+/**
+ * A retry sends the whole value again, usually to a follower and then to the same leader, which adds
+ * to the overload that delayed it. Large writes therefore wait longer, but leave time for a retry.
+ */
+function writeTimeoutMs(op: Write, leftMs: number): number {
+  const bySize = attemptTimeoutMs * (1 + Math.floor(payloadLength(op) / charactersPerTimeout));
+  return Math.max(attemptTimeoutMs, Math.min(bySize, writeTimeoutMsMax, Math.floor(leftMs / 2)));
+}
+
+interface Attempt {
+  readonly ageMs: () => number;
+  readonly leftMs: number;
+  /** The attempt number, starting at 0. */
+  readonly attempt: number;
+}
+
+export function sendAttempt(
+  link: NodeLink,
+  request: Omit<Request, 'id' | 'valid'>,
+  { ageMs, leftMs, attempt }: Attempt,
+): Promise<Answer> {
+  if (!('token' in request.op)) return link.ask(request, Math.min(leftMs, attemptTimeoutMs));
+  const timeoutMs = Math.min(leftMs, writeTimeoutMs(request.op, leftMs));
+  // Extend the validity with each retry, or an overloaded node would never reach the request in
+  // time.
+  const validMs = Math.min(leftMs, timeoutMs + attemptTimeoutMs * attempt);
+  return link.sendWrite(request, { ageMs, timeoutMs, validMs });
+}

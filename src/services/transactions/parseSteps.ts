@@ -1,0 +1,97 @@
+/**
+ * Parses and validates the transaction steps that a node receives, treating them as untrusted
+ * input.
+ *
+ * Invariant: Every field of a step has a validator.
+ *
+ * The validators are plain functions, because a transaction has seven steps and a schema library
+ * takes longer to validate a step than the node takes to execute it.
+ */
+import { hasKeyHash } from '../../storage/placement.ts';
+import { copySchema } from '../global/copies.ts';
+import { keyBytesMax } from '../requests/requestLimits.ts';
+import { stepsMax } from './steps.ts';
+import type { StepArguments, Step } from './steps.ts';
+
+type Validator = (value: unknown) => boolean;
+
+function record(fields: Readonly<Record<string, Validator>>): Validator {
+  const entries = Object.entries(fields);
+  return (value) =>
+    typeof value === 'object' &&
+    value !== null &&
+    entries.every(([name, check]) => check((value as Readonly<Record<string, unknown>>)[name]));
+}
+
+function optional(check: Validator): Validator {
+  return (value) => value === undefined || check(value);
+}
+
+function list(check: Validator): Validator {
+  return (value) => Array.isArray(value) && value.every(check);
+}
+
+const wordPattern = /^[\w-]{1,64}$/;
+const versionSchema = copySchema.pick({ time: true, region: true });
+
+const text: Validator = (value) => typeof value === 'string';
+const flag: Validator = (value) => typeof value === 'boolean';
+const count: Validator = (value) => Number.isInteger(value) && (value as number) >= 0;
+const word: Validator = (value) => typeof value === 'string' && wordPattern.test(value);
+const key: Validator = (value) =>
+  typeof value === 'string' && value.length <= keyBytesMax && hasKeyHash(value);
+const decision: Validator = (value) => value === 'commit' || value === 'cancel';
+const copy: Validator = (value) => copySchema.safeParse(value).success;
+const sent: Validator = (value) => versionSchema.safeParse(value).success;
+const toll = optional(record({ cost: count, share: count, isHeld: flag }));
+/**
+ * `indexing` is not validated here. A malformed one is detected when it is used, and fails only its
+ * own step.
+ */
+const shape = record({ version: count });
+const holder = { token: word, stamp: word };
+
+const fieldValidators: {
+  readonly [K in keyof StepArguments]: Readonly<Record<keyof StepArguments[K], Validator>>;
+} = {
+  prepare: { ...holder, key, shape, toll, change: text, isCheck: flag, tellsSeen: flag },
+  release: { stamp: word, key, shape, decision },
+  read: { key, toll },
+  confirm: { key, position: count },
+  begin: { ...holder, digest: optional(word), parts: list(record({ table: text, key })) },
+  decide: { ...holder, isAgreed: flag },
+  recover: holder,
+  finish: holder,
+  look: { token: word },
+  forget: { token: word },
+  advance: { fromMs: count, byMs: count },
+  copy: { key, shape, to: word },
+  merge: { key, shape, copy, marks: list(word) },
+  unmark: { key, shape, to: word, sent },
+  vote: { key, shape, ballot: optional(count), proposal: optional(copy) },
+  mark: {},
+};
+
+function stepValidator(fields: Readonly<Record<string, Validator>>): Validator {
+  // A node routes a step by `key` and charges for it by `toll`, so a step whose kind lacks these
+  // fields must not carry them.
+  const absent: Validator = (value) => value === undefined;
+  return record({ key: absent, toll: absent, ...fields });
+}
+
+const validators = new Map<unknown, Validator>(
+  Object.entries(fieldValidators).map(([kind, fields]) => [kind, stepValidator(fields)]),
+);
+
+/** Parses the output of `encodeSteps`, and throws on anything else. */
+export function parseSteps(json: string): readonly Step[] {
+  const { steps } = JSON.parse(json) as { readonly steps?: unknown };
+  if (!Array.isArray(steps) || steps.length > stepsMax)
+    throw new Error(`expected a list of at most ${stepsMax} steps`);
+  const invalidIndex = steps.findIndex(
+    (step: Step | null) => validators.get(step?.is)?.(step) !== true,
+  );
+  if (invalidIndex >= 0)
+    throw new Error(`step ${invalidIndex + 1} of ${steps.length} is not well formed`);
+  return steps as readonly Step[];
+}

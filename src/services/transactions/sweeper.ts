@@ -1,0 +1,185 @@
+/**
+ * Recovers transactions whose coordinators have died, and expires old idempotency tokens.
+ *
+ * Invariants:
+ * - Any number of sweepers may run concurrently, even alongside coordinators that are merely slow.
+ * - A transaction that cannot be recovered does not block the others.
+ */
+import type { Clock } from '../../platform/clock.ts';
+import { tableOfKey } from '../requests/keyLayout.ts';
+import type { ItemClient } from '../requests/itemClient.ts';
+import type { Coordinator } from './coordinator.ts';
+import type { Holder } from './guards.ts';
+import type { Ledger } from './ledger.ts';
+import { expiryKey, expiryPrefix, tokenRetentionMs, runningPrefix } from './ledgerSteps.ts';
+import type { StepClient } from './stepClient.ts';
+import type { LedgerEntry, TransactionPart } from './steps.ts';
+
+/** A transaction that has run for this long is considered abandoned. */
+const abandonedMs = 5_000;
+const pageSize = 1_000;
+/** The limit on concurrent recoveries per ledger group. */
+const recoveriesMax = 500;
+/** The limit on locks waiting to be checked. */
+const reportedLocksMax = 100;
+const prefixEnd = '\u007f';
+
+export interface SweeperOptions {
+  readonly items: Pick<ItemClient, 'range'>;
+  readonly steps: StepClient;
+  readonly ledger: Ledger;
+  readonly coordinator: Coordinator;
+  readonly clock: Clock;
+  /** Called when a task fails. The next pass retries it. */
+  readonly onError: (error: unknown) => void;
+}
+
+export class TransactionSweeper {
+  /** The number of transactions that this sweeper has recovered. */
+  recovered = 0;
+  readonly #options: SweeperOptions;
+  readonly #tasks = new Set<string>();
+  /** For each group, its ledger time and the local time at which that was read. */
+  readonly #times = new Map<number, { readonly fromMs: number; readonly readAtMs: number }>();
+  /** For each group, the timestamps of the transactions waiting to be recovered. */
+  readonly #queues = new Map<number, readonly string[]>();
+  readonly #reportedLocks = new Map<
+    string,
+    { readonly part: TransactionPart; readonly by: Holder }
+  >();
+
+  constructor(options: SweeperOptions) {
+    this.#options = options;
+  }
+
+  /** Reports a lock that caused a request to be rejected, so that the next pass checks it. */
+  reportLock(part: TransactionPart, by: Holder): void {
+    if (this.#reportedLocks.size < reportedLocksMax)
+      this.#reportedLocks.set(part.key, { part, by });
+  }
+
+  /** Starts the tasks that are due. Call it about once a second. */
+  async pass(): Promise<void> {
+    for (const group of await this.#options.ledger.groups())
+      this.#startTask(`group ${group}`, () => this.#sweep(group));
+    for (const { part, by } of this.#reportedLocks.values())
+      this.#startTask(part.key, () => this.#unlock(part, by));
+    this.#reportedLocks.clear();
+  }
+
+  /** Completes all running transactions on the table with this id. Undecided ones are cancelled. */
+  async finishAllOnTable(id: string): Promise<void> {
+    const running = await this.running();
+    const onTable = running.filter(({ parts }) => parts.some(({ key }) => tableOfKey(key) === id));
+    await Promise.all(onTable.map((entry) => this.#options.coordinator.recover(entry)));
+  }
+
+  /** Returns all transactions that have begun and not finished. */
+  async running(): Promise<readonly LedgerEntry[]> {
+    const groups = await this.#options.ledger.groups();
+    return (await Promise.all(groups.map((group) => this.#listRunning(group)))).flat();
+  }
+
+  #startTask(name: string, task: () => Promise<void>): void {
+    if (this.#tasks.has(name)) return;
+    this.#tasks.add(name);
+    task()
+      .catch(this.#options.onError)
+      .finally(() => this.#tasks.delete(name));
+  }
+
+  async #sweep(group: number): Promise<void> {
+    const running = await this.#listRunning(group);
+    const finished = await this.#listFinishedTokens(group, expiryPrefix + prefixEnd, 1);
+    // An idle ledger causes no writes.
+    if (running.length + finished.length === 0) return void this.#times.delete(group);
+    const nowMs = await this.#advanceTime(group);
+    this.#scheduleRecoveries(
+      group,
+      running.filter(({ atMs }) => nowMs >= atMs + abandonedMs),
+    );
+    if (nowMs >= tokenRetentionMs)
+      this.#startTask(`tokens ${group}`, () => this.#expireTokens(group, nowMs - tokenRetentionMs));
+  }
+
+  /**
+   * Recovers transactions round-robin: new ones and failed attempts join the end of the queue.
+   * Otherwise those that wait for an unavailable group would starve the rest.
+   */
+  #scheduleRecoveries(group: number, abandoned: readonly LedgerEntry[]): void {
+    const queue = this.#queues.get(group) ?? [];
+    const entries = new Map(abandoned.map((entry) => [entry.stamp, entry]));
+    const waiting = [...new Set([...queue, ...entries.keys()])].filter(
+      (stamp) => entries.has(stamp) && !this.#tasks.has(stamp),
+    );
+    const capacity = recoveriesMax - (entries.size - waiting.length);
+    for (const stamp of waiting.splice(0, capacity))
+      this.#startTask(stamp, () => this.#recoverOne(entries.get(stamp)!));
+    this.#queues.set(group, waiting);
+  }
+
+  async #recoverOne(entry: LedgerEntry): Promise<void> {
+    await this.#options.coordinator.recover(entry);
+    this.recovered += 1;
+  }
+
+  async #listRunning(group: number): Promise<readonly LedgerEntry[]> {
+    const found: LedgerEntry[] = [];
+    const range = {
+      group,
+      until: runningPrefix + prefixEnd,
+      isEventual: false,
+      itemsMax: pageSize,
+    };
+    for (let hasMore = true; hasMore;) {
+      const from = `${runningPrefix}${found.at(-1)?.token ?? ''}\0`;
+      const page = await this.#options.items.range({ ...range, from });
+      found.push(...page.items.map((text) => JSON.parse(text) as LedgerEntry));
+      hasMore = page.isCut;
+    }
+    return found;
+  }
+
+  async #listFinishedTokens(
+    group: number,
+    until: string,
+    itemsMax: number,
+  ): Promise<readonly string[]> {
+    const range = { group, from: expiryPrefix, until, isEventual: false, itemsMax };
+    return (await this.#options.items.range(range)).items;
+  }
+
+  async #advanceTime(group: number): Promise<number> {
+    const { steps, clock } = this.#options;
+    const last = this.#times.get(group);
+    const byMs = last === undefined ? 0 : clock.nowMs() - last.readAtMs;
+    const { nowMs } = await steps.ask(
+      { is: 'advance', fromMs: last?.fromMs ?? 0, byMs },
+      () => group,
+    );
+    this.#times.set(group, { fromMs: nowMs, readAtMs: clock.nowMs() });
+    return nowMs;
+  }
+
+  async #expireTokens(group: number, lastMs: number): Promise<void> {
+    for (let hasMore = true; hasMore;) {
+      const tokens = await this.#listFinishedTokens(group, expiryKey(lastMs + 1), pageSize);
+      await Promise.all(tokens.map((token) => this.#options.ledger.ask({ is: 'forget', token })));
+      hasMore = tokens.length === pageSize;
+    }
+  }
+
+  /**
+   * Releases an orphaned lock. A point-in-time restore cuts each group by its own clock, so it may
+   * leave a lock whose transaction the ledger has not begun or has already finished. In any other
+   * case such a lock is gone by now, and the release has no effect.
+   */
+  async #unlock(part: TransactionPart, by: Holder): Promise<void> {
+    const { entry } = await this.#options.ledger.ask({ is: 'look', token: by.token });
+    if (entry?.stamp !== by.stamp) await this.#options.coordinator.release(by, part, 'cancel');
+    else if (entry.state === 'done') await this.#options.coordinator.release(by, part, 'commit');
+    // A client is waiting for the item, so the transaction skips the queue.
+    else if ([...this.#queues.values()].some((queue) => queue.includes(by.stamp)))
+      this.#startTask(entry.stamp, () => this.#recoverOne(entry));
+  }
+}

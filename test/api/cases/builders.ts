@@ -1,0 +1,42 @@
+/** Values and request builders that several groups of cases share. */
+import { key } from './case.ts';
+import type { Step } from './case.ts';
+
+export const invalid = 'One or more parameter values were invalid: ';
+export const S = (text: string): object => ({ S: text });
+export const N = (text: string): object => ({ N: text });
+export const B = (text: string): object => ({ B: text });
+export const one = N('1');
+export const set = { SS: ['x'] };
+
+export const legacyCondition = (
+  ComparisonOperator: string,
+  ...AttributeValueList: object[]
+): object => {
+  return { ComparisonOperator, AttributeValueList };
+};
+
+export const partitionCondition = {
+  k: { ComparisonOperator: 'EQ', AttributeValueList: [{ S: 'KEY' }] },
+};
+export const query = (extra: object): Step => [
+  'Query',
+  { TableName: 'numbers', ConsistentRead: true, KeyConditions: partitionCondition, ...extra },
+];
+export const putNumbered = (n: string, extra: object = {}): Step => [
+  'PutItem',
+  { TableName: 'numbers', Item: { ...key, n: { N: n }, ...extra } },
+];
+
+/**
+ * Queries the `numbers` table with a key condition expression instead of the legacy
+ * `KeyConditions`.
+ */
+export const queryNumbers = (extra: object = {}): Step => [
+  'Query',
+  {
+    ...{ TableName: 'numbers', ConsistentRead: true, KeyConditionExpression: 'k = :k' },
+    ExpressionAttributeValues: { ':k': key.k },
+    ...extra,
+  },
+];

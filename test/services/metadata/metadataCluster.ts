@@ -1,0 +1,99 @@
+/** A simulated cluster of storage nodes, metadata service instances and routers. */
+import { RouteServer } from '../../../src/services/metadata/routeServer.ts';
+import { RoutePublisher } from '../../../src/services/node/routePublisher.ts';
+import type { RoutedReplica } from '../../../src/services/node/routePublisher.ts';
+import { Router } from '../../../src/services/router/router.ts';
+import type { Range } from '../../../src/protocol/split.ts';
+import { EventQueue } from '../../simulation/events.ts';
+import { Network } from '../../simulation/network.ts';
+import { SimulatedProcess } from '../../simulation/simulatedProcess.ts';
+import { SeededRandom } from '../../simulation/seededRandom.ts';
+
+const region = 'r';
+/** How many groups a node remembers for reporting after it has stopped leading them. */
+export const formerGroupsMax = 100;
+export const table = 't'.repeat(16);
+
+export const fullRange: Range = {
+  table,
+  group: 0,
+  from: '',
+  until: null,
+  generation: 1,
+  child: null,
+};
+
+/** Builds the leader's replica of a group that is not listed in the config. */
+export const leaderReplica = (
+  group: number,
+  range: Partial<Range> = {},
+  round = 1,
+): RoutedReplica => ({
+  group,
+  stateWithoutLeases: { phase: 'leader', ballot: { epoch: 1, round, replica: 'n' } },
+  calls: { range: { ...fullRange, group, ...range } },
+});
+
+export class MetadataCluster {
+  readonly events = new EventQueue();
+  readonly #random = new SeededRandom(1);
+  readonly #network = new Network(this.events, this.#random, {
+    delayUs: 100,
+    jitterUs: 50,
+    lost: 0,
+  });
+  readonly instances = ['m1', 'm2'].map((host) => ({ host, port: 1 }));
+
+  newProcess(host: string): SimulatedProcess {
+    return new SimulatedProcess(host, this.events, this.#random, {
+      rate: 1,
+      stoodStillUs: 0,
+      setUs: 0,
+    });
+  }
+
+  /** Starts an instance, and returns its server and a function that stops it. */
+  async startServer(
+    instance: number,
+  ): Promise<{ readonly server: RouteServer; readonly end: () => void }> {
+    const address = this.instances[instance]!;
+    const newProcess = this.newProcess(address.host);
+    const server = new RouteServer({ region, address, wire: this.#network.wireOf(newProcess) });
+    await server.start();
+    return { server, end: () => newProcess.exit(true) };
+  }
+
+  startPublisher(node: string, replicas: ReadonlyMap<number, RoutedReplica>): RoutePublisher {
+    const newProcess = this.newProcess(node);
+    const wire = this.#network.wireOf(newProcess);
+    return new RoutePublisher({
+      instances: this.instances,
+      region,
+      node,
+      replicas,
+      wire,
+      clock: newProcess.clock,
+      formerGroupsMax,
+    });
+  }
+
+  newRouter(): Router {
+    const newProcess = this.newProcess('e1');
+    const wire = this.#network.wireOf(newProcess);
+    return new Router({ instances: this.instances, region, wire, clock: newProcess.clock });
+  }
+
+  /** Resets the host's links and drops its traffic, until the returned function is called. */
+  cutOff(host: string): () => void {
+    const heals = this.instances.flatMap((to) => [
+      this.#network.cut(host, to.host),
+      this.#network.cut(to.host, host),
+    ]);
+    this.#network.reset(host);
+    return () => heals.forEach((heal) => heal());
+  }
+
+  advance(ms: number): Promise<void> {
+    return this.events.until(this.events.nowUs + ms * 1_000);
+  }
+}

@@ -1,0 +1,199 @@
+/**
+ * Tests handshakes between nodes: which node assigns the region's history ID, which nodes adopt it,
+ * and which nodes are rejected.
+ */
+import { fc, it } from '@fast-check/vitest';
+import { describe, expect } from 'vitest';
+import { Handshakes } from '../../../../src/services/node/links/handshakes.ts';
+import { NodeIdentity } from '../../../../src/services/node/disk/nodeIdentity.ts';
+import { newHistoryId, readIdentity } from '../../../../src/storage/identity.ts';
+import { realClock } from '../../../../src/platform/clock.ts';
+import { memoryDisk } from '../../../../src/platform/memoryDisk.ts';
+import { ids, threeNodes } from '../../region/threeNodes.ts';
+
+const times = { leaseMs: 2_000, driftMs: 100 };
+const region = threeNodes(times);
+const emptyLog = { mode: 'up', groups: [], replicaOf: () => undefined } as const;
+
+async function startNode(node: string, fresh: boolean, overrides = {}, disk = memoryDisk()) {
+  const common = { region: { ...region, ...overrides }, node, fresh, clock: realClock };
+  const identity = await NodeIdentity.read({ ...common, disk });
+  await identity.recordStart(emptyLog);
+  const [refused, announced]: [string[], string[]] = [[], []];
+  /** The nodes whose links have closed. */
+  const disconnected = new Set<string>();
+  const introductions = new Handshakes({
+    isConnectedFrom: (other) => !disconnected.has(other),
+    ...{
+      ...common,
+      own: identity,
+      onChanged: () => void announced.push(introductions.terms.history),
+    },
+    refused: (reason) => void refused.push(reason),
+  });
+  introductions.start();
+  return { disk, introductions, refused, announced, gone: disconnected };
+}
+type Node = Awaited<ReturnType<typeof startNode>>;
+
+/** Delivers the handshake of `from` to `to`, in the way that a node's inbound connection does. */
+async function deliverHandshake(
+  { introductions: to }: Node,
+  { introductions: from }: Node,
+): Promise<void> {
+  const { terms } = from;
+  const deliver = (): void => void to.receiveHandshake(terms.node, terms);
+  if (to.mustDefer(terms)) to.defer(deliver);
+  else deliver();
+  // Wait until the receiver has persisted what it learned.
+  for (let turn = 0; turn < 20; turn += 1) await new Promise((resolve) => setImmediate(resolve));
+}
+
+const historyOf = ({ introductions }: Node): string => introductions.terms.history;
+
+describe('nodes that exchange handshakes', () => {
+  const pair = fc.tuple(fc.nat({ max: 2 }), fc.nat({ max: 2 }));
+  it.prop([fc.boolean(), fc.array(pair, { maxLength: 8 })], { numRuns: 25 })(
+    'agree on one history ID in any order, whether the region is new or predates history IDs',
+    async (fresh, order) => {
+      const nodes = await Promise.all(ids.map((node) => startNode(node, fresh)));
+      const allPairs = ids.flatMap((_, i) => ids.map((__, j) => [i, j] as const));
+      for (const [to, from] of [...order, ...allPairs, ...allPairs]) {
+        if (to !== from) await deliverHandshake(nodes[to]!, nodes[from]!);
+      }
+      expect(new Set(nodes.map(historyOf)).size).toBe(1);
+      expect(historyOf(nodes[0]!)).not.toBe('');
+      expect(
+        nodes.flatMap(({ refused, introductions: { refusals } }) => [refused, refusals]),
+      ).toEqual(ids.flatMap(() => [[], []]));
+      for (const node of nodes) {
+        expect((await readIdentity(node.disk))?.history).toBe(historyOf(node));
+      }
+    },
+  );
+
+  it('use a new format once all can read it and have pinned it, and then need no peer to confirm it', async () => {
+    const nodes = [
+      await startNode('n1', false),
+      await startNode('n2', false),
+      await startNode('n3', false),
+    ];
+    const [n1, n2, n3] = nodes as [Node, Node, Node];
+    const reason = () => n1.introductions.formats.whyNotWritable('transactions');
+    const pinnedFormats = () =>
+      Promise.all(nodes.map(async ({ disk }) => (await readIdentity(disk))?.formats?.pinned));
+    await deliverHandshake(n1, n2);
+    expect(reason()).toContain('once every node has pinned it: start n3');
+    n1.introductions.receiveHandshake('n3', undefined);
+    expect(reason()).toBe(
+      'n3 cannot read the format that transactions need: upgrade to this version',
+    );
+    await deliverHandshake(n1, n3);
+    expect(await pinnedFormats()).toEqual([0, 0, 0]);
+    expect(reason()).toMatch(/has pinned it$/);
+    await deliverHandshake(n1, n3);
+    for (const other of [n2, n3]) {
+      expect(reason()).toBeDefined();
+      await deliverHandshake(other, n1);
+      await deliverHandshake(n1, other);
+    }
+    expect([reason(), await pinnedFormats()]).toEqual([undefined, [4, 4, 4]]);
+    const restarted = await startNode('n1', false, {}, n1.disk);
+    expect(restarted.introductions.formats.whyNotWritable('transactions')).toBeUndefined();
+    expect(restarted.introductions.formats.whyNotWritable('streams')).toBeDefined();
+  });
+
+  it.each([
+    [3, 'n3 cannot read'],
+    [7, 'once every node has pinned it'],
+  ])(
+    'wait for a leaving node that reads format %i only while it is connected',
+    async (reads, expectedReason) => {
+      const leaving = {
+        nodes: region.nodes.map((node) => ({ ...node, leaving: node.id === 'n3' })),
+      };
+      const [n1, n2] = [
+        await startNode('n1', false, leaving),
+        await startNode('n2', false, leaving),
+      ];
+      const reason = () => n1.introductions.formats.whyNotWritable('transactions');
+      const exchange = async (): Promise<void> => {
+        reason();
+        for (const [to, from] of [
+          [n1, n2],
+          [n2, n1],
+          [n1, n2],
+        ] as const)
+          await deliverHandshake(to, from);
+      };
+      for (const { introductions } of [n1, n2])
+        introductions.formats.hear('n3', { reads, pinned: 0, inUse: 0 });
+      await deliverHandshake(n1, n2);
+      await exchange();
+      expect(reason()).toContain(expectedReason);
+      n1.gone.add('n3');
+      await exchange();
+      expect(reason()).toBeUndefined();
+    },
+  );
+
+  it('reject a version that cannot read the format in use', async () => {
+    const [n1, n2] = [await startNode('n1', true), await startNode('n2', false)];
+    const outdated = { ...n2.introductions.terms, formats: { reads: 3, pinned: 0, inUse: 0 } };
+    expect(n1.introductions.receiveHandshake('n2', outdated)).toContain(
+      'is in use, but n2 only reads up to format 3',
+    );
+    expect(n1.introductions.receiveHandshake('n3', undefined)).toContain(
+      'n3 only reads up to format 0',
+    );
+  });
+
+  it('keep using every format that earlier versions among them may have written', async () => {
+    const [n1, n2] = [await startNode('n1', false), await startNode('n2', false)];
+    const { formats: _, ...earlier } = n2.introductions.terms;
+    for (const node of ['n2', 'n3']) n1.introductions.receiveHandshake(node, { ...earlier, node });
+    await expect.poll(() => n1.introductions.formats.whyNotWritable('streams')).toBeUndefined();
+  });
+
+  it('announce only one history ID, however many handshakes arrive while it is being written', async () => {
+    const [n1, n2, n3] = [
+      await startNode('n1', false),
+      await startNode('n2', false),
+      await startNode('n3', false),
+    ];
+    for (const { introductions } of [n2, n3, n2, n3]) {
+      n1.introductions.receiveHandshake(introductions.terms.node, introductions.terms);
+    }
+    await deliverHandshake(n1, n2);
+    expect(new Set(n1.announced)).toEqual(new Set([historyOf(n1)]));
+  });
+
+  it('do not adopt the history ID of an older region, even if its node connects first', async () => {
+    const [n1, n2] = [await startNode('n1', true), await startNode('n2', true)];
+    const old = await startNode('n3', false);
+    const founder = { ...n1.introductions.terms, history: newHistoryId() };
+    old.introductions.receiveHandshake('n1', founder);
+    await deliverHandshake(old, old);
+    await deliverHandshake(n2, old);
+    expect([historyOf(n2), n2.introductions.refusals]).toEqual([
+      '',
+      [expect.stringContaining("waiting for the region's identity from n1. Start n1.")],
+    ]);
+    await deliverHandshake(n2, n1);
+    expect(historyOf(n2)).toBe(historyOf(n1));
+    expect(n2.refused).toEqual([
+      expect.stringContaining('has data from another region with the same name'),
+    ]);
+    expect(n2.introductions.refusals).toEqual(n2.refused);
+  });
+
+  it('reject a node with different groups, and report that once', async () => {
+    const [n1, n2] = [
+      await startNode('n1', true),
+      await startNode('n2', true, { groups: threeNodes(times, 2).groups }),
+    ];
+    for (let times = 0; times < 3; times += 1) await deliverHandshake(n1, n2);
+    expect(n1.refused).toEqual([expect.stringContaining('groups is 1 on n1 and 2 on n2')]);
+    expect(historyOf(n2)).toBe('');
+  });
+});

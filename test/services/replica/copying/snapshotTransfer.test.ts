@@ -1,0 +1,229 @@
+/**
+ * Tests of snapshot transfer between two nodes. The receiver gets the items of exactly one slot,
+ * whichever messages are lost.
+ */
+import { fc, it } from '@fast-check/vitest';
+import { describe, expect } from 'vitest';
+import { SnapshotReceiver } from '../../../../src/services/replica/copying/snapshotReceiver.ts';
+import type { ReceivedSnapshot } from '../../../../src/services/replica/copying/snapshotReceiver.ts';
+import {
+  SnapshotSender,
+  chunkChecksum,
+} from '../../../../src/services/replica/copying/snapshotSender.ts';
+import { Items } from '../../../../src/services/replica/items.ts';
+import { CopySemaphore } from '../../../../src/services/replica/copying/copySemaphore.ts';
+import { memoryEngine } from '../../../../src/storage/items/itemEngine.ts';
+import { ItemStore } from '../../../../src/storage/items/itemStore.ts';
+
+const seed = Number(process.env['BISIM_SEED'] ?? 1);
+const from = { epoch: 1, members: ['a'], storage: ['a'], opened: 0 };
+const tokens = [{ token: 't', slot: 3 }];
+const value = 'v'.repeat(300_000);
+
+async function openItems(): Promise<{ store: ItemStore; items: Items }> {
+  const store = await ItemStore.open(await memoryEngine(), { pendingBytesMax: 64 << 20 });
+  return { store, items: new Items(store, 1, () => 0) };
+}
+
+const rethrow = (error: unknown): void => {
+  throw error;
+};
+
+const write = (key: string) => ({ kind: 'write', call: 'c', key, value }) as const;
+
+/**
+ * Transfers a snapshot over a network that drops messages in the repeating pattern `losses`. The
+ * sender restarts once `restartAt` messages have been sent.
+ */
+async function transferWithLosses(
+  losses: readonly boolean[],
+  restartAt: number,
+): Promise<ReceivedSnapshot | undefined> {
+  const [source, target] = [await openItems(), await openItems()];
+  source.items.apply(
+    1,
+    Array.from({ length: 12 }, (_, i) => write(`k${i}`)),
+  );
+  let nowMs = 0;
+  let sent = 0;
+  const isLost = (): boolean => losses[(sent += 1) % losses.length] === true && sent < 60;
+  let sender: SnapshotSender;
+  let result: ReceivedSnapshot | undefined;
+  let ended = false;
+  const createSender = (): SnapshotSender =>
+    new SnapshotSender({
+      nowMs: () => nowMs,
+      snapshot: () => source.items.snapshot(),
+      metadata: () => ({ from, base: 4, tokens }),
+      ...{ semaphore: new CopySemaphore(1), onReadError: rethrow },
+      sendTo: (_, message) => {
+        if (!isLost()) receiver.receive(message, 'source');
+      },
+    });
+  sender = createSender();
+  const receiver = new SnapshotReceiver({
+    node: 'source',
+    permit: new CopySemaphore(1).createPermit(),
+    nowMs: () => nowMs,
+    sendTo: (_, request) => {
+      if (sent === restartAt) sender = createSender();
+      // Writes made during the transfer are not part of the snapshot.
+      source.items.apply(source.items.applied + 1, [write(`k${sent % 3}-late`)]);
+      if (!isLost()) queueMicrotask(() => sender.answer(request, 'target'));
+    },
+    install: (slot, items) => target.items.install(slot, items),
+    onDone: (outcome) => {
+      ended = true;
+      result = outcome;
+    },
+  });
+  while (!ended) {
+    await new Promise((resolve) => setImmediate(resolve));
+    nowMs += 200;
+    receiver.tick();
+  }
+  const appliedSlot = target.items.applied;
+  if (result !== undefined) {
+    expect(appliedSlot).toBeGreaterThanOrEqual(12);
+    for (let i = 0; i < 12; i += 1) expect(target.items.get(`k${i}`)).toBe(value);
+  } else expect([appliedSlot, target.items.get('k0')]).toEqual([0, null]);
+  sender.close();
+  await Promise.all([source.store.close(), target.store.close()]);
+  return result;
+}
+
+/** Transfers a snapshot over a reliable network that delays every message. */
+async function transferWithDelay(
+  delayMs: number,
+): Promise<{ result: ReceivedSnapshot | undefined; copies: number; pieces: number }> {
+  const [source, target] = [await openItems(), await openItems()];
+  const writes = Array.from({ length: 12 }, (_, i) => write(`k${i}`));
+  source.items.apply(1, writes);
+  let nowMs = 0;
+  let [copies, pieces, ended] = [0, 0, false];
+  let result: ReceivedSnapshot | undefined;
+  const inFlight: { readonly dueMs: number; readonly deliver: () => void }[] = [];
+  const deliverLater = (deliver: () => void): void =>
+    void inFlight.push({ dueMs: nowMs + delayMs, deliver });
+  const sender = new SnapshotSender({
+    nowMs: () => nowMs,
+    snapshot: () => {
+      copies += 1;
+      return source.items.snapshot();
+    },
+    metadata: () => ({ from, base: 4, tokens }),
+    ...{ semaphore: new CopySemaphore(1), onReadError: rethrow },
+    sendTo: (_, message) => {
+      pieces += 1;
+      deliverLater(() => receiver.receive(message, 'source'));
+    },
+  });
+  const receiver = new SnapshotReceiver({
+    node: 'source',
+    permit: new CopySemaphore(1).createPermit(),
+    nowMs: () => nowMs,
+    sendTo: (_, request) => deliverLater(() => sender.answer(request, 'target')),
+    install: (slot, items) => target.items.install(slot, items),
+    onDone: (outcome) => {
+      ended = true;
+      result = outcome;
+    },
+  });
+  while (!ended) {
+    await new Promise((resolve) => setImmediate(resolve));
+    nowMs += 100;
+    while ((inFlight[0]?.dueMs ?? Infinity) <= nowMs) inFlight.shift()!.deliver();
+    receiver.tick();
+  }
+  sender.close();
+  await Promise.all([source.store.close(), target.store.close()]);
+  return { result, copies, pieces };
+}
+
+describe('a snapshot transfer', () => {
+  it.prop([fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })], { seed, numRuns: 15 })(
+    'delivers all items over a network that loses messages',
+    async (losses) => {
+      fc.pre(losses.includes(false));
+      const result = await transferWithLosses(losses, -1);
+      if (result !== undefined) expect(result).toEqual({ base: 4, from, tokens });
+    },
+  );
+
+  it('includes the position at which the log continues and the idempotency tokens before it', async () => {
+    expect(await transferWithLosses([false], -1)).toEqual({ base: 4, from, tokens });
+  });
+
+  it('aborts and leaves no items behind if the sender restarts', async () => {
+    expect(await transferWithLosses([false], 4)).toBe(undefined);
+  });
+
+  it('aborts as soon as the sender sends a chunk of another snapshot, whether older or newer', async () => {
+    for (const number of [3, 9]) {
+      let ended = false;
+      const receiver = new SnapshotReceiver({
+        ...{
+          node: 'source',
+          permit: new CopySemaphore(1).createPermit(),
+          nowMs: () => 0,
+          sendTo: () => undefined,
+        },
+        install: async (_, items) => {
+          for await (const { key } of items) expect(String(key)).toBe('k');
+        },
+        onDone: () => (ended = true),
+      });
+      const items = [{ key: 'k', value }];
+      const header = { type: 'items', slot: 1, base: 0, from, after: null, items } as const;
+      const piece = { ...header, sum: chunkChecksum(items), last: false, tokens: [] };
+      receiver.receive({ ...piece, copy: 7 }, 'source');
+      receiver.receive({ ...piece, copy: number }, 'source');
+      await new Promise((resolve) => setImmediate(resolve));
+      expect(ended, `copy ${number}`).toBe(true);
+    }
+  });
+
+  it('continues when every response arrives after its request was retried', async () => {
+    const { result, copies, pieces } = await transferWithDelay(1_100);
+    expect(result).toEqual({ base: 4, from, tokens });
+    expect(copies).toBe(1);
+    // There are three chunks of four items and an empty one. A duplicate request does not delay
+    // later chunks.
+    expect(pieces).toBeLessThanOrEqual(3 * 4);
+  });
+
+  it('aborts if the sender does not respond', async () => {
+    expect((await transferWithDelay(60_000)).result).toBe(undefined);
+  });
+
+  it('takes a new snapshot if the log has been truncated past the previous one', async () => {
+    const { store, items } = await openItems();
+    items.apply(1, [write('k')]);
+    let base = 4;
+    const sent: { copy: number; base: number }[] = [];
+    const sender = new SnapshotSender({
+      ...{
+        nowMs: () => 0,
+        snapshot: () => items.snapshot(),
+        metadata: () => ({ from, base, tokens }),
+      },
+      ...{
+        semaphore: new CopySemaphore(1),
+        onReadError: rethrow,
+        sendTo: (_, message) => sent.push(message),
+      },
+    });
+    const request = async (): Promise<void> => {
+      sender.answer({ type: 'itemsAsk', copy: 0, after: null }, 'target');
+      for (let turns = 0; turns < 20; turns += 1) await new Promise((next) => setImmediate(next));
+    };
+    await request();
+    await request();
+    base = 9;
+    await request();
+    expect(sent.map((message) => message.base)).toEqual([4, 4, 9]);
+    expect(sent[0]?.copy).toBe(sent[1]?.copy);
+    sender.close();
+    await store.close();
+  });
+});

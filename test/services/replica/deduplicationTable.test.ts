@@ -1,0 +1,165 @@
+/**
+ * Tests which idempotency tokens a replica remembers for the writes in its log, and which it may
+ * have evicted.
+ */
+import { fc, it } from '@fast-check/vitest';
+import { describe, expect, vi } from 'vitest';
+import type { State } from '../../../src/protocol/membership/state.ts';
+import { CommandLog } from '../../../src/protocol/replication/commandLog.ts';
+import { CallTracker } from '../../../src/services/replica/calls.ts';
+import type { CallResult } from '../../../src/services/replica/calls.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
+import {
+  DeduplicationTable,
+  writeTokens,
+} from '../../../src/services/replica/deduplicationTable.ts';
+import { ByteWriter } from '../../../src/platform/bytes.ts';
+import { write } from '../../protocol/replication/replicas.ts';
+
+const { tokens: tokensMax } = defaultLimits;
+const commands = Array.from({ length: tokensMax + 10 }, (_, i) => write(`t${i + 1}`));
+
+describe('the deduplication table of a log with more writes than it can hold', () => {
+  it('reports the same last evicted slot, however the tokens were added', () => {
+    const atOnce = new DeduplicationTable();
+    atOnce.trackLog(CommandLog.of(commands), 0);
+    const incremental = new DeduplicationTable();
+    let log = CommandLog.of(commands.slice(0, tokensMax));
+    incremental.trackLog(log, 0);
+    expect(incremental.forgotten).toBe(0);
+    for (const command of commands.slice(tokensMax))
+      incremental.trackLog((log = log.append(command)), 0);
+    const again = new DeduplicationTable(incremental.through(tokensMax));
+    again.trackLog(CommandLog.of(commands.slice(tokensMax), tokensMax), tokensMax);
+    for (const tokens of [atOnce, incremental, again]) {
+      expect(tokens.forgotten).toBe(10);
+      expect([tokens.slotOf('t10'), tokens.slotOf('t11')]).toEqual([undefined, 11]);
+    }
+  });
+
+  it('reports the last evicted slot for long tokens, of which fewer fit', () => {
+    const long = Array.from({ length: 20_000 }, (_, i) => write(`t${i}`.padEnd(256, '.')));
+    const tokens = new DeduplicationTable();
+    tokens.trackLog(CommandLog.of(long), 0);
+    expect(tokens.forgotten).toBeGreaterThan(0);
+    const again = new DeduplicationTable(tokens.through(15_000));
+    again.trackLog(CommandLog.of(long.slice(15_000), 15_000), 15_000);
+    expect(again.forgotten).toBe(tokens.forgotten);
+  });
+
+  it('lists each token once, even if the end of the log was rewritten', () => {
+    const tokens = new DeduplicationTable();
+    const first = CommandLog.of(commands.slice(0, 3));
+    tokens.trackLog(first, 1);
+    for (const length of [2, 1]) {
+      const rewritten = commands.slice(length, 3).map((command) => ({ ...command }));
+      tokens.trackLog(first.replaceAfter(length, rewritten), 1);
+      for (const last of [1, 2, 3]) {
+        const expected = [1, 2, 3].slice(0, last).map((slot) => ({ token: `t${slot}`, slot }));
+        expect(tokens.through(last)).toEqual(expected);
+      }
+    }
+  });
+
+  it('rejects a request older than the evicted tokens, and accepts any other', () => {
+    const put: string[] = [];
+    const results: (CallResult['status'] | undefined)[] = [];
+    let nowMs = 0;
+    const calls = new CallTracker({
+      state: () => ({ phase: 'leader' }) as State,
+      items: {
+        applied: 0,
+        range: undefined,
+        rangeIn: () => undefined,
+        get: () => null,
+        snapshot: () => expect.unreachable(),
+      },
+      isOut: () => false,
+      act: (_, __, args) => 'call' in args && put.push(String(args.call)) > 0,
+      nowMs: () => nowMs,
+      tokens: [],
+    });
+    const submit = (token: string, bornMs?: number): void =>
+      calls.put(
+        { token, key: 'k', value: 'v', ...(bornMs !== undefined && { bornMs }) },
+        ({ status }) => void results.push(status),
+      );
+    calls.trackLog(CommandLog.of(commands.slice(0, 5)), 5);
+    nowMs = 10_000;
+    calls.trackLog(CommandLog.of(commands), commands.length);
+    submit('t5', 9_000);
+    submit('new', 10_000);
+    submit('of a client that tells no times');
+    expect(results).toEqual(['expired']);
+    expect(put).toEqual(['new', 'of a client that tells no times']);
+  });
+});
+
+describe('the deduplication tables of groups that split', () => {
+  const seed = Number(process.env['BISIM_SEED'] ?? 1);
+  const steps = fc.array(
+    fc.record({
+      /** The group to write to, counted from the newest. */
+      which: fc.nat({ max: 1 }),
+      /** The number of unchosen entries that another leader replaces. */
+      replaced: fc.nat({ max: 4 }),
+      written: fc.nat({ max: 20 }),
+      chosen: fc.nat({ max: 20 }),
+      /** If set, the first write reuses the token of the earlier write with this index. */
+      again: fc.option(fc.nat({ max: 200 }), { freq: 2 }),
+    }),
+    { maxLength: 30, size: 'max' },
+  );
+  const max = 130;
+  const bytesOf = (tokens: DeduplicationTable): Buffer => {
+    const bytes = new ByteWriter();
+    writeTokens(bytes, tokens.through(Infinity));
+    return bytes.take();
+  };
+
+  it.prop([steps], { seed, numRuns: 50 })(
+    'behave like full copies of the parent’s table',
+    (operations) => {
+      const [tokens, copied] = [new DeduplicationTable([], max), new DeduplicationTable([], max)];
+      const groups = [{ tokens, copied, log: CommandLog.empty, commit: 0 }];
+      let writeCount = 0;
+      for (const { which, replaced, written, chosen, again } of operations) {
+        const group = groups.at(-1 - which) ?? groups[0]!;
+        const follow = (log: CommandLog): void => {
+          group.log = log;
+          for (const table of [group.tokens, group.copied]) table.trackLog(log, group.commit);
+        };
+        const kept = Math.max(group.commit, group.log.length - replaced);
+        if (kept < group.log.length) follow(group.log.replaceAfter(kept, []));
+        if (again !== null && again < writeCount) follow(group.log.append(write(`t${again}`)));
+        for (let i = 0; i < written; i += 1) follow(group.log.append(write(`t${writeCount++}`)));
+        const commit = (group.commit = Math.min(group.log.length, group.commit + chosen));
+        const copied = new DeduplicationTable(group.copied.through(commit), max);
+        const log = CommandLog.of([], commit);
+        groups.push({ tokens: group.tokens.fork(commit), copied, log, commit });
+      }
+      const names = Array.from({ length: writeCount }, (_, i) => `t${i}`);
+      const slotsIn = (table: DeduplicationTable): string =>
+        names.map((name) => table.slotOf(name)).join();
+      for (const { tokens, copied } of groups) {
+        expect([slotsIn(tokens), tokens.bytes]).toEqual([slotsIn(copied), copied.bytes]);
+        expect(tokens.encodedThrough(Infinity).equals(bytesOf(copied))).toBe(true);
+      }
+    },
+  );
+
+  it('pass to the child and its checkpoint with few per-token operations', () => {
+    const count = 20_000;
+    const tokens = new DeduplicationTable();
+    let log = CommandLog.empty;
+    for (const command of commands.slice(0, count))
+      tokens.trackLog((log = log.append(command)), log.length - 1);
+    const spies = [vi.spyOn(Map.prototype, 'get'), vi.spyOn(Map.prototype, 'set')];
+    const child = tokens.fork(count - 10);
+    child.encodedThrough(count - 10);
+    const mapOperations = spies.reduce((sum, { mock }) => sum + mock.calls.length, 0);
+    for (const spy of spies) spy.mockRestore();
+    expect(mapOperations).toBeLessThan(count / 5);
+    expect([child.slotOf('t1'), child.slotOf(`t${count}`)]).toEqual([1, undefined]);
+  });
+});

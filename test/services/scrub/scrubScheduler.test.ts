@@ -1,0 +1,135 @@
+/**
+ * Tests of the scrub scheduler. Every group is scrubbed within the period, and findings stay in the
+ * status until they are resolved.
+ */
+import { expect, it } from 'vitest';
+import { dayMs, ScrubScheduler } from '../../../src/services/scrub/scrubScheduler.ts';
+import type { CopyResult, GroupScrub } from '../../../src/services/scrub/scrubGroup.ts';
+import type { Clock } from '../../../src/platform/clock.ts';
+
+const minuteMs = 60_000;
+const groups = [1, 2, 3, 4, 5, 6];
+
+const copy = (state: CopyResult['state']): CopyResult => ({ node: 'n1', replica: 'n1-1', state });
+const result = (group: number, verdict: GroupScrub['verdict'], state: CopyResult['state']) => {
+  return { group, verdict, copies: [copy(state)], rebuilt: {}, archive: [] };
+};
+
+/** Creates a scheduler on a clock that the test advances one minute at a time. */
+function createScheduler(answer: (group: number) => GroupScrub, archives = true, startedMs = 0) {
+  let [nowMs, run] = [0, (): void => undefined];
+  const clock: Clock = {
+    nowMs: () => nowMs,
+    every: (_, each) => {
+      run = each;
+      return { cancel: () => undefined };
+    },
+    after: () => ({ cancel: () => undefined }),
+    soon: (each) => queueMicrotask(each),
+  };
+  const currentGroups = [...groups];
+  const scrubTimes = new Map<number, number[]>(groups.map((group) => [group, [0]]));
+  const found: [number, readonly string[]][] = [];
+  const failed: number[] = [];
+  const scrubbing = new ScrubScheduler({
+    groups: () => currentGroups,
+    everyMs: dayMs,
+    clock,
+    wallMs: () => startedMs + nowMs,
+    hasArchive: archives,
+    scrubGroup: (group) => {
+      scrubTimes.set(group, [...(scrubTimes.get(group) ?? []), nowMs]);
+      return Promise.resolve().then(() => answer(group));
+    },
+    onFinding: (...finding) => void found.push(finding),
+    onFailure: (group) => void failed.push(group),
+  });
+  const advance = async (ms: number): Promise<void> => {
+    for (const endMs = nowMs + ms; nowMs < endMs;) {
+      nowMs += minuteMs;
+      run();
+      for (let turn = 0; turn < 8; turn += 1) await Promise.resolve();
+    }
+  };
+  return { scrubbing, currentGroups, scrubTimes, found, failed, advance };
+}
+
+it('compares each group within a day, and spreads the scrubs over the day', async () => {
+  const { scrubbing, scrubTimes, advance } = createScheduler((group) =>
+    result(group, 'equal', 'equal'),
+  );
+  await advance(5 * dayMs);
+  for (const times of scrubTimes.values()) {
+    const intervals = times.slice(1).map((ms, i) => ms - times[i]!);
+    expect(times.length).toBeGreaterThan(5);
+    expect(Math.max(...intervals)).toBeLessThan(dayMs);
+  }
+  const all = [...scrubTimes.values()].flatMap((times) => times.slice(1)).sort((a, b) => a - b);
+  const gaps = all.slice(1).map((ms, i) => ms - all[i]!);
+  expect(Math.min(...gaps)).toBeGreaterThan(dayMs / groups.length / 2);
+  expect(scrubbing.status).toMatchObject({ compared: groups.length, findings: [] });
+  expect(scrubbing.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
+});
+
+it('reports a difference once, and shows it in the status until the group is equal again', async () => {
+  let isDifferent = true;
+  const { scrubbing, found, advance } = createScheduler((group) => {
+    return isDifferent && group === 3
+      ? result(group, 'differs', 'differs')
+      : result(group, 'equal', 'equal');
+  });
+  await advance(3 * dayMs);
+  const findings = ['n1 n1-1: DIFFERS'];
+  expect(found).toEqual([[3, findings]]);
+  expect(scrubbing.status.findings).toEqual([
+    { group: 3, seconds: expect.any(Number), told: findings },
+  ]);
+  isDifferent = false;
+  await advance(dayMs / 20);
+  expect(scrubbing.status.findings).toEqual([]);
+});
+
+it('soon retries a group that could not be compared, and reports how stale its result is', async () => {
+  const { scrubbing, scrubTimes, failed, advance } = createScheduler((group) => {
+    if (group === 2) throw new Error('no archive answers');
+    return group === 5 ? result(group, 'partial', 'unread') : result(group, 'equal', 'equal');
+  });
+  await advance(2 * dayMs);
+  expect(scrubTimes.get(2)!.length).toBeGreaterThan(100);
+  expect(scrubTimes.get(5)!.length).toBeGreaterThan(100);
+  expect(scrubbing.status).toMatchObject({ compared: 4, oldestSeconds: (2 * dayMs) / 1_000 });
+  expect([scrubbing.status.lacking, failed.sort()]).toEqual([2, [2, 5]]);
+});
+
+it('counts matching live replicas as a full comparison if the region has no archive', async () => {
+  const { scrubbing, advance } = createScheduler(
+    (group) => result(group, 'partial', 'alike'),
+    false,
+  );
+  await advance(dayMs);
+  expect(scrubbing.status.compared).toBe(groups.length);
+});
+
+const equal = (group: number): GroupScrub => result(group, 'equal', 'equal');
+
+it('reaches every group even if the control plane restarts every few hours', async () => {
+  const compared = new Set<number>();
+  for (let startedMs = 0; startedMs < dayMs; startedMs += dayMs / 4) {
+    const { scrubTimes, advance } = createScheduler(equal, true, startedMs);
+    await advance(dayMs / 4);
+    for (const [group, times] of scrubTimes) if (times.length > 1) compared.add(group);
+  }
+  expect([...compared].sort()).toEqual(groups);
+});
+
+it('spreads newly added groups over a day, and does not count them as overdue', async () => {
+  const { scrubbing, currentGroups, scrubTimes, advance } = createScheduler(equal);
+  await advance(2 * dayMs);
+  const addedGroups = Array.from({ length: 30 }, (_, i) => 100 + i);
+  currentGroups.push(...addedGroups);
+  await advance(minuteMs);
+  expect(scrubbing.status.oldestSeconds).toBeLessThan(dayMs / 1_000);
+  await advance(dayMs);
+  const firstScrubTimes = addedGroups.map((group) => scrubTimes.get(group)![0]!);
+  expect(Math.max(...firstScrubTimes) - Math.min(...firstScrubTimes)).toBeGreaterThan(dayMs / 2);
+});

@@ -1,0 +1,169 @@
+/**
+ * The simulated storage engine under a machine's item store. Like LevelDB, it keeps its writes in
+ * its own log, and loses a suffix of the unsynced ones when the power fails.
+ *
+ * Invariants: A synced batch survives a crash, and every batch survives either whole or not at all.
+ */
+import { MemoryLevel } from 'memory-level';
+import { groupOf, groupsUntil, keyOf, receiptRange } from '../../src/storage/items/itemCodec.ts';
+import type { Engine } from '../../src/storage/items/itemStore.ts';
+import { hasKeyHash, itemMark } from '../../src/storage/placement.ts';
+import type { DiskState } from './processDisk.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
+import type { SeededRandom } from './seededRandom.ts';
+
+type Operation =
+  | { readonly type: 'put'; readonly key: Buffer; readonly value: Buffer }
+  | { readonly type: 'del'; readonly key: Buffer };
+
+interface Range {
+  readonly gte: Buffer;
+  readonly lt: Buffer;
+}
+
+type Change = readonly Operation[] | Range;
+interface WriteOptions {
+  readonly sync?: boolean;
+}
+
+const encodings = { keyEncoding: 'buffer', valueEncoding: 'buffer' } as const;
+
+const textOf = (key: Buffer): string => key.toString('latin1');
+
+export class SimulatedItemEngine {
+  /** Keys are stored as latin1 text, which sorts in the order of their bytes. */
+  readonly #durable = new Map<string, Buffer>();
+  #corrupted: { readonly key: string; readonly value: Buffer } | undefined;
+  /** The changes since the last sync. */
+  #unsynced: Change[] = [];
+  /** The view of the running process. */
+  #level: MemoryLevel<Buffer, Buffer> | undefined;
+
+  /** Copies the store as the file system currently shows it, including unsynced changes. */
+  copy(): SimulatedItemEngine {
+    const copy = new SimulatedItemEngine();
+    for (const [key, value] of this.#durable) copy.#durable.set(key, value);
+    copy.#unsynced = [...this.#unsynced];
+    copy.#persist(copy.#unsynced.length);
+    return copy;
+  }
+
+  /** Flips a bit in a random stored value, and returns the group that the value belongs to. */
+  corruptValue(
+    random: SeededRandom,
+    isEligible: (key: Buffer) => boolean = () => true,
+  ): number | undefined {
+    const keys = [...this.#durable.keys()]
+      .map((key) => Buffer.from(key, 'latin1'))
+      // Receipts have no value and belong to no group.
+      .filter((key) => key.compare(receiptRange.gte) < 0 && isEligible(key));
+    if (keys.length === 0) return undefined;
+    const key = random.pick(keys);
+    const value = Buffer.from(this.#durable.get(textOf(key))!);
+    if (value.length > 0) value[random.below(value.length)]! ^= 1 << random.below(8);
+    this.#durable.set(textOf(key), value);
+    this.#corrupted = { key: textOf(key), value };
+    void this.#level?.put(key, value);
+    return groupOf(key);
+  }
+
+  /**
+   * Makes the running process read every item incorrectly, as a bug shared by all nodes would. The
+   * disk is unchanged.
+   */
+  corruptReads(): void {
+    for (const [text, stored] of this.#durable) {
+      const key = Buffer.from(text, 'latin1');
+      if (Buffer.compare(key, groupsUntil) >= 0)
+        void this.#level?.put(key, Buffer.from(stored).reverse());
+    }
+  }
+
+  /** Whether the last corrupted value is still in the synced data. */
+  get isStillCorrupt(): boolean {
+    const { key = '', value } = this.#corrupted ?? {};
+    return value !== undefined && this.#durable.get(key) === value;
+  }
+
+  /** Like `corruptValue`, but corrupts an item, which stays unnoticed until something reads it. */
+  corruptItem(random: SeededRandom): number | undefined {
+    // Table records are excluded, because routine maintenance rewrites them and so removes the
+    // corruption.
+    const isRecord = (key: Buffer): boolean => {
+      const itemKeyText = textOf(keyOf(key));
+      return itemKeyText.startsWith(itemMark) && !hasKeyHash(itemKeyText);
+    };
+    return this.corruptValue(
+      random,
+      (key) => Buffer.compare(key, groupsUntil) >= 0 && !isRecord(key),
+    );
+  }
+
+  /** Simulates a power failure, which a random prefix of the unsynced batches survives. */
+  losePower(random: SeededRandom): void {
+    this.#persist(random.between(0, this.#unsynced.length));
+    this.#unsynced = [];
+  }
+
+  #persist(changes: number): void {
+    for (const change of this.#unsynced.splice(0, changes)) {
+      if ('gte' in change) {
+        const [from, until] = [textOf(change.gte), textOf(change.lt)];
+        for (const key of this.#durable.keys())
+          if (key >= from && key < until) this.#durable.delete(key);
+        continue;
+      }
+      for (const each of change) {
+        if (each.type === 'del') this.#durable.delete(textOf(each.key));
+        else this.#durable.set(textOf(each.key), each.value);
+      }
+    }
+  }
+
+  /** Opens the store for a new process, which sees everything that earlier processes wrote. */
+  async open(proc: SimulatedProcess, state: DiskState, random: SeededRandom): Promise<Engine> {
+    this.#persist(this.#unsynced.length);
+    const level = new MemoryLevel<Buffer, Buffer>({ ...encodings, storeEncoding: 'buffer' });
+    await level.open();
+    const all = [...this.#durable].map(([key, value]) => {
+      return { type: 'put', key: Buffer.from(key, 'latin1'), value } as const;
+    });
+    await level.batch(all);
+    this.#level = level;
+    const write = async (change: Change, { sync = false }: WriteOptions = {}): Promise<void> => {
+      await proc.wait(1 + random.exponential(state.times.cachedUs) + state.itemStallUs());
+      state.beginOperation(true);
+      if (proc.hasExited) await proc.wait(1);
+      if ('gte' in change) await level.clear(change);
+      else await level.batch([...change]);
+      this.#unsynced.push(change);
+      if (!sync) return;
+      this.#persist(this.#unsynced.length);
+      await proc.wait(1 + random.exponential(state.times.syncUs));
+    };
+    const batch = (operations?: Operation[], options?: WriteOptions): unknown => {
+      if (operations !== undefined) return write(operations, options);
+      const all: Operation[] = [];
+      return {
+        put: (key: Buffer, value: Buffer) => all.push({ type: 'put', key, value }),
+        del: (key: Buffer) => all.push({ type: 'del', key }),
+        write: (writeOptions?: WriteOptions) => write(all, writeOptions),
+        get length() {
+          return all.length;
+        },
+      };
+    };
+    const engine = {
+      iterator: level.iterator.bind(level),
+      keys: level.keys.bind(level),
+      get: level.get.bind(level),
+      getSync: level.getSync.bind(level),
+      snapshot: level.snapshot.bind(level),
+      batch,
+      clear: (range: Range) => write(range),
+      compactRange: () => write([], { sync: true }),
+      close: () => level.close(),
+    };
+    return engine as unknown as Engine;
+  }
+}

@@ -1,0 +1,61 @@
+/** The simulated object store, which all machines share. It is slow and sometimes fails. */
+import type { ObjectStore } from '../../src/storage/archive/objectStore.ts';
+import type { SimulatedProcess } from './simulatedProcess.ts';
+import type { SeededRandom } from './seededRandom.ts';
+
+export interface ObjectTimes {
+  readonly answerUs: number;
+  /** The fraction of requests that fail. Half of these take effect anyway. */
+  readonly failing: number;
+}
+
+export class SimulatedObjectStore {
+  readonly all = new Map<string, Buffer>();
+  readonly #random: SeededRandom;
+  readonly baseTimes: ObjectTimes;
+  times: ObjectTimes;
+  /** Requests made while this is set never get a response. */
+  isSilent = false;
+  /** Called after each object is written. */
+  onWrite: () => void = () => undefined;
+
+  constructor(random: SeededRandom, times: ObjectTimes) {
+    this.#random = random;
+    this.baseTimes = times;
+    this.times = times;
+  }
+
+  storeOf(proc: SimulatedProcess): ObjectStore {
+    const random = this.#random;
+    const simulateRequest = async <T>(operation: () => T): Promise<T> => {
+      if (this.isSilent) return new Promise(() => undefined);
+      await proc.wait(1 + random.exponential(this.times.answerUs));
+      const fails = random.chance(this.times.failing);
+      if (fails && random.chance(0.5)) throw new Error('503 Slow Down');
+      const answer = operation();
+      await proc.wait(1 + random.exponential(this.times.answerUs));
+      if (fails) throw new Error('socket hang up');
+      return answer;
+    };
+    return {
+      put: (name, bytes) => {
+        // A buffer from Node's pool would keep the pool's whole 8 KB slab alive.
+        const copy = Buffer.alloc(bytes.length);
+        copy.set(bytes);
+        return simulateRequest(() => {
+          this.all.set(name, copy);
+          this.onWrite();
+        });
+      },
+      get: (name) => simulateRequest(() => this.all.get(name) && Buffer.from(this.all.get(name)!)),
+      list: (prefix, max = Infinity, after = '') =>
+        simulateRequest(() =>
+          [...this.all.keys()]
+            .filter((name) => name.startsWith(prefix) && name > after)
+            .sort()
+            .slice(0, max),
+        ),
+      delete: (name) => simulateRequest(() => void this.all.delete(name)),
+    };
+  }
+}

@@ -1,0 +1,203 @@
+/** Global tables when an endpoint is paused, a clock jumps or a group is unavailable. */
+import { expect, it, vi } from 'vitest';
+import { allKeys, readMetadataPage } from '../../../src/api/global/itemSteps.ts';
+import { remoteMembers } from '../../../src/api/table/replication.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
+import { writeItem } from '../../../src/api/items/itemWrite.ts';
+import { Unavailable } from '../../../src/services/requests/client.ts';
+import type { Call } from '../../../src/api/global/calls.ts';
+import {
+  ask,
+  create,
+  describeSharedTable,
+  itemOf,
+  itemsOf,
+  keyOf,
+  replicate,
+  TableName,
+  untilActive,
+  updatesOf,
+} from '../globalCalls.ts';
+import { inRegions } from '../multiRegion.ts';
+import type { Site } from '../multiRegion.ts';
+import type { SimulatedEndpoint } from '../simulatedEndpoint.ts';
+
+const threeRegions = ['east', 'west', 'north'];
+const strong = { MultiRegionConsistency: 'STRONG' };
+const hasNoReplicas = async (site: Site): Promise<boolean> =>
+  (await describeSharedTable(site))?.['Replicas'] === undefined;
+
+/**
+ * Pauses the endpoint's first merge step. Once it is paused, the returned list contains the
+ * function that resumes it.
+ */
+function pauseFirstMerge({ context }: SimulatedEndpoint): readonly (() => void)[] {
+  const { steps } = context.transactions;
+  const ofItem = steps.ofItem.bind(steps);
+  const resumeCallbacks: (() => void)[] = [];
+  vi.spyOn(steps, 'ofItem').mockImplementation(async (step) => {
+    if (step.is === 'merge' && resumeCallbacks.length === 0)
+      await new Promise<void>((resume) => resumeCallbacks.push(resume));
+    return ofItem(step);
+  });
+  return resumeCallbacks;
+}
+
+it('keeps a write made after the last other replica was deleted, despite earlier writes in flight', () =>
+  inRegions(threeRegions, async (simulation, east, west, north) => {
+    await create(east);
+    await replicate(simulation, east, [west, north], strong);
+    const endpoint = east.endpoints.all[0]!;
+    const resumeCallbacks = pauseFirstMerge(endpoint);
+    const first = endpoint.ask('PutItem', itemOf('a', 'first'));
+    await simulation.until(() => resumeCallbacks.length > 0);
+    expect(await itemsOf(east)).toEqual({ a: 'first' });
+    await ask(east, 'UpdateTable', { TableName, ReplicaUpdates: updatesOf('Delete', west, north) });
+    while (!(await hasNoReplicas(east))) await simulation.seconds(0.05);
+    // Refresh the table record. With the cached one, the next write would queue behind the paused
+    // first write.
+    await endpoint.context.tables.find(TableName);
+    expect((await endpoint.ask('PutItem', itemOf('a', 'second'))).error).toBeUndefined();
+    resumeCallbacks[0]!();
+    await first;
+    await simulation.seconds(2);
+    expect(await itemsOf(east)).toEqual({ a: 'second' });
+  }));
+
+it('does not read a strongly consistent table using a record from before the endpoint was paused', () =>
+  inRegions(threeRegions, async (simulation, east, west, north) => {
+    await create(east);
+    await ask(east, 'PutItem', itemOf('a', 'old'));
+    await simulation.seconds(2);
+    const [other, stopped] = east.endpoints.all as [SimulatedEndpoint, SimulatedEndpoint];
+    const { items } = stopped.context;
+    const get = items.get.bind(items);
+    const resumeCallbacks: (() => void)[] = [];
+    vi.spyOn(items, 'get').mockImplementation(async (key, ...rest) => {
+      const text = await get(key, ...rest);
+      if (resumeCallbacks.length === 0 && key.endsWith(TableName) && text !== null)
+        await new Promise<void>((resume) => resumeCallbacks.push(stopped.pause(), resume));
+      return text;
+    });
+    const read = { ...keyOf('a'), ConsistentRead: true };
+    void stopped.ask('GetItem', read);
+    await simulation.until(() => resumeCallbacks.length > 0);
+    vi.spyOn(stopped, 'reply').mockImplementation((call) => other.reply(call));
+    const ReplicaUpdates = updatesOf('Create', west, north);
+    await other.ask('UpdateTable', { TableName, ReplicaUpdates, ...strong });
+    await untilActive(simulation, [west, north]);
+    simulation.cutOff(east);
+    await ask(west, 'PutItem', itemOf('a', 'new'));
+    for (const resume of resumeCallbacks) resume();
+    expect((await stopped.ask('GetItem', read)).error).toBe('ServiceUnavailable');
+  }));
+
+it('does not abandon a replica because a clock jumps during its creation', () =>
+  inRegions(threeRegions, async (simulation, east, west, north) => {
+    await create(east);
+    const isCreate = (call: string): boolean => (JSON.parse(call) as Call).is === 'create';
+    for (const endpoint of north.endpoints.all) {
+      const reply = endpoint.reply.bind(endpoint);
+      vi.spyOn(endpoint, 'reply').mockImplementation(async (call) => {
+        for (let i = 0; isCreate(call) && i < 10; i += 1)
+          await Promise.all([describeSharedTable(west), simulation.seconds(0.2)]);
+        return reply(call);
+      });
+    }
+    simulation.beforeResponse = (call) => {
+      if (isCreate(call)) for (const endpoint of west.endpoints.all) endpoint.aheadMs = 90_000;
+    };
+    await replicate(simulation, east, [west, north], strong);
+    await simulation.seconds(3);
+    expect(await describeSharedTable(west)).toHaveProperty('Replicas.length', 2);
+  }));
+
+const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
+
+/** Returns the table's first group, and the keys that belong to other groups. */
+async function firstGroup({ endpoints }: Site): Promise<readonly [number, readonly string[]]> {
+  const { tables, items } = endpoints.all[0]!.context;
+  const table = (await tables.find(TableName))!;
+  const [first] = items.groupsOf(table.id);
+  const groupOf = (value: string): number =>
+    items.groupOf(keyOfItem(table, new Map([['k', { type: 'S', value }]])));
+  return [first!, keys.filter((key) => groupOf(key) !== first)];
+}
+
+it.for(['sending', 'receiving'])(
+  'replicates all other items while one %s group is unavailable',
+  (side) =>
+    inRegions(['east', 'west'], async (simulation, east, west) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      const site = side === 'sending' ? east : west;
+      const [unavailableGroup, otherKeys] = await firstGroup(site);
+      for (const { context } of site.endpoints.all) {
+        const { steps } = context.transactions;
+        const ofItem = steps.ofItem.bind(steps);
+        vi.spyOn(steps, 'ofItem').mockImplementation(async (step) => {
+          if (context.items.groupOf(step.key) !== unavailableGroup) return ofItem(step);
+          await simulation.seconds(10);
+          throw new Unavailable('away');
+        });
+      }
+      for (const key of keys) await ask(east, 'PutItem', itemOf(key, 'v'));
+      await simulation.seconds(25);
+      expect(Object.keys(await itemsOf(west)).sort()).toEqual(otherKeys);
+      expect(otherKeys.length).toBeGreaterThan(0);
+      // If the marks of replicated items remained, they would be resent forever and block later ones.
+      const { context } = east.endpoints.all[0]!;
+      const [otherReplica] = remoteMembers((await context.tables.find(TableName))!);
+      const { found } = await readMetadataPage(context, { ...allKeys, id: otherReplica!.id });
+      expect(found).toHaveLength(keys.length - otherKeys.length);
+    }),
+);
+
+it('expires an item in every region even if it was written before the table became global', () =>
+  inRegions(['east', 'west'], async (simulation, east, west) => {
+    await create(east);
+    const { context } = east.endpoints.all[0]!;
+    await ask(east, 'PutItem', itemOf('a', 'old'));
+    await replicate(simulation, east, [west]);
+    const table = (await context.tables.find(TableName))!;
+    const key = keyOfItem(table, new Map([['k', { type: 'S', value: 'a' }]]));
+    const change = { kind: 'delete', values: new Map() } as const;
+    const responseOptions = { needsOldItem: false, returnsOldOnFailure: false };
+    await writeItem(context, { table, key, change, ...responseOptions, isExpiry: true });
+    await simulation.seconds(3);
+    expect(await itemsOf(west)).toEqual({});
+  }));
+
+it('does not start a write that was queued for its item while the machine was suspended', () =>
+  inRegions(threeRegions, async (simulation, east, west, north) => {
+    await create(east);
+    await replicate(simulation, east, [west, north], strong);
+    const endpoint = east.endpoints.all[0]!;
+    const resumeCallbacks = pauseFirstMerge(endpoint);
+    void endpoint.ask('PutItem', itemOf('a', 'first'));
+    await simulation.until(() => resumeCallbacks.length > 0);
+    const waiting = endpoint.ask('PutItem', itemOf('a', 'given up'));
+    await simulation.seconds(0.1);
+    endpoint.aheadMs += 60_000;
+    resumeCallbacks[0]!();
+    expect((await waiting).error).toBe('ServiceUnavailable');
+    expect(await itemsOf(east)).toEqual({ a: 'first' });
+  }));
+
+it.for(['succeeds', 'fails'])(
+  'keeps replicating when the cached list of tables is incomplete and a fresh listing %s',
+  (how) =>
+    inRegions(['east', 'west'], async (simulation, east, west) => {
+      await create(east);
+      await replicate(simulation, east, [west]);
+      for (const { context } of east.endpoints.all) {
+        vi.spyOn(context.tables, 'all').mockResolvedValue([]);
+        if (how === 'fails')
+          vi.spyOn(context.tables, 'readAll').mockRejectedValue(new Unavailable('away'));
+      }
+      await simulation.seconds(2);
+      await ask(east, 'PutItem', itemOf('a', 'first'));
+      await simulation.seconds(2);
+      expect(await itemsOf(west)).toEqual({ a: 'first' });
+    }),
+);

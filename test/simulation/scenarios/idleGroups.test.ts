@@ -1,0 +1,27 @@
+/**
+ * All groups of a node share one log, whose segment files are deleted in order. An idle group with
+ * unarchived slots would therefore pin every later file.
+ */
+import { expect, it } from 'vitest';
+import { bankTable as TableName, createBank } from '../bankRequests.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+
+it.each(['n1', 'n2', 'n1 n2 n3'])(
+  'pins no log file for idle groups after a restart of %s',
+  (hosts) =>
+    inCalmRegion(async ({ region, endpoints, seconds }) => {
+      await endpoints.askUntilDone('CreateTable', createBank);
+      await endpoints.askUntilDone('Scan', { TableName });
+      await seconds(10);
+      for (const host of hosts.split(' ')) region.powerOff(host);
+      region.startAll();
+      // Leaders may move after 30 s, and an election's barrier is archived 30 s later.
+      await seconds(90);
+      const replicas = [...region.machines.values()].flatMap(({ node }) => [
+        ...node!.replicas.values(),
+      ]);
+      expect(replicas.map(({ records, state }) => records.kept(state).archived)).toEqual(
+        replicas.map(({ state }) => state.log.length),
+      );
+    }),
+);

@@ -1,0 +1,126 @@
+/**
+ * A node discards damaged state of a group that no longer needs the node, because nothing would
+ * ever rebuild that replica there.
+ */
+import { expect, it, vi } from 'vitest';
+import { configuredGroupsMax } from '../../../src/storage/placement.ts';
+import { tear } from '../../services/node/tear.ts';
+import { bankTable, booking, createBank } from '../bankRequests.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
+import type { Machine } from '../machine.ts';
+
+const healthOf = ({ node }: Machine): unknown => [node!.mode, node!.damagedGroups];
+const healthy = ['up', []];
+
+/** Creates two tables, and returns a group of the table named `deleted`. */
+async function createTableToDelete({ region, endpoints, seconds }: CalmRegion): Promise<number> {
+  await endpoints.askUntilDone('CreateTable', createBank);
+  await endpoints.askUntilDone('CreateTable', { ...createBank, TableName: 'deleted' });
+  await endpoints.askUntilDone('Scan', { TableName: 'deleted' });
+  await seconds(5);
+  return Math.max(...region.machine('n1').node!.replicas.keys());
+}
+
+it('discards a torn log tail of a group that the node never hosted', () =>
+  inCalmRegion(async (calm) => {
+    const { region, endpoints, seconds } = calm;
+    await createTableToDelete(calm);
+    await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
+    await seconds(10);
+    region.kill('l1');
+    const machine = region.machine('l1');
+    await tear(machine.disk, (record, last) => record === last, 'body');
+    region.start('l1');
+    await seconds(0.1);
+    expect(machine.log!.damage).toMatchObject([{ reason: 'torn', group: expect.any(Number) }]);
+    await seconds(15);
+    expect(healthOf(machine)).toEqual(healthy);
+    await endpoints.askUntilDone('Scan', { TableName: bankTable });
+    expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
+  }));
+
+it('discards a damaged replica of a table that was deleted while the node was down', () =>
+  inCalmRegion(async (calm) => {
+    const { region, endpoints, seconds } = calm;
+    const deletedGroup = await createTableToDelete(calm);
+    for (let id = 0; id < 5; id += 1)
+      await endpoints.askUntilDone('UpdateItem', booking('a', id, 0));
+    region.kill('n1');
+    const machine = region.machine('n1');
+    await endpoints.askUntilDone('DeleteTable', { TableName: 'deleted' });
+    await seconds(15);
+    machine.isDiskDamaged = true;
+    await tear(machine.disk, ({ group }) => group === deletedGroup, 'body');
+    region.start('n1');
+    await seconds(0.1);
+    expect(machine.node!.damagedGroups).toEqual([deletedGroup]);
+    await seconds(20);
+    expect(healthOf(machine)).toEqual(healthy);
+  }));
+
+/** The log replica on l1 replaces n1. Then l1 is killed, and n1 rejoins. Returns the machine l1. */
+async function replaceLogReplicaWhileDown({ region, seconds }: CalmRegion): Promise<Machine> {
+  await seconds(5);
+  region.kill('n1');
+  await seconds(10);
+  const machine = region.machine('l1');
+  expect(machine.node!.replicas.get(1)!.state.epoch).toBe(2);
+  region.kill('l1');
+  region.start('n1');
+  await seconds(15);
+  return machine;
+}
+
+it('discards a damaged log once its group has replaced the member, and not before', () =>
+  inCalmRegion(async (calm) => {
+    const { region, seconds } = calm;
+    const machine = await replaceLogReplicaWhileDown(calm);
+    // Make every other copy of the damaged record unreachable, or it would be repaired.
+    const others = ['n1', 'n2', 'n3'];
+    for (const host of others) region.kill(host);
+    region.objects.times = { ...region.objects.times, failing: 1 };
+    machine.isDiskDamaged = true;
+    await tear(
+      machine.disk,
+      ({ group, position }, last) => group === 1 && position <= last.through,
+      'body',
+    );
+    region.start('l1');
+    await seconds(15);
+    expect(healthOf(machine)).toEqual(['quarantined', [1]]);
+    for (const host of others) region.start(host);
+    await seconds(15);
+    expect(healthOf(machine)).toEqual(healthy);
+  }));
+
+it('discards an in-doubt member that was replaced, even after its wait has timed out', () =>
+  inCalmRegion(async (calm) => {
+    const { region, seconds } = calm;
+    const machine = await replaceLogReplicaWhileDown(calm);
+    region.controls[0]!.proc.exit(true);
+    await tear(machine.disk);
+    region.start('l1');
+    await seconds(20);
+    expect(machine.node!.hosting!.doubts.overdue.map(({ group }) => group)).toContain(1);
+    region.startControlPlanes();
+    region.controls[1]!.startPlacement();
+    await seconds(20);
+    expect(healthOf(machine)).toEqual(healthy);
+  }));
+
+it('does not reuse the number of a leftover group for a new table or a split', () =>
+  inCalmRegion(async ({ region, endpoints, seconds }) => {
+    await seconds(1);
+    const leftoversSpy = vi.spyOn(region.machine('l1').node!.hosting!, 'orphanedDamage', 'get');
+    const newestGroup = (): number => Math.max(...region.machine('n1').node!.replicas.keys());
+    leftoversSpy.mockReturnValue([configuredGroupsMax + 100]);
+    await endpoints.askUntilDone('CreateTable', createBank);
+    await endpoints.askUntilDone('Scan', { TableName: bankTable });
+    await seconds(2);
+    expect(newestGroup()).toBeGreaterThan(configuredGroupsMax + 100);
+    leftoversSpy.mockReturnValue([configuredGroupsMax + 200]);
+    expect(await region.controls[0]!.split(bankTable, 'A')).toBe(true);
+    await seconds(1);
+    expect(newestGroup()).toBe(configuredGroupsMax + 201);
+  }));

@@ -1,0 +1,151 @@
+/** The logs of all three nodes are corrupted on disk, in records of the same group. */
+import { expect, it } from 'vitest';
+import { noReplicaReason } from '../../../src/services/control/recovery.ts';
+import { findGroupsToRecover } from '../../../src/services/control/toRecover.ts';
+import { noopAgeMs } from '../../../src/services/node/archiving/archiver.ts';
+import { nodeHealth } from '../../../src/services/node/status/nodeHealth.ts';
+import { nodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import type { NodeStatus } from '../../../src/services/node/status/nodeStatus.ts';
+import { defaultLimits } from '../../../src/services/replica/limits.ts';
+import type { Client } from '../../../src/services/requests/client.ts';
+import { tear } from '../../services/node/tear.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+
+const logCheckSeconds = 20;
+const times = { ...calmTimes, limits: { ...defaultLimits, logRestMs: logCheckSeconds * 1_000 } };
+const keys = Array.from({ length: 10 }, (_, i) => `k${i}`);
+
+const inRegion = (work: (calm: CalmRegion, client: Client) => Promise<void>): Promise<void> =>
+  inCalmRegion(
+    (calm) => work(calm, calm.region.clientOn('c0', 10_000).client),
+    undefined,
+    1,
+    times,
+  );
+
+/** Writes each key with its own name as the value, and then corrupts one record on each node. */
+async function writeAndCorrupt(
+  { region, seconds }: CalmRegion,
+  client: Client,
+  { slots = [4, 5, 6], part = 'body' }: { slots?: number[]; part?: 'header' | 'body' } = {},
+): Promise<void> {
+  for (const key of keys) await client.put(key, key);
+  await seconds(10);
+  for (const [i, id] of storageNodes.entries()) {
+    const { disk } = region.machine(id);
+    region.machine(id).isDiskDamaged = true;
+    await tear(disk, ({ group, slot }) => group === 1 && slot === slots[i], part);
+    const file = await disk.open(
+      (await disk.list()).find((name) => name.endsWith('.wal'))!,
+      'existing',
+    );
+    await file.sync();
+  }
+}
+
+function statuses({ region }: CalmRegion): readonly NodeStatus[] {
+  return [...region.machines.values()].map(({ node, around: healthContext }) => {
+    return nodeStatus(node!, nodeHealth(node!, healthContext!));
+  });
+}
+
+const healthReasons = (calm: CalmRegion): readonly string[] =>
+  statuses(calm).flatMap(({ reasons }) => reasons ?? []);
+
+function losePower({ region }: CalmRegion): void {
+  for (const host of region.hosts) region.powerOff(host);
+  region.startAll();
+}
+
+const readAll = (client: Client): Promise<unknown> =>
+  Promise.all(keys.map((key) => client.get(key)));
+
+it('repairs the damage while the nodes run, so that they can all restart together', () =>
+  inRegion(async (calm, client) => {
+    await writeAndCorrupt(calm, client);
+    await calm.seconds(noopAgeMs / 1_000 + 10);
+    const findings = storageNodes.map((id) => calm.region.machine(id).node!.logFindings);
+    expect(findings).toMatchObject(storageNodes.map(() => ({ found: 1, rotten: [] })));
+    losePower(calm);
+    expect(await readAll(client)).toEqual(keys);
+    expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
+  }));
+
+it('reports the damage if the archive is down, and repairs it in a rolling restart', () =>
+  inRegion(async (calm, client) => {
+    const { region, seconds } = calm;
+    await seconds(1);
+    region.objects.times = { ...times.objects, failing: 1 };
+    await writeAndCorrupt(calm, client);
+    await seconds(logCheckSeconds);
+    const countReports = (): number =>
+      healthReasons(calm).filter((reason) => /log is damaged on disk/.test(reason)).length;
+    for (const [repairedCount, id] of storageNodes.entries()) {
+      expect(countReports()).toBe(storageNodes.length - repairedCount);
+      expect([...region.machines.values()].every(({ ready }) => ready)).toBe(true);
+      region.close(id);
+      region.start(id);
+      await seconds(10);
+    }
+    await seconds(logCheckSeconds);
+    expect(countReports()).toBe(0);
+    losePower(calm);
+    expect(await readAll(client)).toEqual(keys);
+  }));
+
+it.each([
+  { from: 'the other nodes', part: 'body', slots: [4, 5, 6], archives: false },
+  { from: 'the archive', part: 'body', slots: [4, 4, 4], archives: true },
+  { from: 'the body behind a damaged header', part: 'header', slots: [4, 4, 4], archives: false },
+] as const)(
+  'repairs the damage from $from when all nodes start with it',
+  ({ part, slots, archives }) =>
+    inRegion(async (calm, client) => {
+      const { region, seconds } = calm;
+      await seconds(1);
+      if (!archives) region.objects.times = { ...times.objects, failing: 1 };
+      await writeAndCorrupt(calm, client, { part, slots: [...slots] });
+      losePower(calm);
+      await seconds(1);
+      expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([1, 1, 1]);
+      await seconds(10);
+      expect(await readAll(client)).toEqual(keys);
+      expect(statuses(calm).flatMap(({ damaged }) => damaged)).toEqual([]);
+      losePower(calm);
+      expect(await readAll(client)).toEqual(keys);
+    }),
+);
+
+it('stops the group and discards nothing if no intact copy of a record is left', () =>
+  inRegion(async (calm, client) => {
+    const { region, seconds } = calm;
+    await seconds(1);
+    region.objects.times = { ...times.objects, failing: 1 };
+    await writeAndCorrupt(calm, client, { slots: [4, 4, 4] });
+    losePower(calm);
+    await seconds(1);
+    const machines = storageNodes.map((id) => region.machine(id));
+    const diskState = (): unknown =>
+      machines.map(({ log, disk }) => ({ damage: log!.damage, files: [...disk.files.keys()] }));
+    const initial = diskState();
+    expect(initial).toMatchObject(
+      [4, 4, 4].map((slot) => ({ damage: [{ group: 1, slot, reason: 'corrupt' }] })),
+    );
+    const requests = [client.get('k0'), client.eventualGet('k0'), client.put('k0', 'other')];
+    const outcomes = await Promise.allSettled(requests);
+    expect(outcomes.map(({ status }) => status)).toEqual(requests.map(() => 'rejected'));
+    await seconds(20);
+    expect(diskState()).toEqual(initial);
+    const damaged = expect.stringContaining('for group 1 is damaged');
+    const allStatuses = statuses(calm);
+    expect(allStatuses.slice(0, 3).map(({ reasons }) => reasons?.[0])).toEqual([
+      damaged,
+      damaged,
+      damaged,
+    ]);
+    expect(findGroupsToRecover(region.config, allStatuses).stuck).toEqual([
+      { group: 1, why: noReplicaReason },
+    ]);
+  }));

@@ -1,0 +1,54 @@
+/** Which nodes report ready while a node is unreachable, from one other node or from all. */
+import { expect, it } from 'vitest';
+import { repeatFault } from '../faultTrial.ts';
+import { storageNodes } from '../simulatedRegion.ts';
+
+const timeout = 180_000;
+
+it('a node that is partitioned only from its leader is not ready', { timeout }, async () => {
+  await repeatFault(1, async ({ region, context }) => {
+    const { leader, network } = region;
+    const other = storageNodes.find((node) => node !== leader)!;
+    const heals = [network.cut(leader, other), network.cut(other, leader)];
+    const unreadyHosts = (): string[] => region.hosts.filter((host) => !region.machine(host).ready);
+    await context.waitFor(
+      () => unreadyHosts().length > 0,
+      'all nodes stay ready',
+      6 * context.leaseUs,
+    );
+    await context.runUntil(1.5 * context.leaseUs, () => unreadyHosts().join() !== other);
+    expect(unreadyHosts()).toEqual([other]);
+    expect([...region.machine(other).around!.lacking]).toEqual([[1, 'unheard']]);
+    for (const heal of heals) heal();
+  });
+});
+
+it(
+  'the other nodes stay ready, and become ready after a restart, while one node is down',
+  { timeout },
+  async () => {
+    await repeatFault(1, async ({ region, context }) => {
+      const { leader } = region;
+      const others = storageNodes.filter((node) => node !== leader);
+      // A machine's `ready` also requires all three replicas, so it cannot be used here.
+      const unreadyNodes = (): string[] =>
+        others.filter((node) => region.machine(node).around?.lacking.size !== 0);
+      const expectReadyFor = async (forUs: number): Promise<void> => {
+        await context.runUntil(forUs, () => unreadyNodes().length > 0);
+        expect(unreadyNodes()).toEqual([]);
+      };
+      region.powerOff(leader);
+      await expectReadyFor(5 * context.leaseUs);
+      context.forceElection();
+      await expectReadyFor(2 * context.leaseUs);
+      region.kill(others[0]!);
+      region.start(others[0]!);
+      await context.advance(context.leaseUs / 2);
+      await context.waitFor(
+        () => unreadyNodes().length === 0,
+        'the restarted node does not become ready',
+      );
+      region.start(leader);
+    });
+  },
+);

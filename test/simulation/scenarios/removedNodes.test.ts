@@ -1,0 +1,39 @@
+/** Decommissioned nodes stay in the config, and never respond again. */
+import { expect, it } from 'vitest';
+import { configuredGroupsMax } from '../../../src/storage/placement.ts';
+import { bankTable, createBank } from '../bankRequests.ts';
+import { calmTimes, inCalmRegion } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
+
+const TableName = bankTable;
+const times = { ...calmTimes, left: ['old1', 'old2'] };
+
+/** Reads from the group, and returns the name of the error, if any. */
+function readError({ region }: CalmRegion, group: number): Promise<string | undefined> {
+  const { client } = region.clientOn('reader', 5_000);
+  return client.ask(group, 'k', { kind: 'item', isEventual: false }).then(
+    () => undefined,
+    ({ name }: Error) => name,
+  );
+}
+
+it('deletes a table and reports its groups as gone despite decommissioned nodes', () => {
+  const work = async (calm: CalmRegion): Promise<void> => {
+    const { region, endpoints, first, seconds } = calm;
+    await endpoints.askUntilDone('CreateTable', createBank);
+    await endpoints.askUntilDone('Scan', { TableName });
+    const before = region.groups;
+    await endpoints.askUntilDone('DeleteTable', { TableName });
+    await seconds(10);
+    const described = await first.ask('DescribeTable', { TableName });
+    const dropped = before.find((group) => !region.groups.includes(group))!;
+    // No node reports this group as dropped, so it might be hosted on the unresponsive nodes.
+    const unknownGroup = configuredGroupsMax + 1_000;
+    expect([
+      described.error,
+      await readError(calm, dropped),
+      await readError(calm, unknownGroup),
+    ]).toEqual([...['ResourceNotFound', 'GroupGone', 'Unavailable']]);
+  };
+  return inCalmRegion(work, undefined, 1, times);
+});

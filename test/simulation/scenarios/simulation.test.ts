@@ -1,0 +1,116 @@
+/**
+ * Whole regions under random faults that differ with every seed. See simulation.ts and `npm run storm`.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import type { StepChecker } from '../stepChecker.ts';
+import { runSimulation } from '../simulation.ts';
+
+const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
+const isLong = process.env['BISIM_LONG'] === '1';
+const seeds = Array.from({ length: isLong ? 10_000 : 1 }, (_, i) => firstSeed + i);
+const simulatorDirectory = join(import.meta.dirname, '..');
+
+function expectStepsChecked(counts: StepChecker['counts']): void {
+  expect(counts.map(({ spec }) => spec)).toEqual(['Membership', 'Replication']);
+  for (const { spec, judged, skipped } of counts) {
+    expect(judged, spec).toBeGreaterThan(0);
+    expect(skipped, spec).toBeLessThanOrEqual((judged + skipped) / 100);
+  }
+}
+
+describe('a simulated region', () => {
+  it.each(seeds)('loses nothing, serves again and is deterministic, with seed %i', async (seed) => {
+    const { failure, digest } = await runSimulation({ seed });
+    expect(failure).toBeUndefined();
+    expect((await runSimulation({ seed })).digest).toBe(digest);
+  });
+
+  // The short tier omits the seed's random faults, which take longer than the targeted ones.
+  it.each(isLong ? seeds.slice(0, 1_000) : [firstSeed + 1])(
+    'survives targeted faults, taking only steps that the specs allow, with seed %i',
+    async (seed) => {
+      const reducedOptions = !isLong && { only: [], clients: 1 };
+      const {
+        failure,
+        held: stepCounts,
+        changes,
+      } = await runSimulation({ seed, held: true, aimed: true, ...reducedOptions });
+      expect(failure).toBeUndefined();
+      expectStepsChecked(stepCounts);
+      expect(changes).toBeGreaterThan(0);
+    },
+  );
+
+  // 250 seeds make about a million calls.
+  it.each(isLong ? seeds.slice(0, 250) : [])(
+    'loses nothing while groups split and move, with seed %i',
+    async (seed) => {
+      expect((await runSimulation({ seed, splits: true })).failure).toBeUndefined();
+    },
+  );
+
+  it('accepts writes again after a burst that exceeded the size of the deduplication table', async () => {
+    const { failure, logLines } = await runSimulation({ seed: 204 });
+    expect(failure).toBeUndefined();
+    expect(logLines.map(({ what: message }) => message)).toContain('the drill lateRequests begins');
+  });
+
+  it.each([
+    [3, 'sleepingLeader', 'which pauses the leader'],
+    [6, 'longCut', 'which isolates a node'],
+    [30_219, 'damagedLogs', 'unaffected by an earlier random blackout'],
+    [45_147, 'damagedLogs', 'which leaves a follower in doubt'],
+    [46_815, 'rollingRestart', 'before which a disk was slow'],
+  ])('with seed %i, passes the drill %s, %s', async (seed, drill) => {
+    const { failure, logLines } = await runSimulation({ seed });
+    expect(failure).toBeUndefined();
+    expect(logLines.map(({ what: message }) => message)).toContain(`the drill ${drill} begins`);
+  });
+
+  it.each([
+    [47_271, 'a late request meets a slow clock'],
+    [50_020, 'a healer with an outdated view meets an in-doubt member'],
+  ])('passes with seed %i, in which %s', async (seed) => {
+    expect((await runSimulation({ seed })).failure).toBeUndefined();
+  });
+
+  it.each(isLong ? seeds.slice(0, 1_000) : [firstSeed + 7])(
+    'takes no step that the specs reject, with seed %i',
+    async (seed) => {
+      const { failure, held: stepCounts } = await runSimulation({ seed, held: true });
+      expect(failure).toBeUndefined();
+      expectStepsChecked(stepCounts);
+    },
+  );
+});
+
+describe('the seeded bugs that the simulator must find', () => {
+  const table = readFileSync(join(simulatorDirectory, 'pastBugs.json'), 'utf8');
+  const bugs = JSON.parse(table) as { title: string; file: string; find: string }[];
+
+  it.each(bugs)('can be applied: $title', ({ file, find }) => {
+    expect(readFileSync(join(simulatorDirectory, '../..', file), 'utf8').split(find)).toHaveLength(
+      2,
+    );
+  });
+
+  it('exempt only mutants that exist in the specs, each with a reason why no region reaches its guard', () => {
+    const exemptions = JSON.parse(
+      readFileSync(join(simulatorDirectory, 'neverMet.json'), 'utf8'),
+    ) as {
+      mutant: string;
+      why: string;
+    }[];
+    const mutantIds = ['replication', 'membership', 'wal', 'scrub'].flatMap((specDirectory) => {
+      const path = join(simulatorDirectory, '../../specs', specDirectory, 'mutants.json');
+      const mutants = JSON.parse(readFileSync(path, 'utf8')) as { id: string; file: string }[];
+      return mutants
+        .filter(({ file }) => file.startsWith('src/'))
+        .map(({ id }) => `${specDirectory}-${id}`);
+    });
+    expect(mutantIds).toEqual(expect.arrayContaining(exemptions.map(({ mutant }) => mutant)));
+    expect(exemptions.filter(({ why }) => why === '')).toEqual([]);
+  });
+});

@@ -1,0 +1,149 @@
+/**
+ * DynamoDB clients in simulated regions under faults. See tableWorkload.ts and `npm run storm --
+ * --tables`.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
+import { checkLinearizable } from '../../../conformance/history.ts';
+import type { Operation } from '../../../conformance/history.ts';
+import { runSimulation } from '../simulation.ts';
+import type { SimulationOptions, SimulationResult } from '../simulationOptions.ts';
+import { TableName } from '../tableCalls.ts';
+import { succeeded, partitionModel } from '../tableModel.ts';
+import type { Call } from '../tableModel.ts';
+import { TableWorkload } from '../tableWorkload.ts';
+import { isLong } from '../../tier.ts';
+
+const firstSeed = Number(process.env['BISIM_SEED'] ?? 1);
+/** A seed costs about 10 CPU seconds. The short tier runs an even one, which also splits groups. */
+const seeds = (length: number): number[] =>
+  isLong ? Array.from({ length }, (_, i) => firstSeed + i) : [2 * firstSeed];
+
+/** Runs seeds, and repeats the shortest run to check that it is deterministic. */
+class SeedRunner {
+  readonly #optionsOf: (seed: number) => SimulationOptions;
+  #shortest: SimulationResult | undefined;
+
+  constructor(optionsOf: (seed: number) => SimulationOptions) {
+    this.#optionsOf = optionsOf;
+  }
+
+  async run(seed: number): Promise<SimulationResult> {
+    const result = await runSimulation(this.#optionsOf(seed));
+    if (result.events < (this.#shortest?.events ?? Infinity)) this.#shortest = result;
+    return result;
+  }
+
+  async isDeterministic(): Promise<boolean> {
+    const { seed, digest } = this.#shortest ?? (await this.run(firstSeed));
+    return (await this.run(seed)).digest === digest;
+  }
+}
+
+describe('a table in a simulated region', () => {
+  const [splitEvery, checkStepsEvery] = isLong ? [4, 8] : [2, 2];
+  const runner = new SeedRunner((seed) => ({
+    seed,
+    clients: 2,
+    tables: true,
+    splits: seed % splitEvery === 0,
+    held: seed % checkStepsEvery === 0,
+  }));
+
+  it.each(seeds(1_000))(
+    'matches what its clients wrote, as do its indexes, with seed %i',
+    async (seed) => {
+      const { failure, held: stepCounts } = await runner.run(seed);
+      expect(failure).toBeUndefined();
+      expect(stepCounts.map(({ judged }) => judged > 0)).toEqual(
+        seed % checkStepsEvery === 0 ? [true, true] : [],
+      );
+    },
+  );
+
+  it('is deterministic', async () => {
+    expect(await runner.isDeterministic()).toBe(true);
+  });
+
+  it('fails the check if it loses an item after the last client call', async () => {
+    const finalCheckSpy = vi.spyOn(TableWorkload.prototype, 'checkConvergence');
+    onTestFinished(() => finalCheckSpy.mockRestore());
+    finalCheckSpy.mockImplementationOnce(async function (this: TableWorkload) {
+      const { Items } = await this.endpoints.askUntilDone('Scan', {
+        TableName,
+        ConsistentRead: true,
+      });
+      const [{ k, s }] = Items as [{ k: object; s: object }];
+      await this.endpoints.askUntilDone('DeleteItem', { TableName, Key: { k, s } });
+      return this.checkConvergence();
+    });
+
+    const { failure } = await runSimulation({ seed: 2, tables: true, clients: 1, only: [] });
+
+    expect(failure).toContain('the history of the table is invalid: violation');
+  });
+});
+
+describe('a bank in a simulated region', () => {
+  const bank = { clients: 1, transactions: true };
+  const runner = new SeedRunner((seed) => ({ seed, ...bank, splits: seed % 2 === 0 }));
+
+  it.each(seeds(10_000))(
+    'conserves money, is serializable, leaves no lock and follows the spec, with seed %i',
+    async (seed) => {
+      const { failure, held: stepCounts } = await runner.run(seed);
+      expect(failure).toBeUndefined();
+      expect(stepCounts).toMatchObject([{ spec: 'Transaction', skipped: 0 }]);
+      expect(stepCounts[0]!.judged).toBeGreaterThan(0);
+    },
+  );
+
+  it('is deterministic', async () => {
+    expect(await runner.isDeterministic()).toBe(true);
+  });
+});
+
+describe('the seeded bugs that the table workloads must find', () => {
+  const bugs = ['tableBugs.json', 'bankBugs.json', 'disasterBugs.json'].flatMap((name) => {
+    const text = readFileSync(join(import.meta.dirname, '..', name), 'utf8');
+    return JSON.parse(text) as { title: string; file: string; find: string }[];
+  });
+
+  it.each(bugs)('can be applied: $title', ({ file, find }) => {
+    const code = readFileSync(join(import.meta.dirname, '../../..', file), 'utf8');
+    expect(code.split(find)).toHaveLength(2);
+  });
+});
+
+describe('the reference model of a table', () => {
+  const item = (s: number, v: string) => ({ s, n: 0, v });
+  const verdictOf = (...calls: readonly (readonly [Call, string, number?])[]): string => {
+    const history = calls.map(([value, result, invoke], i): Operation => {
+      const times = { invoke: invoke ?? 2 * i, return: 2 * i + 1 };
+      return { process: `p${i}`, op: value.kind, key: 'a', value, status: 'ok', result, ...times };
+    });
+    return checkLinearizable(history, partitionModel).verdict;
+  };
+  const puts = [
+    [{ kind: 'put', item: item(1, 'one') }, succeeded],
+    [{ kind: 'put', item: item(2, 'two') }, succeeded],
+  ] as const;
+  const queryAll = { kind: 'query', by: 's', isReverse: false } as const;
+
+  it('accepts a query that returns all written items', () => {
+    expect(verdictOf(...puts, [queryAll, '1::0:one 2::0:two'])).toBe('ok');
+  });
+
+  it('accepts a stale query only if it returns a prefix of the writes', () => {
+    expect(verdictOf(...puts, [queryAll, '1::0:one', 0])).toBe('ok');
+    expect(verdictOf(...puts, [queryAll, '2::0:two', 0])).toBe('violation');
+    expect(verdictOf(...puts, [queryAll, '1::0:one'])).toBe('violation');
+  });
+
+  it('rejects a lost update', () => {
+    const update = { kind: 'update', item: { s: 1, v: 'three' } } as const;
+    expect(verdictOf(...puts, [update, '1::1:three'])).toBe('ok');
+    expect(verdictOf(...puts, [update, '1::1:three'], [update, '1::1:three'])).toBe('violation');
+  });
+});

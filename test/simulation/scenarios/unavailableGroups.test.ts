@@ -1,0 +1,183 @@
+/**
+ * Table operations that continue while one group has no leader or the control plane makes no
+ * progress.
+ */
+import { afterEach, expect, it, vi } from 'vitest';
+import { entryKey, marksRange } from '../../../src/api/indexes/indexing.ts';
+import { keyOfItem } from '../../../src/api/table/itemKeys.ts';
+import type { Table } from '../../../src/api/table/table.ts';
+import type { Attributes } from '../../../src/item/value.ts';
+import { TableGroups } from '../../../src/services/metadata/tableGroups.ts';
+import { Client, Unavailable } from '../../../src/services/requests/client.ts';
+import { inCalmRegion } from '../calmRegion.ts';
+import type { CalmRegion } from '../calmRegion.ts';
+
+const TableName = 'indexed';
+const configGroup = 1;
+
+afterEach(() => vi.restoreAllMocks());
+
+const tableDefinition = (name: string): object => ({
+  TableName: name,
+  BillingMode: 'PAY_PER_REQUEST',
+  AttributeDefinitions: [{ AttributeName: 'k', AttributeType: 'S' }],
+  KeySchema: [{ AttributeName: 'k', KeyType: 'HASH' }],
+});
+
+/** Creates a table with the global indexes `by-g` and `by-h`. */
+async function createIndexedTable({ endpoints, first, seconds }: CalmRegion): Promise<Table> {
+  await endpoints.askUntilDone('CreateTable', {
+    ...tableDefinition(TableName),
+    AttributeDefinitions: ['k', 'g', 'h'].map((name) => ({
+      AttributeName: name,
+      AttributeType: 'S',
+    })),
+    GlobalSecondaryIndexes: ['g', 'h'].map((name) => ({
+      IndexName: `by-${name}`,
+      KeySchema: [{ AttributeName: name, KeyType: 'HASH' }],
+      Projection: { ProjectionType: 'ALL' },
+    })),
+  });
+  const table = await first.context.tables.get(TableName);
+  await seconds(2);
+  return table;
+}
+
+/** Makes requests to the group time out, until the returned function is called. */
+function makeUnavailable({ seconds }: CalmRegion, unavailableGroup: number): () => void {
+  const { ask } = Client.prototype;
+  const spy = vi.spyOn(Client.prototype, 'ask');
+  spy.mockImplementation(async function (this: Client, group, ...rest) {
+    if (group !== unavailableGroup) return ask.call(this, group, ...rest);
+    await seconds(5);
+    throw new Unavailable('away');
+  });
+  return () => spy.mockRestore();
+}
+
+/**
+ * Returns values of the attribute that place an item, or its entry in the index on that attribute,
+ * in the given group.
+ */
+function valuesInGroup(
+  { first }: CalmRegion,
+  table: Table,
+  name: string,
+  group: number,
+): readonly string[] {
+  const index = table.global!.find(({ partition }) => partition.name === name);
+  return Array.from({ length: 200 }, (_, i) => `v${i}`).filter((value) => {
+    const item: Attributes = new Map([[name, { type: 'S', value }]]);
+    const key = index === undefined ? keyOfItem(table, item) : entryKey(index, item, '')!;
+    return first.context.items.groupOf(key) === group;
+  });
+}
+
+function put(
+  { endpoints }: CalmRegion,
+  values: Record<string, string | undefined>,
+): Promise<unknown> {
+  const Item = Object.fromEntries(Object.entries(values).map(([name, S]) => [name, { S }]));
+  return endpoints.askUntilDone('PutItem', { TableName, Item });
+}
+
+async function countInIndex(
+  { endpoints }: CalmRegion,
+  name: string,
+  S: string | undefined,
+): Promise<unknown> {
+  const page = await endpoints.askUntilDone('Query', {
+    TableName,
+    IndexName: `by-${name}`,
+    KeyConditionExpression: `${name} = :value`,
+    ExpressionAttributeValues: { ':value': { S } },
+  });
+  return page['Count'];
+}
+
+it('propagates index entries to available groups, and the rest once their group is back', () =>
+  inCalmRegion(async (calm) => {
+    const table = await createIndexedTable(calm);
+    const { items, feed, nowMs } = calm.first.context;
+    const [availableGroup, unavailableGroup] = items.groupsOf(table.id) as [number, number];
+    const [last, ...keys] = valuesInGroup(calm, table, 'k', availableGroup);
+    const [[gAvailable], [gUnavailable], [hAvailable]] = [
+      valuesInGroup(calm, table, 'g', availableGroup),
+      valuesInGroup(calm, table, 'g', unavailableGroup),
+      valuesInGroup(calm, table, 'h', availableGroup),
+    ];
+    const restoreGroup = makeUnavailable(calm, unavailableGroup);
+    // More items than fit in one batch.
+    await Promise.all(
+      keys.slice(0, 60).map((k) => put(calm, { k, g: gUnavailable, h: hAvailable })),
+    );
+    await calm.seconds(8);
+    await put(calm, { k: last, g: gAvailable });
+    await calm.seconds(0.5);
+    expect([
+      await countInIndex(calm, 'g', gAvailable),
+      await countInIndex(calm, 'h', hAvailable),
+    ]).toEqual([1, 60]);
+    expect(feed.lagMs(nowMs())).toBeGreaterThan(8_000);
+    restoreGroup();
+    await calm.seconds(8);
+    expect(await countInIndex(calm, 'g', gUnavailable)).toBe(60);
+    const marks = { ...marksRange, group: availableGroup, isEventual: false, itemsMax: 1 };
+    expect([(await items.range(marks)).items, feed.lagMs(nowMs())]).toEqual([[], 0]);
+  }));
+
+it.for(['runs', 'starts'])(
+  'propagates index entries from an endpoint that %s while a statically configured group is unavailable',
+  (how) =>
+    inCalmRegion(async (calm) => {
+      await createIndexedTable(calm);
+      calm.second.kill();
+      if (how === 'starts') {
+        calm.first.kill();
+        calm.first.start();
+        // The endpoint needs the statically configured groups only to locate the metadata.
+        const listTables = vi.spyOn(calm.first.context.tables, 'all');
+        listTables.mockRejectedValue(new Unavailable('away'));
+        await calm.first.context.tables.get(TableName);
+        listTables.mockRestore();
+      }
+      makeUnavailable(calm, configGroup);
+      await calm.seconds(8);
+      await put(calm, { k: 'a', g: 'b' });
+      await calm.seconds(2);
+      expect(await countInIndex(calm, 'g', 'b')).toBe(1);
+    }),
+);
+
+it('deletes a table that is queued behind four whose groups cannot be dropped', () =>
+  inCalmRegion(async ({ endpoints, first, seconds }) => {
+    const { tables } = first.context;
+    const names = ['aaa', 'bbb', 'ccc', 'ddd', 'last'];
+    for (const name of names) await endpoints.askUntilDone('CreateTable', tableDefinition(name));
+    const { id } = await tables.get('last');
+    const { drop } = TableGroups.prototype;
+    vi.spyOn(TableGroups.prototype, 'drop').mockImplementation(function (
+      this: TableGroups,
+      tableId,
+    ) {
+      return tableId === id ? drop.call(this, id) : Promise.resolve(false);
+    });
+    // This is the state that a crashed endpoint leaves behind.
+    for (const name of names)
+      await tables.update(name, (current) => ({ ...current, status: 'DELETING' }));
+    await seconds(8);
+    expect((await tables.readAll()).map(({ name }) => name)).toEqual(names.slice(0, -1));
+  }));
+
+it('waits only once in a batch of statements for a table that is still being created', () =>
+  inCalmRegion(async ({ endpoints, first }) => {
+    vi.spyOn(TableGroups.prototype, 'ensureGroups').mockResolvedValue(undefined);
+    await endpoints.askUntilDone('CreateTable', tableDefinition('slow'));
+    const { clock } = first.context;
+    const startMs = clock.nowMs();
+    const Statements = [{ Statement: `INSERT INTO slow VALUE {'k': 'a'}` }];
+    expect((await first.ask('BatchExecuteStatement', { Statements })).json).toMatchObject({
+      Responses: [{ TableName: 'slow', Error: { Code: 'ResourceNotFound' } }],
+    });
+    expect(Math.round((clock.nowMs() - startMs) / 1_000)).toBe(30);
+  }));

@@ -1,0 +1,591 @@
+/**
+ * Runs the simulation of one seed. It starts a region and its clients, injects faults, ends them
+ * all, and then requires every key to be served within a time limit.
+ *
+ * Invariants:
+ * - Whatever the faults were, no acknowledged write is lost and no consistent read is stale.
+ * - The same seed gives the same digest.
+ */
+import { dayMs } from '../../src/services/scrub/scrubScheduler.ts';
+import type { GroupScrub } from '../../src/services/scrub/scrubGroup.ts';
+import { defaultLimits } from '../../src/services/replica/limits.ts';
+import { watchArchive } from './archiveWatch.ts';
+import { isQuiescent } from './quiescence.ts';
+import { BankWorkload } from './bankWorkload.ts';
+import { BulkWorkload } from './bulkWorkload.ts';
+import { Director } from './directed/director.ts';
+import { directedLeaseMs, layoutOf } from './directed/layout.ts';
+import type { Layout } from './directed/layout.ts';
+import { constantsOf } from './directed/specValues.ts';
+import { runDisasterSimulation } from './disasters/disasters.ts';
+import { stallItemStores } from './diskFaults.ts';
+import { runTargetedFaults } from './drills/targetedFaults.ts';
+import { runDrill } from './drills/drills.ts';
+import {
+  prependTriggeredFaults,
+  clientHosts,
+  faultInjectors,
+  randomFaultSchedule,
+} from './faults.ts';
+import type { Fault, FaultKind } from './faults.ts';
+import { checkReplicaSteps } from './stepChecker.ts';
+import type { StepChecker } from './stepChecker.ts';
+import { InvariantWatch } from './invariantWatch.ts';
+import { SeededRandom } from './seededRandom.ts';
+import { randomFastRegionTimes, randomRegionTimes, randomSmallLimits } from './randomTimes.ts';
+import { SimulatedRegion, spareNode, storageNodes } from './simulatedRegion.ts';
+import type { RegionTimes } from './simulatedRegion.ts';
+import { proceedWithout } from './operator.ts';
+import { keysTable, TableBackedKeys } from './tableBackedKeys.ts';
+import { readyLimitUs, checkAllReady } from './readiness.ts';
+import { logStates } from './logStates.ts';
+import { ScrubRunner } from './scrubs.ts';
+import { splitRepeatedly } from './splits.ts';
+import { StorageWatch } from './storage/storageWatch.ts';
+import type { SimulationOptions, SimulationResult } from './simulationOptions.ts';
+import { TableWorkload } from './tableWorkload.ts';
+import { TrafficWatch } from './traffic/trafficWatch.ts';
+import { checkTransactions } from './transactionStep/checkTransactions.ts';
+import { Workload } from './workload.ts';
+import type { KeyClient, SimulatedClient } from './workload.ts';
+
+const defaultClientCount = 10;
+/** The mean pause between a client's calls in runs with splits. */
+const splitRunPauseUs = 5_000;
+/** The approximate limit on each client's calls during the faults. */
+const callsPerClient = 200;
+/** After the faults end, all keys must be served within this time. */
+const serveLimitUs = 10_000_000;
+/**
+ * After the faults end, a requested scrub and each client's last call must finish within this time.
+ */
+const completionLimitUs = 120_000_000;
+/** How long a scrub runs while clients still write. It is enough to scrub a few keys. */
+const concurrentScrubUs = 1_500_000;
+/** How many times the final scrub is retried while replicas are still moving. */
+const scrubRetriesMax = 5;
+/**
+ * Triggered faults cause many retries. With so few idempotency tokens remembered, some retries
+ * arrive after their token is evicted.
+ */
+const triggeredFaultTokens = 20;
+
+function tableWorkloadClass({ transactions, tables, bulk }: SimulationOptions) {
+  if (transactions === true) return BankWorkload;
+  if (bulk === true) return BulkWorkload;
+  return tables === true ? TableWorkload : undefined;
+}
+
+function chooseTimes(
+  random: SeededRandom,
+  runOptions: SimulationOptions,
+  layout: Layout | undefined,
+): RegionTimes {
+  const times = runOptions.triggeredFaults
+    ? randomFastRegionTimes(random)
+    : randomRegionTimes(random, layout && directedLeaseMs);
+  if (runOptions.briefUs === undefined && layout === undefined) return times;
+  // Every join of more than one or a few entries is then logged in parts.
+  const recordBytes = runOptions.seed % 2 === 0 ? 1 : 500;
+  const limits = {
+    ...randomSmallLimits(random),
+    recordBytes,
+    ...(runOptions.triggeredFaults && { tokens: triggeredFaultTokens }),
+  };
+  if (layout === undefined) return { ...times, limits };
+  // The models truncate single slots, and do so at once.
+  const eager = { cutSlots: 1, archiveBytes: 1, floorMs: 100, commitMs: 50 };
+  return { ...times, ...layout.times, limits: { ...limits, ...eager } };
+}
+
+class Simulation {
+  readonly #region: SimulatedRegion;
+  readonly #workload: Workload;
+  readonly #keys: readonly string[];
+  readonly #clients: readonly SimulatedClient[];
+  /** The key-value interface of each client, which goes through a table in runs with splits. */
+  readonly #keyClients: readonly KeyClient[];
+  readonly #tableKeys: TableBackedKeys | undefined;
+  readonly #tableWorkload: TableWorkload | BankWorkload | BulkWorkload | undefined;
+  /** The length of the fault phase. */
+  readonly #faultsUs: number;
+  readonly faults: readonly Fault[];
+  readonly traffic: TrafficWatch | undefined;
+
+  readonly #director: Director | undefined;
+  readonly #isBrief: boolean;
+  readonly #storage: StorageWatch | undefined;
+
+  constructor(
+    runOptions: SimulationOptions,
+    stepCheckers: readonly StepChecker[],
+    layout: Layout | undefined,
+  ) {
+    const {
+      seed,
+      only,
+      clients = defaultClientCount,
+      splits = false,
+      aimed = false,
+      onFrameArrived: flew,
+    } = runOptions;
+    const TableWorkloadClass = tableWorkloadClass(runOptions);
+    this.#stepCheckers = stepCheckers;
+    this.#seed = seed;
+    this.#isAimed = aimed;
+    const random = new SeededRandom(seed);
+    const hasKeysInTable = splits && TableWorkloadClass === undefined;
+    const hasSpareNode = hasKeysInTable || [...(layout?.nodes.values() ?? [])].includes(spareNode);
+    const region = new SimulatedRegion(seed, chooseTimes(random, runOptions, layout), hasSpareNode);
+    this.#region = region;
+    this.#isBrief = runOptions.briefUs !== undefined;
+    if (runOptions.held === true) this.traffic = new TrafficWatch(region);
+    if (runOptions.held === true) this.#storage = new StorageWatch(region, seed);
+    if (this.#isBrief && layout === undefined) stallItemStores(region);
+    runOptions.prepare?.(region);
+    const { behaviour } = runOptions;
+    const until = this.#until.bind(this);
+    this.#director =
+      layout && behaviour && new Director({ region, behaviour, layout, seed, until });
+    if (hasKeysInTable)
+      this.#tableKeys = new TableBackedKeys(
+        region,
+        this.#isBrief ? new SeededRandom(seed, 20) : undefined,
+      );
+    const { events, network } = this.#region;
+    if (flew !== undefined) {
+      network.onFrameArrived = (flight) => flew({ ...flight, arrivedUs: events.nowUs });
+    }
+    this.#keys = Array.from(
+      { length: random.between(2, 12) * (hasKeysInTable ? 4 : 1) },
+      (_, i) => `k${i}`,
+    );
+    const schedule = randomFaultSchedule(
+      new SeededRandom(seed, 6),
+      runOptions.briefUs,
+      runOptions.faultKinds,
+    );
+    const { all, untilUs } = runOptions.triggeredFaults
+      ? prependTriggeredFaults(new SeededRandom(seed, 21), runOptions.triggeredFaults, schedule)
+      : schedule;
+    this.#faultsUs = untilUs;
+    // A longer run has longer pauses between calls, so that its history stays small.
+    const pausesUs = this.#isBrief ? [30_000, 60_000, 150_000] : [50_000, 200_000, 1_000_000];
+    const normalPauseUs = Math.max(random.pick(pausesUs), untilUs / callsPerClient);
+    const restUs =
+      runOptions.restUs ?? (hasKeysInTable && !this.#isBrief ? splitRunPauseUs : normalPauseUs);
+    const workloadRandom = new SeededRandom(seed, 5);
+    this.#random = workloadRandom;
+    const repeats = random.chance(0.25);
+    // Large values are torn when a disk write is cut short.
+    const valueBytes = runOptions.valueBytes ?? random.pick([0, 0, 200, 700, 2_000]);
+    const values = { repeats, valueBytes, deletes: this.#isBrief ? 0.15 : 0 };
+    const environment = { events, random: workloadRandom, rates: this.#region.times.rates };
+    this.#workload = new Workload({ ...environment, keys: this.#keys, restUs, ...values });
+    this.#clients = Array.from({ length: clients }, (_, i) =>
+      this.#region.clientOn(`c${i}`, random.pick([1_000, 5_000, 10_000])),
+    );
+    this.#keyClients = this.#clients.map(
+      ({ client }) => this.#tableKeys?.clientOf(client) ?? client,
+    );
+    this.#scrubs = new ScrubRunner(this.#region);
+    this.#concurrentScrubs = new ScrubRunner(this.#region);
+    this.#scrubPeriodMs = random.pick([2_000, dayMs, dayMs]);
+    // The endpoints run on the last client hosts, so faults cut them off like other clients.
+    const hosts = clientHosts.slice(-2);
+    this.#tableWorkload =
+      TableWorkloadClass &&
+      new TableWorkloadClass({
+        region: this.#region,
+        seed,
+        splits,
+        hosts,
+        aimed,
+        traffic: this.traffic,
+        isImpatient: this.#isBrief,
+      });
+    this.faults = all.filter(({ index: place }) => only?.includes(place) !== false);
+  }
+
+  async run(): Promise<Omit<SimulationResult, 'seed' | 'faults' | 'held'>> {
+    const region = this.#region;
+    const { events } = region;
+    const failOnException = (error: unknown): void => {
+      this.#fail(`uncaught exception: ${error instanceof Error ? error.stack : String(error)}`);
+    };
+    process.on('unhandledRejection', failOnException);
+    const watch = new InvariantWatch(region, {
+      taken: ({ value }) => this.#workload.onAccepted(value),
+      chosen: ({ value }) => this.#workload.onChosen(value),
+      restarted: (crashed, after) => this.#stepCheckers[0]?.restarted?.(crashed, after),
+    });
+    watchArchive(region);
+    events.afterEach = () =>
+      this.#fail(
+        region.failure ??
+          this.#workload.failure ??
+          this.#director?.clients.failure ??
+          this.#tableWorkload?.endpoints.failure ??
+          this.#stepCheckers.find(({ wrong: problem }) => problem !== undefined)?.wrong ??
+          watch.check() ??
+          this.#storage?.check() ??
+          this.traffic?.failure,
+      );
+    try {
+      for (const phase of this.#phases) if (this.#failure === undefined) this.#fail(await phase());
+    } catch (error) {
+      failOnException(error);
+    } finally {
+      region.dispose();
+      // Both wrap the same method, so they are removed in the reverse order of their creation.
+      this.#storage?.stop();
+      this.traffic?.stop();
+      process.off('unhandledRejection', failOnException);
+    }
+    const workloads = [this.#director?.clients, this.#workload, this.#tableWorkload];
+    const history = workloads.flatMap((each) => each?.history ?? []);
+    const simulatedMs = Math.round(events.nowUs / 1_000);
+    const { digest, count } = events;
+    const [failure, failedUs, happened] = [this.#failure, this.#failedUs, this.#injectedKinds];
+    const { logLines } = region;
+    const checks = this.#storage?.counts;
+    const splits = region.controls.reduce((sum, control) => sum + control.splits, 0);
+    const observations = { digest, simulatedMs, events: count, happened, history, checks };
+    const results = {
+      ...observations,
+      splits,
+      ...watch.counts,
+      deviation: this.#director?.deviation,
+    };
+    return {
+      failure,
+      failedUs,
+      logLines,
+      ...results,
+      servedMs: this.#servedMs,
+      readyMs: this.#readyMs,
+    };
+  }
+
+  /** Records a failure. Only the first one is kept. */
+  #fail(why: string | undefined, atUs = this.#region.events.nowUs): void {
+    if (why === undefined || this.#failure !== undefined) return;
+    this.#failure = why;
+    logStates(this.#region);
+    this.#failedUs = atUs;
+  }
+
+  /**
+   * Advances the simulation for the given time, until the condition holds, or until the run has
+   * failed.
+   */
+  #until(forUs: number, isOver: () => boolean = () => false): Promise<void> {
+    const { events } = this.#region;
+    return events.until(events.nowUs + forUs, () => this.#failure !== undefined || isOver());
+  }
+
+  /** The phases of a run, in order. Each returns a failure or undefined. */
+  readonly #phases: readonly (() => Promise<string | undefined>)[] = [
+    async () => {
+      this.#region.startAll();
+      await this.#director?.follow();
+      this.#region.startControlPlanes();
+      this.#scrubs.startPeriodic(this.#scrubPeriodMs);
+      void this.#tableKeys?.createTable(clientHosts[0]!);
+      if (this.#tableWorkload !== undefined && 'prepare' in this.#tableWorkload)
+        await this.#runUntilDone(this.#tableWorkload.prepare());
+      await this.#until(completionLimitUs, () => this.#tableKeys?.isCreated !== false);
+      // After a behaviour the faults start at once, so that they hit the state in which it ended.
+      return this.#director ? undefined : this.#checkServed('the region does not start serving');
+    },
+    async () =>
+      this.#isAimed
+        ? runTargetedFaults(this.#region, this.#seed, this.#until.bind(this))
+        : undefined,
+    async () => {
+      this.#clients.forEach(
+        (each, i) => void this.#workload.run(`c${i}`, this.#keyClients[i]!, each),
+      );
+      this.#tableWorkload?.start();
+      const [region, isOver] = [this.#region, (): boolean => this.#haveFaultsEnded];
+      const splitting =
+        this.#tableKeys &&
+        splitRepeatedly({
+          region,
+          seed: this.#seed,
+          table: keysTable,
+          isOver,
+          isRapid: this.#isBrief,
+        });
+      for (const fault of this.faults) this.#scheduleFault(fault);
+      await this.#until(this.#faultsUs);
+      this.#endAllFaults();
+      const problem = await this.#checkServed('not served after the faults');
+      this.#servedMs = this.#msSinceFaultsEnded;
+      if (splitting && !problem) await this.#runUntilDone(splitting, 'end of a split');
+      return problem;
+    },
+    async () => {
+      // Scrubs while writes continue. A replica that is read at a different slot from the others
+      // shows up as a false difference.
+      void this.#concurrentScrubs.run();
+      await this.#until(this.#isBrief ? concurrentScrubUs / 5 : concurrentScrubUs);
+      this.#concurrentScrubs.stop();
+      this.#workload.stop();
+      const endpoints = this.#tableWorkload?.endpoints;
+      endpoints?.stopClients();
+      const running = (): number => this.#workload.running + (endpoints?.running ?? 0);
+      await this.#until(completionLimitUs, () => running() === 0);
+      return running() === 0 ? undefined : 'a client is not answered';
+    },
+    async () => {
+      if (this.#director) await this.#runUntilDone(this.#director.clients.readAll(), 'last read');
+      return undefined;
+    },
+    async () => {
+      this.#scrubs.stop();
+      const problem = await this.#checkReady();
+      this.#readyMs = this.#msSinceFaultsEnded;
+      return problem;
+    },
+    async () => (this.#isBrief ? undefined : this.#checkCorruptionDetected()),
+    () => this.#checkRebuild(),
+    () => this.#checkTables(),
+    () => this.#checkReplicasEqual(),
+    () => this.#checkQuiescent(),
+    async () => (this.#isBrief ? undefined : this.#runDrill()),
+    async () => (this.#isBrief ? undefined : this.#checkServedWithoutOneNode()),
+    async () => this.#checkHistories(),
+  ];
+
+  readonly #stepCheckers: readonly StepChecker[];
+  readonly #seed: number;
+  readonly #isAimed: boolean;
+  readonly #random: SeededRandom;
+  readonly #scrubs: ScrubRunner;
+  readonly #scrubPeriodMs: number;
+  readonly #concurrentScrubs: ScrubRunner;
+  readonly #faultEnders: (() => void)[] = [];
+  readonly #injectedKinds: FaultKind[] = [];
+  #failure: string | undefined;
+  #failedUs = 0;
+  #haveFaultsEnded = false;
+  #faultsEndedUs = 0;
+  #servedMs = 0;
+  #readyMs = 0;
+
+  get #msSinceFaultsEnded(): number {
+    return Math.round((this.#region.events.nowUs - this.#faultsEndedUs) / 1_000);
+  }
+
+  #scheduleFault(fault: Fault): void {
+    const { events, network } = this.#region;
+    const { atUs, node: target, trigger } = fault;
+    events.schedule(atUs, () => {
+      const node = target === 'leader' ? this.#region.leader : target;
+      if (trigger === undefined) return this.#injectFault(fault, node);
+      const inject = (host: string): void => {
+        if (!this.#haveFaultsEnded) this.#injectFault(fault, host);
+      };
+      // A fault must not interrupt a process in the middle of a callback, so one triggered by a
+      // send is deferred.
+      const spring = (_: string, host: string): void =>
+        trigger.sends ? void events.schedule(0, () => inject(host)) : inject(host);
+      const disarm = network.traps.arm({ ...trigger, node, fire: spring });
+      this.#faultEnders.push(disarm);
+    });
+  }
+
+  #injectFault({ forUs, kind, seed, trigger }: Fault, node: string): void {
+    const { events } = this.#region;
+    const triggerText = trigger && ` as it ${trigger.sends ? 'sends' : 'gets'} '${trigger.type}'`;
+    this.#region.log(`${kind} ${node} for ${Math.round(forUs / 1_000)} ms${triggerText ?? ''}`);
+    const random = new SeededRandom(seed);
+    let end: (() => unknown) | undefined = faultInjectors[kind](this.#region, random, node, forUs);
+    const endOnce = (): void => {
+      if (end !== undefined && end() !== false) this.#injectedKinds.push(kind);
+      end = undefined;
+    };
+    this.#faultEnders.push(endOnce);
+    events.schedule(forUs, endOnce);
+  }
+
+  #endAllFaults(): void {
+    this.#region.log('all faults have ended');
+    this.#faultsEndedUs = this.#region.events.nowUs;
+    this.#haveFaultsEnded = true;
+    for (const end of this.#faultEnders) end();
+    this.#region.startAll();
+    const { objects } = this.#region;
+    objects.times = { ...objects.baseTimes, failing: 0 };
+  }
+
+  /**
+   * Writes and reads every key. Returns a failure that lists the keys that were not served in time.
+   */
+  async #checkServed(failurePrefix: string, withinUs = serveLimitUs): Promise<string | undefined> {
+    const unserved = new Set(this.#keys);
+    const [client, { proc }] = [this.#keyClients[0]!, this.#clients[0]!];
+    const serve = async (key: string): Promise<void> => {
+      for (let round = 0; ; round += 1) {
+        const caller = `${failurePrefix} ${key} ${round}`;
+        const { status } = await this.#workload.put(caller, client, key);
+        if (
+          status === 'ok' &&
+          (await this.#workload.get(`${caller}.`, client, key)).status === 'ok'
+        )
+          break;
+        await proc.wait(100_000);
+      }
+      unserved.delete(key);
+    };
+    for (const key of this.#keys) void serve(key);
+    await this.#until(withinUs, () => unserved.size === 0);
+    // If one disk is lost and another's log is in doubt, the nodes cannot know that no data is
+    // missing, so an operator must step in.
+    const isLost = (node: string): boolean => this.#region.machine(node).isDiskDamaged;
+    if (unserved.size > 0 && proceedWithout(this.#region, isLost))
+      await this.#until(withinUs, () => unserved.size === 0);
+    return unserved.size === 0
+      ? undefined
+      : `${failurePrefix} in ${withinUs / 1e6} s: ${[...unserved].join(', ')}`;
+  }
+
+  #checkReady(): Promise<string | undefined> {
+    return checkAllReady(this.#region, this.#until.bind(this));
+  }
+
+  /**
+   * Advances the simulation until `work` completes. If that takes too long, it fails the run and
+   * returns undefined.
+   */
+  async #runUntilDone<T>(
+    work: Promise<T>,
+    description = 'answer of an endpoint',
+  ): Promise<T | undefined> {
+    let done: { readonly value: T } | undefined;
+    void work.then((value) => (done = { value }));
+    await this.#until(completionLimitUs, () => done !== undefined);
+    if (done === undefined) this.#fail(`no ${description} in ${completionLimitUs / 1e6} s`);
+    return done?.value;
+  }
+
+  #scrub(): Promise<readonly GroupScrub[] | undefined> {
+    const scrubs = new ScrubRunner(this.#region);
+    return this.#runUntilDone(scrubs.run(), 'scrub').finally(() => scrubs.stop());
+  }
+
+  async #checkTables(): Promise<string | undefined> {
+    const tables = this.#tableWorkload;
+    return tables && ((await this.#runUntilDone(tables.checkConvergence())) ?? tables.judge());
+  }
+
+  /** Checks that all replicas are equal to each other and to the copy rebuilt from the archive. */
+  async #checkReplicasEqual(): Promise<string | undefined> {
+    const scrub = async (): Promise<GroupScrub | undefined> =>
+      (await this.#scrub())?.find(({ verdict }) => verdict !== 'equal');
+    let problem = await scrub();
+    // Replicas may still be moving to other nodes.
+    for (
+      let i = 0;
+      this.#tableKeys && problem?.verdict === 'partial' && i < scrubRetriesMax;
+      i += 1
+    ) {
+      await this.#until(readyLimitUs);
+      problem = await scrub();
+    }
+    return problem && `the scrub finds a difference: ${JSON.stringify(problem)}`;
+  }
+
+  /**
+   * Corrupts an item on one disk, and checks that a scrub detects it and that the replica is
+   * rebuilt.
+   */
+  async #checkCorruptionDetected(): Promise<string | undefined> {
+    const node = storageNodes[this.#keys.length % storageNodes.length]!;
+    // Waits for the latest writes to reach the disk, because they would overwrite the corruption.
+    await this.#until(2 * defaultLimits.commitMs * 1_000);
+    // Some node may not be ready, because a replacement that was decided during its outage can take
+    // effect late.
+    if (!this.#region.tryAllowDiskDamage(node)) return undefined;
+    const group = this.#region.machine(node).itemEngine.corruptItem(this.#random);
+    if (group === undefined) return undefined;
+    this.#region.log(`${node}: an item of group ${group} is corrupted on its disk`);
+    const { damagedGroups: damaged } = this.#region.machine(node);
+    damaged.clear();
+    const scrubResults = await this.#scrub();
+    // Any damage report from the node counts, and not the scrub's result, for these reasons:
+    // - The node may drop the replica before the scrub has read all copies at one slot.
+    // - After a split, a group's items may be stored under another group's number.
+    // - Just after a split, the corrupt item may have been rewritten or moved away with its
+    //   replica.
+    // The scrub runner checks that no intact replica is blamed.
+    if (damaged.size > 0 || this.#tableKeys !== undefined) return this.#checkReady();
+    // The records of tables that are being created or deleted may be rewritten at any time, which
+    // removes the corruption.
+    await this.#until(2 * defaultLimits.commitMs * 1_000);
+    if (!this.#region.machine(node).itemEngine.isStillCorrupt) return this.#checkReady();
+    return `the scrub does not find the corrupted item: ${JSON.stringify(scrubResults)}`;
+  }
+
+  /**
+   * Wipes a node's disk while the table is large, so that its replicas are copied in many chunks.
+   */
+  async #checkRebuild(): Promise<string | undefined> {
+    if (!(this.#tableWorkload instanceof BulkWorkload)) return undefined;
+    const node = this.#random.pick(storageNodes);
+    if (this.#region.tryAllowDiskDamage(node)) this.#region.replaceDisk(node);
+    return this.#checkReady();
+  }
+
+  async #checkQuiescent(): Promise<string | undefined> {
+    const { groups, machines } = this.#region;
+    const isGroupQuiescent = (group: number): boolean => isQuiescent(group, [...machines.values()]);
+    await this.#until(serveLimitUs, () => groups.every(isGroupQuiescent));
+    const busyGroup = groups.find((group) => !isGroupQuiescent(group));
+    return busyGroup === undefined ? busyGroup : `group ${busyGroup} does not become quiescent`;
+  }
+
+  /** Drills know only the groups in the config, so runs with tables skip them. */
+  async #runDrill(): Promise<string | undefined> {
+    if (this.#tableWorkload !== undefined || this.#tableKeys !== undefined) return undefined;
+    return runDrill(this.#region, this.#seed, this.#until.bind(this));
+  }
+
+  /** Checks that the region still serves after any one node is lost. */
+  #checkServedWithoutOneNode(): Promise<string | undefined> {
+    const node = this.#random.pick(storageNodes);
+    this.#region.powerOff(node);
+    // The other nodes elect a leader, and do so again after the lost node has been replaced.
+    const leasesUs = 5 * this.#region.config.leaseMs * 1_000;
+    return this.#checkServed(`not served without ${node}`, serveLimitUs + leasesUs);
+  }
+
+  #checkHistories(): undefined {
+    const violation = this.#director?.clients.judge() ?? this.#workload.judge();
+    if (violation !== undefined) this.#fail(violation.why, violation.lastUs);
+  }
+}
+
+export async function runSimulation(runOptions: SimulationOptions): Promise<SimulationResult> {
+  if (runOptions.disasters === true) return runDisasterSimulation(runOptions.seed);
+  const stepCheckers: StepChecker[] = [];
+  try {
+    if (runOptions.held === true) stepCheckers.push(await checkReplicaSteps());
+    if (runOptions.transactions === true) stepCheckers.push(await checkTransactions());
+    const layout = runOptions.behaviour && layoutOf(constantsOf(runOptions.behaviour));
+    const fits = typeof layout !== 'string';
+    const simulation = new Simulation(runOptions, stepCheckers, fits ? layout : undefined);
+    const results = await simulation.run();
+    return {
+      seed: runOptions.seed,
+      faults: simulation.faults,
+      ...results,
+      ...(!fits && { deviation: { step: 0, reason: layout } }),
+      held: stepCheckers.flatMap(({ counts }) => counts),
+      traffic: simulation.traffic?.counts,
+    };
+  } finally {
+    for (const each of stepCheckers) each.end();
+  }
+}

@@ -1,0 +1,89 @@
+/**
+ * The options and the result of one simulation run. The seed determines everything that the options
+ * leave open.
+ */
+import type { Deviation, ModelBehaviour } from 'bisim';
+import type { Operation } from '../../conformance/history.ts';
+import type { FrameTransit, LogLine } from './diagram.ts';
+import type { DisasterKind } from './disasters/kinds.ts';
+import type { TriggeredFaults, Fault, FaultKind } from './faults.ts';
+import type { StepChecker } from './stepChecker.ts';
+import type { SimulatedRegion } from './simulatedRegion.ts';
+import type { TrafficWatch } from './traffic/trafficWatch.ts';
+
+export interface SimulationOptions {
+  readonly seed: number;
+  /** The indexes of the seed's faults to inject. Default: all of them. */
+  readonly only?: readonly number[];
+  readonly clients?: number;
+  /** Adds DynamoDB clients. */
+  readonly tables?: boolean;
+  /**
+   * Adds the bank workload instead. Its transaction steps are checked against their spec: see
+   * transactionStep.
+   */
+  readonly transactions?: boolean;
+  /** Gives the workload's table dedicated groups, which split. */
+  readonly splits?: boolean;
+  /** Each step of a replica is checked against the specs, and all traffic against the chosen logs. */
+  readonly held?: boolean;
+  /**
+   * Before the random faults, provokes specific races: see drills/targetedFaults.ts, and laterIndex.ts
+   * for tables.
+   */
+  readonly aimed?: boolean;
+  /** Runs disasters/disasters.ts instead, which takes no other option. */
+  readonly disasters?: boolean;
+  /** The region starts by following this behaviour of Replication or Membership. */
+  readonly behaviour?: ModelBehaviour;
+  /** A short run with lowered thresholds: faults last this long, and there are no drills. */
+  readonly briefUs?: number;
+  /** Clients write batches of large items, and read them back in pages. */
+  readonly bulk?: boolean;
+  /** Only these faults happen, to any node or the leader. Default: a subset chosen by the seed. */
+  readonly faultKinds?: readonly FaultKind[];
+  /** Precedes the seed's faults with short ones that are triggered by certain messages. */
+  readonly triggeredFaults?: TriggeredFaults;
+  /** The mean pause between two calls of a native client. Default: chosen by the seed. */
+  readonly restUs?: number;
+  /** The size of the native clients' values. Default: chosen by the seed, at most 2 KB. */
+  readonly valueBytes?: number;
+  /** Called before the nodes start. Negative controls use it to inject a fault. */
+  readonly prepare?: (region: SimulatedRegion) => void;
+  /** Called for every frame that crosses the network. */
+  readonly onFrameArrived?: (flight: FrameTransit) => void;
+}
+
+export interface SimulationResult {
+  readonly seed: number;
+  /** The first violation found, or undefined if the run passed. */
+  readonly failure: string | undefined;
+  /** The simulated time of the failure. */
+  readonly failedUs: number;
+  /** A hash of all events of the run. */
+  readonly digest: string;
+  readonly simulatedMs: number;
+  readonly events: number;
+  readonly faults: readonly Fault[];
+  /** The kinds of the faults that took effect. */
+  readonly happened: readonly (FaultKind | DisasterKind)[];
+  readonly leaders: number;
+  /** The number of membership changes. */
+  readonly changes: number;
+  readonly splits: number;
+  /** The time from the end of the faults until every key was served again. */
+  readonly servedMs: number;
+  /** The time from the end of the faults until every node was ready. */
+  readonly readyMs: number;
+  /** The number of steps that were checked against each spec. */
+  readonly held: StepChecker['counts'];
+  /** What the checks of the traffic covered, if steps were checked too. */
+  readonly traffic?: TrafficWatch['counts'] | undefined;
+  /** How many times each check of storage/storageWatch.ts ran. */
+  readonly checks?: Readonly<Record<string, number>> | undefined;
+  /** The first step of the behaviour that the nodes did not take. */
+  readonly deviation?: Deviation | undefined;
+  readonly history: readonly Operation[];
+  /** The event log. */
+  readonly logLines: readonly LogLine[];
+}

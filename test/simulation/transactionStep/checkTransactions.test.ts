@@ -1,0 +1,142 @@
+/**
+ * Checks the transactions of a whole region against their spec. A bug in the code must be reported
+ * with the action and the guard that it violates.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, it, vi } from 'vitest';
+import * as transaction from '../../../src/protocol/transaction.ts';
+import * as owned from '../../../src/services/node/serving/keyOwnership.ts';
+import * as guards from '../../../src/services/transactions/guards.ts';
+import { ItemStore } from '../../../src/storage/items/itemStore.ts';
+import { bankTable, booking, itemAt } from '../bankRequests.ts';
+import type { CalmRegion } from '../calmRegion.ts';
+import { audit, pauseAtStep, inBank, inBankBeyondSpec, transfer } from '../pausedTransactions.ts';
+import { checkTransactions } from './checkTransactions.ts';
+
+const specPath = join(import.meta.dirname, '../../../specs/transaction/Transaction.tla');
+const spec = readFileSync(specPath, 'utf8').split('\n');
+
+afterEach(() => void vi.restoreAllMocks());
+
+/**
+ * Runs `work`, and returns the nearest action followed by the spec's text at the condition that is
+ * false.
+ */
+async function findViolatedGuard(work: (calm: CalmRegion) => Promise<void>): Promise<string> {
+  const message = await inBank(work)().then(() => 'no step is rejected', String);
+  const [, action, line, column] =
+    /nearest is (\w+).*Transaction\.tla:(\d+):(\d+)/.exec(message) ?? [];
+  if (action === undefined) return message;
+  return `${action}: ${spec[Number(line) - 1]!.slice(Number(column) - 1)}`;
+}
+
+/**
+ * Sends other requests for the items of a transfer that holds their locks, and splits their groups.
+ */
+async function runContendedTransfer(calm: CalmRegion): Promise<void> {
+  const { region, second } = calm;
+  const resume = await pauseAtStep('decide', calm);
+  await second.ask('UpdateItem', booking('a', 2, 0));
+  await second.ask('TransactGetItems', audit);
+  for (const at of ['--0', 'V-0']) await region.controls[0]!.split(bankTable, at);
+  await resume();
+  await second.ask('TransactGetItems', audit);
+  await second.ask('UpdateItem', booking('a', 3, 0));
+}
+
+/** A sweep cancels a transfer whose coordinator is merely slow. */
+const sweepWhilePausedAt = (kind: 'prepare' | 'decide') => async (calm: CalmRegion) => {
+  const resume = await pauseAtStep(kind, calm);
+  await calm.seconds(10);
+  await resume();
+};
+
+it('maps the steps of correct code to the actions of the spec', async () => {
+  const checker = await checkTransactions();
+  try {
+    await inBankBeyondSpec(async (calm) => {
+      await sweepWhilePausedAt('decide')(calm);
+      await runContendedTransfer(calm);
+    })();
+  } finally {
+    checker.end();
+  }
+  expect(checker.wrong).toBeUndefined();
+  expect([...checker.actions].sort().join(' ')).toBe(
+    'Advance Begin Confirm Decide Finish Prepare Read Recover Release Split Write',
+  );
+});
+
+it('rejects a single-item write that ignores a lock', async () => {
+  vi.spyOn(guards, 'readGuardIfPresent').mockReturnValue(undefined);
+  expect(await findViolatedGuard(runContendedTransfer)).toMatch(/^Write: .*items\[k\]\.lock = 0/);
+});
+
+it('rejects a read that ignores a lock', async () => {
+  vi.spyOn(transaction, 'read').mockImplementation(({ value }) => value);
+  expect(await findViolatedGuard(runContendedTransfer)).toBe('Read: IsFree(k)');
+});
+
+it('rejects a commit that a group accepts for an item that it no longer owns', async () => {
+  vi.spyOn(owned, 'ownsKey').mockReturnValue(true);
+  expect(await findViolatedGuard(runContendedTransfer)).toMatch(/^Release: owner\[k\] = g/);
+});
+
+it('rejects a child that starts without the timestamp floor of its parent', async () => {
+  const { fork } = ItemStore.prototype;
+  vi.spyOn(ItemStore.prototype, 'fork').mockImplementation(function (
+    this: ItemStore,
+    group,
+    options,
+  ) {
+    // Keep only the first entry, which is the child's range.
+    return fork.call(this, group, { ...options, own: options.childWrites.slice(0, 1) });
+  });
+  const afterDelete = async (calm: CalmRegion): Promise<void> => {
+    const TransactItems = ['a', 'b'].map((k) => ({ Delete: itemAt(k) }));
+    await calm.first.ask('TransactWriteItems', { TransactItems });
+    await runContendedTransfer(calm);
+  };
+  expect(await findViolatedGuard(afterDelete)).toMatch(/^Split: floors' = /);
+});
+
+it('rejects a coordinator that commits before its items have voted', async () => {
+  const commitEarly = async ({ first }: CalmRegion): Promise<void> => {
+    const { steps } = first.context.transactions;
+    vi.spyOn(steps, 'ofItem').mockResolvedValueOnce({ is: 'yes', bytes: 0 });
+    await first.ask('TransactWriteItems', transfer);
+  };
+  expect(await findViolatedGuard(commitEarly)).toBe(
+    'Decide: \\A k \\in KeysOf(t) : votes[t][k] # "none"',
+  );
+});
+
+it('rejects a prepare that is accepted after its cancel', async () => {
+  const { prepare } = transaction;
+  vi.spyOn(transaction, 'prepare').mockImplementation((item, ...rest) =>
+    prepare({ ...item, stamp: '', floor: '' }, ...rest),
+  );
+  expect(await findViolatedGuard(sweepWhilePausedAt('prepare'))).toMatch(
+    /^Prepare: items' = IF takes/,
+  );
+});
+
+it('allows a sweep to cancel a lock whose transaction has already committed and finished', () =>
+  inBank(async (calm) => {
+    const { second, seconds } = calm;
+    const { sweep, coordinator } = second.context.transactions;
+    const paused = vi.spyOn(sweep, 'pass').mockResolvedValue();
+    const resume = await pauseAtStep('decide', calm, { TransactItems: transfer.TransactItems });
+    await second.ask('UpdateItem', booking('a', 2, 0));
+    await resume();
+    // Recreate the item without a timestamp, so that the cancel has something to write.
+    await second.ask('DeleteItem', itemAt('a'));
+    await second.ask('UpdateItem', booking('a', 3, 0));
+    await seconds(1);
+    const release = vi.spyOn(coordinator, 'release');
+    paused.mockRestore();
+    await sweep.pass();
+    await seconds(1);
+    expect(release.mock.calls.map(([, , decision]) => decision)).toEqual(['cancel']);
+  })());

@@ -1,0 +1,177 @@
+/**
+ * Checks the transactions of one simulated region against specs/transaction/Transaction.tla, step
+ * by step as their entries are chosen.
+ *
+ * Invariant: the checker only observes, so a seed runs identically with and without it.
+ */
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { createOracle, StepRefused, type StepOracle } from 'bisim';
+import { packageRoot } from '../../../src/recorded/memberStep/binding.ts';
+import { stepsTaken } from '../../../src/services/node/serving/stepsPlan.ts';
+import type { StepTaken } from '../../../src/services/node/serving/stepsPlan.ts';
+import { Items } from '../../../src/services/replica/items.ts';
+import { ItemsDamaged } from '../../../src/storage/items/itemCodec.ts';
+import { guardOf } from '../../../src/storage/placement.ts';
+import type { StepChecker } from '../stepChecker.ts';
+import { ChosenItems } from './chosenItems.ts';
+import { ChosenSteps } from './chosenSteps.ts';
+import type { EffectiveStep } from './chosenSteps.ts';
+import { claimForItemStep, claimForLedgerStep, claimForSplit, claimForWrite } from './claims.ts';
+import { recordAnswer, initialProgress } from './progress.ts';
+import type { Progress } from './progress.ts';
+import { statesOf } from './states.ts';
+import type { ClaimedStep, View } from './states.ts';
+
+const binding = {
+  spec: join(packageRoot, 'test/simulation/transactionStep/TransactionStep.tla'),
+  model: join(packageRoot, 'test/simulation/transactionStep/TransactionStep.cfg'),
+  libraries: [join(packageRoot, 'specs/transaction')],
+  view: (state: View) => state,
+};
+
+/** How many characters of a rejected step are printed. Items can be long. */
+const printedCharsMax = 1_000;
+
+class TransactionChecker {
+  readonly counts = { spec: 'Transaction', judged: 0, skipped: 0 };
+  /** The spec actions that at least one step has matched. */
+  readonly actions = new Set<string>();
+  failure: string | undefined;
+  readonly #oracle: StepOracle<View>;
+  readonly #chosen = new ChosenItems();
+  readonly #groups = new Map<number, ChosenSteps>();
+  /** The progress of each transaction, by its timestamp. */
+  readonly #progress = new Map<string, Progress>();
+  /**
+   * Maps the key of every item that a step has touched, and the key of its guard, to the item's
+   * key.
+   */
+  readonly #items = new Map<string, string>();
+  /** The step being checked, with its real keys and values, for the failure message. */
+  #currentStep: unknown;
+
+  constructor(oracle: StepOracle<View>) {
+    this.#oracle = oracle;
+  }
+
+  /**
+   * Runs `action` on the group's steps. Errors are recorded, never thrown into the code under test.
+   */
+  withGroup(group: number, action: (steps: ChosenSteps) => void): void {
+    if (this.failure !== undefined) return;
+    const steps =
+      this.#groups.get(group) ??
+      new ChosenSteps(group, this.#chosen.baseOf(group), (effective) => this.#checkStep(effective));
+    this.#groups.set(group, steps);
+    try {
+      action(steps);
+    } catch (error) {
+      const reason =
+        error instanceof StepRefused
+          ? `${error.message}\nThe step was ${JSON.stringify(this.#currentStep).slice(0, printedCharsMax)}`
+          : String((error as Error).stack);
+      this.failure = `group ${group} takes a step that Transaction does not allow: ${reason}`;
+    }
+  }
+
+  /**
+   * Called before a replica applies slots. Before its first slot, a child must have exactly the
+   * items that the split gave it.
+   */
+  checkInheritedItems(items: Items): void {
+    const { group, applied } = items;
+    if (applied !== this.#chosen.baseOf(group)) return;
+    const lookups = {
+      inParent: this.#chosen.lookup(group),
+      inChild: (key: string) => items.get(key),
+    };
+    try {
+      for (const key of new Set(this.#items.values())) {
+        this.#currentStep = key;
+        if (this.#chosen.isInheritedByNewChild(group, key))
+          this.#checkClaim(claimForSplit(key, lookups));
+      }
+    } catch (error) {
+      // The disk was damaged on purpose, which the replica detects itself.
+      if (!(error instanceof ItemsDamaged)) throw error;
+    }
+  }
+
+  #checkStep(effective: EffectiveStep): void {
+    this.#currentStep = effective.taken ?? effective.writes;
+    const claimed = this.#claimOf(effective);
+    const key = claimed?.claim.key;
+    if (claimed !== undefined) this.#checkClaim(claimed);
+    if (key !== undefined) this.#items.set(key, key).set(guardOf(key), key);
+    const others = new Set(effective.writes.flatMap((each) => this.#items.get(each.key) ?? []));
+    for (const other of others)
+      if (other !== key)
+        this.#checkClaim(claimForWrite(other, { ...effective, chosen: this.#chosen }));
+    this.#chosen.write(effective);
+  }
+
+  /** Returns undefined for a step that the spec sees only through its writes. */
+  #claimOf({ group, writes, taken }: EffectiveStep): ClaimedStep | undefined {
+    if (taken === undefined) return undefined;
+    const { step, answer } = taken;
+    const stamp = 'stamp' in step ? step.stamp : '';
+    const before = this.#progress.get(stamp) ?? initialProgress;
+    const after = recordAnswer(before, step, answer);
+    this.#progress.set(stamp, after);
+    const context = { group, writes, chosen: this.#chosen, progress: [before, after] } as const;
+    switch (step.is) {
+      case 'prepare':
+      case 'release':
+      case 'read':
+      case 'confirm':
+        return claimForItemStep(step, answer, context);
+      default:
+        return 'key' in step || step.is === 'mark' ? undefined : claimForLedgerStep(step, context);
+    }
+  }
+
+  #checkClaim(claimed: ClaimedStep): void {
+    const [before, after] = statesOf(claimed);
+    // Every spec allows a step that changes nothing.
+    if (isDeepStrictEqual(before, after)) return;
+    this.actions.add(this.#oracle.step(before, after).action);
+    this.counts.judged += 1;
+  }
+}
+
+export interface TransactionChecks extends StepChecker {
+  readonly actions: ReadonlySet<string>;
+}
+
+let oracle: Promise<StepOracle<View>> | undefined;
+
+export async function checkTransactions(): Promise<TransactionChecks> {
+  const checker = new TransactionChecker(
+    await (oracle ??= createOracle(binding, { from: packageRoot })),
+  );
+  const onStepTaken = (message: unknown): void => {
+    const step = message as StepTaken;
+    checker.withGroup(step.replica.group, (steps) => steps.onStepTaken(step));
+  };
+  const { apply } = Items.prototype;
+  stepsTaken.subscribe(onStepTaken);
+  Items.prototype.apply = function (this: Items, first, commands) {
+    checker.withGroup(this.group, (steps) => {
+      checker.checkInheritedItems(this);
+      commands.forEach((each, i) => steps.onChosen(first + i, each));
+    });
+    apply.call(this, first, commands);
+  };
+  return {
+    counts: [checker.counts],
+    actions: checker.actions,
+    get wrong() {
+      return checker.failure;
+    },
+    end: () => {
+      stepsTaken.unsubscribe(onStepTaken);
+      Items.prototype.apply = apply;
+    },
+  };
+}

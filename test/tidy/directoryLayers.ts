@@ -1,0 +1,80 @@
+/**
+ * Checks the layering of the toolkit's and the services' subdirectories, which are listed lowest
+ * first. A directory may import only from lower layers, so that it can be understood without the
+ * code built on it.
+ */
+import type { FileSet, Violation } from './fileSet.ts';
+import { importsOf, isCode } from './fileSet.ts';
+
+const layersByFolder: Readonly<Record<string, readonly (readonly string[])[]>> = {
+  'conformance/': [
+    ['value', 'sources', 'runtime'],
+    ['viewer'],
+    ['history'],
+    ['graph', 'binding', 'tlc'],
+    ['recording', 'report', 'spec'],
+    ['engine'],
+    ['system'],
+    ['model', 'smt'],
+    ['check'],
+    ['types', 'validate'],
+    ['linearize', 'prove', 'replay'],
+    ['combinations', 'coverage', 'mutate', 'vitest'],
+    ['harness'],
+    ['verify'],
+    ['explore'],
+    ['commands'],
+  ],
+  'conformance/explore/': [['model', 'page'], ['code', 'offline', 'results'], ['server']],
+  'src/services/': [
+    ['region'],
+    ['admission', 'availability'],
+    ['requests', 'replica'],
+    ['global'],
+    ['transactions'],
+    ['node', 'metadata', 'router'],
+    ['backup', 'kinesis', 'scrub'],
+    ['control'],
+    ['local', 'deployment'],
+    ['gameday'],
+  ],
+};
+
+/**
+ * Files outside the subdirectories, such as entry points and `config.ts`, are exempt: they may
+ * import, and be imported by, any layer.
+ */
+export function directoriesFollowLayers(files: FileSet): Violation[] {
+  return Object.entries(layersByFolder).flatMap(([folder, layers]) =>
+    [...files]
+      .filter(([path]) => path.startsWith(folder) && isCode(path))
+      .flatMap(([path, text]) => findUpwardImports(folder, layers, path, text)),
+  );
+}
+
+function findUpwardImports(
+  folder: string,
+  layers: readonly (readonly string[])[],
+  path: string,
+  text: string,
+): Violation[] {
+  const directory = subdirectoryOf(folder, path);
+  if (directory === undefined) return [];
+  const level = layers.findIndex((layer) => layer.includes(directory));
+  if (level < 0) return [{ path, message: `the directory ${directory} is in no layer` }];
+  const forbidden = importsOf(path, text).flatMap(({ target, relative }) => {
+    const other = relative ? subdirectoryOf(folder, target) : undefined;
+    if (other === undefined || other === directory) return [];
+    return layers.slice(0, level).some((layer) => layer.includes(other)) ? [] : [target];
+  });
+  return forbidden.map((target) => ({
+    path,
+    message: `${directory} may not import ${target}, which is not in a lower layer`,
+  }));
+}
+
+function subdirectoryOf(folder: string, path: string): string | undefined {
+  if (!path.startsWith(folder)) return undefined;
+  const [directory, rest] = path.slice(folder.length).split('/');
+  return rest === undefined ? undefined : directory;
+}

@@ -1,0 +1,109 @@
+/**
+ * Tests the warnings about cfg settings that weaken a "no error" verdict without any notice from
+ * TLC.
+ */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { cfgWarnings } from '../../../conformance/check/warnings.ts';
+import { parseCfg } from '../../../conformance/spec/cfg.ts';
+
+let folder: string;
+beforeAll(() => {
+  folder = mkdtempSync(join(tmpdir(), 'bisim-overlooked-'));
+});
+afterAll(() => rmSync(folder, { recursive: true, force: true }));
+
+const lift = [
+  '---- MODULE Lift ----',
+  'EXTENDS Naturals',
+  "(* Small == [](at < 3)  is what the Toolbox would ask, and Up' nothing. *)",
+  'CONSTANT Top',
+  'VARIABLE at',
+  "Next == at < Top /\\ at' = at",
+  'Low == at < Top',
+  'Small == Low /\\ at >= 0',
+  'Always == []Small',
+  "Never(n) == at' # n",
+  'Steps == [Never(9)]_at',
+  'Leads == Small ~> Low',
+  'Other == INSTANCE Stairs',
+  'There == Other!Spec',
+  '====',
+];
+
+function warningsFor(cfg: string, text: readonly string[] = lift): string[] {
+  const path = join(folder, 'Lift.tla');
+  writeFileSync(path, text.join('\r\n'));
+  return cfgWarnings({ cfg: parseCfg(cfg), closure: [path] });
+}
+
+describe('a PROPERTY', () => {
+  it.each(['Always', 'Steps', 'Leads', 'There', 'Unknown'])('%s needs no warning', (name) => {
+    expect(warningsFor(`PROPERTY ${name}`)).toEqual([]);
+  });
+
+  it('that is a state predicate gets a warning, because only initial states are checked', () => {
+    const warning =
+      'Small is a state predicate: as a PROPERTY it was checked only in the initial states';
+    expect(warningsFor('PROPERTIES Always Small')).toEqual([expect.stringContaining(warning)]);
+    expect(warningsFor('INVARIANT Small PROPERTY Small')).toEqual([]);
+  });
+
+  it('that the cfg overrides is judged by its replacement', () => {
+    expect(warningsFor('CONSTANT Small <- Always PROPERTY Small')).toEqual([]);
+  });
+});
+
+describe('warns that the cfg merges states', () => {
+  const crew = [
+    lift[0]!,
+    'CONSTANTS Crew, boss',
+    'Same == Permutations(Crew)',
+    'Free == {boss} \\union Crew',
+    '====',
+  ];
+
+  it('by a SYMMETRY that includes a value which the spec names', () => {
+    const warning = 'SYMMETRY Same treats boss like any other value of the set';
+    const cfg = 'CONSTANTS boss = boss SYMMETRY Same CONSTANT Crew =';
+    expect(warningsFor(`${cfg} {ann, boss}`, crew)).toEqual([expect.stringContaining(warning)]);
+    expect(warningsFor(`${cfg} {ann, bob}`, crew)).toEqual([]);
+  });
+
+  it('by a VIEW', () => {
+    expect(warningsFor('VIEW Low')).toEqual([
+      expect.stringContaining('more than Low may be missed'),
+    ]);
+  });
+});
+
+it('warns that a constraint bounds the search', () => {
+  const warningStart = 'the search ended where CONSTRAINT Low or ACTION_CONSTRAINT Steps is false';
+  expect(warningsFor('CONSTRAINT Low ACTION_CONSTRAINT Steps')).toEqual([
+    `${warningStart}: nothing beyond it was checked`,
+  ]);
+  expect(warningsFor('CONSTRAINT Low PROPERTY Leads')[0]).toContain(
+    'not checked against any PROPERTY',
+  );
+});
+
+it('warns that a constant with two values takes the last', () => {
+  expect(warningsFor('CONSTANTS Top = 5 Top = 2')).toEqual([
+    'the cfg gives Top more than once: TLC took the last, 2',
+  ]);
+  expect(warningsFor('CONSTANTS Top = 5 CONSTANT Top = 5')).toEqual([]);
+});
+
+it('warns that a PlusCal translation without a checksum may be out of date', () => {
+  const algorithm = ['(* --algorithm Lift { } *)', '\\* BEGIN TRANSLATION', '\\* END TRANSLATION'];
+  const withChecksum = algorithm.map((line) =>
+    line.replace(/^.*BEGIN.*/, '$& (chksum(pcal) = "1")'),
+  );
+  const moduleWith = (lines: readonly string[]): string[] => [lift[0]!, ...lines, '===='];
+  expect(warningsFor('INIT Init', moduleWith(algorithm))).toEqual([
+    expect.stringContaining('the translation in Lift.tla has no checksum'),
+  ]);
+  expect(warningsFor('INIT Init', moduleWith(withChecksum))).toEqual([]);
+});

@@ -1,0 +1,36 @@
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, it, onTestFinished } from 'vitest';
+import { loadConfig } from '../../../conformance/config.ts';
+import { findSiblingBindings } from '../../../conformance/model/siblingBindings.ts';
+import { loadProject } from '../../../conformance/model/project.ts';
+import { toyFiles, toyModel, ToyProject } from '../toyProject.ts';
+
+it('discovers a running binding, unless a pure one binds the same spec', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'bisim-near-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const write = (name: string, text: string): string => {
+    writeFileSync(join(folder, name), text);
+    return join(folder, name);
+  };
+  const configured = [write('first.ts', "defineBinding({ spec: 'First.tla' })")];
+  const running = write('running.ts', "defineRunningBinding({ spec: 'Second.tla' })");
+  expect(findSiblingBindings(configured, 'Second.tla')).toEqual([running]);
+  const pure = write('pure.ts', "defineBinding({ spec: 'Second.tla' })");
+  expect(findSiblingBindings(configured, 'Second.tla')).toEqual([pure]);
+});
+
+it('discovers the binding of a spec whose comment mentions a spec that is already bound', async () => {
+  const toy = new ToyProject({
+    'specs/Second.tla':
+      '---- MODULE Second ----\n\\* Unlike Register, this has one client.\n====\n',
+    'specs/Second.cfg': toyFiles['specs/MCRegister.cfg'],
+    'specs/models.json': { models: [{ ...toyModel, model: 'Second', cfg: 'Second.cfg' }] },
+    'test/second.ts': `// defineBinding\n${toyFiles['test/register.ts'].replace('Register.tla', 'Second.tla')}`,
+  });
+  onTestFinished(() => toy.remove());
+  const config = await loadConfig(join(toy.root, 'bisim.config.ts'), toy.cache);
+  const { models } = await loadProject(config, toy.cache);
+  expect(models[0]?.binding?.path).toBe(join(toy.root, 'test/second.ts'));
+});
